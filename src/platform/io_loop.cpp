@@ -45,9 +45,15 @@ void DeadlineWheel::advance(MonoTime now) {
   // After a long pause one round over the wheel is enough.
   int64_t last = tick_of(now);
   if (last - next_ >= static_cast<int64_t>(kBuckets)) next_ = last - static_cast<int64_t>(kBuckets) + 1;
-  for (; next_ <= last; ++next_) {
+  for (bool goes_on = true; goes_on;) {
+    // The last tick is not over: it is looked at again next time. Past the others before anybody is woken,
+    // who may wait again, for what is over already.
+    const int64_t tick = next_;
+    goes_on = tick < last;
+    if (goes_on) ++next_;
+    auto& bucket = buckets_[static_cast<size_t>(tick) % kBuckets];
     WaiterList due;
-    due.splice(due.end(), buckets_[static_cast<size_t>(next_) % kBuckets]);
+    due.splice(due.end(), bucket);
     WaiterList later;
     while (!due.empty()) {
       Waiter& waiter = due.front();
@@ -58,9 +64,7 @@ void DeadlineWheel::advance(MonoTime now) {
         waiter.wake(Wake::timeout);  // may end other waiters: they unlink themselves
       }
     }
-    auto& bucket = buckets_[static_cast<size_t>(next_) % kBuckets];
     bucket.splice(bucket.end(), later);
-    if (next_ == last) break;  // this tick is not over: look at it again next time
   }
 }
 

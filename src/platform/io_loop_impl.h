@@ -52,7 +52,8 @@ class DeadlineWheel {
  public:
   static constexpr Duration kTick = 50ms;
 
-  void add(Waiter& waiter) { bucket(waiter.deadline).push_back(waiter); }
+  // Also with a deadline that has passed: then the next tick ends the wait.
+  void add(Waiter& waiter) { bucket(std::max(waiter.deadline, MonoTime(next_ * kTick))).push_back(waiter); }
   void advance(MonoTime now);
   void start(MonoTime now) { next_ = tick_of(now); }
   MonoTime next() const { return MonoTime((next_ + 1) * kTick); }

@@ -149,6 +149,22 @@ TEST_P(Network, AReadEndsAtItsDeadline) {
   });
 }
 
+// Deadlines are kept by a wheel, which comes round again after a minute.
+TEST_P(Network, AReadWhoseDeadlineHasPassedEndsToo) {
+  run([](Ports& ports, IoLoop&) -> Task<void> {
+    auto listener = listen(ports);
+    auto connected = co_await ports.network.connect(listener->local_endpoint(), ports.loop.now() + 5s);
+    Bytes buffer(10);
+    const MonoTime before = ports.loop.now();
+    // The second begins while the deadlines of the first's time are looked at.
+    for (int reads = 0; reads < 2; ++reads) {
+      auto n = co_await (*connected)->read(buffer, before - 1s);
+      EXPECT_EQ(n ? Code::internal : n.error().code(), Code::timeout);
+    }
+    EXPECT_LT(ports.loop.now() - before, 40s);
+  });
+}
+
 Task<void> read_one(Stream& stream, Code& code) {
   Bytes buffer(10);
   auto n = co_await stream.read(buffer, kNever);
