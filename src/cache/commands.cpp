@@ -78,6 +78,7 @@ constexpr Command kCommands[] = {
     {"unlink", -2, Place::write, c::del},
     {"unsubscribe", -1, Place::connection, kNone},
     {"unwatch", 1, Place::connection, kNone},
+    {"wait", 3, Place::connection, kNone},
     {"watch", -2, Place::connection, kNone},
 };
 static_assert(std::is_sorted(std::begin(kCommands), std::end(kCommands),

@@ -42,8 +42,10 @@ std::string wrong_arity(std::string_view name) {
 
 }  // namespace
 
-Connection::Connection(EndpointShared& shared, runtime::Loop& loop, std::unique_ptr<runtime::Stream> stream)
-    : shared_(shared), loop_(loop), stream_(std::move(stream)) {
+Connection::Connection(EndpointShared& shared, runtime::Loop& loop,
+                       std::shared_ptr<http::HandshakeQueue> handshakes,
+                       std::unique_ptr<runtime::Stream> stream)
+    : shared_(shared), loop_(loop), handshake_(std::move(handshakes)), stream_(std::move(stream)) {
   set_authenticated(shared_.config.password.empty());
   card_ =
       shared_.clients.add(stream_->remote_endpoint().text(), stream_->local_endpoint().text(), loop_.now());
@@ -73,7 +75,8 @@ runtime::Task<void> Connection::run() {
 
 runtime::Task<bool> Connection::begin() {
   if (!shared_.tls) co_return true;
-  auto secured = co_await http::tls_accept(std::move(stream_), shared_.tls->get(), loop_.now() + kHandshake);
+  auto secured =
+      co_await http::tls_accept(std::move(stream_), shared_.tls->get(), loop_.now() + kHandshake, handshake_);
   if (!secured) {
     shared_.log.debug("TLS handshake failed",
                       {{"peer", card_->address}, {"error", secured.error().message()}});
@@ -121,6 +124,7 @@ runtime::Task<bool> Connection::serve_arrived() {
     ++shared_.clients.commands;
     if (step == Step::pause) (void)co_await runtime::sleep(loop_, Duration{0});
     if (step == Step::transact) co_await transact();
+    if (step == Step::wait) co_await wait_for_nodes(parser_.args());
     if (step == Step::close || wrong_passwords_ >= kMaxWrongPasswords) co_return false;
     const bool full =
         batch_.count() >= kMaxBatch || batch_.writes() >= kMaxBatch || batch_.bytes() >= Batch::kMaxBytes;
@@ -135,6 +139,7 @@ runtime::Task<bool> Connection::serve_arrived() {
 void Connection::drain() {
   draining_ = true;
   stop_.request_stop();
+  if (handshake_.is_under_way()) return handshake_.give_up();
   close_if_drained();
 }
 
@@ -146,6 +151,7 @@ void Connection::close_if_drained() {
 void Connection::abort() {
   broken_ = true;
   stop_.request_stop();
+  if (handshake_.is_under_way()) return handshake_.give_up();
   if (stream_) stream_->close();
 }
 
@@ -279,11 +285,9 @@ Connection::Step Connection::take_known(const Command& command, Args args) {
                          name == "unsubscribe" || name == "psubscribe" || name == "punsubscribe";
     if (!allowed) {
       if (!batch_.empty()) return Step::batch;
-      std::string full(name);
-      if (name == "client" || name == "config" || name == "pubsub") full += "|" + lower(std::string(args[1]));
       return refuse(
           command,
-          "ERR Can't execute '" + full +
+          "ERR Can't execute '" + full_name(name, args) +
               "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
     }
   }
@@ -339,7 +343,7 @@ bool Connection::has_room_for(Args kept) {
 bool Connection::queue(const Command& command, Args args) {
   const std::string_view name = command.name;
   if (name == "exec" || name == "discard" || name == "multi" || name == "quit" || name == "reset" ||
-      name == "watch" || name == "hello")
+      name == "wait" || name == "watch" || name == "hello")
     return false;
   if (!has_room_for(args)) {
     multi_failed_ = true;

@@ -17,6 +17,7 @@
 #include "cache/scripts.h"
 #include "crypto/secret.h"
 #include "crypto/tls.h"
+#include "http/handshake_queue.h"
 #include "resp/request_parser.h"
 #include "runtime/scope.h"
 #include "runtime/sync.h"
@@ -53,10 +54,14 @@ inline constexpr std::string_view kLoading = "LOADING this node has yet to catch
 // Of a command with subcommands: the error for one that is unknown or has the wrong number of arguments, or
 // "".
 std::string subcommand_error(std::string_view container, Args args);
+// "get", or "config|get".
+std::string full_name(std::string_view command, Args args);
 
 class Connection {
  public:
-  Connection(EndpointShared& shared, runtime::Loop& loop, std::unique_ptr<runtime::Stream> stream);
+  // handshakes: of the loop.
+  Connection(EndpointShared& shared, runtime::Loop& loop, std::shared_ptr<http::HandshakeQueue> handshakes,
+             std::unique_ptr<runtime::Stream> stream);
   ~Connection();
 
   // Serves until the client or drain() ends it.
@@ -72,6 +77,7 @@ class Connection {
     pause,     // done, and others are to have their turn on this loop
     batch,     // carry out the batch first, then look at this command again
     transact,  // carry out what MULTI has gathered
+    wait,      // ... for other nodes to hold what is written
     close,     // ... after what is written has been sent
   };
   struct Queued {
@@ -124,6 +130,8 @@ class Connection {
   void on_script(Args args);
   void on_select(Args args);
   void on_unwatch(Args args);
+  Step on_wait(Args args);
+  runtime::Task<void> wait_for_nodes(Args args);
   void on_watch(Args args);
   bool check_password(std::string_view username, std::string_view password);
   void set_authenticated(bool authenticated);
@@ -147,6 +155,7 @@ class Connection {
 
   EndpointShared& shared_;
   runtime::Loop& loop_;
+  http::HandshakeTurn handshake_;
   std::unique_ptr<runtime::Stream> stream_;
   resp::RequestParser parser_;
   resp::Protocol protocol_ = resp::Protocol::resp2;

@@ -90,6 +90,9 @@ void Connection::on_pubsub(Args args) {
   const std::string& cache = shared_.executor.name();
   ReplyWriter out = reply();
   if (iequals(args[1], "CHANNELS")) {
+    if (args.size() > 3)
+      return out.error("ERR unknown subcommand or wrong number of arguments for '" + shown(args[1]) +
+                       "'. Try PUBSUB HELP.");
     std::vector<std::string> channels = shared_.pubsub.channels(cache);
     size_t steps = Keyspace::kMaxSteps;
     if (args.size() > 2)

@@ -14,6 +14,7 @@ using resp::Protocol;
 using resp::ReplyWriter;
 
 constexpr size_t kMaxClientName = 256;
+constexpr Duration kLongestWait = 1min;  // of WAIT, also where the client says for ever
 constexpr std::string_view kWrongPassword = "WRONGPASS invalid username-password pair or user is disabled.";
 constexpr std::string_view kBadName =
     "ERR Client names cannot contain spaces, newlines or special characters.";
@@ -86,6 +87,12 @@ std::string subcommand_error(std::string_view container, Args args) {
   return unknown_subcommand(container, args[1]);
 }
 
+std::string full_name(std::string_view command, Args args) {
+  std::string name(command);
+  if (args.size() > 1 && !subcommands_of(command).empty()) name += "|" + lower(std::string(args[1]));
+  return name;
+}
+
 Connection::Step Connection::on_connection_command(const Command& command, Args args) {
   struct Named {
     std::string_view name;
@@ -119,6 +126,7 @@ Connection::Step Connection::on_connection_command(const Command& command, Args 
     reply().error("ERR EXEC without MULTI");
     return Step::done;
   }
+  if (command.name == "wait") return on_wait(args);
   if (command.name == "quit") {
     reply().simple("OK");
     return Step::close;
@@ -155,6 +163,35 @@ void Connection::on_unwatch(Args) {
   watched_.clear();
   queued_bytes_ = 0;
   reply().simple("OK");
+}
+
+Connection::Step Connection::on_wait(Args args) {
+  const auto wanted = parse_number(args[1]), timeout = parse_number(args[2]);
+  std::string_view error;
+  if (in_multi_) {
+    error = "ERR WAIT inside MULTI is not allowed";
+  } else if (!wanted) {
+    error = "ERR value is not an integer or out of range";
+  } else if (!timeout) {
+    error = "ERR timeout is not an integer or out of range";
+  } else if (*timeout < 0) {
+    error = "ERR timeout is negative";
+  }
+  if (error.empty()) return Step::wait;
+  reply().error(error);
+  return Step::done;
+}
+
+// Nobody hears meanwhile that the client has left.
+runtime::Task<void> Connection::wait_for_nodes(Args args) {
+  const auto wanted = static_cast<size_t>(std::max<int64_t>(0, *parse_number(args[1])));
+  const int64_t timeout = *parse_number(args[2]);
+  const Duration patience =
+      timeout == 0 || timeout > kLongestWait / 1ms ? kLongestWait : std::chrono::milliseconds(timeout);
+  co_await flush();
+  const size_t have =
+      co_await shared_.executor.held_by_others(loop_, wanted, loop_.now() + patience, stop_.get_token());
+  reply().integer(static_cast<int64_t>(have));
 }
 
 void Connection::on_watch(Args args) {

@@ -23,8 +23,9 @@ runtime::Task<void> EndpointLoop::serve(std::unique_ptr<runtime::Listener> liste
                                       : static_cast<size_t>(std::count_if(
                                             connections_.begin(), connections_.end(),
                                             [](const Connection* each) { return !each->authenticated(); }));
-    if (connections_.size() >= max_connections_ ||
-        (guarded && 2 * strangers >= std::max<size_t>(2, max_connections_))) {
+    const bool is_full = connections_.size() >= max_connections_ ||
+                         (guarded && 2 * strangers >= std::max<size_t>(2, max_connections_));
+    if (is_full && !handshakes_->drop_oldest()) {
       ++shared_.clients.rejected;
       shared_.log.debug("connection refused: too many are open");
       continue;
@@ -35,7 +36,7 @@ runtime::Task<void> EndpointLoop::serve(std::unique_ptr<runtime::Listener> liste
 }
 
 runtime::Task<void> EndpointLoop::run(std::unique_ptr<runtime::Stream> stream) {
-  Connection connection(shared_, loop_, std::move(stream));
+  Connection connection(shared_, loop_, handshakes_, std::move(stream));
   connections_.insert(&connection);
   co_await connection.run();
   connections_.erase(&connection);

@@ -29,6 +29,7 @@ class EndpointLoop {
   EndpointShared& shared_;
   runtime::Loop& loop_;
   const size_t max_connections_;
+  std::shared_ptr<http::HandshakeQueue> handshakes_ = std::make_shared<http::HandshakeQueue>(loop_);
   runtime::Listener* listener_ = nullptr;
   std::set<Connection*> connections_;
   std::stop_source all_gone_;

@@ -20,6 +20,8 @@ constexpr size_t kMaxName = 128;
 // For a home to answer, for its writes to arrive here, and for acknowledgements: well above a round trip to
 // the other side of the world, and below the patience of clients.
 constexpr Duration kPatience = 3s;
+// Between two looks at who holds what: twice as long each time.
+constexpr Duration kFirstLook = 1ms, kLastLook = 64ms;
 
 // Of one part of a batch, in memory; and of one that another member answers, with what else is in its answer.
 constexpr size_t kMaxReplies = 32 << 20;
@@ -399,6 +401,25 @@ runtime::Task<Result<Replies>> Executor::run(runtime::Loop& here, Batch batch, r
                      stop);
   };
   co_return co_await runtime::run_on<Result<Replies>>(here, cache_.loop(), make);
+}
+
+runtime::Task<size_t> Executor::held_by_others(runtime::Loop& here, size_t wanted, MonoTime deadline,
+                                               std::stop_token stop) {
+  struct Ask {
+    static runtime::Task<size_t> run(ReplicatedCache& cache, size_t wanted, MonoTime deadline,
+                                     std::stop_token stop) {
+      const std::vector<Dot> ends = cache.ends();
+      for (Duration pause = kFirstLook;; pause = std::min(2 * pause, kLastLook)) {
+        const size_t have = cache.held_by_others(ends);
+        const MonoTime now = cache.loop().now();
+        // Stop is requested on another loop, which must not end a sleep of this one.
+        if (have >= wanted || now >= deadline || stop.stop_requested()) co_return have;
+        co_await runtime::sleep_until(cache.loop(), std::min(now + pause, deadline));
+      }
+    }
+  };
+  auto make = [this, wanted, deadline, stop] { return Ask::run(cache_, wanted, deadline, stop); };
+  co_return co_await runtime::run_on<size_t>(here, cache_.loop(), make);
 }
 
 }  // namespace kith::cache

@@ -85,6 +85,11 @@ class Executor {
   runtime::Task<Result<Replies>> run(runtime::Loop& here, Batch batch, resp::Protocol protocol, bool together,
                                      std::stop_token stop);
 
+  // How many other nodes hold all that is known here now: as soon as there are so many, or what there is at
+  // the deadline or when stop is requested.
+  runtime::Task<size_t> held_by_others(runtime::Loop& here, size_t wanted, MonoTime deadline,
+                                       std::stop_token stop);
+
   // Whether this node has what the others had when it came.
   bool ready() const { return cache_.ready(); }
   const std::string& name() const { return name_; }

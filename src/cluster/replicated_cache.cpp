@@ -1,5 +1,7 @@
 #include "cluster/replicated_cache.h"
 
+#include <algorithm>
+
 #include "base/codec.h"
 #include "cluster/cluster.h"
 
@@ -56,6 +58,16 @@ std::vector<Dot> ReplicatedCache::known() const {
   return out;
 }
 
+std::vector<Dot> ReplicatedCache::ends() const {
+  std::vector<Dot> out = known();
+  out.push_back({cluster_.self_, cluster_.replication_.own_seq()});
+  for (const auto& [origin, coverage] : cluster_.replication_.applied()) {
+    const auto* record = cluster_.membership_.member(origin.node);
+    if (record != nullptr && record->replica() == origin) out.push_back({origin, coverage.prefix()});
+  }
+  return out;
+}
+
 NodeId ReplicatedCache::self() const { return cluster_.self_.node; }
 
 // Rendezvous hashing (Thaler and Ravishankar, 1998): when a member comes or goes, only its own keys move.
@@ -85,8 +97,15 @@ runtime::Task<bool> ReplicatedCache::reached(Dot position, AckLevel level, MonoT
   co_return co_await cluster_.wait_acks(position.seq, level, deadline);
 }
 
-size_t ReplicatedCache::held_by_others(const Dot& position) const {
-  return cluster_.replication_.acked_by(position.seq);
+size_t ReplicatedCache::held_by_others(const std::vector<Dot>& writes) const {
+  std::vector<NodeId> have = others();
+  for (const Dot& write : writes) {
+    const std::vector<NodeId> holders = cluster_.replication_.holders(write);
+    std::erase_if(have, [&](const NodeId& node) {
+      return std::find(holders.begin(), holders.end(), node) == holders.end();
+    });
+  }
+  return have.size();
 }
 
 runtime::Task<bool> ReplicatedCache::applied(Dot position, MonoTime deadline) {

@@ -56,8 +56,10 @@ class ReplicatedCache {
 
   // False when it was not at the level at the deadline. Of a write of this node.
   runtime::Task<bool> reached(Dot position, AckLevel level, MonoTime deadline);
-  // How many other members are known to have it.
-  size_t held_by_others(const Dot& position) const;
+  // The ends of the logs of all members, and of others that have moved lately.
+  std::vector<Dot> ends() const;
+  // How many other members have told that they hold all of these.
+  size_t held_by_others(const std::vector<Dot>& writes) const;
   // False when it was not applied here by the deadline.
   runtime::Task<bool> applied(Dot position, MonoTime deadline);
 

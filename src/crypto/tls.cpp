@@ -138,6 +138,12 @@ std::optional<std::string_view> asked_name(SSL* ssl) {
 // depends on it.
 int choose_context(SSL* ssl, int* alert, void*) {
   TlsHooks& hooks = hooks_of(ssl);
+  if (hooks.handshake) {
+    const bool answers = hooks.handshake->answers;
+    hooks.handshake->paused = !answers;
+    hooks.handshake->greeted = answers;
+    if (!answers) return SSL_CLIENT_HELLO_RETRY;  // OpenSSL asks again when it is called again
+  }
   const auto name = asked_name(ssl);
   const TlsContext* chosen = name ? hooks.context->find(*name) : nullptr;
   if (chosen == nullptr) {
@@ -278,20 +284,32 @@ void TlsEngine::feed(ByteView ciphertext) { state_->wire.feed(ciphertext); }
 MutableByteView TlsEngine::input_room() { return state_->wire.room(); }
 void TlsEngine::commit_input(size_t bytes) { state_->wire.commit(bytes); }
 
+bool TlsEngine::has_greeting() const {
+  constexpr size_t kHead = 5, kMost = 16 << 10;  // of a record (RFC 8446 section 5.1)
+  constexpr uint8_t kHandshake = 22, kVersion = 3;
+  const ByteView input = state_->wire.input();
+  if (input.size() < kHead) return false;
+  if (input[0] != kHandshake || input[1] != kVersion) return true;
+  const size_t size = static_cast<size_t>(input[3]) << 8 | input[4];
+  return size > kMost || input.size() >= kHead + size;
+}
+
 bool TlsEngine::has_input() const {
-  return state_->wire.has_input() || SSL_has_pending(state_->ssl.get()) == 1;
+  return !state_->wire.input().empty() || SSL_has_pending(state_->ssl.get()) == 1;
 }
 
 void TlsEngine::rest() { state_->wire.rest(); }
 
-Result<bool> TlsEngine::handshake() {
+Result<bool> TlsEngine::handshake(bool answers) {
   State& state = *state_;
   if (state.failed) return Error(Code::closed, "tls handshake has failed before", Side::peer);
   if (state.done) return true;
+  state.hooks.handshake->answers = answers;
   ERR_clear_error();
   const int outcome = SSL_do_handshake(state.ssl.get());
   if (outcome != 1) {
-    if (SSL_get_error(state.ssl.get(), outcome) == SSL_ERROR_WANT_READ) return false;
+    const int reason = SSL_get_error(state.ssl.get(), outcome);
+    if (reason == SSL_ERROR_WANT_READ || reason == SSL_ERROR_WANT_CLIENT_HELLO_CB) return false;
     return state.fail("handshake");
   }
   // With a PSK context nothing but the PSK may have authenticated the other side.
@@ -302,6 +320,20 @@ Result<bool> TlsEngine::handshake() {
 }
 
 bool TlsEngine::handshake_done() const { return state_->done; }
+
+bool TlsEngine::is_paused() const {
+  const auto& handshake = state_->hooks.handshake;
+  return handshake && handshake->paused;
+}
+
+bool TlsEngine::has_work() const {
+  const auto& handshake = state_->hooks.handshake;
+  if (!handshake) return false;
+  const SSL* ssl = state_->ssl.get();
+  const bool asks_for_certificate = (SSL_get_verify_mode(ssl) & SSL_VERIFY_PEER) != 0;
+  return handshake->paused ||
+         (handshake->greeted && (asks_for_certificate || SSL_version(ssl) < TLS1_3_VERSION));
+}
 
 Result<size_t> TlsEngine::read(MutableByteView out) {
   State& state = *state_;

@@ -116,10 +116,18 @@ class TlsEngine {
   void commit_input(size_t bytes);
   bool has_input() const;  // that read() has not made anything of yet
   void rest();             // gives back memory that the next input needs again; for a connection that waits
+  // Server, before the first handshake(), which needs much memory: whether a whole record has come, or what
+  // cannot become one.
+  bool has_greeting() const;
   // Drives the handshake as far as the input allows. True when complete. A failure is final; output
-  // (the alert) may still have to be sent.
-  Result<bool> handshake();
+  // (the alert) may still have to be sent. answers: false lets a server stop before the work of answering a
+  // greeting; is_paused() is then true. After a HelloRetryRequest there is a second greeting.
+  Result<bool> handshake(bool answers = true);
   bool handshake_done() const;
+  bool is_paused() const;
+  // Whether the next handshake() may do work that asks for a turn (signatures, key exchange): it answers a
+  // greeting, or looks at a client's certificate, or is of TLS 1.2, where the key exchange comes last.
+  bool has_work() const;
   // Plaintext into out; 0 = nothing yet. closed after the other side's close_notify.
   Result<size_t> read(MutableByteView out);
   // Encrypts all of it into the output. Only after the handshake.

@@ -21,7 +21,7 @@ class TlsBytes {
   void feed(ByteView input);
   MutableByteView room();  // for more input, of which commit() says how much has come
   void commit(size_t bytes) { input_.commit(bytes); }
-  bool has_input() const { return !input_.empty(); }
+  ByteView input() const { return input_.view(); }
   // Gives the memory back that was needed for input. Nothing is lost.
   void rest() { input_.release(); }
 

@@ -57,6 +57,9 @@ struct TlsHooks {
     std::optional<PskOffer> offer;  // PSK client
     PskLookup* lookup = nullptr;    // PSK server
     std::string protocols;          // for ALPN: each with its length before it
+    bool answers = false;           // see TlsEngine::handshake
+    bool paused = false;            // a greeting waits to be answered
+    bool greeted = false;           // one was answered
   };
   std::unique_ptr<Handshake> handshake = std::make_unique<Handshake>();  // null when it is over
   const TlsContext* context;  // that the connection is made with; a server's is found by name

@@ -40,6 +40,7 @@ struct ServerShared {
   size_t in_flight = 0;
   boost::intrusive::list<WaitingPlace, boost::intrusive::constant_time_size<false>> waiting{};
   std::shared_ptr<Flusher> flusher = std::make_shared<Flusher>();
+  std::shared_ptr<HandshakeQueue> handshakes = std::make_shared<HandshakeQueue>(ports.loop);
   std::string date{};  // of date_second
   int64_t date_second = -1;
 

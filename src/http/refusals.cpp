@@ -16,6 +16,11 @@ void Refusals::note_client(const IpAddress& client) {
   tell_soon();
 }
 
+void Refusals::note_handshake() {
+  ++late_handshakes_;
+  tell_soon();
+}
+
 void Refusals::tell_soon() {
   if (!next_) tell();
 }
@@ -23,7 +28,7 @@ void Refusals::tell_soon() {
 void Refusals::tell() {
   next_.reset();
   const size_t full = std::exchange(waiting_closed_, 0), refused = std::exchange(refused_, 0);
-  const size_t of_client = std::exchange(refused_to_client_, 0);
+  const size_t of_client = std::exchange(refused_to_client_, 0), late = std::exchange(late_handshakes_, 0);
   if (full + refused > 0)
     log_.warn("http.limits.connections is reached",
               {{"closed_while_waiting", full}, {"refused", refused}, {"within_seconds", kRefusalsTold / 1s}});
@@ -31,7 +36,10 @@ void Refusals::tell() {
     log_.warn(
         "http.limits.connectionsPerClient is reached",
         {{"client_ip", client_.text()}, {"refused", of_client}, {"within_seconds", kRefusalsTold / 1s}});
-  if (full + refused + of_client > 0) next_ = loop_.call_after(kRefusalsTold, [this] { tell(); });
+  if (late > 0)
+    log_.warn("more TLS handshakes than this node can make",
+              {{"given_up", late}, {"within_seconds", kRefusalsTold / 1s}});
+  if (full + refused + of_client + late > 0) next_ = loop_.call_after(kRefusalsTold, [this] { tell(); });
 }
 
 }  // namespace kith::http

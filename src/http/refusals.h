@@ -13,6 +13,7 @@ class Refusals {
   Refusals(runtime::Loop& loop, Log log) : loop_(loop), log_(std::move(log)) {}
   void note_full(bool made_room);
   void note_client(const IpAddress& client);
+  void note_handshake();  // whose turn did not come in time
 
  private:
   void tell_soon();
@@ -20,7 +21,7 @@ class Refusals {
 
   runtime::Loop& loop_;
   const Log log_;
-  size_t waiting_closed_ = 0, refused_ = 0, refused_to_client_ = 0;
+  size_t waiting_closed_ = 0, refused_ = 0, refused_to_client_ = 0, late_handshakes_ = 0;
   IpAddress client_;  // the last of those
   runtime::Timer next_;
 };

@@ -104,8 +104,12 @@ runtime::Task<bool> ServerConnection::secure() {
   if (!peer_.options->http2) protocols.erase(protocols.begin());
   peer_.profiles = shared_.tls.get();
   peer_.demand = shared_.tls->demand();
+  HandshakeTurn turn(shared_.handshakes);
+  handshake_ = &turn;
   auto secured =
-      co_await tls_accept(std::move(peer_.stream), shared_.tls->get(), deadline, std::move(protocols));
+      co_await tls_accept(std::move(peer_.stream), shared_.tls->get(), deadline, turn, std::move(protocols));
+  handshake_ = nullptr;
+  if (turn.was_late()) shared_.refusals.note_handshake();
   if (!secured) {
     raw_ = nullptr;
     shared_.log.debug("TLS handshake failed",
@@ -123,13 +127,21 @@ runtime::Task<bool> ServerConnection::secure() {
 void ServerConnection::drain() {
   if (protocol_) return protocol_->drain();
   first_word_ = shared_.ports.loop.call_after(kFirstWord, [this] {
-    if (!protocol_ && raw_ != nullptr) raw_->close();
+    if (!protocol_) hang_up();
   });
 }
 
 void ServerConnection::abort() {
   if (protocol_) {
     protocol_->abort();
+  } else {
+    hang_up();
+  }
+}
+
+void ServerConnection::hang_up() {
+  if (handshake_ != nullptr && handshake_->is_under_way()) {
+    handshake_->give_up();
   } else if (raw_ != nullptr) {
     raw_->close();
   }

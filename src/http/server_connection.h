@@ -23,12 +23,14 @@ class ServerConnection final : private WaitingPlace {
   bool enter();  // among those of its client
   runtime::Task<bool> secure();
 
+  void hang_up();  // before there is a protocol
   void make_room() override { abort(); }
 
   ServerShared& shared_;
   std::optional<ClientConnections::Place> among_client_;
   ServerPeer peer_;
   runtime::Stream* raw_;                // the stream under TLS; null when the handshake failed
+  HandshakeTurn* handshake_ = nullptr;  // while there is one
   std::unique_ptr<Protocol> protocol_;  // null before the handshake is over
   bool http2_ = false;                  // the client chose it in the handshake
   runtime::Timer first_word_;

@@ -14,15 +14,21 @@ class EngineStream final : public TlsStream {
   EngineStream(std::unique_ptr<runtime::Stream> inner, crypto::TlsEngine engine)
       : inner_(std::move(inner)), engine_(std::move(engine)) {}
 
-  runtime::Task<Result<void>> handshake(MonoTime deadline) {
+  // turn: null for a client.
+  runtime::Task<Result<void>> handshake(MonoTime deadline, HandshakeTurn* turn) {
+    bool is_greeted = turn == nullptr;
+    while (!is_greeted && !engine_.has_greeting()) KITH_CO_TRY_VOID(co_await fill_more(deadline));
     for (;;) {
-      auto done = engine_.handshake();
+      const bool waits = !is_greeted || (turn != nullptr && engine_.has_work());
+      if (waits) KITH_CO_TRY_VOID(co_await turn->wait(!is_greeted || engine_.is_paused(), deadline));
+      auto done = engine_.handshake(waits);
+      is_greeted = true;
+      if (engine_.is_paused()) continue;
       auto sent = co_await flush(deadline);  // the alert too
       if (!done) co_return std::move(done).error();
       if (!sent) co_return sent;
       if (*done) co_return Result<void>();
-      KITH_CO_TRY(bool more, co_await fill(deadline));
-      if (!more) co_return Error(Code::reset, "the stream ended in the TLS handshake");
+      KITH_CO_TRY_VOID(co_await fill_more(deadline));
     }
   }
 
@@ -67,9 +73,9 @@ class EngineStream final : public TlsStream {
 
   bool is_writable() override { return !flushing_ && inner_->is_writable(); }
   runtime::Task<Result<void>> until_writable(MonoTime deadline) override {
-    co_await take_turn();
+    co_await begin_write();
     auto ready = co_await inner_->until_writable(deadline);
-    end_turn();
+    end_write();
     co_return ready;
   }
 
@@ -115,7 +121,7 @@ class EngineStream final : public TlsStream {
 
   // Sends all output.
   runtime::Task<Result<void>> flush(MonoTime deadline) {
-    if (flushing_) co_await take_turn();
+    if (flushing_) co_await begin_write();
     Result<void> sent;
     flushing_ = true;
     while (sent && engine_.has_output()) {
@@ -123,12 +129,12 @@ class EngineStream final : public TlsStream {
       const ByteView piece = output;
       sent = co_await inner_->write(std::span(&piece, 1), deadline);
     }
-    end_turn();
+    end_write();
     co_return sent;
   }
 
   // One writes at a time: a read may have to answer while a write is under way.
-  runtime::Task<void> take_turn() {
+  runtime::Task<void> begin_write() {
     while (flushing_) {
       runtime::OneShot<bool> turn;
       waiting_.push_back(&turn);
@@ -136,7 +142,7 @@ class EngineStream final : public TlsStream {
     }
     flushing_ = true;
   }
-  void end_turn() {
+  void end_write() {
     flushing_ = false;
     std::vector<runtime::OneShot<bool>*> woken = std::exchange(waiting_, {});
     for (runtime::OneShot<bool>* turn : woken) turn->set(true);
@@ -149,6 +155,12 @@ class EngineStream final : public TlsStream {
     co_return n > 0;
   }
 
+  runtime::Task<Result<void>> fill_more(MonoTime deadline) {
+    KITH_CO_TRY(bool more, co_await fill(deadline));
+    if (!more) co_return Error(Code::reset, "the stream ended in the TLS handshake");
+    co_return Result<void>();
+  }
+
   std::unique_ptr<runtime::Stream> inner_;
   crypto::TlsEngine engine_;
   bool flushing_ = false;
@@ -157,11 +169,17 @@ class EngineStream final : public TlsStream {
   std::vector<runtime::OneShot<bool>*> waiting_;  // at most a reader and a writer
 };
 
+struct UnderWay {
+  HandshakeTurn& turn;
+  ~UnderWay() { turn.finish(); }
+};
+
 runtime::Task<Result<std::unique_ptr<TlsStream>>> begin(std::unique_ptr<runtime::Stream> inner,
-                                                        Result<crypto::TlsEngine> engine, MonoTime deadline) {
+                                                        Result<crypto::TlsEngine> engine, MonoTime deadline,
+                                                        HandshakeTurn* turn) {
   if (!engine) co_return std::move(engine).error();
   auto stream = std::make_unique<EngineStream>(std::move(inner), std::move(*engine));
-  KITH_CO_TRY_VOID(co_await stream->handshake(deadline));
+  KITH_CO_TRY_VOID(co_await stream->handshake(deadline, turn));
   co_return std::unique_ptr<TlsStream>(std::move(stream));
 }
 
@@ -169,15 +187,19 @@ runtime::Task<Result<std::unique_ptr<TlsStream>>> begin(std::unique_ptr<runtime:
 
 runtime::Task<Result<std::unique_ptr<TlsStream>>> tls_accept(
     std::unique_ptr<runtime::Stream> inner, std::shared_ptr<const crypto::TlsContext> context,
-    MonoTime deadline, std::vector<std::string_view> protocols) {
-  return begin(std::move(inner), crypto::TlsEngine::server(std::move(context), protocols), deadline);
+    MonoTime deadline, HandshakeTurn& turn, std::vector<std::string_view> protocols) {
+  turn.begin(*inner);
+  const UnderWay until_the_end{turn};
+  KITH_CO_TRY_VOID(co_await inner->until_readable(deadline));  // who says nothing needs no engine
+  auto engine = crypto::TlsEngine::server(std::move(context), protocols);
+  co_return co_await begin(std::move(inner), std::move(engine), deadline, &turn);
 }
 
 runtime::Task<Result<std::unique_ptr<TlsStream>>> tls_connect(
     std::unique_ptr<runtime::Stream> inner, std::shared_ptr<const crypto::TlsContext> context,
     std::string server_name, MonoTime deadline, std::vector<std::string_view> protocols) {
   return begin(std::move(inner), crypto::TlsEngine::client(std::move(context), server_name, protocols),
-               deadline);
+               deadline, nullptr);
 }
 
 }  // namespace kith::http

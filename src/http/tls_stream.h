@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "crypto/tls.h"
-#include "runtime/ports.h"
+#include "http/handshake_queue.h"
 
 namespace kith::http {
 
@@ -21,10 +21,10 @@ class TlsStream : public runtime::Stream {
 // Both complete the handshake within the deadline. The inner stream is owned by the result. Failures:
 // those of the stream, and protocol or unauthenticated from TLS; the alert was sent. An end of the inner
 // stream without the other side's close_notify is Code::reset, since the data may have been cut.
-// protocols: for ALPN, see TlsEngine::client.
+// protocols: for ALPN, see TlsEngine::client. turn: of this handshake; outlives the call.
 runtime::Task<Result<std::unique_ptr<TlsStream>>> tls_accept(
     std::unique_ptr<runtime::Stream> inner, std::shared_ptr<const crypto::TlsContext> context,
-    MonoTime deadline, std::vector<std::string_view> protocols = {});
+    MonoTime deadline, HandshakeTurn& turn, std::vector<std::string_view> protocols = {});
 runtime::Task<Result<std::unique_ptr<TlsStream>>> tls_connect(
     std::unique_ptr<runtime::Stream> inner, std::shared_ptr<const crypto::TlsContext> context,
     std::string server_name, MonoTime deadline, std::vector<std::string_view> protocols = {});

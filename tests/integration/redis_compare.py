@@ -82,8 +82,10 @@ class Side:
             return raw
         if isinstance(value, Error):
             return raw
-        if name in ("TTL", "PTTL") and value >= 0:
-            return ("left", value if name == "TTL" else value / 1000)
+        if name in ("TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME") and value >= 0:
+            return ("left", value / 1000 if name.startswith("P") else value)
+        if name == "RANDOMKEY":
+            return ("key", raw if value is None else raw[:1])
         if name == "HELLO":
             told = value if isinstance(value, dict) else dict(zip(value[::2], value[1::2]))
             return ("hello", raw[:2], sorted(told), told.get(b"proto"))

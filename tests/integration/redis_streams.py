@@ -3,6 +3,7 @@
 No key comes to its end while a stream runs, for the servers would not see it at the same command: what has an end has
 it far away, or in the past. No two ends are near each other, so that GT and LT decide the same way.
 """
+import hashlib
 import random
 import time
 
@@ -10,6 +11,9 @@ from harness import resp
 
 OTHER_TYPES = ("HSET", "HGET", "LPUSH", "LRANGE", "SADD", "SMEMBERS", "ZADD", "XADD", "GEOADD", "PFADD")
 LARGEST, SMALLEST = 2**63 - 1, -2**63
+# Locks as redis.io has them, of those that the endpoint knows.
+RELEASE = 'if redis.call("get",KEYS[1]) == ARGV[1] then return redis.call("del",KEYS[1]) else return 0 end'
+RENEW = 'if redis.call("get",KEYS[1]) == ARGV[1] then return redis.call("pexpire",KEYS[1],ARGV[2]) else return 0 end'
 NO_NUMBERS = ["x", "", "1.5", " 1", "1 ", "+1", "01", "-0", "0x10", "1e3", "-", "9" * 30, LARGEST + 1, SMALLEST - 1]
 
 
@@ -49,7 +53,7 @@ class Stream:
         self.makers = [(getattr(self, name), weight) for name, weight in (
             ("get", 6), ("set", 14), ("set_older", 5), ("many", 7), ("count", 9), ("append", 5), ("expire", 12),
             ("live", 8), ("getex", 6), ("scan", 3), ("keys", 3), ("flush", 0.5), ("transaction", 6), ("connection", 4), ("hello", 2),
-            ("login", 2), ("client", 3), ("messages", 2), ("nothing", 3), ("server", 1))]
+            ("login", 2), ("client", 3), ("messages", 2), ("nothing", 3), ("server", 1), ("part", 4), ("lock", 4))]
 
     def commands(self, count):
         made = []
@@ -66,7 +70,7 @@ class Stream:
     def sent(self, words):
         """Sometimes in another case, with words too few or too many at its end, or inline."""
         words = [str(word) if not isinstance(word, bytes) else word for word in words]
-        change = self.random.random() if words[0] != "COMMAND" else 1
+        change = self.random.random() if words[0] not in ("COMMAND", "DBSIZE", "EVAL", "EVALSHA") else 1
         if change < 0.04 and len(words) > 1:
             words = words[:self.random.randrange(1, len(words))]
         elif change < 0.08:
@@ -160,12 +164,13 @@ class Stream:
 
     def set_older(self):
         name, unit = self.random.choice([("SETEX", "EX"), ("PSETEX", "PX")])
-        yield self.random.choice([["SETNX", self.key(), self.value()], [name, self.key(), self.end(unit), self.value()]])
+        yield self.random.choice([["SETNX", self.key(), self.value()], ["GETSET", self.key(), self.value()],
+                                  [name, self.key(), self.end(unit), self.value()]])
 
     def many(self):
         keys = [self.key() for _ in range(self.random.randint(1, 4))]
         yield self.random.choice([["MSET", *(word for key in keys for word in (key, self.value()))],
-                                  [self.option("MGET", "DEL", "UNLINK", "EXISTS"), *keys]])
+                                  [self.option("MGET", "DEL", "UNLINK", "EXISTS", "TOUCH"), *keys]])
 
     def count(self):
         yield self.random.choice([[self.option("INCR", "DECR"), self.key()],
@@ -176,15 +181,27 @@ class Stream:
         yield ["APPEND", key, self.value()]
         yield ["GET", key]
 
+    def part(self):
+        yield [self.option("GETRANGE", "SUBSTR"), self.key(), self.number(), self.number()]
+
+    def lock(self):
+        key, token = self.key(), self.value()
+        yield ["SET", key, self.random.choice([token, token, "other"]), *self.pick("", "", "NX")]
+        script, *more = self.random.choice([[RELEASE], [RENEW, 10**8]])
+        by_name = ["EVALSHA", self.option(hashlib.sha1(script.encode()).hexdigest())]
+        yield [*self.random.choice([["EVAL", script], by_name]), 1, key, token, *more]
+        yield self.random.choice([["SCRIPT", "EXISTS", by_name[1], "x"], ["SCRIPT", "LOAD", script], ["GET", key],
+                                  ["EVALSHA", "0" * 40, 1, key, token], self.pick("SCRIPT", "SCRIPT FOO")])
+
     def expire(self):
         options = [self.option("NX", "XX", "GT", "LT") for _ in range(self.random.choice([0, 0, 1, 1, 2]))]
         if self.random.random() < 0.05:
             options.append("FOO")
-        name, unit = self.random.choice([("EXPIRE", "EX"), ("PEXPIRE", "PX"), ("EXPIREAT", "EXAT")])
+        name, unit = self.random.choice([("EXPIRE", "EX"), ("PEXPIRE", "PX"), ("EXPIREAT", "EXAT"), ("PEXPIREAT", "PXAT")])
         yield [name, self.key(), self.end(unit, compared=bool(options)), *options]
 
     def live(self):
-        yield [self.option("TTL", "PTTL", "TTL", "PERSIST"), self.key()]
+        yield [self.option("TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME", "PERSIST"), self.key()]
 
     def getex(self):
         kind = self.random.random()
@@ -204,7 +221,7 @@ class Stream:
 
     def keys(self):
         # Redis counts keys whose end was set in the past until it has looked at them, so DBSIZE is only refused here.
-        yield self.random.choice([["KEYS", self.pattern()], ["DBSIZE", "x"]])
+        yield self.random.choice([["KEYS", self.pattern()], ["RANDOMKEY"], ["DBSIZE", "x"]])
 
     def flush(self):
         yield [self.option("FLUSHDB", "FLUSHALL"), *self.pick("", "", "ASYNC", "sync", "x", "ASYNC SYNC")]
@@ -270,4 +287,6 @@ class Stream:
                                   ["NOSUCH", *("abcdefghijklmnopqrstuvwxyz"[place:] for place in range(8))]])
 
     def server(self):
-        yield self.pick("INFO", "INFO server", "INFO nosuch", "COMMAND", "CONFIG", "CONFIG GET", "CONFIG FOO")
+        yield self.pick("INFO", "INFO server", "INFO nosuch", "COMMAND", "CONFIG", "CONFIG GET", "CONFIG FOO",
+                        "PUBSUB", "PUBSUB FOO", "PUBSUB NUMSUB", "PUBSUB NUMSUB nobody", "PUBSUB CHANNELS nobody*",
+                        "WAIT -1 x", "WAIT x 1", "WAIT 0 x", "WAIT 0 -1")

@@ -173,6 +173,14 @@ class Connections(RedisTest):
         self.assertEqual(client.raw("GET", self.key("K")), b"$-1\r\n")
         self.talk(client, [("CLIENT GETNAME", None), ("SELECT 7", "OK"), ("GET K", b"seven")])
 
+    def test_wait_tells_how_many_other_nodes_have_what_was_written(self):
+        self.both([
+            ("SET K 1", "OK"), ("WAIT 2 10000", 2), ("INCR K", 2), ("WAIT 2 0", 2), ("WAIT 3 50", 2),
+            ("WAIT", arity("wait")), ("WAIT 1 -1", "-ERR timeout is negative"), ("MULTI", "OK"),
+            ("WAIT 0 1", "-ERR WAIT inside MULTI is not allowed"), ("DISCARD", "OK")])
+        for client in self.clients():
+            self.talk(client, [("GET K", b"2")])
+
     def test_clients_have_names_and_numbers(self):
         unknown = "-ERR unknown subcommand 'FOO'. Try CLIENT HELP."
         self.both([

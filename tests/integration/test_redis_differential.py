@@ -4,7 +4,7 @@ import os
 
 import redis_compare
 import redis_streams
-from harness import redis
+from harness import redis, resp
 from redis_scene import PASSWORD, RedisTest
 
 COMMANDS = 1200
@@ -20,6 +20,10 @@ class Differential(RedisTest):
     def setUpClass(cls):
         super().setUpClass()
         cls.redis = redis.Server(cls.run_, PASSWORD, without=redis_streams.OTHER_TYPES)
+        for address in (cls.redis.address, cls.cluster.nodes[0].redis):
+            with resp.Client(address, PASSWORD) as client:
+                for script in (redis_streams.RELEASE, redis_streams.RENEW):
+                    client.ok("SCRIPT", "LOAD", script)
 
     def compare(self, protocol):
         addresses = (self.redis.address, self.cluster.nodes[0].redis)

@@ -19,11 +19,6 @@ from harness.testing import ProcessTest, SharedClusterTest, seen_headers
 COOKIE = "kith_session"
 
 
-def resident_bytes(pid):
-    with open(f"/proc/{pid}/status") as status:
-        return next(int(line.split()[1]) * 1024 for line in status if line.startswith("VmRSS:"))
-
-
 def with_a_dead_application(config, _):
     config["apps"].append({"name": "dead", "type": "proxy", "routePatterns": ["/dead"],
                            "upstream": "http://127.0.0.1:9",
@@ -73,7 +68,7 @@ class Passing(SharedClusterTest):
 
     def test_large_bodies_stream_both_ways_without_filling_the_memory(self):
         size = 96 << 20
-        before = resident_bytes(self.cluster.a.process.pid)
+        before = self.cluster.a.process.resident_bytes()
         peak = 0
         connection = http.client.HTTPConnection(*self.cluster.a.address, timeout=60)
         digest = hashlib.sha256()
@@ -82,7 +77,7 @@ class Passing(SharedClusterTest):
             nonlocal peak
             for _ in range(size // 65536):
                 digest.update(upstream_module.PATTERN)
-                peak = max(peak, resident_bytes(self.cluster.a.process.pid))
+                peak = max(peak, self.cluster.a.process.resident_bytes())
                 yield upstream_module.PATTERN
         connection.request("POST", "/public/upload", body=pieces(), encode_chunked=True,
                            headers={"Host": "localhost:8080", "Transfer-Encoding": "chunked"})
@@ -96,7 +91,7 @@ class Passing(SharedClusterTest):
         digest = hashlib.sha256()
         while piece := answer.read(1 << 16):
             digest.update(piece)
-            peak = max(peak, resident_bytes(self.cluster.a.process.pid))
+            peak = max(peak, self.cluster.a.process.resident_bytes())
         self.assertEqual(digest.hexdigest(), upstream_module.pattern_sha256(size))
         self.assertLess(peak - before, 48 << 20)
 

@@ -26,11 +26,6 @@ PROXY = """\
     location / {{ proxy_pass http://127.0.0.1:{origin}; }} }}"""
 
 
-def resident_bytes(pid):
-    with open(f"/proc/{pid}/smaps_rollup") as rollup:
-        return 1024 * int(re.search(r"^Rss:\s+(\d+)", rollup.read(), re.M)[1])
-
-
 def head(path, method="GET", more=""):
     return f"{method} {path} HTTP/1.1\r\nHost: {HOST}\r\n{more}\r\n".encode()
 
@@ -109,7 +104,7 @@ class Slow(ProcessTest):
         other = self.run_.ports.next()
         text = PROXY.format(port=other, origin=self.origin_port)
         self.run_.process("other", nginx(self.run_, "other", text, connections=2 * SLOW + 500)).start()
-        before = resident_bytes(self.node.process.pid)  # once: what is freed may stay with the node for the next kind
+        before = self.node.process.resident_bytes()  # once: what is freed may stay with the node for the next kind
         for kind in ("head", "body", "read"):
             count = min(SLOW, files - 500 if kind == "head" else (files - 500) // 2)  # with one to the application
             elsewhere, _ = self.p99_beside(other, count, kind)
@@ -125,7 +120,7 @@ class Slow(ProcessTest):
         self.addCleanup(slow.end)
         time.sleep(3)
         p99 = self.p99()
-        memory = resident_bytes(self.node.process.pid)
+        memory = self.node.process.resident_bytes()
         slow.end()
         return p99, memory
 
@@ -209,9 +204,9 @@ class Slow(ProcessTest):
             return good / 5, (good + other) / 5
         possible = 1000 * limit / milliseconds
         capacity, _ = answered(limit, possible)
-        before = resident_bytes(self.node.process.pid)
+        before = self.node.process.resident_bytes()
         good, offered = answered(10 * limit, 10 * possible)
-        more = resident_bytes(self.node.process.pid) - before
+        more = self.node.process.resident_bytes() - before
         print(f"\n{offered:.0f} requests a second where {capacity:.0f} are possible: {good:.0f} good answers, "
               f"{100 * good / capacity:.0f} %; {more >> 10} KiB more memory")
         self.assertGreater(offered, 9 * capacity, "that was no overload")

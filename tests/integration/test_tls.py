@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import socket
 import ssl
+import time
 
 from harness.process import run_tool, wait_until
 from harness.testing import ProcessTest
@@ -66,6 +67,25 @@ class Tls(ProcessTest):
             self.assertEqual(self.ask(connection, "x.b.test"), 200)
         with self.assertRaisesRegex(ssl.SSLError, "(?i)unrecognized.name"):
             self.connect(node, trusting, "c.test")
+
+    def test_strangers_who_say_little_cost_little_memory(self):
+        def customize(config, _):
+            config["tls"] = {"front": self.certificate("front", "localhost")}
+            config["http"]["tls"] = "front"
+        node = self.listening(self.make_cluster(names=("a",), customize=customize)).a
+        with self.connect(node, self.trusting("front"), "localhost") as connection:
+            self.assertEqual(self.ask(connection, "localhost:8080"), 200)
+        count = 500
+        with contextlib.ExitStack() as strangers:
+            for said in (b"", b"\x16\x03\x01\x10\x00" + bytes(100)):  # nothing; the beginning of a long greeting
+                before = node.process.resident_bytes()
+                for _ in range(count):
+                    strangers.enter_context(socket.create_connection(node.address, 10)).sendall(said)
+                time.sleep(1)
+                each = (node.process.resident_bytes() - before) / count
+                self.assertLess(each, 20 << 10, said[:5])
+            with self.connect(node, self.trusting("front"), "localhost") as connection:
+                self.assertEqual(self.ask(connection, "localhost:8080"), 200)
 
     def test_a_client_of_one_node_goes_on_at_another_without_a_whole_handshake(self):
         def customize(config, _):

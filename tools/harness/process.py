@@ -90,6 +90,10 @@ class Process:
     def pid(self):
         return self._child.pid if self._child else None
 
+    def resident_bytes(self):
+        with open(f"/proc/{self.pid}/smaps_rollup") as rollup:  # `status` counts some pages late
+            return 1024 * next(int(line.split()[1]) for line in rollup if line.startswith("Rss:"))
+
     def alive(self):
         return self._child is not None and self._child.poll() is None
 

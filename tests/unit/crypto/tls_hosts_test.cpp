@@ -127,8 +127,13 @@ class Resumer {
       SSL_do_handshake(ssl.get());
       uint8_t buffer[20000];
       size_t size = 0;
-      if (BIO_read_ex(out, buffer, sizeof buffer, &size) == 1) server.feed({buffer, size});
-      if (!server.handshake()) return std::nullopt;
+      const bool has_said = BIO_read_ex(out, buffer, sizeof buffer, &size) == 1;
+      if (has_said) server.feed({buffer, size});
+      if (has_said || server.is_paused()) {
+        const bool works = server.has_work();
+        turns_ += works ? 1 : 0;
+        if (!server.handshake(works)) return std::nullopt;
+      }
       const auto answer = server.take_output();
       if (!answer.empty()) BIO_write(in, answer.data(), static_cast<int>(answer.size()));
       SSL_read_ex(ssl.get(), buffer, sizeof buffer, &size);  // tickets come behind the handshake
@@ -139,12 +144,31 @@ class Resumer {
                      SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN);  // or its session counts as broken
     return server.resumed();
   }
+  // How often the server had work to do, for all connections.
+  size_t turns() const { return turns_; }
 
  private:
   Owned<SSL_CTX, SSL_CTX_free> ctx_;
   Owned<SSL_SESSION, SSL_SESSION_free> kept_;
   int version_ = TLS1_3_VERSION;
+  size_t turns_ = 0;
 };
+
+TEST_F(TlsHosts, AServerPausesBeforeWorkThatStrangersAskFor) {
+  TlsProfile open = profile_of("DNS:a.test"), asking = open;
+  asking.client_auth = Auth::request;
+  auto turns = [](const TlsProfile& profile, int version) {
+    const Context named = make_named_context({{"a.test", *make_server_context(profile)}}, nullptr);
+    TlsEngine server = *TlsEngine::server(named);
+    Resumer client;
+    client.use(version);
+    EXPECT_EQ(client.connect(std::move(server), "a.test"), false);
+    return client.turns();
+  };
+  EXPECT_EQ(turns(open, TLS1_3_VERSION), 1u);
+  EXPECT_EQ(turns(open, TLS1_2_VERSION), 2u) << "the key exchange comes last";
+  EXPECT_EQ(turns(asking, TLS1_3_VERSION), 2u) << "a certificate may have to be looked at";
+}
 
 class TlsTickets : public TlsHosts {
  protected:

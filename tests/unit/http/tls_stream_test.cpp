@@ -85,6 +85,7 @@ class TlsTest : public testing::TestWithParam<size_t> {
   std::shared_ptr<crypto::TlsSlot> slot;
   std::unique_ptr<Server> server;
   std::unique_ptr<Client> client = make_client(world.ports, {});
+  std::shared_ptr<HandshakeQueue> handshakes = std::make_shared<HandshakeQueue>(world.loop);
   runtime::Scope scope;
 };
 INSTANTIATE_TEST_SUITE_P(Splits, TlsTest, testing::Values(1, 1000, 100'000));
@@ -191,6 +192,37 @@ TEST_P(TlsTest, DrainsAConnectionInItsHandshake) {
   server.reset();
 }
 
+// Signing for them would let whoever connects and leaves keep a node busy, whatever limits.connections says.
+TEST_P(TlsTest, AnswersNoGreetingOnAConnectionThatIsClosed) {
+  auto greet = [&] {
+    auto stream = world.network.dial(at(443));
+    auto engine = *crypto::TlsEngine::client(client_context(authority), "app.test");
+    EXPECT_FALSE(*engine.handshake());
+    stream->send(as_text(engine.take_output()));
+    return stream;
+  };
+  std::vector<std::unique_ptr<FakeStream>> clients;
+  serve(server_context(authority));
+  clients.push_back(greet());
+  world.loop.run();
+  EXPECT_NE(clients.front()->take(), "");
+  ServerOptions options;
+  options.max_connections = 2 * HandshakeQueue::kPerRound;
+  server->change(options);
+  while (clients.size() < 5 * options.max_connections) clients.push_back(greet());
+  world.loop.run();
+  size_t answered = 0, closed = 0;
+  for (auto& each : clients) {
+    const bool spoken_to = !each->take().empty();
+    answered += spoken_to;
+    closed += each->at_end();
+    EXPECT_FALSE(spoken_to && each->at_end());
+  }
+  EXPECT_EQ(server->connections(), options.max_connections);
+  EXPECT_FALSE(clients.front()->at_end()) << "it was there first, and was answered before";
+  EXPECT_EQ(answered + closed, clients.size() - 1);
+}
+
 using Accepted = Result<std::unique_ptr<TlsStream>>;
 runtime::Task<void> keep(runtime::Task<Accepted> task, std::optional<Accepted>& out) {
   out.emplace(co_await std::move(task));
@@ -203,7 +235,8 @@ TEST_P(TlsTest, TellsAnOrderlyEndFromACut) {
     auto [a, b] = FakeStream::pair(world.loop, world.network.options);
     FakeStream* raw = a.get();
     std::optional<Accepted> accepted, connected;
-    scope.spawn(keep(tls_accept(std::move(b), server_side, kNever), accepted));
+    HandshakeTurn turn(handshakes);
+    scope.spawn(keep(tls_accept(std::move(b), server_side, kNever, turn), accepted));
     scope.spawn(keep(tls_connect(std::move(a), client_side, "app.test", kNever), connected));
     world.loop.run();
     ASSERT_TRUE(accepted && *accepted && connected && *connected);
@@ -234,7 +267,8 @@ TEST_P(TlsTest, TellsAnOrderlyEndFromACut) {
 TEST_P(TlsTest, IsNotQuietWhileItHoldsMoreThanWasRead) {
   auto [a, b] = FakeStream::pair(world.loop, world.network.options);
   std::optional<Accepted> accepted, connected;
-  scope.spawn(keep(tls_accept(std::move(b), server_context(authority), kNever), accepted));
+  HandshakeTurn turn(handshakes);
+  scope.spawn(keep(tls_accept(std::move(b), server_context(authority), kNever, turn), accepted));
   scope.spawn(keep(tls_connect(std::move(a), client_context(authority), "app.test", kNever), connected));
   world.loop.run();
   ASSERT_TRUE(accepted && *accepted && connected && *connected);
