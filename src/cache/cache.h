@@ -11,6 +11,7 @@
 #include "base/node.h"
 #include "base/result.h"
 #include "base/time.h"
+#include "cluster/ack_level.h"
 #include "runtime/ports.h"
 
 namespace kith::cache {
@@ -24,11 +25,18 @@ inline std::string key_in(std::string_view name_space, std::string_view key) {
   return std::string(name_space) + ":" + std::string(key);
 }
 
-// A write that was accepted. at_level is false when the cache's acknowledgement level was not reached before
-// the deadline: the write stands and goes on spreading.
+// A write that was accepted. at_level is false when its acknowledgement level was not reached before the
+// deadline: the write stands and goes on spreading.
 struct CacheWrite {
   Dot position{};  // zero but for a cluster's cache
   bool at_level = true;
+};
+
+struct WriteTerms {
+  WriteTerms(MonoTime until, std::optional<cluster::AckLevel> level = {}) : deadline(until), ack(level) {}
+  MonoTime deadline;
+  // Of a cluster's cache: what has to hold this write, in the place of the level that the cache has.
+  std::optional<cluster::AckLevel> ack;
 };
 
 class Cache {
@@ -44,10 +52,10 @@ class Cache {
   // Fails with invalid for a ttl that is not positive, with limit for too large a key or value, with
   // unavailable.
   virtual runtime::Task<Result<CacheWrite>> set(runtime::Loop& here, std::string key, Bytes value,
-                                                std::optional<Duration> ttl, MonoTime deadline) = 0;
+                                                std::optional<Duration> ttl, WriteTerms terms) = 0;
   // Also when there is nothing of this key.
   virtual runtime::Task<Result<CacheWrite>> remove(runtime::Loop& here, std::string key,
-                                                   MonoTime deadline) = 0;
+                                                   WriteTerms terms) = 0;
 };
 
 }  // namespace kith::cache

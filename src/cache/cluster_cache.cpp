@@ -33,29 +33,27 @@ class ClusterCache final : public Cache {
   }
 
   runtime::Task<Result<CacheWrite>> set(runtime::Loop& here, std::string key, Bytes value,
-                                        std::optional<Duration> ttl, MonoTime deadline) override {
+                                        std::optional<Duration> ttl, WriteTerms terms) override {
     if (ttl && *ttl <= Duration{0}) co_return Error(Code::invalid, "the time to live is not positive");
-    auto make = [this, &key, &value, ttl, deadline] {
+    auto make = [this, &key, &value, ttl, terms] {
       std::optional<WallTime> expires;
       if (ttl) expires = end_of(*ttl, cache_.loop().wall_now());
-      return finish(cache_.set({space_, key}, std::move(value), expires), deadline);
+      return finish(cache_.set({space_, key}, std::move(value), expires), terms);
     };
     co_return co_await runtime::run_on<Result<CacheWrite>>(here, cache_.loop(), make);
   }
 
-  runtime::Task<Result<CacheWrite>> remove(runtime::Loop& here, std::string key, MonoTime deadline) override {
+  runtime::Task<Result<CacheWrite>> remove(runtime::Loop& here, std::string key, WriteTerms terms) override {
     if (key.size() > kMaxKey) co_return Error(Code::limit, "the key is longer than 1 KiB");
-    auto make = [this, &key, deadline] {
-      return finish(cache_.remove(store::key_of(space_, key)), deadline);
-    };
+    auto make = [this, &key, terms] { return finish(cache_.remove(store::key_of(space_, key)), terms); };
     co_return co_await runtime::run_on<Result<CacheWrite>>(here, cache_.loop(), make);
   }
 
  private:
-  runtime::Task<Result<CacheWrite>> finish(Result<Dot> written, MonoTime deadline) {
+  runtime::Task<Result<CacheWrite>> finish(Result<Dot> written, WriteTerms terms) {
     if (!written) co_return std::move(written).error();
     CacheWrite write{.position = *written};
-    write.at_level = co_await cache_.reached(*written, ack_, deadline);
+    write.at_level = co_await cache_.reached(*written, terms.ack.value_or(ack_), terms.deadline);
     co_return write;
   }
 

@@ -81,7 +81,7 @@ class Local final : public Cache {
   }
 
   runtime::Task<Result<CacheWrite>> set(runtime::Loop& here, std::string key, Bytes value,
-                                        std::optional<Duration> ttl, MonoTime) override {
+                                        std::optional<Duration> ttl, WriteTerms) override {
     if (ttl && *ttl <= Duration::zero())
       co_return Error(Code::invalid, "a time to live that is not positive");
     if (key.size() > kMaxKey || value.size() > kMaxValue)
@@ -94,7 +94,7 @@ class Local final : public Cache {
     co_return CacheWrite{};
   }
 
-  runtime::Task<Result<CacheWrite>> remove(runtime::Loop&, std::string key, MonoTime) override {
+  runtime::Task<Result<CacheWrite>> remove(runtime::Loop&, std::string key, WriteTerms) override {
     if (key.size() > kMaxKey) co_return Error(Code::limit, "a key of more than 1 KiB");
     shard(key).remove(key);
     co_return CacheWrite{};

@@ -27,7 +27,7 @@ class Redis final : public RedisCache {
   }
 
   runtime::Task<Result<CacheWrite>> set(runtime::Loop& here, std::string key, Bytes value,
-                                        std::optional<Duration> ttl, MonoTime deadline) override {
+                                        std::optional<Duration> ttl, WriteTerms terms) override {
     if (ttl && *ttl <= Duration::zero())
       co_return Error(Code::invalid, "a time to live that is not positive");
     if (key.size() > kMaxKey || value.size() > kMaxValue) co_return too_large();
@@ -41,14 +41,14 @@ class Redis final : public RedisCache {
     } else {
       resp::append_command(command, {"SET", name, as_text(stored)});
     }
-    co_return co_await write(here, name, std::move(command), deadline);
+    co_return co_await write(here, name, std::move(command), terms.deadline);
   }
 
-  runtime::Task<Result<CacheWrite>> remove(runtime::Loop& here, std::string key, MonoTime deadline) override {
+  runtime::Task<Result<CacheWrite>> remove(runtime::Loop& here, std::string key, WriteTerms terms) override {
     if (key.size() > kMaxKey) co_return too_large();
     const std::string name = redis_.sealer().name_of(key);
     Bytes command = resp::command({"DEL", name});  // values are small: UNLINK would gain nothing
-    co_return co_await write(here, name, std::move(command), deadline);
+    co_return co_await write(here, name, std::move(command), terms.deadline);
   }
 
   runtime::Task<Result<uint64_t>> clear(runtime::Loop& here) override {
