@@ -481,6 +481,8 @@ class Checker {
   void check_oidc(const std::string& path, const identity::OidcConnectorConfig& oidc) {
     if (!has_good_type(path)) return;
     tls_reference(path + ".tls", oidc.tls);
+    if (oidc.offline_access)
+      reader_.warn_at(path + ".offlineAccess.enabled", "has no effect: nothing uses refresh tokens yet");
     check_twice(path + ".oauthLoginRedirect", path + ".oauthRedirectURL");
     check_twice(path + ".oauthLogoutRedirect", path + ".oidcLogoutCallbackURL");
     if (oidc.login_redirect_urls.empty() && !reader_.failed(path + ".oauthLoginRedirect") &&

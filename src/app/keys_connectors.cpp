@@ -107,7 +107,7 @@ Keys<OidcConnectorConfig> oidc_keys() {
       key("disablePKCE", &OidcConnectorConfig::disable_pkce, flag(), "for providers that cannot do PKCE"),
       group<OidcConnectorConfig>("offlineAccess", "refresh tokens",
                                  {key("enabled", &OidcConnectorConfig::offline_access, flag(),
-                                      "ask for a refresh token (scope offline_access)")}),
+                                      "has no effect in this version: nothing uses refresh tokens yet")}),
       extra_params_key(),
       key("idTokenSigningAlgs", &OidcConnectorConfig::signing_algorithms,
           list(signing_algorithm(), "a list of signature algorithms"),
@@ -158,7 +158,8 @@ Keys<LocalConnectorConfig> local_keys() {
       key("username", &LocalUser::username, text("a user name", 200), "what the user types").required(),
       key("passwordHash", &LocalUser::password_hash, password_hash(), "made by `kith hash-password`")
           .required(),
-      key("claims", &LocalUser::claims, map_of<identity::Claim, std::less<>>(claim_value(), "a map of claims"),
+      key("claims", &LocalUser::claims,
+          map_of<identity::Claim, std::less<>>(claim_value(), "a map of claims"),
           "further claims: email, name, groups ...; a text each, or a list of texts"),
   };
   return {

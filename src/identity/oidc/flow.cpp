@@ -63,9 +63,6 @@ std::string pkce_challenge(std::string_view verifier) {
 std::string authorization_url(const Metadata& metadata, const AuthorizationRequest& request) {
   std::string scopes = request.scopes;
   if (!has_scope(scopes, "openid")) scopes = scopes.empty() ? "openid" : "openid " + scopes;
-  bool offline = request.offline_access;
-  if (offline && !has_scope(scopes, "offline_access")) scopes += " offline_access";
-
   UrlBuilder url(metadata.authorization_endpoint);
   url.add("response_type", "code");
   url.add("client_id", request.client_id);
@@ -77,8 +74,6 @@ std::string authorization_url(const Metadata& metadata, const AuthorizationReque
     url.add("code_challenge", pkce_challenge(request.pkce_verifier));
     url.add("code_challenge_method", "S256");
   }
-  // Core section 11: offline access takes consent.
-  if (offline && !request.extra.contains("prompt")) url.add("prompt", "consent");
   for (const auto& [name, value] : request.extra) {
     if (std::find(std::begin(kReserved), std::end(kReserved), name) == std::end(kReserved)) {
       url.add(name, value);

@@ -24,8 +24,7 @@ struct AuthorizationRequest {
   std::string state;
   std::string nonce;
   std::string pkce_verifier;  // "" = no PKCE
-  bool offline_access = false;
-  Params extra;  // dropped where they name a parameter of ours, or a request object
+  Params extra;               // dropped where they name a parameter of ours, or a request object
 };
 std::string authorization_url(const Metadata& metadata, const AuthorizationRequest& request);
 

@@ -106,14 +106,10 @@ TEST(AuthorizationUrl, ExtraParametersNeverReplaceOurs) {
   EXPECT_THAT(url, HasSubstr("&acr_values=gold%26x%3Dy"));
 }
 
-TEST(AuthorizationUrl, OfflineAccessAsksForConsentAndPkceCanBeLeftOut) {
+TEST(AuthorizationUrl, PkceCanBeLeftOut) {
   AuthorizationRequest with = request();
-  with.offline_access = true;
   with.pkce_verifier = "";
-  std::string url = authorization_url(metadata(), with);
-  EXPECT_THAT(url, HasSubstr("scope=openid%20profile%20offline_access"));
-  EXPECT_THAT(url, HasSubstr("prompt=consent"));
-  EXPECT_THAT(url, Not(HasSubstr("code_challenge")));
+  EXPECT_THAT(authorization_url(metadata(), with), Not(HasSubstr("code_challenge")));
 }
 
 TEST(Callback, GivesTheCodeWhenStateAndIssuerAreRight) {

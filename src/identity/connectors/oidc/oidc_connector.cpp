@@ -114,7 +114,6 @@ runtime::Task<Result<LoginStart>> OidcConnector::start_login(std::string state, 
   request.state = std::move(state);
   request.nonce = random_text(ports_.entropy);
   if (!config_.disable_pkce) request.pkce_verifier = random_text(ports_.entropy);
-  request.offline_access = config_.offline_access;
   request.extra = config_.extra_params;
 
   LoginStart start;
