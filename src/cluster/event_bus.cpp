@@ -11,6 +11,7 @@ EventBus::EventBus(Cluster& cluster) : cluster_(cluster), seen_(cluster.id()) {
   seen_.on_new([this](const store::Event& event) { heard(event, false); });
   cluster_.tables_.events().on_new([this](const store::Event& event) { heard(event, true); });
   standing_.key = cluster_.keyring().offered().id;
+  standing_.ready_since = cluster_.ports_.loop.now();
 }
 
 // ---------------------------------------------------------------- telling
@@ -159,11 +160,17 @@ void EventBus::tend() {
 
 void EventBus::look() {
   const Standing before = standing_;
+  const MonoTime now = cluster_.ports_.loop.now();
   const lease::Core& lease = cluster_.leadership_.core();
-  standing_.leader = lease.leader(cluster_.ports_.loop.now());
-  standing_.epoch = standing_.leader ? lease.leader_epoch(cluster_.ports_.loop.now()) : 0;
+  standing_.leader = lease.leader(now);
+  standing_.epoch = standing_.leader ? lease.leader_epoch(now) : 0;
   standing_.key = cluster_.keyring().offered().id;
   standing_.degraded = cluster_.degraded();
+  const bool is_ready = cluster_.phase() == Phase::ready, is_fresh = cluster_.fresh(now);
+  if (!is_ready) standing_.ready_since = now;
+  standing_.was_fresh = before.was_fresh || is_fresh;
+  standing_.blind =
+      is_ready && !is_fresh && (standing_.was_fresh || now - standing_.ready_since >= kBeginning);
   const std::string failing = cluster_.journal_ ? cluster_.journal_->failing() : "";
   standing_.journal_fails = !failing.empty();
 
@@ -179,6 +186,14 @@ void EventBus::look() {
     tell(Level::warn, "code.reused", {{"count", standing_.codes_reused - before.codes_reused}});
   if (standing_.degraded && !before.degraded) tell(Level::warn, "node.degraded", {});
   if (!standing_.degraded && before.degraded) tell(Level::info, "node.whole", {});
+  if (standing_.blind && !before.blind) {
+    cluster_.log_.warn("this node does not hear the cluster, and may not know who was logged out");
+    saw(Level::warn, "node.blind", {});
+  }
+  if (!standing_.blind && before.blind) {
+    cluster_.log_.info("this node hears the cluster again");
+    saw(Level::info, "node.fresh", {});
+  }
   if (standing_.journal_fails && !before.journal_fails)
     tell(Level::error, "journal.failing", {{"error", failing}});
   if (!standing_.journal_fails && before.journal_fails) tell(Level::info, "journal.works", {});

@@ -31,6 +31,8 @@ class EventBus {
   // counted, and the count is told: a storm of logouts must not become one of events.
   static constexpr size_t kMostTold = 500;
   static constexpr Duration kWindow = 10s;
+  // Until a cluster that begins has its first leader, nobody hears a majority.
+  static constexpr Duration kBeginning = 10s;
   static constexpr Duration kSpread = 1s;  // for a write to be confirmed before it is told of all the same
   static constexpr size_t kNamed = 16;     // members that one event names
 
@@ -83,6 +85,9 @@ class EventBus {
     uint64_t epoch = 0;
     KeyId key;
     bool degraded = false;
+    bool was_fresh = false;
+    MonoTime ready_since;  // now, until it is ready
+    bool blind = false;    // it serves, and does not hear the cluster
     bool journal_fails = false;
     uint64_t codes_reused = 0;
   };

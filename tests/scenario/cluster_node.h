@@ -94,6 +94,7 @@ struct ClusterNode {
     options.dns = ports_object.get();
     options.disk = ports_object.get();
     options.limits.idle_timeout = idle_timeout;
+    options.limits.max_entries = max_sessions;
     options.max_bulk_queue = max_bulk_queue;
     auto opened =
         cluster::Cluster::open(config, options, *ports, sink ? Log(sink, "cluster") : Log(log, "cluster"));
@@ -161,6 +162,7 @@ struct ClusterNode {
 
   std::string name;
   Duration idle_timeout = 20min;
+  size_t max_sessions = store::SessionLimits{}.max_entries;
   std::string zone;
   std::optional<Multiaddr> advertise_data;
   size_t max_bulk_queue = 256 << 20;

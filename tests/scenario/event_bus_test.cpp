@@ -93,6 +93,23 @@ TEST_F(EventScenario, EachNodeTellsOfMembersAndTheLeaderWhatItSees) {
   }
 }
 
+TEST_F(EventScenario, ANodeThatHearsNoMajorityKnowsAndSaysSoAlsoWhenItNeverHeardOne) {
+  for (const auto& node : nodes)
+    node->customize = [](cluster::ClusterConfig& config) { config.failover.quorum = 2; };
+  start_all();
+  world.run_for(15s);
+  for (const auto& node : nodes) EXPECT_TRUE(all(*node, "node.blind").empty()) << node->name;
+  split_off_first();
+  ASSERT_TRUE(world.run_while_not([&] { return !all(*nodes[0], "node.blind").empty(); }, 20s));
+  nodes[0]->kill();
+  nodes[0]->start(seeds());
+  ASSERT_TRUE(world.run_while_not([&] { return !all(*nodes[0], "node.blind").empty(); }, 60s));
+  world.heal();
+  ASSERT_TRUE(world.run_while_not([&] { return !all(*nodes[0], "node.fresh").empty(); }, 60s));
+  EXPECT_EQ(all(*nodes[0], "node.blind").size(), 1u);
+  EXPECT_TRUE(all(*nodes[1], "node.blind").empty());
+}
+
 TEST_F(EventScenario, AStormIsCountedAndWhatIsUrgentPassesIt) {
   start_all();
   EventBus& bus = nodes[0]->cluster->events();
