@@ -4,7 +4,7 @@
 //
 //   "1." base64url(id, 32 bytes) "." base64url(origin prefix 8 | incarnation 8 | seq 8 | MAC 16)
 //
-// 101 characters. The MAC covers id and position, so neither can be mixed with another's; whatever
+// 100 characters. The MAC covers id and position, so neither can be mixed with another's; whatever
 // was changed, in any byte, is no cookie at all.
 #pragma once
 
@@ -37,8 +37,8 @@ struct SessionCookie {
   bool old_key = false;  // decoded, and another key than the first had signed it: to be written anew
 };
 
-// What the keys of the cookie with this name are for (sealer.h). Under another name a cookie says nothing: when
-// the name is changed, browsers go on sending the old one, and applications get to see it.
+// What the keys of the cookie with this name are for (sealer.h). Under another name a cookie says nothing:
+// when the name is changed, browsers go on sending the old one, and applications get to see it.
 std::string session_cookie_purpose(std::string_view name);
 
 // What the store knows the session by.

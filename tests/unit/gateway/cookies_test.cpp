@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "../../vectors/recorded.h"
 #include "fakes.h"
 #include "gateway/cookies.h"
 #include "gateway/position_token.h"
@@ -42,6 +43,34 @@ TEST(SessionCookie, ComesBackAsItWas) {
   EXPECT_TRUE(read->old_key) << "not the first one's";
   EXPECT_FALSE(decode_session_cookie(text, keys_of({"k1", "k2"}))->old_key);
   EXPECT_FALSE(decode_session_cookie(text, keys_of({"k2"})));
+}
+
+// Browsers keep them while a cluster is updated.
+struct CookieVectors : RecordedBytes {
+  CookieVectors() : RecordedBytes("cookies.v1.txt") {}
+  const std::shared_ptr<const cluster::CookieKeys> source =
+      std::make_shared<const cluster::CookieKeys>(cluster::CookieKeys::List{crypto::Secret(Bytes(32, 0x42))});
+};
+
+TEST_F(CookieVectors, OfASession) {
+  SessionCookie cookie;
+  cookie.id.bytes.fill(0x11);
+  cookie.position.origin.bytes.fill(0x22);
+  cookie.position.incarnation = 1'700'000'000'123;
+  cookie.position.seq = 77;
+  const PurposeKeys keys(source, session_cookie_purpose("__Host-kith_session"));
+  is("session", encode_session_cookie(cookie, keys.get()));
+  const auto read = decode_session_cookie(text("session"), keys.get());
+  ASSERT_TRUE(read);
+  EXPECT_EQ(read->position, cookie.position);
+}
+
+TEST_F(CookieVectors, OfWhatIsUnderWay) {
+  FakeEntropy entropy;
+  const Sealer sealer(source, "kith transaction cookie 1", entropy);
+  const auto plain = sealer.open(text("sealed"), "__Host-kith_txn_x");
+  ASSERT_TRUE(plain);
+  EXPECT_EQ(as_text(*plain), "a login under way");
 }
 
 TEST(SessionCookie, WithAnyByteChangedIsNoCookie) {
