@@ -58,6 +58,8 @@ void keep_store(const gateway::SessionConfig& running, gateway::SessionConfig& n
   next.store = running.store;
   next.local_capacity = running.local_capacity;
   next.cluster = running.cluster;
+  next.cluster_capacity = running.cluster_capacity;
+  next.cluster_memory_mib = running.cluster_memory_mib;
   next.redis_cache = running.redis_cache;
 }
 

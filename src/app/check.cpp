@@ -10,6 +10,7 @@
 #include "crypto/ocsp.h"
 #include "crypto/tls.h"
 #include "gateway/headers.h"
+#include "gateway/router.h"
 #include "gateway/servers.h"
 #include "identity/connectors.h"
 
@@ -538,6 +539,19 @@ class Checker {
         warn_open_end(policy + ".location", app.policies[p].location);
         check_policy(policy, app.policies[p]);
       }
+      check_rate_limits(path + ".rateLimits", app.rate_limits);
+    }
+  }
+
+  // They would share their count, and each request would count twice.
+  void check_rate_limits(const std::string& path, const std::vector<gateway::RateLimitConfig>& limits) {
+    std::map<std::tuple<std::string, gateway::RateLimitConfig::Of, Duration>, size_t> seen;
+    for (size_t i = 0; i < limits.size(); ++i) {
+      const std::string location = gateway::clean_prefix(limits[i].location).value_or(limits[i].location);
+      auto [first, fresh] = seen.emplace(std::tuple(location, limits[i].of, limits[i].window), i);
+      if (!fresh)
+        reader_.error_at(item(path, i),
+                         "has the location, the window and \"per\" of " + item(path, first->second));
     }
   }
 

@@ -212,6 +212,26 @@ Keys<PolicyConfig> policy_keys() {
   };
 }
 
+Keys<gateway::RateLimitConfig> rate_limit_keys() {
+  using gateway::RateLimitConfig;
+  using Of = RateLimitConfig::Of;
+  return {
+      key("requests", &RateLimitConfig::requests, number<uint64_t>(1, 1'000'000'000),
+          "so many in a window; those beyond are answered with 429")
+          .required(),
+      key("window", &RateLimitConfig::window, duration(1s, 24h), "how long a window is"),
+      key("per", &RateLimitConfig::of,
+          choice<Of>({{"client", Of::client}, {"user", Of::user}, {"app", Of::all}}),
+          "who has so many: each client address (of IPv6, each network of 64 bits), each user who is logged "
+          "in, or all together"),
+      key("location", &RateLimitConfig::location, local_path(),
+          "paths it is for: a prefix, on segment borders"),
+      key("strict", &RateLimitConfig::strict, flag(),
+          "let one node of the cluster count for all, so that none goes beyond, and none when that node does "
+          "not answer. Otherwise each node decides at once, by what it has heard of the others' counts"),
+  };
+}
+
 Keys<AppConfig> proxy_keys() {
   Keys<HeaderConfig> header = {
       key("name", &HeaderConfig::name, header_name(),
@@ -275,6 +295,9 @@ Keys<AppConfig> proxy_keys() {
           "headers set for the application"),
       key("policies", &AppConfig::policies, list(object<PolicyConfig>(policy_keys()), "a list of policies"),
           "who may do what; where none fits, everything is denied"),
+      key("rateLimits", &AppConfig::rate_limits,
+          list(object<gateway::RateLimitConfig>(rate_limit_keys()), "a list of limits"),
+          "how many requests the application gets in a while, from all nodes of the cluster together"),
       key("unauthorizedPage", &AppConfig::unauthorized_page, url(),
           "where a denied browser is sent; without it 403 is answered"),
       key("logoutPath", &AppConfig::logout_path, local_path(),

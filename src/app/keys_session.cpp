@@ -97,7 +97,12 @@ Keys<SessionConfig> session_keys() {
           {key("name", &SessionConfig::cluster, name("the name of a cluster"), "a defined cluster's name"),
            key("ack", &SessionConfig::ack, ack_level(),
                "what has to hold a login before the browser is answered: this node, its journal, its disk, "
-               "one other node, one in another zone or region, or all")}),
+               "one other node, one in another zone or region, or all"),
+           key("capacity", &SessionConfig::cluster_capacity, number<size_t>(1, 1'000'000'000),
+               "sessions that this node lets there be, ended ones until they would have expired among them; "
+               "beyond, nobody can log in here"),
+           key("maxMemoryMiB", &SessionConfig::cluster_memory_mib, number<size_t>(1, 1'000'000),
+               "likewise, the memory that they take here")}),
       group<SessionConfig>(
           "redis", "the store in Redis",
           {key("cache", &SessionConfig::redis_cache, name("the name of a cache"),

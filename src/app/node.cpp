@@ -176,8 +176,12 @@ Result<void> Node::build_clusters() {
   bool several = config_.clusters.size() > 1;
   for (const cluster::ClusterConfig& entry : config_.clusters) {
     if (entry.disabled) continue;
-    store::SessionLimits limits;
-    limits.idle_timeout = config_.gateway.session.idle_timeout;
+    const gateway::SessionConfig& session = config_.gateway.session;
+    store::SessionLimits limits{.idle_timeout = session.idle_timeout};
+    if (session.store == gateway::SessionConfig::Store::cluster && session.cluster == entry.name) {
+      limits.max_entries = session.cluster_capacity;
+      limits.max_bytes = session.cluster_memory_mib << 20;
+    }
     size_t cache_mib = 0;
     for (const cache::CacheConfig& one : config_.caches)
       if (one.cluster == entry.name) cache_mib += one.max_memory_mib;
@@ -301,6 +305,9 @@ Result<void> Node::build() {
   KITH_TRY_VOID(build_caches());
   KITH_TRY(redis_, build_redis(config_, runtime_, tls_.clients(), log_));
   const gateway::SessionConfig& session = config_.gateway.session;
+  counters_.on_full([log = log_] {
+    log.warn("there are more clients and users than rate limits can count: new ones are not limited");
+  });
   KITH_TRY(cookie_keys_, build_sessions());
   KITH_TRY_VOID(build_workers());
   if (control_) {
@@ -349,6 +356,7 @@ Result<void> Node::build_workers() {
                                                       .session_cluster = session_cluster_,
                                                       .routing_cluster = routing_cluster_,
                                                       .cookie_keys = cookie_keys_,
+                                                      .limits = counters_,
                                                       .attempts = attempts_,
                                                       .health = *this,
                                                       .tls = tls_.http(),

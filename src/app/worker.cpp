@@ -60,6 +60,8 @@ Result<std::unique_ptr<gateway::Gateway>> Worker::make_gateway(const Serving& se
           .find_node = std::move(find_node),
           .health = setup.health,
           .counters = counters_,
+          .limits = setup.limits,
+          .strict_limits = cluster != nullptr ? &cluster->counters() : nullptr,
           .tls = serving.tls,
           .under_way = &under_way_,
           .log = setup.log.named("gateway"),

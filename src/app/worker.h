@@ -23,6 +23,7 @@ struct WorkerSetup {
   cluster::Cluster* session_cluster;  // null: sessions are elsewhere
   cluster::Cluster* routing_cluster;  // null: nothing is forwarded
   std::shared_ptr<const cluster::CookieKeys> cookie_keys;
+  store::Counters& limits;
   identity::AttemptLimiter& attempts;
   const gateway::HealthSource& health;
   std::shared_ptr<const crypto::TlsSlot> tls;  // that HTTP is served with; null: plain

@@ -30,6 +30,12 @@ bool is_host_name(std::string_view name) {
 
 bool IpAddress::is_v4() const { return std::equal(kV4Prefix.begin(), kV4Prefix.end(), bytes.begin()); }
 
+IpAddress IpAddress::network() const {
+  IpAddress network = *this;
+  if (!is_v4()) std::fill(network.bytes.begin() + 8, network.bytes.end(), uint8_t{0});
+  return network;
+}
+
 bool IpAddress::is_loopback() const {
   if (is_v4()) return bytes[12] == 127;
   return std::all_of(bytes.begin(), bytes.end() - 1, [](uint8_t b) { return b == 0; }) && bytes[15] == 1;

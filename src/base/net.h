@@ -19,6 +19,8 @@ struct IpAddress {
   bool is_loopback() const;
   bool is_unspecified() const;
   std::string text() const;  // "192.0.2.1" or "2001:db8::1"
+  // What one client is given: an IPv4 address, or an IPv6 network of 64 bits, the rest being zeros.
+  IpAddress network() const;
   static Result<IpAddress> parse(std::string_view text);
   static IpAddress v4(uint8_t a, uint8_t b, uint8_t c, uint8_t d);
 };

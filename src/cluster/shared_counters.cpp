@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/codec.h"
+#include "cluster/clock_watch.h"
 #include "cluster/cluster.h"
 #include "runtime/sync.h"
 
@@ -10,6 +11,10 @@ namespace kith::cluster {
 namespace {
 
 constexpr Duration kPatience = 3s;  // for a member to take what it is told
+constexpr Duration kSweepEvery = 10s;
+constexpr size_t kMaxLent = 100'000;  // counters; beyond, there is no room to count
+constexpr auto kMostBehind = std::chrono::duration_cast<std::chrono::milliseconds>(ClockWatch::kMost);
+constexpr auto kKept = std::chrono::minutes(1);  // a count whose window is over, since it was last asked for
 
 // For Service::lend_count.
 Bytes request_of(const store::Counters::Limit& limit) {
@@ -43,6 +48,13 @@ void SharedCounters::tend() {
   std::erase_if(told_, [&](const auto& each) { return !present.contains(each.first); });
   for (const Replica& member : present)
     if (telling_.insert(member).second) cluster_.scope_.spawn(tell(member));
+  sweep();
+}
+
+void SharedCounters::sweep() {
+  const MonoTime now = cluster_.ports_.loop.now();
+  if (now < next_sweep_) return;
+  next_sweep_ = now + kSweepEvery;
   const int64_t now_ms = unix_ms(cluster_.ports_.loop.wall_now());
   std::lock_guard lock(mutex_);
   std::erase_if(lent_, [&](const auto& each) { return each.second.ends_ms <= now_ms; });
@@ -83,11 +95,26 @@ runtime::Task<bool> SharedCounters::take(runtime::Loop& here, Limit limit, MonoT
 std::optional<bool> SharedCounters::spend(const Limit& limit) {
   std::lock_guard lock(mutex_);
   const auto found = lent_.find(limit.counter.key);
-  if (found == lent_.end()) return std::nullopt;
+  if (found == lent_.end()) {
+    if (lent_.size() < kMaxLent) return std::nullopt;
+    return limit.when_full != store::Counters::WhenFull::refuse;
+  }
   Lent& lent = found->second;
   if (lent.left == 0) return lent.all_gone ? std::optional(false) : std::nullopt;
   --lent.left;
   return true;
+}
+
+void SharedCounters::give_back(const Limit& limit) {
+  std::lock_guard lock(mutex_);
+  const auto found = lent_.find(limit.counter.key);
+  if (found != lent_.end()) ++found->second.left;
+}
+
+bool SharedCounters::is_used_up(const Limit& limit) const {
+  std::lock_guard lock(mutex_);
+  const auto found = lent_.find(limit.counter.key);
+  return found != lent_.end() && found->second.left == 0 && found->second.all_gone;
 }
 
 runtime::Task<bool> SharedCounters::borrow(Limit limit, MonoTime deadline) {
@@ -125,9 +152,13 @@ runtime::Task<Result<Bytes>> SharedCounters::answer(Bytes request) {
   limit.counter.key = in.id<replication::Key>();
   const uint64_t ends = in.varint();
   limit.most = in.varint();
-  if (!in.ok() || !store::Counters::is_now(ends, cluster_.ports_.loop.wall_now()))
+  const WallTime now = cluster_.ports_.loop.wall_now();
+  // Who is behind asks for windows that are over here.
+  if (!in.ok() || !store::Counters::is_now(ends, now - kMostBehind))
     co_return Error(Code::protocol, "malformed question for a count");
-  limit.counter.ends_ms = static_cast<int64_t>(ends);
+  const bool is_over = !store::Counters::is_now(ends, now);
+  limit.counter.ends_ms = is_over ? unix_ms(now + kKept) : static_cast<int64_t>(ends);
+  limit.when_full = store::Counters::WhenFull::pass;
   Bytes answer;
   Writer(answer).varint(lend(limit));
   co_return answer;

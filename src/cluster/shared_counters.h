@@ -5,9 +5,9 @@
 //             before, so that a storm makes few messages.
 //   strict    take() here: one node, the counter's home, counts for all, and lends who asks a part of what is
 //             left, so that few attempts ask. Nothing goes beyond the limit but where a counter gets another
-//             home, or one on each side of a split, or its home restarts and has forgotten what it lent: each
-//             life of a home lends the limit at most. Who gets no answer does not take, and what is lent and
-//             not used is lost to the others: a limit may be reached early.
+//             home, or one on each side of a split, or its home restarts and has forgotten what it lent (each
+//             life of a home lends the limit at most), or there is no room for its counter. Who gets no
+//             answer does not take; what is lent in vain is lost to others: a limit may be reached early.
 //
 // Bytes: docs/formats/calls.md.
 #pragma once
@@ -36,8 +36,13 @@ class SharedCounters {
   // Once, before the cluster starts. They outlive it.
   void share(store::Counters& counters);
 
-  // Strict. After share(), from any loop.
+  // Strict. After share(), from any loop. False when nothing is left, or the home does not answer.
   runtime::Task<bool> take(runtime::Loop& here, Limit limit, MonoTime deadline);
+  // One that was taken here does not count after all.
+  void give_back(const Limit& limit);
+  bool is_used_up(const Limit& limit) const;  // as its home has said
+
+  size_t bytes() const { return counters_ != nullptr ? counters_->bytes() : 0; }
 
   // On the control loop, a few times a second: tells members that came, and those that did not answer.
   void tend();
@@ -50,6 +55,7 @@ class SharedCounters {
   };
   runtime::Task<void> tell(Replica member);
   runtime::Task<Result<Bytes>> hear(NodeId from, Bytes news);
+  void sweep();
   uint64_t lend(const Limit& limit);
   runtime::Task<Result<Bytes>> answer(Bytes request);
   runtime::Task<bool> borrow(Limit limit, MonoTime deadline);
@@ -59,8 +65,9 @@ class SharedCounters {
   store::Counters* counters_ = nullptr;
   std::map<Replica, uint64_t> told_;  // each member: up to which version
   std::set<Replica> telling_;
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   std::map<replication::Key, Lent> lent_;
+  MonoTime next_sweep_;
 };
 
 }  // namespace kith::cluster

@@ -33,6 +33,8 @@ struct SessionConfig {  // session
   size_t local_capacity = 50'000;                  // store.local.capacity: oldest used is dropped when full
   std::string cluster;                             // store.cluster.name
   cluster::AckLevel ack = cluster::AckLevel::one;  // store.cluster.ack
+  size_t cluster_capacity = 2'000'000;             // store.cluster.capacity ...
+  size_t cluster_memory_mib = 1024;                // ... and maxMemoryMiB: nobody can log in when it is full
   std::string redis_cache;                         // store.redis.cache
 };
 
@@ -106,6 +108,15 @@ struct HealthCheckConfig {  // apps[].healthCheck
   size_t unhealthy_threshold = 2;  // bad ones that make it unfit
 };
 
+struct RateLimitConfig {  // apps[].rateLimits[]
+  enum class Of : uint8_t { client, user, all };
+  std::string location = "/";  // path prefix, on segment borders
+  uint64_t requests = 0;
+  Duration window = 1min;
+  Of of = Of::client;  // per: of whom there may be so many; who is no user counts as a client
+  bool strict = false;
+};
+
 struct AppConfig {  // apps[] with type: proxy
   std::string name;
   std::vector<std::string> route_patterns;  // "/", "app.example.test", "app.example.test/x"
@@ -121,6 +132,7 @@ struct AppConfig {  // apps[] with type: proxy
   std::string tls;               // client profile for an https upstream
   std::vector<HeaderConfig> headers;
   std::vector<PolicyConfig> policies;
+  std::vector<RateLimitConfig> rate_limits;
   std::string unauthorized_page;  // unauthorizedPage: redirect target of a denied browser; "" = 403
   std::string logout_path;        // logoutPath: a path of the app that also starts our single logout
 };

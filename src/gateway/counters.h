@@ -31,7 +31,9 @@ struct Counters {
   Counter sessions_created;
   Counter sessions_not_at_level;  // created, but not acknowledged as widely as configured in time
   Counter sessions_revoked;
+  Counter revocations_not_at_level;  // likewise
   Counter blind_refusals;  // of a policy that fails closed, while this node did not hear the cluster
+  Counter rate_limited;    // requests that came too often
   Counter logins_started;
   Counter logins_failed;
 };
@@ -50,7 +52,9 @@ inline constexpr std::pair<std::string_view, Counter Counters::*> kCounters[] = 
     {"sessions_created", &Counters::sessions_created},
     {"sessions_not_at_level", &Counters::sessions_not_at_level},
     {"sessions_revoked", &Counters::sessions_revoked},
+    {"revocations_not_at_level", &Counters::revocations_not_at_level},
     {"blind_refusals", &Counters::blind_refusals},
+    {"rate_limited", &Counters::rate_limited},
     {"logins_started", &Counters::logins_started},
     {"logins_failed", &Counters::logins_failed},
 };

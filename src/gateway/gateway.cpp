@@ -10,6 +10,7 @@
 #include "gateway/login.h"
 #include "gateway/logout.h"
 #include "gateway/paths.h"
+#include "gateway/rate_limits.h"
 #include "gateway/session_manager.h"
 #include "gateway/session_phase.h"
 #include "gateway/upstream.h"
@@ -79,6 +80,7 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
   login_ = std::make_unique<LoginFlow>(*routes_, services_.ports, scope_, *sessions_, keys, counters_, log_);
   logout_ = std::make_unique<LogoutFlow>(*routes_, services_.ports, scope_, *sessions_, services_.connectors,
                                          keys, log_);
+  limits_ = std::make_unique<RateLimits>(services_.ports.loop, services_.limits, services_.strict_limits);
   upstream_ = std::make_unique<Upstream>(
       services_.ports, services_.client, *sessions_, services_.tls, services_.node_name,
       services_.under_way ? services_.under_way->streams_end() : std::stop_token(), log_);
@@ -152,6 +154,7 @@ runtime::Task<void> Gateway::run_phases(RequestContext& context) {
     answer = endpoint_phase(context);
   }
   if (!answer) answer = policy_phase(context);
+  if (!answer && !context.app->config.rate_limits.empty()) answer = co_await limits_phase(context);
   if (!answer) {
     if (auto cookie = sessions_->renewed_cookie(context.session))
       context.exchange.add_cookie(*std::move(cookie));
@@ -317,6 +320,18 @@ runtime::Task<void> Gateway::refuse_blind(RequestContext& context) {
   extra.add("Retry-After", "1");
   return answer_error(context, 503, "This node cannot reach the others. Try again in a moment.",
                       std::move(extra));
+}
+
+runtime::Task<Gateway::Answer> Gateway::limits_phase(RequestContext& context) {
+  const std::optional<WallTime> again = co_await limits_->take(context);
+  if (!again) co_return std::nullopt;
+  counters_.rate_limited.add();
+  context.decision = "limited";
+  context.reason = "too many requests";
+  http::Headers extra;
+  extra.add("Retry-After",
+            std::to_string(std::chrono::ceil<std::chrono::seconds>(*again - context.now).count()));
+  co_return answer_error(context, 429, "Too many requests. Try again later.", std::move(extra));
 }
 
 identity::Connector* Gateway::find_connector(const std::string& name) const {

@@ -3,7 +3,7 @@
 //
 //   health -> readiness -> standing (a standby forwards one hop, or answers 503) -> route ->
 //   session (behind? wait, pull, or forward one hop) -> endpoint (login callback,
-//   logout) or policy (authentication, authorization) -> upstream -> access log
+//   logout) or policy (authentication, authorization) -> rate limits -> upstream -> access log
 //
 // Order matters: health is answered before anything that could fail, and no header or cookie of a
 // client changes what is judged before the session phase.
@@ -19,6 +19,7 @@
 #include "cluster/cookie_keys.h"
 #include "cluster/forwarder.h"
 #include "cluster/session_store.h"
+#include "cluster/shared_counters.h"
 #include "gateway/counters.h"
 #include "gateway/health.h"
 #include "gateway/position_token.h"
@@ -38,6 +39,7 @@ class LoginFlow;
 class LogoutFlow;
 class Upstream;
 class SessionPhase;
+class RateLimits;
 
 using TlsContexts = identity::TlsContexts;  // client contexts, by profile
 
@@ -59,9 +61,11 @@ struct Services {
   std::function<std::optional<NodeId>(const NodePrefix&)> find_node;
   const HealthSource& health;
   Counters& counters;
-  std::shared_ptr<const TlsContexts> tls;  // for https upstreams; may be null when no app names one
-  UnderWay* under_way = nullptr;           // of this loop; null: nobody wants to know
-  Log log;                                 // components "gateway" and "access" are named from it
+  store::Counters& limits;                           // for rate limits
+  cluster::SharedCounters* strict_limits = nullptr;  // null: there is no cluster
+  std::shared_ptr<const TlsContexts> tls;            // for https upstreams; may be null when no app names one
+  UnderWay* under_way = nullptr;                     // of this loop; null: nobody wants to know
+  Log log;                                           // components "gateway" and "access" are named from it
 };
 
 class Gateway final : public http::Handler {
@@ -98,6 +102,7 @@ class Gateway final : public http::Handler {
   void route_phase(RequestContext& context);
   Answer endpoint_phase(RequestContext& context);
   Answer policy_phase(RequestContext& context);
+  runtime::Task<Answer> limits_phase(RequestContext& context);
   bool is_clear(const RequestContext& context) const;
   runtime::Task<void> refuse_blind(RequestContext& context);
   runtime::Task<void> answer_health(RequestContext& context);
@@ -115,6 +120,7 @@ class Gateway final : public http::Handler {
   std::unique_ptr<SessionPhase> session_phase_;
   std::unique_ptr<LoginFlow> login_;
   std::unique_ptr<LogoutFlow> logout_;
+  std::unique_ptr<RateLimits> limits_;
   std::unique_ptr<Upstream> upstream_;
   Log log_;
   Log access_;

@@ -39,6 +39,10 @@ Result<App> make_app(const AppConfig& config, const Place& here, const Servers* 
     KITH_TRY(app.config.strip_prefix, clean_prefix(config.strip_prefix));
     if (app.config.strip_prefix == "/") app.config.strip_prefix.clear();
   }
+  for (RateLimitConfig& limit : app.config.rate_limits) {
+    KITH_TRY(limit.location, clean_prefix(limit.location));
+    if (limit.location == "/") limit.location.clear();
+  }
   return app;
 }
 

@@ -238,8 +238,10 @@ runtime::Task<Result<void>> SessionManager::end(cluster::SessionKey key, cluster
   auto written = co_await store_.revoke(ports_.loop, key, reason, until, level, deadline);
   if (!written) co_return std::move(written).error();
   counters_.sessions_revoked.add();
-  if (!written->at_level)
+  if (!written->at_level) {
+    counters_.revocations_not_at_level.add();
     log_.warn("revocation not acknowledged in time", {{"session_ref", references_.of(key)}});
+  }
   co_return Result<void>();
 }
 

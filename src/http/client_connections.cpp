@@ -12,7 +12,7 @@ size_t ClientConnections::Hash::operator()(const IpAddress& address) const {
 }
 
 std::optional<ClientConnections::Place> ClientConnections::enter(IpAddress client, size_t most) {
-  if (!client.is_v4()) std::fill(client.bytes.begin() + 8, client.bytes.end(), uint8_t{0});
+  client = client.network();
   std::lock_guard lock(mutex_);
   size_t& count = counts_[client];
   if (count >= most) return std::nullopt;

@@ -5,10 +5,7 @@ namespace {
 
 constexpr auto kWindow = std::chrono::minutes(1);
 
-std::string network_of(const IpAddress& client) {
-  auto end = client.bytes.begin() + (client.is_v4() ? 16 : 8);
-  return std::string(client.bytes.begin(), end);
-}
+std::string network_of(const IpAddress& client) { return std::string(as_text(client.network().bytes)); }
 
 }  // namespace
 
@@ -18,10 +15,8 @@ AttemptLimiter::Limits AttemptLimiter::limits_of(const std::string& name, const 
   auto limit = [now](const std::string& what, size_t most) {
     return store::Counters::Limit{store::Counters::of("login " + what, kWindow, now), most};
   };
-  // The length keeps a network apart from the name behind it.
-  return {limit("b" + std::string(1, static_cast<char>(network.size())) + network + name,
-                limits_.per_name_and_client),
-          limit("c" + network, limits_.per_client), limit("n" + name, limits_.per_name)};
+  return {limit("b" + network + name, limits_.per_name_and_client), limit("c" + network, limits_.per_client),
+          limit("n" + name, limits_.per_name)};
 }
 
 bool AttemptLimiter::take(const std::string& name, const IpAddress& client, WallTime now) {

@@ -42,22 +42,38 @@ uint64_t Counters::Entry::count() const {
 uint64_t Counters::take(std::span<const Limit> limits, WallTime now, uint64_t wanted) {
   std::unique_lock lock(mutex_);
   sweep(now);
-  size_t fresh = 0;
+  auto is_counted_here = [this](const Limit& limit) {
+    const auto found = entries_.find(limit.counter.key);
+    return found != entries_.end() && found->second.version != 0;
+  };
+  size_t needed = 0;  // by those that refuse
   for (const Limit& limit : limits) {
     const auto found = entries_.find(limit.counter.key);
     const uint64_t count = found == entries_.end() ? 0 : found->second.count();
-    if (found == entries_.end() || found->second.version == 0) ++fresh;
+    if (limit.when_full == WhenFull::refuse && !is_counted_here(limit)) ++needed;
     wanted = std::min(wanted, limit.most - std::min(limit.most, count));
   }
-  if (wanted == 0 || (fresh > 0 && changes_.size() + fresh > most_own_)) return 0;
+  if (wanted == 0 || (needed > 0 && changes_.size() + needed > most_own_)) return 0;
+  bool all_counted = true;
   for (const Limit& limit : limits) {
+    if (!is_counted_here(limit) && !has_room(limit.when_full)) {
+      all_counted = false;
+      continue;
+    }
     Entry& entry = entries_[limit.counter.key];
     entry.ends_ms = limit.counter.ends_ms;
     entry.own.taken += wanted;
     note(limit.counter.key, entry);
   }
+  const bool warns = !all_counted && now >= next_warning_;
+  if (warns) next_warning_ = now + std::chrono::minutes(1);
   tell(std::move(lock));
+  if (warns && on_full_) on_full_();
   return wanted;
+}
+
+bool Counters::has_room(WhenFull what) const {
+  return changes_.size() < (what == WhenFull::pass_at_half ? most_own_ / 2 : most_own_);
 }
 
 void Counters::give_back(std::span<const Limit> limits) {
@@ -84,6 +100,14 @@ uint64_t Counters::count(const Counter& counter) const {
 size_t Counters::size() const {
   std::lock_guard lock(mutex_);
   return entries_.size();
+}
+
+size_t Counters::bytes() const {
+  constexpr size_t kEach = sizeof(Key) + sizeof(Entry) + 32, kChange = sizeof(Key) + 48;
+  std::lock_guard lock(mutex_);
+  size_t sum = entries_.size() * kEach + changes_.size() * kChange;
+  for (const auto& [key, entry] : entries_) sum += entry.others.capacity() * sizeof(entry.others.front());
+  return sum;
 }
 
 void Counters::sweep(WallTime now) {

@@ -41,20 +41,27 @@ class Counters {
   // Whether a window that ends then may be one of now, at a clock that is not quite ours.
   static bool is_now(uint64_t ends_ms, WallTime now);
 
+  // What happens where there is no room for one more counter.
+  enum class WhenFull : uint8_t {
+    refuse,
+    pass,          // without counting
+    pass_at_half,  // ... and when half of the room is left, which is for the others: there may be any number
+  };
   struct Limit {
     Counter counter;
     uint64_t most = 0;
+    WhenFull when_full = WhenFull::refuse;
   };
 
-  // Memory is bounded whatever is sent: what needs more counters of this node than most_own is refused. When
+  // Memory is bounded whatever is sent: this node has most_own counters of its own. When
   // there are most_own times kShared of all, new ones of others are not heard of, and their limits hold for
   // each node by itself.
-  static constexpr size_t kShared = 4;
-  explicit Counters(size_t most_own = 30'000) : most_own_(most_own) {}
+  static constexpr size_t kShared = 2;
+  explicit Counters(size_t most_own = 100'000) : most_own_(most_own) {}
 
   // Counts `wanted` in each, or as many as none of the limits forbids. How many it was.
   uint64_t take(std::span<const Limit> limits, WallTime now, uint64_t wanted = 1);
-  // One that was taken here does not count after all.
+  // One that was taken here, and counted in all of them, does not count after all.
   void give_back(std::span<const Limit> limits);
   uint64_t count(const Counter& counter) const;
 
@@ -70,7 +77,12 @@ class Counters {
   // The news of another life. Fails with protocol.
   Result<void> merge(const Replica& from, ByteView slots, WallTime now);
 
+  // Called, on any thread, once a minute at most, when something passes without being counted. Set before
+  // anything is counted.
+  void on_full(std::function<void()> tell) { on_full_ = std::move(tell); }
+
   size_t size() const;
+  size_t bytes() const;  // an estimate
 
  private:
   struct Slot {
@@ -83,18 +95,19 @@ class Counters {
     std::vector<std::pair<Replica, Slot>> others;
     uint64_t count() const;
   };
+  bool has_room(WhenFull what) const;
   void note(const replication::Key& key, Entry& entry);
   void tell(std::unique_lock<std::mutex> lock);
   void sweep(WallTime now);
 
   const size_t most_own_;
-  std::function<void()> on_news_;
+  std::function<void()> on_news_, on_full_;
   mutable std::mutex mutex_;
   std::unordered_map<replication::Key, Entry, IdHash> entries_;
   std::map<uint64_t, replication::Key> changes_;  // own slots by their versions
   uint64_t version_ = 0;
   bool has_news_ = false;
-  WallTime next_sweep_{};
+  WallTime next_sweep_{}, next_warning_{};
 };
 
 }  // namespace kith::store

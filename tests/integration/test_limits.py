@@ -1,4 +1,5 @@
 """Limits that all nodes of a cluster count together."""
+import itertools
 import json
 import subprocess
 
@@ -25,3 +26,35 @@ class Passwords(ProcessTest):
                                "--kind", "login", "-o", "json"], capture_output=True, text=True, timeout=30)
         event = json.loads(told.stdout.splitlines()[0])
         self.assertEqual((event["kind"], event["client_ip"], event["limit"]), ("login.limited", "127.0.0.1", "user_and_client"))
+
+
+class Requests(ProcessTest):
+    LIMIT = 20
+
+    def test_who_asks_all_nodes_in_turn_gets_what_one_would_give(self):
+        def limit_requests(config, node):
+            config["apps"][0]["rateLimits"] = [
+                {"requests": self.LIMIT, "window": "1h", "per": "user", "location": "/echo/user"},
+                {"requests": self.LIMIT, "window": "1h", "per": "app", "location": "/echo/app", "strict": True}]
+        cluster = self.make_cluster(customize=limit_requests).start()
+        alice, bob = self.login(cluster), self.login(cluster, user="bob")
+        for path, others in (("/echo/user", 200), ("/echo/app", 429)):
+            passed, last = self.ask_until_refused(alice, cluster, path)
+            # The hour may end in between. Nodes that count for themselves would let three times the limit pass.
+            self.assertLessEqual(passed, 2 * self.LIMIT + 3, path)
+            self.assertGreaterEqual(passed, self.LIMIT // 2, path)
+            self.assertGreater(int(last.header("Retry-After")), 0)
+            self.assertEqual(bob.get(path).status, others, path)
+            self.assertEqual(alice.get("/echo").status, 200)
+        self.assertTrue(cluster.a.find_log('"decision":"limited"'))
+
+    def ask_until_refused(self, person, cluster, path):
+        """By every node, one after the other. How many passed, and the last answer."""
+        passed = refused = 0
+        for node in itertools.cycle(cluster.nodes):
+            answer = person.route(node.address).get(path)
+            self.assertIn(answer.status, (200, 429))
+            passed, refused = (passed + 1, 0) if answer.status == 200 else (passed, refused + 1)
+            self.assertLess(passed, 4 * self.LIMIT)
+            if refused == len(cluster.nodes):
+                return passed, answer

@@ -84,6 +84,22 @@ TEST_F(CountingScenario, AStrictLimitIsNeverPassedHoweverManyAskAtOnce) {
   EXPECT_GE(taken + then, 40);
 }
 
+TEST_F(CountingScenario, AStrictLimitLetsThroughWhoseClockIsBehindAndCountsThem) {
+  start_all();
+  world.run_for(1s);
+  nodes[0]->host.wall_offset = -2min;
+  for (int i = 0; i < 9; ++i) {
+    const Counters::Limit one{Counters::of("a" + std::to_string(i), 1min, world.wall_now(nodes[0]->host)), 5};
+    int taken = 0;
+    for (int attempt = 0; attempt < 10; ++attempt) taken += strict(*nodes[0], one);
+    EXPECT_EQ(taken, 5) << i;
+    EXPECT_TRUE(nodes[0]->cluster->counters().is_used_up(one));
+    nodes[0]->cluster->counters().give_back(one);
+    EXPECT_TRUE(strict(*nodes[0], one));
+    EXPECT_FALSE(strict(*nodes[0], one));
+  }
+}
+
 TEST_F(CountingScenario, InASplitEachSideHasAHomeThatLendsTheLimitAtMost) {
   start_all();
   world.split({&nodes[0]->host}, {&nodes[1]->host, &nodes[2]->host});

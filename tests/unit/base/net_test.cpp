@@ -28,6 +28,11 @@ TEST(Multiaddr, RefusesWhatTheReferenceParserRefuses) {
     EXPECT_FALSE(Multiaddr::parse(text)) << text;
 }
 
+TEST(IpAddress, TellsTheNetworkOfAClient) {
+  EXPECT_EQ(IpAddress::parse("192.0.2.1")->network().text(), "192.0.2.1");
+  EXPECT_EQ(IpAddress::parse("2001:db8:1:2:3:4:5:6")->network().text(), "2001:db8:1:2::");
+}
+
 TEST(IpAddress, KnowsItsKind) {
   EXPECT_TRUE(IpAddress::parse("127.8.9.1")->is_loopback());
   EXPECT_TRUE(IpAddress::parse("::1")->is_loopback());

@@ -38,6 +38,7 @@ std::unique_ptr<Gateway> make_gateway(World& world, http::Client& client, const 
                                             .find_node = nullptr,
                                             .health = world.health,
                                             .counters = world.counters,
+                                            .limits = world.limits,
                                             .tls = nullptr,
                                             .under_way = under_way,
                                             .log = Log()},

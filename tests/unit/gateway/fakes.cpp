@@ -99,6 +99,7 @@ World::World(GatewayConfig config, bool forwards_beyond_store) {
                .find_node = [known](const NodePrefix&) { return std::optional<NodeId>(known); },
                .health = health,
                .counters = counters,
+               .limits = limits,
                .tls = nullptr,
                .log = Log(log, "test")},
       routes);

@@ -456,6 +456,7 @@ class World : public Browser {
   FakeForwarder forwarder;
   FakeHealth health;
   Counters counters;
+  store::Counters limits;
   std::shared_ptr<KeptLog> log = std::make_shared<KeptLog>();
   FakeConnector* corp = nullptr;
   FakeConnector* other = nullptr;

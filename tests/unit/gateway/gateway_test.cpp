@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/text.h"
 #include "fakes.h"
 #include "gateway/trace_context.h"
 
@@ -51,6 +52,48 @@ TEST(Readiness, ANodeThatHasNotCaughtUpSendsRequestsElsewhereAndADrainingOneServ
   }
   world.health.now = Health::draining;
   EXPECT_EQ(world.get("/public").answer.status, 200);
+}
+
+GatewayConfig limited(RateLimitConfig limit) {
+  GatewayConfig config = test_config();
+  config.apps.front().rate_limits = {std::move(limit)};
+  return config;
+}
+
+TEST(RateLimits, AnswerWhoeverComesTooOftenUntilTheWindowEnds) {
+  World world(limited({.location = "/public/api", .requests = 2, .window = 1h}));
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(world.get("/public/api/x").answer.status, 200);
+  const FakeExchange refused = world.get("/public/api");
+  EXPECT_EQ(refused.answer.status, 429);
+  EXPECT_GT(parse_u64(refused.answer.headers.get("Retry-After")).value_or(0), 0u);
+  EXPECT_TRUE(has(world.log->lines.back(), "decision=limited"));
+  EXPECT_EQ(world.client.sent.size(), 2u) << "the application is not asked";
+  EXPECT_EQ(world.counters.rate_limited.value(), 1u);
+  EXPECT_EQ(world.get("/public/apis").answer.status, 200) << "another path";
+  FakeExchange elsewhere("/public/api");
+  elsewhere.origin_facts.peer.address = IpAddress::v4(192, 0, 2, 8);
+  EXPECT_EQ(world.run(elsewhere).answer.status, 200) << "another client";
+}
+
+TEST(RateLimits, OfUsersGoWithThemWhereverTheyAre) {
+  World world(limited({.requests = 2, .window = 1h, .of = RateLimitConfig::Of::user}));
+  EXPECT_EQ(world.get("/public/x").answer.status, 200) << "counts for the address";
+  world.log_in("corp");
+  auto from = [&](uint8_t address) {
+    FakeExchange exchange("/private/x");
+    exchange.origin_facts.peer.address = IpAddress::v4(192, 0, 2, address);
+    return world.run(exchange.browser()).answer.status;
+  };
+  EXPECT_EQ(from(1), 200);
+  EXPECT_EQ(from(2), 200);
+  EXPECT_EQ(from(3), 429);
+}
+
+TEST(RateLimits, DoNotCountWhatThePoliciesRefuse) {
+  World world(limited({.requests = 1, .window = 1h, .of = RateLimitConfig::Of::all}));
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(world.get("/private/x").answer.status, 302);
+  EXPECT_EQ(world.get("/public/x").answer.status, 200);
+  EXPECT_EQ(world.get("/public/x").answer.status, 429);
 }
 
 TEST(Requests, ToOpenPathsReachTheUpstreamCanonicalAndWithTheBasePath) {

@@ -9,6 +9,7 @@ namespace {
 
 const WallTime kNow = from_unix_ms(1'800'000'000'000);  // a window of a minute begins
 constexpr auto kMinute = std::chrono::minutes(1);
+using WhenFull = Counters::WhenFull;
 
 Replica life(uint8_t node, uint64_t incarnation = 1) {
   Replica out{{}, incarnation};
@@ -88,6 +89,29 @@ TEST(Counters, AreBoundedWhateverIsSent) {
   EXPECT_EQ(counters.size(), 4 * Counters::kShared);
   EXPECT_EQ(take(counters, limit("z", 10, kNow + kMinute), 1, kNow + kMinute), 1u);
   EXPECT_EQ(counters.size(), 1u);
+}
+
+TEST(Counters, LetThroughWhatTheyHaveNoRoomToCountWhereThatIsAskedFor) {
+  Counters counters(4);
+  size_t warnings = 0;
+  counters.on_full([&] { ++warnings; });
+  auto request = [](std::string_view name, WhenFull when_full = WhenFull::pass_at_half) {
+    Counters::Limit one = limit(name, 1);
+    one.when_full = when_full;
+    return one;
+  };
+  for (std::string_view name : {"a", "b", "c", "d"}) EXPECT_EQ(take(counters, request(name)), 1u);
+  EXPECT_EQ(counters.size(), 2u) << "half of the room";
+  EXPECT_EQ(warnings, 1u);
+  EXPECT_EQ(take(counters, request("a")), 0u);
+  EXPECT_EQ(take(counters, request("d")), 1u);
+  EXPECT_EQ(take(counters, limit("e", 1)), 1u) << "the other half is for others";
+
+  const std::array both = {request("f"), request("all", WhenFull::pass)};
+  EXPECT_EQ(counters.take(both, kNow), 1u);
+  EXPECT_EQ(counters.take(both, kNow), 0u) << "what has room counts all the same";
+  EXPECT_EQ(take(counters, request("more", WhenFull::pass)), 1u);
+  EXPECT_EQ(take(counters, limit("g", 1)), 0u);
 }
 
 TEST(Counters, RefuseWhatIsMalformedAndSkipWhatIsOfNoWindow) {
