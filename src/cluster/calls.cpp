@@ -175,6 +175,12 @@ Result<void> Calls::on_answer(NodeId from, ByteView payload) {
   return {};
 }
 
+size_t Calls::waiting_bytes() const {
+  size_t sum = 0;
+  for (const auto& [member, asked] : asked_) sum += asked.waiting_bytes;
+  return sum;
+}
+
 void Calls::peer_lost(NodeId peer) {
   asked_.erase(peer);
   std::vector<uint64_t> lost;

@@ -71,6 +71,7 @@ class Calls {
   // Fails with protocol.
   Result<void> handle_message(NodeId from, uint8_t type, ByteView payload);
   void peer_lost(NodeId peer);
+  size_t waiting_bytes() const;  // of questions, for links that are full
   // Its link took all that it was given.
   void link_drained(NodeId peer) { send_waiting(peer); }
   // All that wait get unavailable, and so does whoever asks from now on.

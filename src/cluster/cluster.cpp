@@ -788,9 +788,13 @@ Cluster::Memory Cluster::memory() const {
   return {.sessions = table_.bytes(),
           .sessions_limit = options_.limits.max_bytes,
           .caches = tables_.caches().bytes(),
+          .codes = single_use_.core().bytes(),
+          .events = tables_.events().bytes(),
+          .limits = counters_.bytes(),
           .unread = tables_.unread().bytes(),
           .latest_writes = replication_.bytes_held(),
-          .queues = links_.queue_memory()};
+          .queues = links_.queue_memory() + calls_.waiting_bytes(),
+          .journal = journal_ ? journal_->waiting_bytes() : 0};
 }
 
 // ---------------------------------------------------------------- clocks

@@ -117,9 +117,13 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   struct Memory {
     size_t sessions = 0, sessions_limit = 0;
     size_t caches = 0;
+    size_t codes = 0;          // what single-use codes stand for
+    size_t events = 0;         // the latest
+    size_t limits = 0;         // counts of attempts and requests
     size_t unread = 0;         // writes of later versions
     size_t latest_writes = 0;  // for members that lack them
     size_t queues = 0;         // on their way to members
+    size_t journal = 0;        // on their way to the disk
   };
   Memory memory() const;
   // Gives up a node that is gone, here and on all members; a member is never forgotten.

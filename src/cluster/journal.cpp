@@ -257,6 +257,12 @@ void Journal::settled() {
   note([](Bytes& out) { journal::put(out, journal::SettledRecord{}); });
 }
 
+size_t Journal::waiting_bytes() const {
+  size_t sum = 0;
+  for (const Bytes& batch : batches_) sum += batch.size();
+  return sum;
+}
+
 void Journal::flush() {
   if (busy_ || !failing_.empty() || core_ == nullptr) return;
   const bool to_sync = sync_wanted_ && synced_records_ < noted_.records;

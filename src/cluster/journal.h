@@ -69,6 +69,7 @@ class Journal {
   const std::string& directory() const { return config_.directory; }
   uint64_t generation() const { return generation_; }
   uint64_t bytes() const { return snapshot_bytes_ + journal_bytes_; }
+  size_t waiting_bytes() const;  // to be written
 
  private:
   struct Mark {  // how far something is

@@ -134,9 +134,11 @@ json::object counters_of(const Cluster& cluster) {
 }
 
 json::object memory_of(const Cluster::Memory& memory) {
-  return {
-      {"sessions", memory.sessions}, {"sessions_limit", memory.sessions_limit}, {"caches", memory.caches},
-      {"unread", memory.unread},     {"latest_writes", memory.latest_writes},   {"queues", memory.queues}};
+  return {{"sessions", memory.sessions}, {"sessions_limit", memory.sessions_limit},
+          {"caches", memory.caches},     {"codes", memory.codes},
+          {"events", memory.events},     {"limits", memory.limits},
+          {"unread", memory.unread},     {"latest_writes", memory.latest_writes},
+          {"queues", memory.queues},     {"journal", memory.journal}};
 }
 
 json::value journal_of(const Journal& journal) {

@@ -98,6 +98,13 @@ std::vector<Event> EventLog::since(WallTime from) const {
   return out;
 }
 
+size_t EventLog::bytes() const {
+  constexpr size_t kNode = 48 + sizeof(EntryMap::value_type);
+  size_t sum = 0;
+  for (const auto& [key, text] : events_) sum += kNode + text.capacity();
+  return sum;
+}
+
 std::optional<Bytes> EventLog::state_of(const Key& key) const {
   const auto found = events_.find(key);
   if (found == events_.end()) return std::nullopt;

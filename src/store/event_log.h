@@ -68,6 +68,7 @@ class EventLog {
   }
   std::optional<Bytes> state_of(const Key& key) const;
   size_t size() const { return events_.size(); }
+  size_t bytes() const;  // with an estimate of the bookkeeping
 
  private:
   Merged merge(const Key& key, std::string_view text, WallTime now);
