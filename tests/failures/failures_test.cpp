@@ -166,22 +166,30 @@ TEST(Failures, TheDeadComeBackAndBringNothingBack) {
   });
 }
 
-// 6. Each code is presented everywhere at once, by thieves and by its client, while nodes die and stall.
+// 6. Each code is presented everywhere at once, by thieves and by its client, while nodes die and stall and
+// lose each other.
 TEST(Failures, ACodeMakesOneLoginHoweverManyPresentIt) {
   const auto options = [](uint64_t seed) { return SiteOptions{.nodes = 3 + seed % 3, .code_thieves = true}; };
   for_each_site(options, [](Site& site, sim::Random& random) {
+    bool is_split = false;
+    site.may_forget = [&](const Person&, const SiteNode&) { return is_split; };
     site.may_refuse_logins = true;
     for (int turn = 0; turn < 5; ++turn) {
       site.world.run_for(random.between(500ms, 4s));
       SiteNode& node = site.any();
-      if (random.chance(1, 2)) {
-        site.kill({&node});
-      } else {
-        site.pause(node);
+      switch (random.below(3)) {
+        case 0: site.kill({&node}); break;
+        case 1: site.pause(node); break;
+        default:
+          std::vector<SiteNode*> others = all_of(site);
+          std::erase(others, &node);
+          is_split = true;
+          site.world.split({&node.host}, hosts_of(others));
       }
       site.world.run_for(random.between(0s, 5s));
       site.repair();
-      site.world.run_for(2s);
+      site.world.run_for(5s);
+      is_split = false;
     }
   });
 }
@@ -215,6 +223,38 @@ TEST(Failures, ARollingRestartIsNotNoticed) {
     EXPECT_EQ(site.figures.refused, 0u);
     EXPECT_EQ(site.figures.broken, 0u);
   });
+}
+
+runtime::Task<void> fill(SiteNode& node, sim::World& world, int sessions) {
+  for (int i = 0; i < sessions; ++i) {
+    cluster::SessionRecord record = node.record(std::string(500, 'x'));
+    (void)co_await node.cluster->sessions().create(node.ports->loop, key_of(i), std::move(record),
+                                                   AckLevel::local, world.now() + 5s);
+  }
+}
+
+// ... and a node that has much to take does not mind when who gives it dies.
+TEST(Failures, AJoinOutlivesWhoeverGives) {
+  for_each_site([](uint64_t) { return SiteOptions{.nodes = 4}; },
+                [](Site& site, sim::Random& random) {
+                  SiteNode& joins = site.any();
+                  site.kill({&joins});
+                  SiteNode& gives = *site.nodes[site.nodes.front().get() == &joins ? 1 : 0];
+                  gives.workers->spawn(fill(gives, site.world, 2000));
+                  site.world.run_for(3s);
+                  joins.host.bytes_per_second = 1'000'000;
+                  site.start(joins);
+                  for (int turn = 0; turn < 2; ++turn) {
+                    site.world.run_for(random.between(0s, 1500ms));
+                    SiteNode& victim = site.any();
+                    if (&victim != &joins && victim.runs()) site.kill({&victim});
+                    site.world.run_for(random.between(0s, 1s));
+                    site.repair();
+                    site.world.run_for(3s);
+                  }
+                  for (auto& node : site.nodes)
+                    EXPECT_GE(node->cluster->sessions().size(), 2000u) << node->name;
+                });
 }
 
 // 9. The mesh's key changes, while a node is away and another does not get the new one for long.
@@ -260,14 +300,22 @@ runtime::Task<void> storm(SiteNode& node, sim::World& world, int sessions) {
   }
 }
 
-// 10. A disk that is full, a journal with wrong bytes, and a storm of revocations stay one node's trouble.
+runtime::Task<void> write_one_key(SiteNode& node, int times) {
+  for (int i = 0; i < times; ++i) {
+    (void)node.cluster->cache().set({"shared", "hot"}, to_bytes(std::to_string(i)), std::nullopt);
+    if (i % 50 == 49) (void)co_await runtime::sleep(node.ports->loop, 1ms);
+  }
+}
+
+// 10. A disk that is full, a journal with wrong bytes, a storm of revocations, a key that is written without
+// end, and a node with no room for sessions stay one node's trouble.
 TEST(Failures, WhatFailsOnOneNodeStaysThere) {
   const auto options = [](uint64_t) { return SiteOptions{.journals = true}; };
   for_each_site(options, [](Site& site, sim::Random& random) {
     for (int turn = 0; turn < 4; ++turn) {
       site.world.run_for(random.between(500ms, 4s));
       SiteNode& node = site.any();
-      switch (random.below(3)) {
+      switch (random.below(5)) {
         case 0:
           node.host.disk.room = node.host.disk.used() + random.below(2000);
           site.world.run_for(random.between(1s, 10s));
@@ -279,6 +327,16 @@ TEST(Failures, WhatFailsOnOneNodeStaysThere) {
             if (file->written.empty() || path.find("lock") != path.npos) continue;
             file->written[random.below(file->written.size())] ^= 0xff;
           }
+          site.repair();
+          break;
+        case 2: node.workers->spawn(write_one_key(node, 10'000)); break;
+        case 3:
+          site.kill({&node});
+          node.max_sessions = 1;
+          site.repair();
+          site.world.run_for(random.between(1s, 10s));
+          site.kill({&node});
+          node.max_sessions = store::SessionLimits{}.max_entries;
           site.repair();
           break;
         default: node.workers->spawn(storm(node, site.world, 300));

@@ -19,12 +19,24 @@ constexpr Duration kChecksNotice = 2s;  // a node that does not answer gets no m
 constexpr Duration kSpread = 4s;        // an end is known everywhere after that, if all hear all
 constexpr Duration kRetryWindow = 9s;   // in which the same client may come again with a code; a little less
 
-// Says whom it takes the user for.
+// Of what waits for other nodes and for the disk. The latest writes have a limit of their own.
+constexpr size_t kMostWaiting = 8 << 20;
+
+// Says whom it takes the user for, and how much was sent to it.
 class Application final : public http::Client {
  public:
   Task<Result<std::unique_ptr<http::ClientResponse>>> send(http::ClientRequest& request) override {
+    std::string answer(request.head.headers.get("X-User"));
+    if (request.body != nullptr) {
+      size_t size = 0;
+      Bytes buffer(16 << 10);
+      for (size_t n = 1; n > 0; size += n) {
+        KITH_CO_TRY(n, co_await request.body->read(buffer));
+      }
+      answer += " " + std::to_string(size);
+    }
     auto response = std::make_unique<FakeResponse>();
-    response->content = FakeBody(std::string(request.head.headers.get("X-User")));
+    response->content = FakeBody(std::move(answer));
     std::unique_ptr<http::ClientResponse> result = std::move(response);
     co_return result;
   }
@@ -92,6 +104,7 @@ void Figures::add(const Figures& other) {
   pages += other.pages;
   logins += other.logins;
   logouts += other.logouts;
+  uploads += other.uploads;
   thefts += other.thefts;
   broken += other.broken;
   refused += other.refused;
@@ -100,8 +113,9 @@ void Figures::add(const Figures& other) {
 
 std::ostream& operator<<(std::ostream& out, const Figures& figures) {
   return out << figures.pages << " pages, " << figures.logins << " logins, " << figures.logouts
-             << " logouts, " << figures.thefts << " thefts, " << figures.broken << " connections broken, "
-             << figures.refused << " answers of 5xx, longest wait " << figures.longest_wait / 1ms << " ms";
+             << " logouts, " << figures.uploads << " uploads, " << figures.thefts << " thefts, "
+             << figures.broken << " connections broken, " << figures.refused
+             << " answers of 5xx, longest wait " << figures.longest_wait / 1ms << " ms";
 }
 
 // ---------------------------------------------------------------- a node
@@ -133,6 +147,7 @@ http::Handler* SiteNode::open_gateway() {
               [this](const gateway::NodePrefix& prefix) { return cluster->find_node(prefix.view()); },
           .health = *this,
           .counters = counters_,
+          .limits = limits_,
           .tls = nullptr,
           .log = Log(log, "gateway")},
       routes_);
@@ -242,7 +257,18 @@ bool Site::is_whole() const {
   });
 }
 
+void Site::check_memory(const SiteNode& node) {
+  const cluster::Cluster::Memory memory = node.cluster->memory();
+  if (memory.queues + memory.journal > kMostWaiting ||
+      memory.latest_writes > replication::RingLimits{}.max_bytes)
+    violation(node.name + " holds " + std::to_string(memory.queues) + " bytes for others, " +
+              std::to_string(memory.journal) + " for its disk and " + std::to_string(memory.latest_writes) +
+              " of latest writes");
+}
+
 void Site::watch() {
+  for (auto& node : nodes)
+    if (node->runs()) check_memory(*node);
   if (!is_whole()) {
     whole_since_ = kNever;
   } else if (whole_since_ == kNever) {
@@ -413,10 +439,14 @@ Task<void> Site::live(Person& person) {
   while (!closing_) {
     (void)co_await runtime::sleep(loop(), world.random().between(20ms, 1500ms));
     const uint64_t mood = world.random().below(20);
-    if (mood < 2) {
+    if (mood == 0) {
       co_await steal();
+    } else if (mood == 1) {
+      co_await forge(person);
     } else if (mood == 2 && person.in) {
       co_await log_out(person);
+    } else if (mood == 3 && person.in) {
+      co_await upload(person);
     } else {
       const bool second = mood < 6 && person.in && !may_forget;
       std::string path = second ? "/second/page" : "/private/page";
@@ -456,6 +486,21 @@ Task<void> Site::look(Person& person, std::string path) {
   std::string connector = second ? "other" : "corp";
   std::string location(answer->head().headers.get("Location"));
   co_await log_in(person, std::move(connector), std::move(location));
+}
+
+Task<void> Site::upload(Person& person) {
+  const size_t size = 1 + world.random().below(200'000);
+  FakeExchange request("/private/upload", "POST", std::string(size, 'u'));
+  request.browser();
+  const std::optional<Answer> answer = co_await ask(person.browser, std::move(request));
+  if (!answer) co_return;
+  const bool excused = is_over(person) || (may_forget && may_forget(person, *answer->node));
+  if (answer->head().status != 200 && excused) co_return;
+  ++figures.uploads;
+  const std::string& text = answer->visit->exchange.text;
+  if (text != person.shown_as() + " " + std::to_string(size))
+    violation("what " + person.shown_as() + " has sent is answered with " +
+              std::to_string(answer->head().status) + " '" + text + "' by " + answer->node->name);
 }
 
 Task<void> Site::log_in(Person& person, std::string connector, std::string location) {
@@ -535,6 +580,20 @@ Task<void> Site::steal() {
   ++figures.thefts;
   if (known && answer->head().status == 200)
     violation("a session that has ended is live at " + answer->node->name);
+}
+
+// Somebody has a live cookie but for one letter: of the session's id, of its position or of the signature.
+Task<void> Site::forge(const Person& person) {
+  std::string cookie = session_of(person.browser);
+  if (cookie.empty()) co_return;
+  char& letter = cookie[world.random().below(cookie.size())];
+  letter = letter == 'A' ? 'B' : 'A';
+  Browser thief = thief_with(cookie);
+  FakeExchange request = page("/private/page");
+  const std::optional<Answer> answer = co_await ask(thief, std::move(request));
+  if (!answer) co_return;
+  ++figures.thefts;
+  if (answer->head().status == 200) violation("a forged cookie is good at " + answer->node->name);
 }
 
 bool Site::is_over(const Person& person) const {

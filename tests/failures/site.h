@@ -5,8 +5,10 @@
 // What the site promises is checked at each answer:
 //   - the application sees who it is, and the newest login, whichever node is asked (read your writes);
 //   - nobody has to log in again who did not log out;
-//   - the cookie of a session that has ended opens nothing;
-//   - a code makes one login, and whoever comes again with his own code is no thief.
+//   - the cookie of a session that has ended opens nothing, and neither does one that was changed;
+//   - what is sent arrives whole at the application, also by way of another node;
+//   - a code makes one login, and whoever comes again with his own code is no thief;
+//   - what a node holds for others, or for its disk, stays small.
 #pragma once
 
 #include <functional>
@@ -78,6 +80,7 @@ class SiteNode final : public ClusterNode, gateway::HealthSource {
   Codes& codes_;
   const std::unique_ptr<http::Client> application_;
   gateway::Counters counters_;
+  store::Counters limits_;
   std::unique_ptr<gateway::Gateway> gateway_;
   std::set<std::shared_ptr<Visit>> visits_;
 };
@@ -97,7 +100,8 @@ struct Person {
 // What happened at a site.
 struct Figures {
   size_t pages = 0, logins = 0, logouts = 0;
-  size_t thefts = 0;         // attempts with the cookie of a session that has ended
+  size_t uploads = 0;
+  size_t thefts = 0;         // attempts with the cookie of a session that has ended, or a changed one
   size_t broken = 0;         // connections that broke or took too long
   size_t refused = 0;        // answers of 500 and above
   Duration longest_wait{0};  // of a person for an answer, all attempts together
@@ -129,6 +133,7 @@ class Site {
   void close();
 
   SiteNode& any() { return *nodes[world.random().below(nodes.size())]; }
+  void start(SiteNode& node);
   // All in the same moment.
   void kill(const std::vector<SiteNode*>& victims);
   void power_cut(const std::vector<SiteNode*>& victims);
@@ -155,7 +160,6 @@ class Site {
     const http::ResponseHead& head() const { return visit->exchange.answer; }
     std::string session;  // the cookie that was sent
   };
-  void start(SiteNode& node);
   std::vector<Multiaddr> seeds() const;
   bool is_whole() const;  // all run, and each is linked with each
   runtime::Loop& loop() { return people_ports_.ports().loop; }
@@ -165,9 +169,11 @@ class Site {
   runtime::Task<bool> try_once(SiteNode& node, const std::shared_ptr<Visit>& visit);
   runtime::Task<void> live(Person& person);
   runtime::Task<void> look(Person& person, std::string path);
+  runtime::Task<void> upload(Person& person);
   runtime::Task<void> log_in(Person& person, std::string connector, std::string location);
   runtime::Task<void> log_out(Person& person);
   runtime::Task<void> steal();
+  runtime::Task<void> forge(const Person& person);
   void set_thieves_on(const std::string& code);
   runtime::Task<void> steal_code(SiteNode& node, std::string code);
   Browser thief_with(const std::string& cookie) const;
@@ -175,6 +181,7 @@ class Site {
   runtime::Task<void> steal_everywhere();
   bool is_over(const Person& person) const;  // the session is, by its age
   void watch();
+  void check_memory(const SiteNode& node);
   void expect_equal_stores();
   std::string session_of(const Browser& browser) const;
   void violation(const std::string& what);
