@@ -1,6 +1,7 @@
 #include "crypto/tls_bytes.h"
 
 #include <algorithm>
+#include <cstring>
 
 namespace kith::crypto {
 namespace {
@@ -16,7 +17,10 @@ BIO_METHOD* TlsBytes::method() {
     BIO_meth_set_write(each, [](BIO* bio, const char* data, int size) {
       if (size <= 0) return 0;
       auto& output = static_cast<TlsBytes*>(BIO_get_data(bio))->output_;
-      output.insert(output.end(), data, data + size);
+      // With an allocator of ours, insert() copies byte by byte.
+      const size_t before = output.size(), count = static_cast<size_t>(size);
+      output.resize(before + count);
+      std::memcpy(output.data() + before, data, count);
       return size;
     });
     BIO_meth_set_read(each, [](BIO* bio, char* data, int size) {

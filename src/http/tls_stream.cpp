@@ -101,22 +101,23 @@ class EngineStream final : public TlsStream {
   // Small pieces share a record; large ones are encrypted where they lie.
   Result<void> seal(std::span<const ByteView> pieces) {
     if (pieces.size() == 1) return engine_.write(pieces.front());
-    recycle::Vector<uint8_t> small;
-    small.reserve(kRecord);
+    const recycle::Bytes record(kRecord);
+    size_t used = 0;
     for (ByteView piece : pieces) {
-      if (small.empty() && piece.size() >= kRecord) {
+      if (used == 0 && piece.size() >= kRecord) {
         KITH_TRY_VOID(engine_.write(piece));
         continue;
       }
-      size_t fitting = std::min(piece.size(), kRecord - small.size());
-      small.insert(small.end(), piece.begin(), piece.begin() + static_cast<ptrdiff_t>(fitting));
-      if (small.size() == kRecord) {
-        KITH_TRY_VOID(engine_.write(small));
-        small.clear();
+      size_t fitting = std::min(piece.size(), kRecord - used);
+      std::copy_n(piece.data(), fitting, record.data() + used);
+      used += fitting;
+      if (used == kRecord) {
+        KITH_TRY_VOID(engine_.write({record.data(), used}));
+        used = 0;
         KITH_TRY_VOID(engine_.write(piece.subspan(fitting)));
       }
     }
-    return engine_.write(small);
+    return engine_.write({record.data(), used});
   }
 
   // Sends all output.
