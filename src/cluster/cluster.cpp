@@ -340,6 +340,7 @@ void Cluster::fill_all_links() {
   for (NodeId peer : replication_.present()) fill_links(peer);
 }
 
+// An acknowledgement and the writes behind it go in one segment.
 void Cluster::fill_links(NodeId peer) {
   for (Priority priority : {Priority::control, Priority::session, Priority::repair}) {
     bool bulk = priority == Priority::repair;
@@ -348,7 +349,7 @@ void Cluster::fill_links(NodeId peer) {
     if (!links_.has(peer, channel)) continue;
     if (priority == Priority::session && links_.queued_bytes(peer, channel, Lane::session) > kOvertaken)
       while (auto transmit = replication_.poll_hurried(peer))
-        links_.send(peer, channel, Lane::control, transmit->type, transmit->payload);
+        links_.queue(peer, channel, Lane::control, transmit->type, transmit->payload);
     // Not what else waits there: lanes are served in their order, and calls may have much in theirs.
     auto queued = [&] {
       if (bulk) return links_.queued_bytes(peer, channel, Lane::repair);
@@ -358,10 +359,11 @@ void Cluster::fill_links(NodeId peer) {
     while (queued() < cap) {
       auto transmit = replication_.poll_transmit(peer, priority);
       if (!transmit) break;
-      links_.send(peer, channel, lane_of(priority), transmit->type, transmit->payload);
+      links_.queue(peer, channel, lane_of(priority), transmit->type, transmit->payload);
     }
     if (queued() >= cap) full_links_.insert(peer);
   }
+  for (Channel channel : {Channel::urgent, Channel::bulk}) links_.flush(peer, channel);
 }
 
 void Cluster::arm_timers() {

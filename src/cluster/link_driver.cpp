@@ -161,9 +161,16 @@ void LinkDriver::finish() {
 }
 
 void LinkDriver::send(mesh::Lane lane, uint8_t type, ByteView payload) {
-  if (stopped_ || !link_.established() || link_.closed()) return;
-  link_.send(lane, type, payload);
-  output_.notify_all();
+  queue(lane, type, payload);
+  flush();
+}
+
+void LinkDriver::queue(mesh::Lane lane, uint8_t type, ByteView payload) {
+  if (is_open()) link_.send(lane, type, payload);
+}
+
+void LinkDriver::flush() {
+  if (is_open() && queue_memory() > 0) output_.notify_all();
 }
 
 void LinkDriver::refuse(mesh::Refusal reason, std::string detail) {

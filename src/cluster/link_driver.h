@@ -37,6 +37,9 @@ class LinkDriver {
 
   // Sends a message when the link is established; drops it otherwise.
   void send(mesh::Lane lane, uint8_t type, ByteView payload);
+  // The same in two steps, for messages that are to share a write.
+  void queue(mesh::Lane lane, uint8_t type, ByteView payload);
+  void flush();
   // Delivers nothing and reads nothing more, until release(). For a link whose messages come after those of
   // another one.
   void hold() { held_ = true; }
@@ -62,6 +65,7 @@ class LinkDriver {
   const mesh::Closed& end() const { return end_; }
 
  private:
+  bool is_open() const { return !stopped_ && link_.established() && !link_.closed(); }
   runtime::Task<void> read_loop();
   runtime::Task<void> write_loop();
   void take(ByteView data);

@@ -613,6 +613,14 @@ void LinkTable::send(NodeId peer, Channel channel, mesh::Lane lane, uint8_t type
   if (LinkDriver* link = find(peer, channel)) link->send(lane, type, payload);
 }
 
+void LinkTable::queue(NodeId peer, Channel channel, mesh::Lane lane, uint8_t type, ByteView payload) {
+  if (LinkDriver* link = find(peer, channel)) link->queue(lane, type, payload);
+}
+
+void LinkTable::flush(NodeId peer, Channel channel) {
+  if (LinkDriver* link = find(peer, channel)) link->flush();
+}
+
 size_t LinkTable::queued_bytes(NodeId peer, Channel channel, mesh::Lane lane) const {
   LinkDriver* link = find(peer, channel);
   return link == nullptr ? 0 : link->queued_bytes(lane);

@@ -96,6 +96,9 @@ class LinkTable final : LinkDriver::Owner {
   // The life of the peer that the urgent link is with; nothing when there is none.
   std::optional<Replica> life(NodeId peer) const;
   void send(NodeId peer, mesh::Channel channel, mesh::Lane lane, uint8_t type, ByteView payload);
+  // The same in two steps, for messages that are to share a write.
+  void queue(NodeId peer, mesh::Channel channel, mesh::Lane lane, uint8_t type, ByteView payload);
+  void flush(NodeId peer, mesh::Channel channel);
   size_t queued_bytes(NodeId peer, mesh::Channel channel, mesh::Lane lane) const;
   // What waits, with what it costs besides its payload.
   size_t queue_memory(NodeId peer, mesh::Channel channel) const;

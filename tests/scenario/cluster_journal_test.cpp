@@ -301,6 +301,8 @@ TEST_F(JournalScenario, AFileUnderAnotherNameIsNoneOfThisJournal) {
   nodes[0]->kill();
   start_again();
   create(*nodes[0], 2, AckLevel::journal);
+  // Its level promises nothing of a journal that is destroyed.
+  ASSERT_TRUE(world.run_while_not([&] { return nodes[1]->state_of(2) == SessionState::live; }, 5ms));
   nodes[0]->kill();
   auto& files = disk(0).files;
   ASSERT_GE(files.size(), 2u);
