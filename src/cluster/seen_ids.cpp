@@ -66,6 +66,7 @@ runtime::Task<Result<Bytes>> SeenIds::decide(Bytes request) {
   auto written =
       co_await sessions_.revoke(loop, key, EndReason::unknown, until, AckLevel::one, loop.now() + kPatience);
   if (!written) co_return std::move(written).error();
+  if (!written->at_level) co_return Error(Code::unavailable, "no other member has confirmed the id");
   co_return Bytes{1};
 }
 

@@ -10,9 +10,9 @@
 // What it guarantees. While the members see the same members, one claim of an id is the first, and stays the
 // only one, whoever dies or restarts later: a node that starts takes what was seen before it decides. Two are
 // told to be the first when both come within the moment in which a member comes or goes, or on both sides of
-// a split; and when the home dies before anybody else has what it said (it waits for one other, for up to two
-// seconds). Where that is not enough let the id be ours: a code as the request's id, which the answer has to
-// name (InResponseTo, nonce), is redeemed once under all circumstances.
+// a split. (Nobody is, unless one other member has confirmed it within two seconds, or there is none.) Where
+// that is not enough let the id be ours: a code as the request's id, which the answer has to name
+// (InResponseTo, nonce), is redeemed once under all circumstances.
 //
 // A member that means harm can claim what it likes, and lie about the ids whose home it is.
 #pragma once

@@ -274,6 +274,23 @@ TEST_F(OnceScenario, WhatWasSeenIsRememberedWhoeverDiesAndRestarts) {
   for (int i = 0; i < 12; ++i) EXPECT_EQ(claim(static_cast<size_t>(i) % 3, std::to_string(i)), Claim::seen);
 }
 
+TEST_F(OnceScenario, NobodyIsTheFirstWithAnIdThatNoOtherMemberHasConfirmed) {
+  start_ready();
+  ClusterNode& a = *nodes[0];
+  a.host.bytes_per_second = 2'000;  // for seconds nothing follows this session
+  (void)run(a.cluster->sessions().create(a.ports->loop, key_of(1), a.record(std::string(15'000, 'x')),
+                                         cluster::AckLevel::local, world.now() + 1s));
+  world.run_for(10ms);
+  std::vector<std::optional<Claim>> told(20);  // it is the home of some
+  runtime::Scope scope;
+  for (size_t i = 0; i < told.size(); ++i)
+    scope.spawn(keep(a.cluster->seen_ids().claim(a.ports->loop, "jti", "app", std::to_string(i),
+                                                 world.wall_now(a.host) + 1h, world.now() + 3s),
+                     told[i]));
+  ASSERT_TRUE(world.run_while_not([&] { return scope.running() == 0; }, 10s));
+  for (const auto& each : told) EXPECT_EQ(each, Claim::unavailable);
+}
+
 TEST_F(OnceScenario, WhatIsOverOrLivesForeverOrIsMalformedIsNeverTheFirst) {
   start_ready();
   ClusterNode& a = *nodes[0];
