@@ -93,6 +93,11 @@ runtime::Task<Result<SessionWrite>> ReplicatedSessions::mark(runtime::Loop& here
                                                              WallTime keep_until, AckLevel level,
                                                              MonoTime deadline) {
   auto make = [this, scope, keep_until, level, deadline] {
+    // Its stamp would end too little, or outrank the marks that hold without holding itself.
+    if (cluster_.has_wrong_clock_)
+      return acknowledged(
+          Error(Code::unavailable, "the clock of this node is wrong: set it, or ask another node"), level,
+          deadline);
     auto op = cluster_.table_.mark(scope, keep_until, cluster_.ports_.loop.wall_now());
     cluster_.note_merge(scope, store::Merged::marked);
     return acknowledged(append_end(std::move(op)), level, deadline);

@@ -279,6 +279,9 @@ TEST_F(ClusterScenario, ANodeWhoseClockIsADayBehindServesNobodyAndKnowsWhatHasEn
   (void)run(b.cluster->sessions().mark(b.ports->loop, store::everybody(), world.wall_now(b.host) + 24h,
                                        AckLevel::all, world.now() + 5s));
   EXPECT_EQ(a.state_of(1), SessionState::ended);
+  EXPECT_FALSE(run(a.cluster->sessions().mark(a.ports->loop, store::everybody(), world.wall_now(a.host) + 24h,
+                                              AckLevel::all, world.now() + 5s)))
+      << "by its clock it cannot say who came before";
   a.host.wall_offset = 0s;
   EXPECT_TRUE(world.run_while_not([&] { return !a.cluster->has_wrong_clock(); }, 15s));
 }
