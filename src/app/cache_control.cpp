@@ -113,6 +113,7 @@ class Caches {
     if (asked->entry->redis) co_return co_await remove_from_redis(*asked->entry->redis, asked->key);
 
     cache::Keyspace keys = keyspace(*asked);
+    const uint64_t before = asked->entry->cluster->written();
     uint64_t removed = 0;
     if (all) {
       const bool every_database = request.get("database").empty();
@@ -125,7 +126,7 @@ class Caches {
       removed = *was_there ? 1 : 0;
     }
     const bool confirmed =
-        co_await asked->entry->cluster->reached(keys.last_write(), cluster::AckLevel::all, patience());
+        co_await asked->entry->cluster->reached_since(before, cluster::AckLevel::all, patience());
     co_return ControlReply{200, {{"removed", removed}, {"confirmed", confirmed}}};
   }
 

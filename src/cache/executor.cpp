@@ -137,9 +137,10 @@ Outcome carry_out(ReplicatedCache& cache, const Terms& terms, Items items, size_
 
 runtime::Task<Outcome> carry_out_to_level(ReplicatedCache& cache, const Terms& terms, Items items,
                                           size_t max_bytes, MonoTime deadline) {
+  const uint64_t before = cache.written();
   Outcome out = carry_out(cache, terms, items, max_bytes);
   if (out.last.seq == 0 || terms.ack == AckLevel::local) co_return out;
-  const bool reached = co_await cache.reached(out.last, terms.ack, deadline);
+  const bool reached = co_await cache.reached_since(before, terms.ack, deadline);
   if (reached) co_return out;
   const Outcome unheld =
       failed(items, terms.protocol,

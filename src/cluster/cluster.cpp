@@ -13,6 +13,7 @@ namespace {
 
 using mesh::Channel;
 using mesh::Lane;
+using replication::Interval;
 using replication::Priority;
 
 // How much may lie in a link's queue before the cores are asked for more: enough to keep the socket
@@ -872,15 +873,15 @@ void Cluster::leave_stuck_links() {
 
 // ---------------------------------------------------------------- acknowledgement, leaving
 
-Cluster::Acks Cluster::acks_of(uint64_t seq, AckLevel level) const {
-  if (level != AckLevel::zone) return {replication_.peers(), replication_.acked_by(seq)};
+Cluster::Acks Cluster::acks_of(Interval writes, AckLevel level) const {
+  if (level != AckLevel::zone) return {replication_.peers(), replication_.acked_by(writes)};
   auto count = [&](const std::vector<NodeId>& nodes) {
     return static_cast<size_t>(std::count_if(nodes.begin(), nodes.end(), [&](const NodeId& node) {
       const membership::NodeRecord* record = membership_.member(node);
       return record != nullptr && is_elsewhere(*record);
     }));
   };
-  return {count(replication_.present()), count(replication_.holders(Dot{self_, seq}))};
+  return {count(replication_.present()), count(replication_.holders(self_, writes))};
 }
 
 bool Cluster::is_elsewhere(const membership::NodeRecord& record) const {
@@ -898,8 +899,8 @@ bool Cluster::is_missing_links(AckLevel level) const {
   });
 }
 
-bool Cluster::has_acks(uint64_t seq, AckLevel level) const {
-  const Acks acks = acks_of(seq, level);
+bool Cluster::has_acks(Interval writes, AckLevel level) const {
+  const Acks acks = acks_of(writes, level);
   return acks.asked == 0 || acks.have >= (level == AckLevel::all ? acks.asked : 1);
 }
 
@@ -907,7 +908,7 @@ bool Cluster::has_acks(uint64_t seq, AckLevel level) const {
 void Cluster::wake_acknowledged() {
   for (auto& [level, waiters] : ack_waiters_) {
     if (level == AckLevel::journal || level == AckLevel::fsync) continue;
-    auto holds = [this, level = level](uint64_t seq) { return has_acks(seq, level); };
+    auto holds = [this, level = level](uint64_t seq) { return has_acks({seq, seq}, level); };
     waiters.wake_while(holds);
     if (!waiters.empty() && holds(waiters.highest())) waiters.wake_all();
   }
@@ -1004,12 +1005,12 @@ runtime::Task<bool> Cluster::wait_journal(uint64_t seq, bool synced, MonoTime de
   co_return false;
 }
 
-runtime::Task<bool> Cluster::wait_acks(uint64_t seq, AckLevel level, MonoTime deadline) {
+runtime::Task<bool> Cluster::wait_acks(Interval writes, AckLevel level, MonoTime deadline) {
   if (level == AckLevel::journal || level == AckLevel::fsync)
-    co_return co_await wait_journal(seq, level == AckLevel::fsync, deadline);
+    co_return co_await wait_journal(writes.last, level == AckLevel::fsync, deadline);
   bool counted = false, all_asked = true;
   while (level != AckLevel::local) {
-    const Acks acks = acks_of(seq, level);
+    const Acks acks = acks_of(writes, level);
     if (acks.asked == 0) {
       all_asked = all_asked && !is_missing_links(level);
       note_nobody_asked(level);
@@ -1018,8 +1019,8 @@ runtime::Task<bool> Cluster::wait_acks(uint64_t seq, AckLevel level, MonoTime de
       continue;
     }
     nobody_asked_.erase(level);
-    if (has_acks(seq, level)) co_return all_asked && (level != AckLevel::all || !is_missing_links(level));
-    bool woken = co_await ack_waiters_[level].wait(ports_.loop, seq, deadline, scope_.stop_token());
+    if (has_acks(writes, level)) co_return all_asked && (level != AckLevel::all || !is_missing_links(level));
+    bool woken = co_await ack_waiters_[level].wait(ports_.loop, writes.last, deadline, scope_.stop_token());
     if (!woken) co_return false;
   }
   co_return all_asked;
@@ -1053,11 +1054,11 @@ void Cluster::give_way(uint64_t incarnation) {
 
 runtime::Task<void> Cluster::leave(MonoTime deadline) {
   set_draining();
-  bool handed_over = co_await wait_acks(replication_.own_seq(), AckLevel::all, deadline);
+  const Interval written{1, replication_.own_seq()};
+  bool handed_over = co_await wait_acks(written, AckLevel::all, deadline);
   if (!handed_over)
-    log_.warn(
-        "leaving although not every member has confirmed the last writes",
-        {{"confirmed_by", replication_.acked_by(replication_.own_seq())}, {"members", replication_.peers()}});
+    log_.warn("leaving although not every member has confirmed the last writes",
+              {{"confirmed_by", replication_.acked_by(written)}, {"members", replication_.peers()}});
   phase_ = Phase::left;
   links_.stop_listening();
   membership_.set_state(membership::State::left, ports_.loop.now());

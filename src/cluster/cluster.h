@@ -212,20 +212,20 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   void note_written(const Dot& last);
   // Waits until the write is applied here. False at the deadline.
   runtime::Task<bool> wait_applied(Dot position, MonoTime deadline);
-  // Waits until the write is acknowledged at the level, by whom it can ask. False at the deadline, and when
-  // there is a member whom the level is about and no link leads to.
-  runtime::Task<bool> wait_acks(uint64_t seq, AckLevel level, MonoTime deadline);
+  // Waits until these writes of ours are acknowledged at the level, by whom it can ask. False at the
+  // deadline, and when there is a member whom the level is about and no link leads to.
+  runtime::Task<bool> wait_acks(replication::Interval writes, AckLevel level, MonoTime deadline);
   runtime::Task<bool> wait_journal(uint64_t seq, bool synced, MonoTime deadline);
   struct Acks {  // of the linked members that a level is about
     size_t asked = 0;
     size_t have = 0;
   };
-  Acks acks_of(uint64_t seq, AckLevel level) const;
+  Acks acks_of(replication::Interval writes, AckLevel level) const;
   // Whether a member that the level is about cannot be asked now: it may live on without the write.
   bool is_missing_links(AckLevel level) const;
   bool is_elsewhere(const membership::NodeRecord& record) const;  // in another zone
   // Whether the level has what it asks for, or nobody to ask.
-  bool has_acks(uint64_t seq, AckLevel level) const;
+  bool has_acks(replication::Interval writes, AckLevel level) const;
   void note_nobody_asked(AckLevel level);
   void wake_acknowledged();
   void wake_journaled();

@@ -94,13 +94,19 @@ std::string ReplicatedCache::name_of(NodeId node) const { return cluster_.name_o
 Calls& ReplicatedCache::calls() const { return cluster_.calls_; }
 
 runtime::Task<bool> ReplicatedCache::reached(Dot position, AckLevel level, MonoTime deadline) {
-  co_return co_await cluster_.wait_acks(position.seq, level, deadline);
+  return cluster_.wait_acks({position.seq, position.seq}, level, deadline);
 }
 
-size_t ReplicatedCache::held_by_others(const std::vector<Dot>& writes) const {
+runtime::Task<bool> ReplicatedCache::reached_since(uint64_t before, AckLevel level, MonoTime deadline) {
+  return cluster_.wait_acks({before + 1, written()}, level, deadline);
+}
+
+uint64_t ReplicatedCache::written() const { return cluster_.replication_.own_seq(); }
+
+size_t ReplicatedCache::held_by_others(const std::vector<Dot>& ends) const {
   std::vector<NodeId> have = others();
-  for (const Dot& write : writes) {
-    const std::vector<NodeId> holders = cluster_.replication_.holders(write);
+  for (const Dot& end : ends) {
+    const std::vector<NodeId> holders = cluster_.replication_.holders(end.origin, {1, end.seq});
     std::erase_if(have, [&](const NodeId& node) {
       return std::find(holders.begin(), holders.end(), node) == holders.end();
     });

@@ -56,10 +56,13 @@ class ReplicatedCache {
 
   // False when it was not at the level at the deadline. Of a write of this node.
   runtime::Task<bool> reached(Dot position, AckLevel level, MonoTime deadline);
+  // Likewise, of all that this node has written since written() was `before`.
+  runtime::Task<bool> reached_since(uint64_t before, AckLevel level, MonoTime deadline);
+  uint64_t written() const;
   // The ends of the logs of all members, and of others that have moved lately.
   std::vector<Dot> ends() const;
-  // How many other members have told that they hold all of these.
-  size_t held_by_others(const std::vector<Dot>& writes) const;
+  // How many other members have told that they hold these logs, from the beginning up to there.
+  size_t held_by_others(const std::vector<Dot>& ends) const;
   // False when it was not applied here by the deadline.
   runtime::Task<bool> applied(Dot position, MonoTime deadline);
 

@@ -49,7 +49,7 @@ Result<Dot> ReplicatedSessions::append_end(replication::Op op) {
 runtime::Task<Result<SessionWrite>> ReplicatedSessions::acknowledged(Result<Dot> position, AckLevel level,
                                                                      MonoTime deadline) {
   if (!position) co_return std::move(position).error();
-  const bool at_level = co_await cluster_.wait_acks(position->seq, level, deadline);
+  const bool at_level = co_await cluster_.wait_acks({position->seq, position->seq}, level, deadline);
   co_return SessionWrite{*position, at_level};
 }
 

@@ -229,9 +229,9 @@ uint64_t Core::vector_digest() const {
   return Reader(digest).u64();
 }
 
-size_t Core::acked_by(uint64_t own_seq) const {
+size_t Core::acked_by(Interval own) const {
   return static_cast<size_t>(std::count_if(peers_.begin(), peers_.end(), [&](const auto& each) {
-    return replication::covers(each.second.known, Dot{self_, own_seq});
+    return replication::covers(each.second.known, self_, own);
   }));
 }
 
@@ -247,12 +247,12 @@ std::vector<NodeId> Core::present() const {
   return nodes;
 }
 
-std::vector<NodeId> Core::holders(const Dot& dot) const {
+std::vector<NodeId> Core::holders(const Replica& origin, Interval writes) const {
   std::vector<NodeId> nodes;
   for (const auto& [node, peer] : peers_) {
-    if (peer.replica == dot.origin)
+    if (peer.replica == origin)
       nodes.insert(nodes.begin(), node);  // what it wrote, it has
-    else if (replication::covers(peer.known, dot))
+    else if (replication::covers(peer.known, origin, writes))
       nodes.push_back(node);
   }
   return nodes;

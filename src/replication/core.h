@@ -208,13 +208,16 @@ class Core {
   const Vector& applied() const { return applied_; }
   // Equal on two nodes when their vectors are (retired logs aside).
   uint64_t vector_digest() const;
-  // Present peers known to have applied this write of ours.
-  size_t acked_by(uint64_t own_seq) const;
+  // Present peers known to have applied this write of ours, or all of these: who has a write need not have
+  // those before it.
+  size_t acked_by(uint64_t own_seq) const { return acked_by(Interval{own_seq, own_seq}); }
+  size_t acked_by(Interval own) const;
   bool has(NodeId peer, uint64_t own_seq) const;  // as it has said
   size_t peers() const { return peers_.size(); }
   std::vector<NodeId> present() const;
-  // Present peers known by their vectors to have applied the write, its origin first.
-  std::vector<NodeId> holders(const Dot& dot) const;
+  // Present peers known by their vectors to have applied the write, or all of these; the origin first.
+  std::vector<NodeId> holders(const Dot& dot) const { return holders(dot.origin, {dot.seq, dot.seq}); }
+  std::vector<NodeId> holders(const Replica& origin, Interval writes) const;
   // Whether we have had all that the present peers had when they came up, at least one of them being
   // caught up itself (or founding allowed). Stays true.
   bool caught_up() const { return caught_up_; }

@@ -103,10 +103,12 @@ std::optional<Coverage> Coverage::decode(Reader& in) {
   return result;
 }
 
-bool covers(const Vector& vector, const Dot& dot) {
-  if (dot.seq == 0) return true;
-  auto found = vector.find(dot.origin);
-  return found != vector.end() && found->second.contains(dot.seq);
+bool covers(const Vector& vector, const Dot& dot) { return covers(vector, dot.origin, {dot.seq, dot.seq}); }
+
+bool covers(const Vector& vector, const Replica& origin, Interval writes) {
+  if (writes.last == 0) return true;
+  const auto found = vector.find(origin);
+  return found != vector.end() && found->second.contains(writes);
 }
 
 bool contains(const Vector& vector, const Vector& other) {

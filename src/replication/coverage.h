@@ -58,7 +58,8 @@ class Coverage {
 
 using Vector = std::map<Replica, Coverage>;
 
-bool covers(const Vector& vector, const Dot& dot);         // true for seq 0
-bool contains(const Vector& vector, const Vector& other);  // other is a part of vector
+bool covers(const Vector& vector, const Dot& dot);                          // true for seq 0
+bool covers(const Vector& vector, const Replica& origin, Interval writes);  // true when the last is 0
+bool contains(const Vector& vector, const Vector& other);                   // other is a part of vector
 
 }  // namespace kith::replication

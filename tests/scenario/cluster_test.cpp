@@ -250,21 +250,54 @@ TEST_F(ClusterScenario, AWriteThatAMemberCannotConfirmIsNotAtLevel) {
   EXPECT_TRUE(create(a, 4, AckLevel::one).at_level);
 }
 
-// A line of 50 kB/s, on which half a megabyte waits.
-TEST_F(ClusterScenario, ALogoutDoesNotWaitBehindWhatElseIsWritten) {
-  nodes.pop_back();
-  start_all();
+Task<bool> leave(Cluster& cluster, MonoTime deadline) {
+  co_await cluster.leave(deadline);
+  co_return true;
+}
+
+// A line of 100 kB/s, on which half a megabyte waits, and a logout that has come over it.
+struct SlowLine : ClusterScenario {
+  SlowLine() : ClusterScenario(2) {}
+  void SetUp() override {
+    start_all();
+    create(a, 1, AckLevel::all);
+    a.host.bytes_per_second = 100'000;
+    for (int i = 2; i <= kLast; ++i)
+      (void)run(a.cluster->sessions().create(a.ports->loop, key_of(i), a.record(std::string(20'000, 'x')),
+                                             AckLevel::local, world.now() + 1s));
+    world.run_for(1s);
+    // Of a session that nobody knows, so that no event follows it: it is the last write.
+    ASSERT_TRUE(
+        run(a.cluster->sessions().revoke(a.ports->loop, key_of(0), cluster::EndReason::logout,
+                                         world.wall_now(a.host) + 24h, AckLevel::one, world.now() + 50s))
+            ->at_level);
+  }
+  bool has_all() {
+    for (int i = 2; i <= kLast; ++i)
+      if (b.state_of(i) != SessionState::live) return false;
+    return true;
+  }
+  static constexpr int kLast = 26;
   ClusterNode &a = *nodes[0], &b = *nodes[1];
-  create(a, 1, AckLevel::all);
-  a.host.bytes_per_second = 50'000;
-  for (int i = 2; i < 27; ++i)
-    (void)run(a.cluster->sessions().create(a.ports->loop, key_of(i), a.record(std::string(20'000, 'x')),
-                                           AckLevel::local, world.now() + 1s));
-  world.run_for(1s);
-  (void)run(a.cluster->sessions().revoke(a.ports->loop, key_of(1), cluster::EndReason::logout,
-                                         world.wall_now(a.host) + 24h, AckLevel::local, world.now() + 1s));
-  ASSERT_TRUE(world.run_while_not([&] { return b.state_of(1) == SessionState::ended; }, 60s));
-  EXPECT_EQ(b.state_of(26), SessionState::unknown) << "it was written before";
+};
+
+TEST_F(SlowLine, ALogoutDoesNotWaitBehindWhatElseIsWritten) {
+  EXPECT_EQ(b.state_of(0), SessionState::ended);
+  EXPECT_EQ(b.state_of(kLast), SessionState::unknown) << "it was written before";
+}
+
+TEST_F(SlowLine, WhatWasOvertakenIsNotAcknowledgedWithTheLogout) {
+  cluster::ReplicatedCache& cache = a.cluster->cache();
+  const std::vector<Dot> ends = cache.ends();
+  EXPECT_EQ(cache.held_by_others(ends), 0u);
+  EXPECT_TRUE(run(cache.reached_since(0, AckLevel::one, world.now() + 50s)));
+  EXPECT_TRUE(has_all());
+  EXPECT_EQ(cache.held_by_others(ends), 1u);
+}
+
+TEST_F(SlowLine, WhoLeavesHandsOverWhatWasOvertaken) {
+  run(leave(*a.cluster, world.now() + 50s));
+  EXPECT_TRUE(has_all()) << testing::PrintToString(a.log->lines);
 }
 
 TEST_F(ClusterScenario, ANodeWhoseClockIsADayBehindServesNobodyAndKnowsWhatHasEnded) {
@@ -308,13 +341,7 @@ TEST_F(ClusterScenario, AGracefulLeaveHandsOverTheLastWriteAndIsNoCrash) {
   start_all();
   (void)run(nodes[0]->cluster->sessions().create(nodes[0]->ports->loop, key_of(1), nodes[0]->record("last"),
                                                  AckLevel::local, world.now() + 1s));
-  struct Leave {
-    static Task<bool> run(Cluster& cluster, MonoTime deadline) {
-      co_await cluster.leave(deadline);
-      co_return true;
-    }
-  };
-  run(Leave::run(*nodes[0]->cluster, world.now() + 3s));
+  run(leave(*nodes[0]->cluster, world.now() + 3s));
   ASSERT_TRUE(world.run_while_not([&] { return nodes[1]->cluster->membership().live_members() == 2; }, 5s));
   EXPECT_EQ(nodes[1]->state_of(1), SessionState::live);
   EXPECT_EQ(nodes[2]->state_of(1), SessionState::live);
