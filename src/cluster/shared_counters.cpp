@@ -5,10 +5,11 @@
 #include "base/codec.h"
 #include "cluster/clock_watch.h"
 #include "cluster/cluster.h"
-#include "runtime/sync.h"
 
 namespace kith::cluster {
 namespace {
+
+using WhenFull = store::Counters::WhenFull;
 
 constexpr Duration kPatience = 3s;  // for a member to take what it is told
 constexpr Duration kSweepEvery = 10s;
@@ -24,6 +25,7 @@ Bytes request_of(const store::Counters::Limit& limit) {
   out.id(limit.counter.key);
   out.varint(static_cast<uint64_t>(limit.counter.ends_ms));
   out.varint(limit.most);
+  if (limit.when_full != WhenFull::refuse) out.u8(static_cast<uint8_t>(limit.when_full));
   return request;
 }
 
@@ -58,6 +60,9 @@ void SharedCounters::sweep() {
   const int64_t now_ms = unix_ms(cluster_.ports_.loop.wall_now());
   std::lock_guard lock(mutex_);
   std::erase_if(lent_, [&](const auto& each) { return each.second.ends_ms <= now_ms; });
+  if (lent_.size() >= kMaxLent / 2)
+    cluster_.log_.warn(
+        "there are more clients and users than rate limits can count: new ones are not limited");
 }
 
 runtime::Task<void> SharedCounters::tell(Replica member) {
@@ -87,7 +92,7 @@ runtime::Task<Result<Bytes>> SharedCounters::hear(NodeId from, Bytes news) {
 
 runtime::Task<bool> SharedCounters::take(runtime::Loop& here, Limit limit, MonoTime deadline) {
   if (const auto known = spend(limit)) co_return *known;
-  auto ask = [this, limit, deadline] { return borrow(limit, deadline); };
+  auto ask = [this, limit, deadline] { return borrow_in_turn(limit, deadline); };
   co_return co_await runtime::run_on<bool>(here, cluster_.ports_.loop, ask);
 }
 
@@ -96,11 +101,12 @@ std::optional<bool> SharedCounters::spend(const Limit& limit) {
   std::lock_guard lock(mutex_);
   const auto found = lent_.find(limit.counter.key);
   if (found == lent_.end()) {
-    if (lent_.size() < kMaxLent) return std::nullopt;
-    return limit.when_full != store::Counters::WhenFull::refuse;
+    if (lent_.size() < (limit.when_full == WhenFull::pass_at_half ? kMaxLent / 2 : kMaxLent))
+      return std::nullopt;
+    return limit.when_full != WhenFull::refuse;
   }
   Lent& lent = found->second;
-  if (lent.left == 0) return lent.all_gone ? std::optional(false) : std::nullopt;
+  if (lent.left == 0) return lent.is_used_up(limit) ? std::optional(false) : std::nullopt;
   --lent.left;
   return true;
 }
@@ -114,7 +120,24 @@ void SharedCounters::give_back(const Limit& limit) {
 bool SharedCounters::is_used_up(const Limit& limit) const {
   std::lock_guard lock(mutex_);
   const auto found = lent_.find(limit.counter.key);
-  return found != lent_.end() && found->second.left == 0 && found->second.all_gone;
+  return found != lent_.end() && found->second.is_used_up(limit);
+}
+
+// One question at a time for each counter: if all who come at once were lent a part, little would be left
+// for the other nodes.
+runtime::Task<bool> SharedCounters::borrow_in_turn(Limit limit, MonoTime deadline) {
+  runtime::Event answered;
+  for (;;) {
+    if (const auto known = spend(limit)) co_return *known;
+    const auto [asking, is_ours] = borrowing_.emplace(limit.counter.key, &answered);
+    if (is_ours) break;
+    const bool in_time = co_await asking->second->wait_until(cluster_.ports_.loop, deadline);
+    if (!in_time) co_return false;
+  }
+  const bool taken = co_await borrow(limit, deadline);
+  borrowing_.erase(limit.counter.key);
+  answered.notify_all();
+  co_return taken;
 }
 
 runtime::Task<bool> SharedCounters::borrow(Limit limit, MonoTime deadline) {
@@ -132,7 +155,7 @@ runtime::Task<bool> SharedCounters::borrow(Limit limit, MonoTime deadline) {
   std::lock_guard lock(mutex_);
   Lent& lent = lent_[limit.counter.key];
   lent.ends_ms = limit.counter.ends_ms;
-  lent.all_gone = count == 0;
+  lent.gone = count == 0 ? limit.most : 0;
   lent.left += count;
   if (lent.left == 0) co_return false;
   --lent.left;
@@ -152,13 +175,14 @@ runtime::Task<Result<Bytes>> SharedCounters::answer(Bytes request) {
   limit.counter.key = in.id<replication::Key>();
   const uint64_t ends = in.varint();
   limit.most = in.varint();
+  if (in.remaining() > 0) limit.when_full = WhenFull{in.u8()};
   const WallTime now = cluster_.ports_.loop.wall_now();
   // Who is behind asks for windows that are over here.
-  if (!in.ok() || !store::Counters::is_now(ends, now - kMostBehind))
+  if (!in.ok() || limit.when_full > WhenFull::pass_at_half ||
+      !store::Counters::is_now(ends, now - kMostBehind))
     co_return Error(Code::protocol, "malformed question for a count");
   const bool is_over = !store::Counters::is_now(ends, now);
   limit.counter.ends_ms = is_over ? unix_ms(now + kKept) : static_cast<int64_t>(ends);
-  limit.when_full = store::Counters::WhenFull::pass;
   Bytes answer;
   Writer(answer).varint(lend(limit));
   co_return answer;

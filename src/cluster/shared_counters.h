@@ -19,7 +19,7 @@
 
 #include "base/node.h"
 #include "base/result.h"
-#include "runtime/ports.h"
+#include "runtime/sync.h"
 #include "store/counters.h"
 
 namespace kith::cluster {
@@ -50,14 +50,16 @@ class SharedCounters {
  private:
   struct Lent {  // to this node
     uint64_t left = 0;
-    bool all_gone = false;  // the home has no more
+    uint64_t gone = 0;  // the home has no more of such a limit; it may be raised
     int64_t ends_ms = 0;
+    bool is_used_up(const Limit& limit) const { return left == 0 && limit.most <= gone; }
   };
   runtime::Task<void> tell(Replica member);
   runtime::Task<Result<Bytes>> hear(NodeId from, Bytes news);
   void sweep();
   uint64_t lend(const Limit& limit);
   runtime::Task<Result<Bytes>> answer(Bytes request);
+  runtime::Task<bool> borrow_in_turn(Limit limit, MonoTime deadline);
   runtime::Task<bool> borrow(Limit limit, MonoTime deadline);
   std::optional<bool> spend(const Limit& limit);
 
@@ -65,6 +67,7 @@ class SharedCounters {
   store::Counters* counters_ = nullptr;
   std::map<Replica, uint64_t> told_;  // each member: up to which version
   std::set<Replica> telling_;
+  std::map<replication::Key, runtime::Event*> borrowing_;  // tells when the home has answered
   mutable std::mutex mutex_;
   std::map<replication::Key, Lent> lent_;
   MonoTime next_sweep_;

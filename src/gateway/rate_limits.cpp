@@ -23,6 +23,14 @@ bool is_for(const RateLimitConfig& limit, const std::vector<std::string>& readin
                      [&](std::string_view path) { return take_prefix(path, limit.location); });
 }
 
+// Whom the policy lets in: an account at some other connector is no way to a fresh count. Null: nobody.
+const identity::Identity* user_of(const RequestContext& context) {
+  const auto& idps = context.app->policies.find(context.request().target.path)->idps;
+  for (const identity::Identity& each : context.session.identities())
+    if (idps.empty() || std::find(idps.begin(), idps.end(), each.connector) != idps.end()) return &each;
+  return nullptr;
+}
+
 Limit limit_of(const RateLimitConfig& config, const RequestContext& context) {
   Bytes name;
   Writer out(name);
@@ -30,10 +38,9 @@ Limit limit_of(const RateLimitConfig& config, const RequestContext& context) {
   out.string(context.app->config.name);
   out.string(config.location);
   out.u8(static_cast<uint8_t>(config.of));
-  const Identities& who = context.session.identities();
-  if (config.of == RateLimitConfig::Of::user && !who.empty()) {
-    out.string(who.front().connector);
-    out.string(who.front().subject);
+  if (const auto* user = config.of == RateLimitConfig::Of::user ? user_of(context) : nullptr) {
+    out.string(user->connector);
+    out.string(user->subject);
   } else if (config.of != RateLimitConfig::Of::all) {
     out.string(as_text(context.client.address.network().bytes));
   }

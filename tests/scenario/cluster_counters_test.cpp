@@ -13,8 +13,8 @@ constexpr auto kHour = std::chrono::hours(1);
 struct CountingScenario : ClusterScenario {
   CountingScenario() {
     for (auto& node : nodes)
-      node->before_start = [&its = counters[node->name]](cluster::Cluster& cluster) {
-        its = std::make_unique<Counters>();
+      node->before_start = [this, &its = counters[node->name]](cluster::Cluster& cluster) {
+        its = std::make_unique<Counters>(room);
         cluster.counters().share(*its);
       };
   }
@@ -40,6 +40,7 @@ struct CountingScenario : ClusterScenario {
     return count;
   }
 
+  size_t room = 100'000;                                      // for counters, at each node
   std::map<std::string, std::unique_ptr<Counters>> counters;  // outlive the clusters
 };
 
@@ -82,6 +83,39 @@ TEST_F(CountingScenario, AStrictLimitIsNeverPassedHoweverManyAskAtOnce) {
   const int then = let_through(150, 10ms, [&](ClusterNode& node) { return strict(node, one); });
   EXPECT_LE(taken + then, 50);
   EXPECT_GE(taken + then, 40);
+}
+
+TEST_F(CountingScenario, ManyWhoAskOneNodeAtOnceLeaveTheOthersTheirPart) {
+  start_all();
+  world.run_for(1s);
+  const auto one = limit("a", 1000);
+  for (auto& node : nodes) {
+    std::vector<std::optional<bool>> told(64);
+    runtime::Scope scope;
+    for (auto& each : told)
+      scope.spawn(keep(node->cluster->counters().take(node->ports->loop, one, world.now() + 1s), each));
+    ASSERT_TRUE(world.run_while_not([&] { return scope.running() == 0; }, 5s));
+    EXPECT_EQ(std::count(told.begin(), told.end(), true), 64) << node->name;
+  }
+}
+
+TEST_F(CountingScenario, AStrictLimitThatIsRaisedLetsMoreThroughAtOnce) {
+  start_all();
+  world.run_for(1s);
+  for (const uint64_t most : {3, 6})
+    EXPECT_EQ(let_through(30, 10ms, [&](ClusterNode& node) { return strict(node, limit("a", most)); }), 3);
+}
+
+TEST_F(CountingScenario, ClientsOfAStrictLimitLeaveTheirHomeRoomToCountPasswords) {
+  room = 10;
+  start_all();
+  world.run_for(1s);
+  for (int client = 0; client < 100; ++client) {
+    auto one = limit(std::to_string(client), 5);
+    one.when_full = Counters::WhenFull::pass_at_half;
+    EXPECT_TRUE(strict(*nodes[0], one));
+  }
+  for (auto& node : nodes) EXPECT_TRUE(lenient(*node, limit("password", 5))) << node->name;
 }
 
 TEST_F(CountingScenario, AStrictLimitLetsThroughWhoseClockIsBehindAndCountsThem) {

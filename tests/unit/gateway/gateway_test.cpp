@@ -89,6 +89,17 @@ TEST(RateLimits, OfUsersGoWithThemWhereverTheyAre) {
   EXPECT_EQ(from(3), 429);
 }
 
+TEST(RateLimits, OfUsersCountWhomThePolicyLetsIn) {
+  World world(
+      limited({.location = "/private", .requests = 1, .window = 1h, .of = RateLimitConfig::Of::user}));
+  world.log_in("corp");
+  EXPECT_EQ(world.get("/private/x").answer.status, 200);
+  world.cookies.clear();
+  world.log_in("other");
+  world.log_in("corp");
+  EXPECT_EQ(world.get("/private/x").answer.status, 429);
+}
+
 TEST(RateLimits, DoNotCountWhatThePoliciesRefuse) {
   World world(limited({.requests = 1, .window = 1h, .of = RateLimitConfig::Of::all}));
   for (int i = 0; i < 3; ++i) EXPECT_EQ(world.get("/private/x").answer.status, 302);
