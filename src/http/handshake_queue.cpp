@@ -1,9 +1,18 @@
 #include "http/handshake_queue.h"
 
 namespace kith::http {
+namespace {
+
+// Without walking all of a long one.
+bool is_longer(const auto& list, size_t count) {
+  auto at = list.begin();
+  for (; count > 0 && at != list.end(); --count) ++at;
+  return at != list.end();
+}
+
+}  // namespace
 
 void HandshakeQueue::add(HandshakeTurn& turn) {
-  turn.unlink();
   (turn.is_greeting_ ? greetings_ : greeted_).push_back(turn);
   serve_later();
 }
@@ -19,9 +28,12 @@ void HandshakeQueue::serve_later() {
 // the rest in any number of pieces.
 void HandshakeQueue::serve() {
   posted_ = false;
-  while (silent_.size() > kMostGreeted) silent_.front().give_up();
+  while (is_longer(begun_, kMostGreeted)) {
+    begun_.front().was_late_ = true;
+    begun_.front().give_up();
+  }
   size_t left = kPerRound;
-  auto serve_until = [&left](Turns& turns, size_t kept) {
+  auto serve_until = [&left](Turns<Waits>& turns, size_t kept) {
     for (; left > kept && !turns.empty(); --left) turns.back().end(Result<void>());
   };
   serve_until(greeted_, 1);
@@ -31,19 +43,19 @@ void HandshakeQueue::serve() {
 }
 
 bool HandshakeQueue::drop_oldest() {
-  if (greetings_.empty()) return false;
+  if (!is_longer(greetings_, kBacklog)) return false;
   greetings_.front().give_up();
   return true;
 }
 
 void HandshakeTurn::finish() {
-  unlink();
+  HandshakeQueue::Begun::unlink();
   client_ = nullptr;
 }
 
 void HandshakeTurn::give_up() {
+  HandshakeQueue::Begun::unlink();
   if (outcome_ != nullptr) return end(Error(Code::closed, "the TLS handshake was given up"));
-  unlink();
   client_->close();
 }
 
@@ -69,8 +81,8 @@ void HandshakeTurn::on_hang_up(bool broken) {
 
 void HandshakeTurn::end(Result<void> outcome) {
   if (outcome_ == nullptr) return;
-  unlink();
-  if (outcome) queue_->silent_.push_back(*this);
+  HandshakeQueue::Waits::unlink();
+  if (outcome && !HandshakeQueue::Begun::is_linked()) queue_->begun_.push_back(*this);
   std::exchange(outcome_, nullptr)->set(std::move(outcome));
 }
 

@@ -19,31 +19,39 @@ class HandshakeQueue : public std::enable_shared_from_this<HandshakeQueue> {
  public:
   static constexpr size_t kPerRound = 4;
   static constexpr size_t kMostGreeted = 500;  // beyond, who was greeted first is let go
+  static constexpr size_t kBacklog = 64;       // greetings; fewer have their turn soon
 
   explicit HandshakeQueue(runtime::Loop& loop) : loop_(loop) {}
 
-  // Lets go of the one that has waited longest to be greeted; false when nobody does.
+  // Lets go of the one that has waited longest to be greeted; false unless more than kBacklog do.
   bool drop_oldest();
 
  private:
   friend HandshakeTurn;
-  using Hook = boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>>;
+  template <class Tag>
+  using Hook = boost::intrusive::list_base_hook<boost::intrusive::tag<Tag>,
+                                                boost::intrusive::link_mode<boost::intrusive::auto_unlink>>;
+  using Waits = Hook<struct WaitsTag>;
+  using Begun = Hook<struct BegunTag>;
 
   void add(HandshakeTurn& turn);
   void serve_later();
   void serve();
 
-  using Turns = boost::intrusive::list<HandshakeTurn, boost::intrusive::base_hook<Hook>,
+  template <class By>
+  using Turns = boost::intrusive::list<HandshakeTurn, boost::intrusive::base_hook<By>,
                                        boost::intrusive::constant_time_size<false>>;
   runtime::Loop& loop_;
-  Turns greetings_;
-  Turns greeted_;  // whom something was done for before
-  Turns silent_;   // ... and who have to say something now
+  Turns<Waits> greetings_;
+  Turns<Waits> greeted_;  // whom something was done for before
+  Turns<Begun> begun_;    // all who have had a turn, whether they wait for another or not
   bool posted_ = false;
 };
 
 // What one connection has in the queue while its handshake lasts.
-class HandshakeTurn final : public HandshakeQueue::Hook, private runtime::HangUpHandler {
+class HandshakeTurn final : public HandshakeQueue::Waits,
+                            public HandshakeQueue::Begun,
+                            private runtime::HangUpHandler {
  public:
   explicit HandshakeTurn(std::shared_ptr<HandshakeQueue> queue) : queue_(std::move(queue)) {}
 
@@ -57,7 +65,7 @@ class HandshakeTurn final : public HandshakeQueue::Hook, private runtime::HangUp
   bool is_under_way() const { return client_ != nullptr; }
   // Ends the handshake that is under way, which may destroy this.
   void give_up();
-  bool was_late() const { return was_late_; }  // its turn did not come in time
+  bool was_late() const { return was_late_; }  // its turn did not come in time, or others pushed it out
 
  private:
   friend HandshakeQueue;

@@ -63,8 +63,8 @@ class LoopServer final : public Server {
   size_t requests_in_flight() const override { return shared_.in_flight; }
 
  private:
-  // Who waits to be greeted has the least to lose. Among those that wait for a request, slow and silent
-  // clients have waited longest.
+  // Who waits to be greeted behind many has the least to lose. Among those that wait for a request, slow and
+  // silent clients have waited longest.
   bool make_room() {
     if (shared_.handshakes->drop_oldest()) return true;
     if (shared_.waiting.empty()) return false;

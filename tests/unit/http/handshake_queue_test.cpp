@@ -77,15 +77,29 @@ TEST_F(HandshakeQueueTest, GoesOnWithThoseWhomItBeganWithBeforeItGreetsOthers) {
   EXPECT_EQ(log, "edcD|baCB|A|");
 }
 
-TEST_F(HandshakeQueueTest, DropsWhoHasWaitedLongestToBeGreeted) {
+TEST_F(HandshakeQueueTest, DropsWhoHasWaitedLongestToBeGreetedButNotWhoseTurnIsNear) {
   for (char letter : {'a', 'b'}) add(letter, false);
   for (char letter : {'A', 'B'}) add(letter, true);
+  EXPECT_FALSE(queue->drop_oldest());
+  for (size_t i = 0; i < HandshakeQueue::kBacklog; ++i) add('C');
   EXPECT_TRUE(queue->drop_oldest());
   EXPECT_EQ(log, "A(closed)");
   EXPECT_TRUE(queue->drop_oldest());
   EXPECT_FALSE(queue->drop_oldest());
+  while (scope.running() > 0) rounds.next();
+  EXPECT_EQ(log, "A(closed)B(closed)ba" + std::string(HandshakeQueue::kBacklog, 'C'));
+}
+
+TEST_F(HandshakeQueueTest, CountsAmongTheGreetedWhoWaitsForAnotherTurn) {
+  for (size_t i = 0; i <= HandshakeQueue::kMostGreeted; ++i) {
+    add('a');
+    rounds.next();
+  }
+  log.clear();
+  scope.spawn(clients.front()->run(log, 'b', false, kNever));
   rounds.next();
-  EXPECT_EQ(log, "A(closed)B(closed)ba");
+  EXPECT_EQ(log, "b(closed)");
+  EXPECT_TRUE(clients.front()->turn.was_late());
 }
 
 TEST_F(HandshakeQueueTest, LetsGoWhoWasGreetedFirstWhenManySayNoMore) {
