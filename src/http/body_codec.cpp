@@ -6,7 +6,7 @@
 namespace kith::http {
 namespace {
 constexpr uint8_t kMaxSizeDigits = 16;      // what 64 bits hold
-constexpr uint32_t kMaxDropped = 16 << 10;  // extensions and trailers of one body; nobody reads them
+constexpr uint32_t kMaxDropped = 16 << 10;  // extensions and trailers of one body
 }  // namespace
 
 BodyDecoder::BodyDecoder(Framing framing, uint64_t length) : framing_(framing) {

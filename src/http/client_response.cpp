@@ -28,7 +28,7 @@ PooledResponse::PooledResponse(runtime::Loop& loop, ClientPool& pool,
       pool_(pool),
       connection_(std::move(connection)),
       head_(std::move(head)),
-      body_(BodyDecoder(framing, head_.content_length.value_or(0))),
+      body_(BodyDecoder(framing, head_.content_length.value_or(0)), &end_),
       reusable_(reusable && head_.keep_alive && framing != Framing::until_close),
       deadlines_(deadlines) {
   if (head_.status != 101) release_when_done();

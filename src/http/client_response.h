@@ -3,6 +3,7 @@
 
 #include "http/client_pool.h"
 #include "http/framed_body.h"
+#include "http/trailers.h"
 
 namespace kith::http {
 
@@ -27,6 +28,7 @@ class PooledResponse final : public ClientResponse, private BodyReader {
   ByteView here() override { return connection_ ? body_.here(connection_->input) : ByteView(); }
   Result<void> pass(size_t bytes) override;
   bool complete() const override { return body_.done(); }
+  Headers take_trailers() override { return trailers_in(std::exchange(end_, {})); }
   void release_when_done();
   MonoTime deadline() const;  // of one wait
 
@@ -34,6 +36,7 @@ class PooledResponse final : public ClientResponse, private BodyReader {
   ClientPool& pool_;
   std::unique_ptr<ClientConnection> connection_;  // null when given back or upgraded
   ResponseHead head_;
+  std::string end_;  // of body_
   FramedBody body_;
   bool reusable_;
   Deadlines deadlines_;

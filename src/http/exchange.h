@@ -54,7 +54,8 @@ class Exchange {
   // HEAD have none. Called once.
   virtual runtime::Task<Result<void>> start(ResponseHead head) = 0;
   virtual runtime::Task<Result<void>> write(ByteView data) = 0;
-  // Fields for behind the body, before finish(). They go to clients of HTTP/2 and are dropped for others.
+  // Fields for behind the body, before finish(). They go to clients of HTTP/2, and to those of HTTP/1.1
+  // that say "TE: trailers" and get chunks.
   virtual void set_trailers(Headers) {}
   virtual runtime::Task<Result<void>> finish() = 0;
   // As of runtime::Stream, for whoever passes on much.

@@ -8,6 +8,10 @@ constexpr size_t kFramingRead = 16 << 10;  // one read for a chunk line and, oft
 Result<void> FramedBody::settle(InputBuffer& input) {
   while (!decoder_.done() && decoder_.due() == 0 && !input.empty()) {
     KITH_TRY(size_t used, decoder_.parse(input.view()));
+    if (end_ != nullptr) {
+      end_->append(as_text(input.view().first(used)));
+      if (decoder_.due() > 0) end_->clear();  // another chunk
+    }
     input.consume(used);
   }
   return {};

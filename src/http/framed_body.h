@@ -10,7 +10,8 @@ namespace kith::http {
 class FramedBody {
  public:
   FramedBody() = default;
-  explicit FramedBody(BodyDecoder decoder) : decoder_(decoder) {}
+  // end: outlives this, and is given the framing behind the last byte of the body, trailers among it.
+  explicit FramedBody(BodyDecoder decoder, std::string* end = nullptr) : decoder_(decoder), end_(end) {}
 
   bool done() const { return decoder_.done(); }
   // Body bytes known to be left without looking at the stream: the rest of the length, or of a chunk.
@@ -33,6 +34,7 @@ class FramedBody {
   runtime::Task<Result<void>> read_framing(runtime::Stream& stream, InputBuffer& input, MonoTime deadline);
 
   BodyDecoder decoder_;
+  std::string* end_ = nullptr;
 };
 
 }  // namespace kith::http

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "http/trailers.h"
+
 namespace kith::http {
 namespace {
 
@@ -289,6 +291,11 @@ runtime::Task<Result<void>> Http1Connection::write(ByteView data) {
   co_return Result<void>();
 }
 
+void Http1Connection::set_trailers(Headers trailers) {
+  if (!trailers.empty() && request().headers.has_token("TE", "trailers"))
+    turn_->last_chunk = last_chunk_with(trailers);
+}
+
 runtime::Task<Result<void>> Http1Connection::finish() {
   KITH_CHECK(turn_->started && !turn_->upgraded);
   if (turn_->finished) co_return Result<void>();
@@ -298,7 +305,7 @@ runtime::Task<Result<void>> Http1Connection::finish() {
     turn_->finished = true;
     co_return Result<void>();
   }
-  ByteView last = as_bytes(kLastChunk);
+  ByteView last = as_bytes(turn_->last_chunk);
   std::span<const ByteView> pieces(&last, turn_->framing == Framing::chunked ? 1 : 0);
   if (!try_lock_writes()) co_await wait_and_lock_writes();
   auto sent = co_await send(pieces);

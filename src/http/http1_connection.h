@@ -35,6 +35,7 @@ class Http1Connection final : public Protocol, public Exchange, private BodyRead
   BodyReader& body() override { return *this; }
   runtime::Task<Result<void>> start(ResponseHead head) override;
   runtime::Task<Result<void>> write(ByteView data) override;
+  void set_trailers(Headers trailers) override;
   runtime::Task<Result<void>> finish() override;
   runtime::Task<Result<std::unique_ptr<runtime::Stream>>> upgrade(ResponseHead head) override;
   bool started() const override { return turn_->started; }
@@ -68,6 +69,7 @@ class Http1Connection final : public Protocol, public Exchange, private BodyRead
     Framing framing = Framing::none;
     uint64_t length_left = 0;  // with Framing::length
     std::string out_head;
+    std::string last_chunk{kLastChunk};
     bool head_waits = false;
     size_t sent_ahead = 0;  // of the head, or of "100 Continue", whichever comes first
     uint64_t bytes_in = 0;

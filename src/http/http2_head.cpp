@@ -4,6 +4,7 @@
 #include "http/authority.h"
 #include "http/chars.h"
 #include "http/hop_headers.h"
+#include "http/trailers.h"
 
 namespace kith::http {
 namespace {
@@ -13,15 +14,6 @@ constexpr size_t kPseudoFields = 5;
 constexpr size_t kMaxMethod = 32;
 
 constexpr size_t kMaxInterim = 8;  // 1xx responses before the real one, as with HTTP/1.1
-
-// What may not come late: it would change what was judged and passed on already (RFC 9110 section 6.5.1).
-const NameSet& not_for_trailers() {
-  static const NameSet names = {
-      "set-cookie",    "content-type",  "content-encoding", "content-range", "www-authenticate",
-      "authorization", "cache-control", "location",         "host",          "date",
-      "age",           "vary"};
-  return names;
-}
 
 }  // namespace
 
@@ -153,7 +145,7 @@ void Http2ResponseFields::add(std::string_view name, std::string_view value) {
     return;
   }
   Headers& headers = has_head_ ? trailers_ : head_.headers;
-  if (has_head_ && not_for_trailers().contains(name)) return;
+  if (has_head_ && !may_come_late(name)) return;
   const std::string_view kept = headers.own(name);
   headers.add_parsed(kept, headers.own(value));
 }

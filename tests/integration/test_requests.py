@@ -7,6 +7,7 @@ import os
 import random
 import socket
 import time
+import urllib.parse
 
 from framing import http2
 from harness import upstream as upstream_module
@@ -46,6 +47,36 @@ class Passing(SharedClusterTest):
         answer = self.browser(self.cluster).get("/public/echo", headers={"X-User": "admin", "X_user": "admin"})
         self.assertEqual(answer.status, 200)
         self.assertEqual(seen_headers(answer).get("x-user", ""), "")
+
+    def raw(self, target, *lines):
+        """All bytes of the answer to a GET with these header lines."""
+        head = [f"GET {target} HTTP/1.1", "Host: localhost:8080", "Connection: close", *lines, "", ""]
+        with socket.create_connection(self.cluster.a.address, 10) as connection:
+            connection.sendall("\r\n".join(head).encode())
+            return connection.makefile("rb").read()
+
+    def test_no_spelling_of_a_header_of_ours_arrives_by_either_version(self):
+        good = list({**http2.GOOD, ":method": "GET", ":path": "/public/echo"}.items())
+
+        def arrives(name):
+            by_one = self.raw("/public/echo", f"{name}: forged", f"{name}: forged")
+            by_two = http2.talk(self.cluster.a.address, [(good + 2 * [(name, "forged")],)])
+            return ["forged" in str(answer) for answer in (by_one, by_two)]
+        self.assertEqual(arrives("x-other"), [True, True])
+        for ours in ("X-User", "X-Email", "X-Kith-Node", "X-Kith-Forwarded-By", "X-Forwarded-For", "X-Forwarded-Host"):
+            for name in (ours, ours.lower(), ours.upper(), ours.lower().replace("-", "_")):
+                for form in ("{}", "{} ", "{}\t", " {}", ":{}"):
+                    self.assertEqual(arrives(form.format(name)), [False, False], repr(form.format(name)))
+
+    def test_trailers_of_an_answer_reach_who_takes_them_but_for_those_that_may_not_come_late(self):
+        lines = "Server-Timing: total;dur=1 \r\nSet-Cookie: late=1\r\nContent-Length: 1\r\n"
+        for size in (0, 5, 200_000):
+            target = f"/public/download?n={size}&trailers={urllib.parse.quote(lines)}"
+            self.assertTrue(self.raw(target, "TE: trailers").endswith(b"0\r\nServer-Timing: total;dur=1\r\n\r\n"), size)
+            self.assertTrue(self.raw(target).endswith(b"0\r\n\r\n"), size)
+            frames = run_tool(["nghttp", "-vn", f"http://127.0.0.1:{self.cluster.a.http_port}{target}"])
+            self.assertIn("server-timing: total;dur=1\n", frames)
+            self.assertNotIn("set-cookie", frames)
 
     def test_the_application_sees_its_own_cookies_and_never_ours(self):
         person = self.login(self.cluster, self.cluster.a)

@@ -5,7 +5,7 @@
   /sse?n=N&ms=M   N server-sent events, M ms apart
   /ws             WebSocket echo
   /upload         JSON: number of body bytes and their SHA-256
-  /download?n=N   N known bytes, streamed in chunks
+  /download?n=N   N known bytes, streamed in chunks; &trailers=LINES come behind them
   /code/NNN       that status
 """
 import hashlib
@@ -135,7 +135,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             piece = PATTERN[:min(left, len(PATTERN))]
             self.wfile.write(b"%x\r\n" % len(piece) + piece + b"\r\n")
             left -= len(piece)
-        self.wfile.write(b"0\r\n\r\n")
+        self.wfile.write(b"0\r\n" + self.query.get("trailers", "").encode() + b"\r\n")
 
     def on_sse(self, _):
         self.send_response(200)
