@@ -1,7 +1,7 @@
 // One node of a cluster for benchmarks and tests: the product's Cluster on the product's loops, sockets and
 // TLS, without a gateway in front of it.
 //
-//   kith-bench-state NAME MEMBERSHIP_PORT DATA_PORT KEY_FILE SOCKET JOURNAL|- [SEED_PORT ...]
+//   kith-bench-state NAME MEMBERSHIP DATA KEY_FILE SOCKET JOURNAL|- [SEED ...]    (addresses: multiaddrs)
 //
 // It takes commands on the Unix socket, one line each, and answers each with one line of JSON. Times are
 // nanoseconds of CLOCK_MONOTONIC, which the processes of one machine share.
@@ -403,18 +403,14 @@ int listen_at(const std::string& path) {
   return bound ? listener : -1;
 }
 
-Multiaddr loopback(const std::string& port) {
-  return Multiaddr::from({*IpAddress::parse("127.0.0.1"), static_cast<uint16_t>(std::stoul(port))});
-}
-
 int run(const std::vector<std::string>& words) {
   platform::Runtime runtime(1);
   cluster::ClusterConfig config;
   config.name = "main";
-  config.membership = loopback(words[1]);
-  config.data = loopback(words[2]);
+  config.membership = *Multiaddr::parse(words[1]);
+  config.data = *Multiaddr::parse(words[2]);
   config.node_key_file = words[3];
-  for (size_t i = 6; i < words.size(); ++i) config.seeds.push_back(loopback(words[i]));
+  for (size_t i = 6; i < words.size(); ++i) config.seeds.push_back(*Multiaddr::parse(words[i]));
   config.psks.emplace_back(Bytes(32, 0x42));
   if (words[5] != "-") {
     config.journal.directory = words[5];
@@ -454,9 +450,7 @@ int main(int argc, char** argv) {
   kith::platform::use_large_pages(argv);
   const std::vector<std::string> words(argv + 1, argv + argc);
   if (words.size() < 6) {
-    std::fprintf(stderr,
-                 "usage: %s NAME MEMBERSHIP_PORT DATA_PORT KEY_FILE SOCKET JOURNAL|- [SEED_PORT ...]\n",
-                 argv[0]);
+    std::fprintf(stderr, "usage: %s NAME MEMBERSHIP DATA KEY_FILE SOCKET JOURNAL|- [SEED ...]\n", argv[0]);
     return 2;
   }
   return kith::bench::run(words);

@@ -126,6 +126,8 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
     size_t journal = 0;        // on their way to the disk
   };
   Memory memory() const;
+  // Equal on nodes that hold the same sessions, ended ones and marks too. Reads all of them.
+  uint64_t sessions_hash(WallTime now) const { return table_.content_hash(now); }
   // Gives up a node that is gone, here and on all members; a member is never forgotten.
   void forget(NodeId node);
   MonoTime started() const { return started_; }

@@ -56,14 +56,16 @@ TEST(Failures, KillsLoseNothingThatWasAcknowledged) {
   };
   for_each_site(options, [&](Site& site, sim::Random& random) {
     const AckLevel level = kLevels[site.world.seed() % kLevels.size()];
-    site.may_refuse_logins = level != AckLevel::one && level != AckLevel::all;
+    site.may_refuse_logins = level != AckLevel::one;
     for (int turn = 0; turn < 4; ++turn) {
       site.world.run_for(random.between(1s, 8s));
       std::vector<SiteNode*> victims = all_of(site);
       if (level == AckLevel::zone) {
         const std::string zone = site.any().zone;
         std::erase_if(victims, [&](SiteNode* node) { return node->zone != zone; });
-      } else if (level == AckLevel::one || level == AckLevel::all) {
+      } else if (level == AckLevel::all) {
+        std::erase(victims, &site.any());
+      } else if (level == AckLevel::one) {
         victims = {&site.any()};
       }
       level == AckLevel::fsync ? site.power_cut(victims) : site.kill(victims);

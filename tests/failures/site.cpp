@@ -361,6 +361,10 @@ void Site::expect_equal_stores() {
     EXPECT_EQ(live.size(), first.size()) << node->name;
     EXPECT_TRUE(live == first) << node->name << " has other sessions than " << nodes.front()->name;
   }
+  world.run_for(kSpread);  // the last pages have touched their sessions
+  const WallTime now = world.wall_now(nodes.front()->host);
+  for (auto& node : nodes)
+    EXPECT_EQ(node->cluster->sessions_hash(now), nodes.front()->cluster->sessions_hash(now)) << node->name;
 }
 
 // ---------------------------------------------------------------- people

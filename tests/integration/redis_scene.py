@@ -24,11 +24,14 @@ def start(run, names=("a", "b", "c"), certificate=None, upstream="http://127.0.0
     def customize(config, node):
         config["caches"] = [{"name": "shared", "type": "cluster", "cluster": {"name": "main", "ack": ack},
                              "endpoint": {"address": "%s:%d" % node.redis, **endpoint}}]
+        if ack == "journal":
+            config["clusters"][0]["journal"] = {"directory": str(run.dir / f"journal-{node.name}"),
+                                                "keys": {"current": "<journal-key>"}}
         if certificate:
             config["tls"] = {"front": {"certFile": str(certificate[0]), "keyFile": str(certificate[1])}}
             config["caches"][0]["endpoint"]["tls"] = "front"
 
-    made = cluster.Cluster(run, program(), names, upstream, customize=customize)
+    made = cluster.Cluster(run, program(), names, upstream, customize=customize, secrets={"journal-key": cluster.new_psk()})
     for node in made.nodes:
         node.redis = (node.host, run.ports.next())
     return made.start()

@@ -35,14 +35,12 @@ class Journals(ProcessTest):
             for node in cluster.nodes:
                 people.append(self.login(cluster, node, random.choice(["alice", "bob"])))
             leaves = people.pop(random.randrange(len(people)))
+            gone.append(leaves.copy())  # keeps the cookie
+            self.addCleanup(gone[-1].close)
             page = leaves.route(random.choice(cluster.nodes).address).open("/logout")
             if "<form" in page.text:
                 leaves.submit(page)
-            gone.append(leaves)
-            for node in cluster.nodes:  # SIGKILL to each before the next thing is done
-                node.process.signal(9)
-            for node in cluster.nodes:
-                node.kill()
+            cluster.kill()
             cluster.start()
             for person in people[-12:]:
                 answer = person.route(random.choice(cluster.nodes).address).get("/echo")
@@ -52,6 +50,9 @@ class Journals(ProcessTest):
         for person in people:
             for node in cluster.nodes:
                 self.assertEqual(person.route(node.address).get("/echo").status, 200)
+        for thief in gone:
+            for node in cluster.nodes:
+                self.assert_unknown(thief, node)
         print(f"           {FULL_STOPS} full stops, {len(people)} sessions kept, {len(gone)} stay ended")
 
     def test_a_restart_reads_what_it_had_and_asks_for_the_rest_alone(self):

@@ -1,5 +1,5 @@
 """Five nodes under load that are killed at random, up to two of them down at a time: what was acknowledged with the level
-`one` stays, and what was removed stays away."""
+`one` stays, and what was removed stays away. With the level `journal`, also when all are killed at once."""
 import os
 import random
 import threading
@@ -10,7 +10,7 @@ from harness.process import wait_until
 from harness.testing import ProcessTest
 from redis_scene import start
 
-KILLS = 2000 if os.environ.get("KITH_SOAK") else 20
+KILLS, FULL_STOPS = (2000, 500) if os.environ.get("KITH_SOAK") else (20, 4)
 LOOK_AFTER = 100  # kills
 SPREAD = 0.05     # seconds, for what one more node has to come to all
 
@@ -69,14 +69,24 @@ class Writer(threading.Thread):
 
 class Kills(ProcessTest):
     def test_nothing_that_was_acknowledged_is_lost_whoever_is_killed(self):
-        nodes = start(self.run_, "abcde", ack="one").nodes
+        acknowledged = self.under_load("one", self.kill_some, KILLS)
+        print(f"           {KILLS} nodes killed, {acknowledged} acknowledged writes, none lost")
+
+    def test_the_journals_have_what_was_acknowledged_when_all_are_killed_at_once(self):
+        acknowledged = self.under_load("journal", self.kill_all, FULL_STOPS)
+        print(f"           {FULL_STOPS} full stops, {acknowledged} acknowledged writes, none lost")
+
+    def under_load(self, ack, kill, times):
+        """How many writes were acknowledged, and found."""
+        cluster = start(self.run_, "abcde", ack=ack)
+        nodes = cluster.nodes
         writers = [Writer(nodes, number) for number in range(4)]
         for writer in writers:
             writer.start()
-        for done in range(0, KILLS, LOOK_AFTER):
+        for done in range(0, times, LOOK_AFTER):
             for writer in writers:
                 writer.go.set()
-            self.kill_some(nodes, min(LOOK_AFTER, KILLS - done))
+            kill(cluster, min(LOOK_AFTER, times - done))
             for writer in writers:
                 writer.pause()
             time.sleep(10 * SPREAD)
@@ -84,14 +94,23 @@ class Kills(ProcessTest):
         for writer in writers:
             writer.ended = True
             writer.go.set()
-        print(f"           {KILLS} nodes killed, {sum(writer.acknowledged for writer in writers)} acknowledged writes, none lost")
+        acknowledged = sum(writer.acknowledged for writer in writers)
+        self.assertGreater(acknowledged, 0)
+        return acknowledged
 
     @staticmethod
-    def kill_some(nodes, count):
+    def kill_all(cluster, count):
+        for _ in range(count):
+            time.sleep(random.uniform(SPREAD, 0.3))
+            cluster.kill()
+            cluster.start()
+
+    @staticmethod
+    def kill_some(cluster, count):
         down = []
         for _ in range(count):
             time.sleep(random.uniform(SPREAD, 0.3))
-            node = random.choice([node for node in nodes if node not in down])
+            node = random.choice([node for node in cluster.nodes if node not in down])
             node.kill()
             down.append(node)
             if len(down) == 2 or random.random() < 0.5:

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "cluster_scenario.h"
+#include "seeds.h"
 
 namespace kith {
 namespace {
@@ -255,6 +256,7 @@ TEST_F(JournalScenario, RestartsDoNotMakeTheFilesMore) {
 // Any byte of any file: no crash, no session that is not one, nothing ended that lives again, and what one
 // disk has lost the others bring.
 TEST_F(JournalScenario, ADamagedByteAnywhereIsMadeUpForByTheOthers) {
+  for (auto& node : nodes) node->idle_timeout = 24h;
   start_all();
   for (int i = 0; i < 4; ++i) create(*nodes[0], i, AckLevel::journal);
   revoke(*nodes[0], 2, AckLevel::all);
@@ -262,8 +264,9 @@ TEST_F(JournalScenario, ADamagedByteAnywhereIsMadeUpForByTheOthers) {
   nodes[0]->kill();
   ASSERT_TRUE(world.run_while_not([&] { return all_joined(2); }, 10s));
   const std::map<std::string, std::shared_ptr<sim::DiskState::File>> kept = disk(0).files;
-  size_t total = disk(0).used(), step = std::max<size_t>(total / 40, 1);
-  for (size_t at = 0; at < total; at += step) {
+  const size_t total = disk(0).used();
+  const size_t step = sim::full_size() ? sim::shards() : std::max<size_t>(total / 40, 1);
+  for (size_t at = sim::shard(); at < total; at += step) {
     size_t left = at;
     disk(0).files.clear();
     for (const auto& [path, file] : kept) {

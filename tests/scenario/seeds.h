@@ -25,6 +25,8 @@ inline uint64_t number_from_environment(const char* name, uint64_t fallback) {
 }
 
 inline bool full_size() { return number_from_environment("KITH_SIM_FULL", 0) != 0; }
+inline uint64_t shards() { return std::max<uint64_t>(number_from_environment("KITH_SIM_SHARDS", 1), 1); }
+inline uint64_t shard() { return number_from_environment("KITH_SIM_SHARD", 0); }
 
 inline std::string test_name() {
   const auto* info = testing::UnitTest::GetInstance()->current_test_info();
@@ -61,12 +63,10 @@ inline void for_each_seed(const std::function<void(uint64_t)>& scenario, uint64_
   uint64_t first = number_from_environment("KITH_SIM_SEED", 0);
   uint64_t count = std::max<uint64_t>(number_from_environment("KITH_SIM_SEEDS", 200) * times / share, 1);
   if (first != 0) count = 1;
-  const uint64_t shards = std::max<uint64_t>(number_from_environment("KITH_SIM_SHARDS", 1), 1);
-  const uint64_t shard = number_from_environment("KITH_SIM_SHARD", 0);
   constexpr uint64_t kGolden = 0x9E3779B97F4A7C15;  // Knuth's multiplicative hash
   Progress progress(count);
   for (uint64_t done = 0; done < count; ++done) {
-    if (((done * kGolden) >> 32) % shards != shard) continue;
+    if (((done * kGolden) >> 32) % shards() != shard()) continue;
     uint64_t seed = std::max<uint64_t>(first, 1) + done;
     SCOPED_TRACE(replay_command(seed));
     scenario(seed);

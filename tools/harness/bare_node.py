@@ -8,14 +8,15 @@ from .process import Failure, wait_until
 
 class BareNode:
     """`program` is kith-bench-state. It keeps its node key, so that it is the same node when it starts again, and then
-    knows those who are in `seeds` by then."""
+    knows those who are in `seeds` by then. With a `lan` (netns.py) it runs on the host of its name."""
 
-    def __init__(self, run, program, name, seeds=(), journal=None):
+    def __init__(self, run, program, name, seeds=(), journal=None, lan=None):
         self.name, self.seeds = name, seeds
-        self.membership, data = run.ports.next(), run.ports.next()
+        host = lan.address(name) if lan else "127.0.0.1"
+        self.membership, data = (f"/ip4/{host}/tcp/{run.ports.next()}" for _ in range(2))
         self._socket = run.dir / f"{name}.sock"
-        self.process = run.process(name, [
-            program, name, self.membership, data, run.dir / f"{name}.key", self._socket, journal or "-"])
+        argv = [program, name, self.membership, data, run.dir / f"{name}.key", self._socket, journal or "-"]
+        self.process = run.process(name, lan.command(name, argv) if lan else argv)
         self._argv = self.process.argv
         self._connection, self._answers = None, None
         self.began = 0
@@ -24,7 +25,7 @@ class BareNode:
         """Its beginning is noted; answers as soon as it takes commands, which may be long after."""
         self._socket.unlink(missing_ok=True)
         self.began = time.monotonic_ns()
-        self.process.argv = self._argv + [str(seed.membership) for seed in self.seeds]
+        self.process.argv = self._argv + [seed.membership for seed in self.seeds]
         self.process.start()
         self._connection = wait_until(self._connect, 120, f"{self.name} takes commands", every=0.005)
         self._answers = self._connection.makefile("r")

@@ -198,6 +198,13 @@ class Cluster:
             node.wait_status("up", timeout)
         return self
 
+    def kill(self):
+        """SIGKILL to each before the next thing is done."""
+        for node in self.nodes:
+            node.process.signal(9)
+        for node in self.nodes:
+            node.kill()
+
     def stop(self):
         for node in self.nodes:
             node.process.kill()
