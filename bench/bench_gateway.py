@@ -81,7 +81,7 @@ def idle_bytes(proxy):
 
 
 def measure(bench):
-    rounds, seconds = (1, 1) if bench.small else (3, 4)
+    rounds, seconds = (1, 1) if bench.small else (7, 2)  # short turns: the machine's speed changes within seconds
     _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))  # those we start have it from us
     most = min(10000, files // 2 - 500)
@@ -119,7 +119,7 @@ def measure(bench):
         in_turns(lambda proxy: 1e6 / Load(proxy, seconds).cpu_us, (stage.kith, stage.apache)), 25, "higher")
     for connections in (1, 10, 100) if bench.small else (1, 10, 100, 1000, most):
         for proxy in proxies:
-            load = Load(proxy, seconds, connections)
+            load = Load(proxy, 2 * seconds, connections)
             bench.point("CPU per request", "µs", "connections", proxy.name, connections, load.cpu_us)
             bench.point("Rate with one core", "requests/s", "connections", proxy.name, connections, load.rate)
     return rows

@@ -14,6 +14,8 @@ start of its process to ready; Redis from an RDB file. readable everywhere: five
 every fiftieth a revocation, from the call until the last of the others reads it; Redis: SET (DEL) and WAIT 1 with one
 replica, at the same rate at the primary, from when it was due until WAIT is answered. redis protocol: redis-benchmark
 with 50 connections on a core of its own; CPU for each request, of one kith alone with an endpoint and of one Redis.
+read: one of a million sessions at random, looked up in the node's own memory as the gateway does; Redis: GET of one of a
+million short keys, 16 in a pipeline.
 
 The second picture: the same at 10,000 to 1,000,000 sessions, and with 2 to 10 nodes, where Redis has a replica for each
 other node and waits for all of them.
@@ -93,7 +95,8 @@ def look(bench, fleets, step, before, cpu, empty, rounds, found):
         bench.point("CPU of a write, where it is made", "µs", "sessions", who, step, found[who, "originate"] / 1e3)
         bench.point("CPU of a write, at each other node", "µs", "sessions", who, step, found[who, "apply"] / 1e3)
     reads = [ours.nodes[1].ask("read", 0, ours.held, 20_000)["cpu_ns"] / 20_000 for _ in range(ROUNDS)]
-    bench.point("CPU of a read", "ns", "sessions", "kith", step, statistics.median(reads))
+    found["kith", "read"] = statistics.median(reads)
+    bench.point("CPU of a read", "ns", "sessions", "kith", step, found["kith", "read"])
     joins = {"kith": [], PEER: []}
     for _ in range(rounds):
         seconds, heap = ours.join()
@@ -272,8 +275,11 @@ def endpoint(bench, plan):
     for keys in plan.keys:
         for operation, requests in (("set", keys), ("get", plan.requests[16])):
             for one, _ in served:
+                costs = [one.cost(operation, 16, requests, "-r", keys)[0]
+                         for _ in range(ROUNDS if operation == "get" else 1)]
+                found[one.who, operation, "scattered"] = costs  # of the most keys, in the end
                 bench.point(f"Redis protocol: {operation.upper()}, pipeline 16", "µs", "random keys", one.who, keys,
-                            one.cost(operation, 16, requests, "-r", keys)[0])
+                            statistics.median(costs))
     grown = [kith_endpoint(bench, ("a", "b", "c"), "three-"), redis_endpoint(bench, "redis-three", 3)]
     for nodes, together in ((1, served), (3, grown)):
         for one, stop in together:
@@ -305,7 +311,9 @@ def measure(bench):
         rows.append(row(name, "ms", spread["kith"][at], spread[PEER][at], limit=limit, peer_name="Redis, WAIT 1"))
     for what in ("originate", "apply"):
         rows.append(row(f"{what}_per_core_per_s", "1/s", *(1e9 / ns for ns in both(what)), better="higher"))
-    rows += [row("join_1m_sessions_s", "s", *both("join"), limit=8),
+    rows += [row("read_per_core_per_s", "1/s", 1e9 / fill["kith", "read"], 1e6 / asked[PEER, "get", "scattered"],
+                 better="higher"),
+             row("join_1m_sessions_s", "s", *both("join"), limit=8),
              row("restart_1m_sessions_s", "s", restart["kith"], restart["Redis (RDB)"], limit=2.5,
                  peer_name="Redis, RDB")]
     for pipeline in (1, 16):
