@@ -207,7 +207,7 @@ TEST_P(TlsTest, AnswersNoGreetingOnAConnectionThatIsClosed) {
   world.loop.run();
   EXPECT_NE(clients.front()->take(), "");
   ServerOptions options;
-  options.max_connections = 2 * HandshakeQueue::kPerRound;
+  options.max_connections = 2 * HandshakeQueue::kBacklog;
   server->change(options);
   while (clients.size() < 5 * options.max_connections) clients.push_back(greet());
   world.loop.run();
