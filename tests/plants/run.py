@@ -32,7 +32,7 @@ def must(*argv, **more):
 
 
 def refresh():
-    """The copy has the files of the working tree, with their times, so that little is built anew."""
+    """The copy has the files of the working tree. No time goes back there, or the last plant would stay built in."""
     listed = subprocess.run(["git", "ls-files", "-co", "--exclude-standard", "-z"], cwd=ROOT, capture_output=True,
                             check=True, text=True).stdout
     files = {name for name in listed.split("\0") if name and (ROOT / name).is_file()}
@@ -41,10 +41,10 @@ def refresh():
             there.unlink()
     for name in files:
         to = COPY / name
-        if to.exists() and to.stat().st_mtime_ns == (ROOT / name).stat().st_mtime_ns:
+        if to.exists() and to.read_bytes() == (ROOT / name).read_bytes():
             continue
         to.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy2(ROOT / name, to)
+        shutil.copy(ROOT / name, to)
 
 
 def build():
