@@ -9,7 +9,7 @@
 namespace kith::recycle {
 namespace {
 
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+#ifdef KITH_SANITIZED
 constexpr bool kReuse = false;  // see recycle.h
 #else
 constexpr bool kReuse = true;
