@@ -8,6 +8,7 @@ kith_fuzzer(journal ROOMS journal)
 kith_fuzzer(membership_messages ROOMS membership)
 kith_fuzzer(http_request ROOMS http)
 kith_fuzzer(http_response ROOMS http)
+kith_fuzzer(http_trailers ROOMS http)
 # Beside the parser of Node.js, whose C sources Debian has as a package.
 find_path(llhttp_include llhttp/llhttp.h PATHS /usr/share/include)
 find_path(llhttp_sources llhttp.c PATHS /usr/share/llhttp)
