@@ -35,7 +35,7 @@
 
 #include "cluster/cluster.h"
 #include "once_commands.h"
-#include "platform/large_pages.h"
+#include "platform/heap.h"
 #include "platform/log_sink.h"
 #include "platform/runtime.h"
 #include "runtime/scope.h"
@@ -447,7 +447,7 @@ int run(const std::vector<std::string>& words) {
 }  // namespace kith::bench
 
 int main(int argc, char** argv) {
-  kith::platform::use_large_pages(argv);
+  kith::platform::tune_heap(argv);
   const std::vector<std::string> words(argv + 1, argv + argc);
   if (words.size() < 6) {
     std::fprintf(stderr, "usage: %s NAME MEMBERSHIP DATA KEY_FILE SOCKET JOURNAL|- [SEED ...]\n", argv[0]);

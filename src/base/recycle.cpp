@@ -1,6 +1,5 @@
 #include "base/recycle.h"
 
-#include <algorithm>
 #include <bit>
 #include <cstdint>
 #include <new>
@@ -18,7 +17,8 @@ constexpr bool kReuse = true;
 constexpr size_t kStep = 32, kStepped = 64;  // size classes of 32 bytes up to 2 KiB ...
 constexpr size_t kDoubled = 5;               // ... then 4 to 64 KiB; what is larger goes to the heap
 constexpr size_t kClasses = kStepped + kDoubled;
-constexpr size_t kMostKept = 128, kMostBytesKept = 1 << 20;  // per class: at most 13 MiB a thread in all
+constexpr size_t kKeptStepped = 256 << 10,
+                 kKeptDoubled = 1 << 20;  // bytes per class: 21 MiB a thread at most
 
 struct Free {
   Free* next;
@@ -46,7 +46,7 @@ static_assert(bytes_of(63) == 2048 && bytes_of(64) == 4096 && bytes_of(68) == 65
 struct Keeper {
   Keeper() {
     for (size_t i = 0; i < kClasses; ++i)
-      lists.room[i] = static_cast<uint32_t>(std::min(kMostKept, kMostBytesKept / bytes_of(i)));
+      lists.room[i] = static_cast<uint32_t>((i < kStepped ? kKeptStepped : kKeptDoubled) / bytes_of(i));
   }
   ~Keeper() {
     for (size_t i = 0; i < kClasses; ++i) {
@@ -70,6 +70,7 @@ void* take(size_t size) {
   Free* free = lists.heads[index];
   if (free == nullptr) return fresh(bytes_of(index));
   lists.heads[index] = free->next;
+  __builtin_prefetch(free->next, 1);  // it was given back a round ago, and has left the nearest caches
   ++lists.room[index];
   return free;
 }

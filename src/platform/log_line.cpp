@@ -1,8 +1,10 @@
 #include "platform/log_line.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstdint>
 #include <cstring>
+#include <limits>
 
 #include "base/recycle.h"
 #include "base/text.h"
@@ -39,15 +41,30 @@ bool all(Block truths) {
   return (halves[0] & halves[1]) == ~uint64_t{0};
 }
 
-// Whether all characters are such. They are copied on the way, a whole block at least.
+// Copies a text of one to two words by its first and its last, and fills a block with these. A block that is
+// put together in memory cannot be read until all its parts are written.
+template <class Word>
+Block copy_ends(char* to, std::string_view text) {
+  constexpr uint64_t kRepeat = ~uint64_t{0} / std::numeric_limits<Word>::max();
+  auto copy = [&](size_t at) {
+    Word word;
+    std::memcpy(&word, text.data() + at, sizeof word);
+    std::memcpy(to + at, &word, sizeof word);
+    return word * kRepeat;
+  };
+  using Halves = uint64_t __attribute__((vector_size(sizeof(Block))));
+  return std::bit_cast<Block>(Halves{copy(0), copy(text.size() - sizeof(Word))});
+}
+
+// Whether all characters are such. They are copied on the way.
 template <class Test>  // for a Block
 bool copy_if_all(char* to, std::string_view text, Test test) {
   Block block;
   if (text.size() < sizeof block) {
-    std::memset(&block, 'a', sizeof block);
-    std::memcpy(&block, text.data(), text.size());
-    std::memcpy(to, &block, sizeof block);
-    return all(test(block));
+    if (text.size() >= 8) return all(test(copy_ends<uint64_t>(to, text)));
+    if (text.size() >= 4) return all(test(copy_ends<uint32_t>(to, text)));
+    if (text.size() >= 2) return all(test(copy_ends<uint16_t>(to, text)));
+    return text.empty() || all(test(copy_ends<uint8_t>(to, text)));
   }
   const size_t last = text.size() - sizeof block;  // overlaps what was copied before
   for (size_t i = 0;; i = std::min(i + sizeof block, last)) {

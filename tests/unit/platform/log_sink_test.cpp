@@ -96,6 +96,20 @@ TEST(LogSink, nothing_a_field_holds_leaves_its_line_or_its_quotes) {
   }
 }
 
+TEST(LogSink, a_quote_is_escaped_at_any_place_in_a_text_of_any_length) {
+  LoggerConfig config;
+  config.json_output = true;
+  for (std::string plain; plain.size() < 40; plain += static_cast<char>('0' + plain.size())) {
+    for (size_t at = 0; at <= plain.size(); ++at) {
+      const std::string quoted = std::string(plain).insert(at, 1, '"');
+      const auto parsed = parse_json(one_line(config, {{"plain", plain}, {"quoted", quoted}}));
+      ASSERT_TRUE(parsed) << quoted;
+      EXPECT_EQ(parsed->at("plain"), plain.c_str());
+      EXPECT_EQ(parsed->at("quoted"), quoted.c_str());
+    }
+  }
+}
+
 TEST(LogSink, a_field_that_claims_to_be_a_number_is_quoted_unless_it_is_one) {
   LoggerConfig config;
   config.json_output = true;

@@ -1,0 +1,29 @@
+#include "platform/heap.h"
+
+#include <sys/auxv.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <string>
+
+#include "platform/handover.h"
+
+namespace kith::platform {
+
+void tune_heap(char** argv) {
+  constexpr const char* kVariable = "GLIBC_TUNABLES";
+  constexpr std::string_view kWishes[] = {"glibc.malloc.hugetlb=1", "glibc.malloc.tcache_count=255"};
+  const char* set = std::getenv(kVariable);
+  const std::string before = set == nullptr ? "" : set;
+  std::string tunables = before;
+  for (std::string_view wish : kWishes) {
+    if (before.find(wish.substr(0, wish.find('='))) != before.npos) continue;
+    tunables.append(tunables.empty() ? "" : ":").append(wish);
+  }
+  // A program with more rights than who starts it gets no tunables (ld.so(8)), and would ask for ever.
+  if (tunables == before || ::getauxval(AT_SECURE) != 0) return;
+  ::setenv(kVariable, tunables.c_str(), 1);
+  ::execv(own_program().c_str(), argv);
+}
+
+}  // namespace kith::platform
