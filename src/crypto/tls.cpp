@@ -66,6 +66,19 @@ Session make_session(SSL* ssl, const Secret& key) {
 
 TlsHooks& hooks_of(const SSL* ssl) { return *static_cast<TlsHooks*>(SSL_get_app_data(ssl)); }
 
+// OpenSSL keeps both keys of the key exchange as long as the connection: up to 4 KiB, and a secret that opens
+// all that was said on it. Nothing is negotiated again, and a key that is given a type is empty
+// (EVP_PKEY_set_type(3)).
+void forget_key_exchange(SSL* ssl) {
+  EVP_PKEY *ours = nullptr, *theirs = nullptr;
+  SSL_get_tmp_key(ssl, &ours);
+  SSL_get_peer_tmp_key(ssl, &theirs);
+  for (EVP_PKEY* key : {ours, theirs}) {
+    if (key != nullptr) EVP_PKEY_set_type(key, EVP_PKEY_X25519);
+    EVP_PKEY_free(key);
+  }
+}
+
 // RFC 7301 section 3.1: each with its length before it.
 std::string protocol_list(std::span<const std::string_view> protocols) {
   std::string list;
@@ -284,16 +297,6 @@ void TlsEngine::feed(ByteView ciphertext) { state_->wire.feed(ciphertext); }
 MutableByteView TlsEngine::input_room() { return state_->wire.room(); }
 void TlsEngine::commit_input(size_t bytes) { state_->wire.commit(bytes); }
 
-bool TlsEngine::has_greeting() const {
-  constexpr size_t kHead = 5, kMost = 16 << 10;  // of a record (RFC 8446 section 5.1)
-  constexpr uint8_t kHandshake = 22, kVersion = 3;
-  const ByteView input = state_->wire.input();
-  if (input.size() < kHead) return false;
-  if (input[0] != kHandshake || input[1] != kVersion) return true;
-  const size_t size = static_cast<size_t>(input[3]) << 8 | input[4];
-  return size > kMost || input.size() >= kHead + size;
-}
-
 bool TlsEngine::has_input() const {
   return !state_->wire.input().empty() || SSL_has_pending(state_->ssl.get()) == 1;
 }
@@ -316,6 +319,7 @@ Result<bool> TlsEngine::handshake(bool answers) {
   if (state.psk() && SSL_session_reused(state.ssl.get()) != 1) return state.fail("handshake without the PSK");
   state.done = true;
   state.hooks.handshake.reset();
+  forget_key_exchange(state.ssl.get());
   return true;
 }
 

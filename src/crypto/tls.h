@@ -116,9 +116,6 @@ class TlsEngine {
   void commit_input(size_t bytes);
   bool has_input() const;  // that read() has not made anything of yet
   void rest();             // gives back memory that the next input needs again; for a connection that waits
-  // Server, before the first handshake(), which needs much memory: whether a whole record has come, or what
-  // cannot become one.
-  bool has_greeting() const;
   // Drives the handshake as far as the input allows. True when complete. A failure is final; output
   // (the alert) may still have to be sent. answers: false lets a server stop before the work of answering a
   // greeting; is_paused() is then true. After a HelloRetryRequest there is a second greeting.

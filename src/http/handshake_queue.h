@@ -63,6 +63,9 @@ class HandshakeTurn final : public HandshakeQueue::Waits,
   // is to be done for it any more.
   runtime::Task<Result<void>> wait(bool is_greeting, MonoTime deadline);
   bool is_under_way() const { return client_ != nullptr; }
+  bool has_greeted() const {
+    return HandshakeQueue::Waits::is_linked() || HandshakeQueue::Begun::is_linked();
+  }
   // Ends the handshake that is under way, which may destroy this.
   void give_up();
   bool was_late() const { return was_late_; }  // its turn did not come in time, or others pushed it out

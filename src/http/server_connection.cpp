@@ -127,7 +127,8 @@ runtime::Task<bool> ServerConnection::secure() {
 void ServerConnection::drain() {
   if (protocol_) return protocol_->drain();
   first_word_ = shared_.ports.loop.call_after(kFirstWord, [this] {
-    if (!protocol_) hang_up();
+    // Who has greeted is as one whose head has begun.
+    if (!protocol_ && (handshake_ == nullptr || !handshake_->has_greeted())) hang_up();
   });
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/input_buffer.h"
+#include "http/tls_greeting.h"
 #include "runtime/sync.h"
 
 namespace kith::http {
@@ -14,15 +16,12 @@ class EngineStream final : public TlsStream {
   EngineStream(std::unique_ptr<runtime::Stream> inner, crypto::TlsEngine engine)
       : inner_(std::move(inner)), engine_(std::move(engine)) {}
 
-  // turn: null for a client.
+  // turn: null for a client. A server has its first one now.
   runtime::Task<Result<void>> handshake(MonoTime deadline, HandshakeTurn* turn) {
-    bool is_greeted = turn == nullptr;
-    while (!is_greeted && !engine_.has_greeting()) KITH_CO_TRY_VOID(co_await fill_more(deadline));
-    for (;;) {
-      const bool waits = !is_greeted || (turn != nullptr && engine_.has_work());
-      if (waits) KITH_CO_TRY_VOID(co_await turn->wait(!is_greeted || engine_.is_paused(), deadline));
-      auto done = engine_.handshake(waits);
-      is_greeted = true;
+    for (bool is_first = true;; is_first = false) {
+      const bool waits = turn != nullptr && engine_.has_work();
+      if (waits) KITH_CO_TRY_VOID(co_await turn->wait(engine_.is_paused(), deadline));
+      auto done = engine_.handshake(is_first || waits);
       if (engine_.is_paused()) continue;
       auto sent = co_await flush(deadline);  // the alert too
       if (!done) co_return std::move(done).error();
@@ -175,6 +174,20 @@ struct UnderWay {
   ~UnderWay() { turn.finish(); }
 };
 
+// What has come when the greeting is whole.
+runtime::Task<Result<InputBuffer>> read_greeting(runtime::Stream& client, MonoTime deadline) {
+  KITH_CO_TRY_VOID(co_await client.until_readable(deadline));  // who says nothing needs no memory
+  InputBuffer input;
+  for (;;) {
+    KITH_CO_TRY(const size_t n, co_await client.read(input.space(kMaxGreeting), deadline));
+    if (n == 0) co_return Error(Code::reset, "the stream ended before the TLS handshake");
+    input.commit(n);
+    const Greeting state = scan_greeting(input.view());
+    if (state == Greeting::whole) co_return std::move(input);
+    if (state == Greeting::refused) co_return Error(Code::protocol, "no greeting of TLS", Side::peer);
+  }
+}
+
 runtime::Task<Result<std::unique_ptr<TlsStream>>> begin(std::unique_ptr<runtime::Stream> inner,
                                                         Result<crypto::TlsEngine> engine, MonoTime deadline,
                                                         HandshakeTurn* turn) {
@@ -191,8 +204,10 @@ runtime::Task<Result<std::unique_ptr<TlsStream>>> tls_accept(
     MonoTime deadline, HandshakeTurn& turn, std::vector<std::string_view> protocols) {
   turn.begin(*inner);
   const UnderWay until_the_end{turn};
-  KITH_CO_TRY_VOID(co_await inner->until_readable(deadline));  // who says nothing needs no engine
+  KITH_CO_TRY(InputBuffer greeting, co_await read_greeting(*inner, deadline));
+  KITH_CO_TRY_VOID(co_await turn.wait(true, deadline));
   auto engine = crypto::TlsEngine::server(std::move(context), protocols);
+  if (engine) engine->feed(std::exchange(greeting, InputBuffer()).view());
   co_return co_await begin(std::move(inner), std::move(engine), deadline, &turn);
 }
 

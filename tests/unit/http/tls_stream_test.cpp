@@ -64,6 +64,13 @@ class TlsTest : public testing::TestWithParam<size_t> {
     world.loop.advance(60s);
     EXPECT_EQ(scope.running(), 0u);
   }
+  std::unique_ptr<FakeStream> greet() {
+    auto stream = world.network.dial(at(443));
+    auto engine = *crypto::TlsEngine::client(client_context(authority), "app.test");
+    EXPECT_FALSE(*engine.handshake());
+    stream->send(as_text(engine.take_output()));
+    return stream;
+  }
   void serve(std::shared_ptr<const crypto::TlsContext> context) {
     slot = std::make_shared<crypto::TlsSlot>(std::move(context));
     server = make_server(world.ports, {}, handler, slot, Log());
@@ -180,6 +187,18 @@ TEST_P(TlsTest, EndsAClientThatDoesNotSpeakTlsOrNothingAtAll) {
   EXPECT_EQ(server->connections(), 0u);
 }
 
+TEST_P(TlsTest, DrainsNobodyWhoHasGreetedBeforeTheTimeForAHeadIsOver) {
+  serve(server_context(authority));
+  auto far_away = greet();
+  world.loop.run();
+  scope.spawn(server->drain(world.loop.now() + 30s));
+  world.loop.advance(4s);
+  EXPECT_EQ(server->connections(), 1u);
+  world.loop.advance(2s);
+  EXPECT_EQ(server->connections(), 0u);
+  server.reset();
+}
+
 TEST_P(TlsTest, DrainsAConnectionInItsHandshake) {
   serve(server_context(authority));
   auto silent = world.network.dial(at(443));
@@ -194,13 +213,6 @@ TEST_P(TlsTest, DrainsAConnectionInItsHandshake) {
 
 // Signing for them would let whoever connects and leaves keep a node busy, whatever limits.connections says.
 TEST_P(TlsTest, AnswersNoGreetingOnAConnectionThatIsClosed) {
-  auto greet = [&] {
-    auto stream = world.network.dial(at(443));
-    auto engine = *crypto::TlsEngine::client(client_context(authority), "app.test");
-    EXPECT_FALSE(*engine.handshake());
-    stream->send(as_text(engine.take_output()));
-    return stream;
-  };
   std::vector<std::unique_ptr<FakeStream>> clients;
   serve(server_context(authority));
   clients.push_back(greet());
