@@ -217,8 +217,7 @@ runtime::Task<void> Http1Connection::linger() {
 }
 
 runtime::Task<void> Http1Connection::refuse(const Refusal& refusal) {
-  shared_.log.debug("request refused",
-                    {{"peer", origin_.peer.text()}, {"status", refusal.status}, {"why", refusal.why}});
+  shared_.refusals.note_request(origin_.peer, refusal);
   ResponseHead head;
   head.status = refusal.status;
   head.headers.add("Content-Type", "text/plain");

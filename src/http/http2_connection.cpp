@@ -200,9 +200,7 @@ runtime::Task<void> Http2Connection::serve(std::unique_ptr<Http2Exchange> exchan
   peer_.place->unlink();
   ++shared_.in_flight;
   if (const auto& refusal = exchange->refusal()) {
-    shared_.log.debug(
-        "request refused",
-        {{"peer", peer_.origin.peer.text()}, {"status", refusal->status}, {"why", refusal->why}});
+    shared_.refusals.note_request(peer_.origin.peer, *refusal);
     ResponseHead head;
     head.status = refusal->status;
     std::string text = std::string(standard_reason(refusal->status)) + "\n";

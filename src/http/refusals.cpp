@@ -3,7 +3,8 @@
 namespace kith::http {
 namespace {
 constexpr Duration kRefusalsTold = 10s;
-}
+constexpr size_t kRequestsTold = 100;  // one by one, in that time
+}  // namespace
 
 void Refusals::note_full(bool made_room) {
   ++(made_room ? waiting_closed_ : refused_);
@@ -19,6 +20,17 @@ void Refusals::note_client(const IpAddress& client) {
 void Refusals::note_handshake() {
   ++late_handshakes_;
   tell_soon();
+}
+
+void Refusals::note_request(const Endpoint& peer, const Refusal& refusal) {
+  if (++requests_ > kRequestsTold) return;
+  log_.info("request refused", {{"peer", peer.text()}, {"status", refusal.status}, {"reason", refusal.why}});
+  if (requests_ > 1) return;
+  requests_end_ = loop_.call_after(kRefusalsTold, [this] {
+    const size_t count = std::exchange(requests_, 0);
+    if (count > kRequestsTold)
+      log_.warn("many requests are refused", {{"refused", count}, {"within_seconds", kRefusalsTold / 1s}});
+  });
 }
 
 void Refusals::tell_soon() {

@@ -1,9 +1,10 @@
-// Tells the log of connections that were closed for a limit: at once, then what has come together every so
-// often.
+// Tells the log of connections that were closed for a limit, and of requests that no handler saw: at once,
+// then what has come together every so often.
 #pragma once
 
 #include "base/log.h"
 #include "base/net.h"
+#include "http/codec.h"
 #include "runtime/ports.h"
 
 namespace kith::http {
@@ -14,6 +15,7 @@ class Refusals {
   void note_full(bool made_room);
   void note_client(const IpAddress& client);
   void note_handshake();  // whose turn did not come in time
+  void note_request(const Endpoint& peer, const Refusal& refusal);
 
  private:
   void tell_soon();
@@ -22,8 +24,9 @@ class Refusals {
   runtime::Loop& loop_;
   const Log log_;
   size_t waiting_closed_ = 0, refused_ = 0, refused_to_client_ = 0, late_handshakes_ = 0;
-  IpAddress client_;  // the last of those
-  runtime::Timer next_;
+  IpAddress client_;     // the last of those
+  size_t requests_ = 0;  // since requests_end_ was set
+  runtime::Timer next_, requests_end_;
 };
 
 }  // namespace kith::http
