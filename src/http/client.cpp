@@ -57,6 +57,20 @@ bool may_leave_a_body(const ResponseHead& head, std::string_view request_method)
   return head.status == 204 && (head.chunked || head.content_length.value_or(0) > 0);
 }
 
+// A request that crosses the server's close is lost, and not every one can be made again: so we are first.
+// "Keep-Alive: timeout=5, max=100" (draft-thomson-hybi-http-timeout), as Apache and Node.js say it.
+Duration kept_by_server(const Headers& response) {
+  constexpr std::string_view kName = "timeout=";
+  const std::string_view said = response.get("Keep-Alive");
+  const size_t at = said.find(kName);
+  if (at == said.npos) return Duration::max();
+  const std::string_view rest = said.substr(at + kName.size());
+  const auto seconds = parse_u64(trim(rest.substr(0, rest.find(','))));
+  if (!seconds || *seconds > INT32_MAX) return Duration::max();
+  const Duration kept = std::chrono::seconds(*seconds);
+  return kept - std::min<Duration>(1s, kept / 2);
+}
+
 class LoopClient final : public Client {
  public:
   LoopClient(runtime::Ports& ports, ClientOptions options)
@@ -73,7 +87,7 @@ class LoopClient final : public Client {
     progress = {};
     if (request.http2 && request.head.upgrade.empty())
       co_return co_await send_http2(std::move(key), request, total, progress);
-    std::unique_ptr<ClientConnection> kept = pool_.take(key);
+    std::unique_ptr<ClientConnection> kept = pool_.take(key, request.keep_alive);
     if (kept) {
       auto response = co_await attempt(std::move(kept), request, total, progress);
       if (response) co_return response;
@@ -257,7 +271,10 @@ class LoopClient final : public Client {
       if (!sent) connection->stream->reset();  // likewise
       co_return sent ? std::move(head).error() : std::move(sent).error();
     }
-    bool reusable = sent.has_value() && !is_of_one_user(request.head.headers, head->headers) &&
+    connection->idle_timeout =
+        std::min({options_.idle_timeout, request.keep_alive, kept_by_server(head->headers)});
+    bool reusable = sent.has_value() && connection->idle_timeout > 0s &&
+                    !is_of_one_user(request.head.headers, head->headers) &&
                     !may_leave_a_body(*head, request.head.method);
     if (head->status == 101 && (request.head.upgrade.empty() || !sent))
       co_return protocol_error("an upgrade that nobody asked for");

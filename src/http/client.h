@@ -45,6 +45,9 @@ struct ClientRequest {
   Duration head_timeout = 30s;   // until the response head has come, from when the request was sent
   Duration body_timeout = 5min;  // silence within the response body; 0 = none
   Duration total_timeout = 0s;   // the whole exchange with its body; 0 = none
+  // How long its connection of HTTP/1.1 may have waited, and may then wait for another, unless the client's
+  // idle_timeout or the server (Keep-Alive) says less; 0 = it has one of its own.
+  Duration keep_alive = Duration::max();
   Progress* progress = nullptr;  // filled in when it fails; outlives the call
   std::stop_token stop;          // ends the request while send() is at work
 };

@@ -2,11 +2,12 @@
 
 namespace kith::http {
 
-std::unique_ptr<ClientConnection> ClientPool::take(const PoolKey& key) {
+std::unique_ptr<ClientConnection> ClientPool::take(const PoolKey& key, Duration longest) {
   auto found = idle_.find(key);
   if (found == idle_.end()) return nullptr;
   auto& kept = found->second;
   while (!kept.empty()) {
+    if (loop_.now() - kept.back()->idle_since >= longest) return nullptr;  // others may take it
     std::unique_ptr<ClientConnection> connection = std::move(kept.back());
     kept.pop_back();
     // Whatever has come since, the end or bytes nobody asked for, makes it useless.

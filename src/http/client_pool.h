@@ -28,14 +28,15 @@ struct ClientConnection {
   PoolKey key;
   std::shared_ptr<const crypto::TlsContext> tls;  // keeps key.tls from naming another one
   MonoTime idle_since{};
+  Duration idle_timeout{};  // at most that of the options
 };
 
 class ClientPool {
  public:
   ClientPool(runtime::Loop& loop, const ClientOptions& options) : loop_(loop), options_(options) {}
 
-  // Null when none is fit for use.
-  std::unique_ptr<ClientConnection> take(const PoolKey& key);
+  // Null when none is fit for use, and has waited for less than that.
+  std::unique_ptr<ClientConnection> take(const PoolKey& key, Duration longest);
   // The connection is between responses, with nothing received beyond the last one.
   void give(std::unique_ptr<ClientConnection> connection);
   // Closes what is kept there.
@@ -43,7 +44,7 @@ class ClientPool {
 
  private:
   bool expired(const ClientConnection& connection) const {
-    return loop_.now() - connection.idle_since >= options_.idle_timeout;
+    return loop_.now() - connection.idle_since >= connection.idle_timeout;
   }
   void purge();
 

@@ -58,8 +58,16 @@ runtime::Task<Result<void>> PooledResponse::until_readable() {
 runtime::Task<Result<size_t>> PooledResponse::read(MutableByteView buffer) {
   if (body_.done()) co_return size_t{0};
   if (!connection_) co_return Error(Code::closed, "aborted", Side::upstream);
-  auto n = co_await body_.read(*connection_->stream, connection_->input, buffer, deadline());
+  runtime::Stream& stream = *connection_->stream;
+  // What came with the head makes one piece with what has come behind it, since each costs a write. With TLS
+  // that may be half a record, which would be waited for.
+  const bool may_add = !connection_->input.empty() && !connection_->tls;
+  auto n = co_await body_.read(stream, connection_->input, buffer, deadline());
   if (!n) co_return broken(n.error());
+  if (may_add && left() > 0 && *n < buffer.size() && !stream.quiet()) {
+    auto more = co_await body_.read(stream, connection_->input, buffer.subspan(*n), deadline());
+    if (more) *n += *more;  // a failure is met again by the next read
+  }
   release_when_done();
   co_return n;
 }

@@ -7,7 +7,7 @@
 
 namespace kith::http {
 
-class PooledResponse final : public ClientResponse, private BodyReader {
+class PooledResponse final : public ClientResponse, private BodyReader, public recycle::Object {
  public:
   struct Deadlines {
     Duration silence{};  // within the body; 0 = none
@@ -28,6 +28,7 @@ class PooledResponse final : public ClientResponse, private BodyReader {
   ByteView here() override { return connection_ ? body_.here(connection_->input) : ByteView(); }
   Result<void> pass(size_t bytes) override;
   bool complete() const override { return body_.done(); }
+  uint64_t left() const override { return head_.content_length ? body_.due() : 0; }
   Headers take_trailers() override { return trailers_in(std::exchange(end_, {})); }
   void release_when_done();
   MonoTime deadline() const;  // of one wait

@@ -24,6 +24,7 @@ class BodyReader {
   // Passes over the first bytes of here(). Failures as of read().
   virtual Result<void> pass(size_t) { return {}; }
   virtual bool complete() const { return false; }  // known to be at its end; false tells nothing
+  virtual uint64_t left() const { return 0; }      // bytes that are known to be unread; 0 tells nothing
 
   // Each read may take so long, in place of a limit on all of them together.
   virtual void allow_silence(Duration) {}

@@ -64,11 +64,11 @@ runtime::Task<void> end_when_idle(Pair& pair) {
 }  // namespace
 
 runtime::Task<Result<void>> relay_body(BodyReader& from, Exchange& to) {
-  for (ByteView here = from.here(); !here.empty(); here = from.here()) {
+  for (ByteView here = from.here(); !here.empty() && here.size() >= from.left(); here = from.here()) {
     KITH_CO_TRY_VOID(co_await to.write(here));
     KITH_CO_TRY_VOID(from.pass(here.size()));
   }
-  RelayBuffer buffer;
+  RelayBuffer buffer(from.left());
   while (!from.complete()) {
     if (buffer.is_for_much() && !to.is_writable()) {
       buffer = {};

@@ -9,6 +9,9 @@ namespace kith::http {
 
 class RelayBuffer {
  public:
+  RelayBuffer() = default;
+  explicit RelayBuffer(uint64_t expected_bytes) : size_(expected_bytes > kFirst ? kLarge : kFirst) {}
+
   // The next piece of what a BodyReader or a Stream gives, which is waited for without memory. Empty at the
   // end; fails as the source does. Valid until the next call.
   template <class Source, class... Deadline>

@@ -163,6 +163,34 @@ TEST_F(ClientTest, ReusesTheConnectionUsedLast) {
   world.loop.run();
 }
 
+TEST_F(ClientTest, LeavesAConnectionBeforeItsServerWould) {
+  constexpr std::string_view kBrief = "HTTP/1.1 204 No Content\r\nKeep-Alive: timeout=5, max=100\r\n\r\n";
+  EXPECT_EQ(exchange(0, get(), kBrief), "");
+  world.loop.advance(3s);
+  EXPECT_EQ(exchange(0, get(), kBrief), "");
+  world.loop.advance(4s);
+  ClientRequest request = get();
+  request.keep_alive = 1s;
+  EXPECT_EQ(exchange(1, get(), kOk), "ok");
+  EXPECT_EQ(exchange(1, request, kOk), "ok");
+  world.loop.advance(1s);
+  EXPECT_EQ(exchange(2, get(), kOk), "ok");
+  world.loop.advance(1s);
+  EXPECT_EQ(exchange(3, request, kOk), "ok") << "whoever had it before";
+}
+
+TEST_F(ClientTest, GivesWhatHasComeOfALongBodyInOnePieceAndDoesNotWaitForTheRest) {
+  for (size_t come : {10U, 50'000U}) {
+    auto& outcome = begin(get());
+    origin->connections.back()->send("HTTP/1.1 200 OK\r\nContent-Length: 60000\r\n\r\n" +
+                                     std::string(come, 'x'));
+    world.loop.run();
+    BodyReader& body = (**outcome)->body();
+    RelayBuffer buffer(body.left());
+    EXPECT_EQ((*run_now(world.loop, buffer.fill(body)))->size(), come);
+  }
+}
+
 TEST_F(ClientTest, ReusesAConnectionWhoseLastChunkCameAlone) {
   auto& outcome = begin(get());
   (*origin)[0].send("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n");
