@@ -24,6 +24,14 @@ const http::NameSet& ours() {
 }
 constexpr std::array<std::string_view, 2> kOursPrefix = {"x-forwarded-", "x-kith-"};
 
+// Where Rails, and libraries of Express and Go, look for the client's address. Balancers pass on what a
+// client says there.
+const http::NameSet& client_addresses() {
+  static const http::NameSet names = {"client-ip",           "x-client-ip",      "true-client-ip",
+                                      "x-cluster-client-ip", "cf-connecting-ip", "fastly-client-ip"};
+  return names;
+}
+
 bool starts_folded(std::string_view name, std::string_view prefix) {
   return name.size() >= prefix.size() && http::same_folded(name.substr(0, prefix.size()), prefix);
 }
@@ -71,8 +79,17 @@ bool is_injectable(std::string_view name) {
     if (!is_digit(c) && !(small >= 'a' && small <= 'z') && c != '-' && c != '_') return false;
   }
   const http::Header header{name, {}, http::name_key(name)};
-  static const http::NameSet others = {"host", "cookie", "via"};
-  return !http::hop_headers().contains(header) && !is_ours(header) && !others.contains(header);
+  static const http::NameSet others = {"host",
+                                       "cookie",
+                                       "via",
+                                       "x-forwarded-for",
+                                       "x-forwarded-proto",
+                                       "x-forwarded-host",
+                                       "x-forwarded-port",
+                                       "x-forwarded-prefix"};
+  if (http::hop_headers().contains(header) || others.contains(header)) return false;
+  // X-Forwarded-User and its like are where many applications look for the user.
+  return !is_ours(header) || starts_folded(name, "x-forwarded-");
 }
 
 http::Headers upstream_headers(const http::RequestHead& request, const http::NameSet& injected,
@@ -88,6 +105,8 @@ http::Headers upstream_headers(const http::RequestHead& request, const http::Nam
       const std::string theirs =
           http::strip_cookies(header.value, [&](std::string_view name) { return cookies.is_ours(name); });
       if (!theirs.empty()) headers.add_named("Cookie", theirs);
+    } else if (client_addresses().contains(header)) {
+      headers.add(header.name, facts.client.address.text());
     } else {
       headers.add_view(header);
     }

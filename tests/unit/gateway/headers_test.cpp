@@ -145,8 +145,13 @@ TEST_F(Forwarding, KeepsTheUpstreamFromSettingWhatIsOurs) {
   EXPECT_EQ(sent.count("Via"), 2u);  // ours comes behind
 }
 
+TEST_F(Forwarding, OtherWordsForTheClientsAddressSayWhatWeKnow) {
+  request.headers.add("True-Client-IP", "10.0.0.1");
+  EXPECT_EQ(send().get("True-Client-IP"), "192.0.2.7");
+}
+
 TEST(HeaderNames, ThatFrameMessagesOrAreOursCannotBeInjected) {
-  for (std::string_view name : {"X-User", "Remote_User", "Authorization"})
+  for (std::string_view name : {"X-User", "Remote_User", "Authorization", "X-Forwarded-User"})
     EXPECT_TRUE(is_injectable(name)) << name;
   for (std::string_view name : {"", "Host", "Cookie", "Content-Length", "Transfer_Encoding", "connection",
                                 "X-Kith-Node", "x_forwarded_for", "X User", "X\r\nY", "X:Y"}) {
