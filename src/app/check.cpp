@@ -600,6 +600,16 @@ class Checker {
       auto [first, fresh] = patterns.emplace(same, here);
       if (!fresh)
         reader_.error_at(here, "the pattern \"" + printable(pattern, 80) + "\" is taken by " + first->second);
+      for (const auto& [other, there] : patterns) {
+        if (other != same && iequals(other, same) && !app.case_sensitive_paths && !there.starts_with(path))
+          reader_.error_at(here, "differs in case alone from " + there + ", which needs caseSensitivePaths");
+      }
+      // /admin and /shop/admin would be one place at the application, and two to its policies.
+      const std::string above = same.substr(same.find('/'));
+      if (app.strip_prefix.starts_with(above) && app.strip_prefix != above)
+        reader_.error_at(
+            here, "takes paths without the stripPrefix, which would pass by its policies: end it with " +
+                      app.strip_prefix);
       if (pattern.starts_with('/') && hosts_differ_in_clients())
         reader_.warn_at(here,
                         "fits every host, and those of http.hosts differ in the client certificates they ask "

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "gateway/headers.h"
 #include "gateway/pattern.h"
+#include "http/chars.h"
 
 namespace kith::app {
 
@@ -112,7 +113,15 @@ Codec<std::string> location() {
         }
         if (!value.starts_with("~ ") || value.size() == 2) return plain_mismatch();
         if (value.size() > kMaxRegex) return Error(Code::limit, "longer than 1000 bytes", Side::config);
-        KITH_TRY_VOID(gateway::Pattern::compile(std::string_view(value).substr(2)));
+        const std::string_view expression = trim(std::string_view(value).substr(2));
+        KITH_TRY_VOID(gateway::Pattern::compile(expression));
+        // It would never match, and leave its paths to another policy.
+        if (!http::chars::all(expression, http::chars::kVisible)) {
+          return Error(Code::invalid,
+                       "paths are percent-encoded: write %20 for a blank, and likewise "
+                       "what is not ASCII",
+                       Side::config);
+        }
         return value;
       },
       [](const std::string& value) { return json::value(value); });
@@ -287,9 +296,15 @@ Keys<AppConfig> proxy_keys() {
       key("ambiguousPaths", &AppConfig::ambiguous_paths, flag(),
           "take paths with an encoded slash (%2F) or parameters (;), which servers read differently: 400 is "
           "answered only when another reading would come to another app or policy"),
+      key("caseSensitivePaths", &AppConfig::case_sensitive_paths, flag(),
+          "the application never takes /ADMIN for /admin. Without this a path has to pass the policy and "
+          "the limits that it meets when case is ignored, too"),
       key("timeout", &AppConfig::timeout, duration(0s, 1h),
           "how long the application may take to begin an answer; then 504 is answered. 0s: 30s, and "
           "5m for gRPC"),
+      key("keepAliveTimeout", &AppConfig::keep_alive, duration(0s, 50s),
+          "how long a connection of HTTP/1.1 to the application is used again after an answer: less than the "
+          "application keeps it. One that says so (Keep-Alive) is believed. 0s: one for each request"),
       key("tls", &AppConfig::tls, name("the name of a TLS profile"), "TLS profile for an https upstream"),
       key("headers", &AppConfig::headers, list(object<HeaderConfig>(std::move(header)), "a list of headers"),
           "headers set for the application"),

@@ -242,6 +242,8 @@ Keys<crypto::TlsProfile> profile_keys() {
       key("serverName", &crypto::TlsProfile::server_name, server_name(),
           "to servers: the name that their certificates have to bear and that they are asked for (SNI), "
           "where it is not the host of the URL, as with servers given by address"),
+      key("systemCAs", &crypto::TlsProfile::system_cas, flag(),
+          "to servers: believe the system's authorities; false leaves those of caFile alone to be believed"),
       key("ocspStapling", &crypto::TlsProfile::ocsp_stapling, flag(),
           "show clients with the certificate that its authority has not revoked it: the node asks the OCSP "
           "responder that the certificate names"),

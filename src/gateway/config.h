@@ -8,6 +8,7 @@
 #include "base/time.h"
 #include "cluster/ack_level.h"
 #include "cluster/config.h"
+#include "gateway/router.h"
 #include "http/config.h"
 #include "http/message.h"
 #include "identity/config.h"
@@ -128,13 +129,16 @@ struct AppConfig {  // apps[] with type: proxy
   bool preserve_host = false;
   std::string strip_prefix;      // stripPrefix: of the path, which the application does not know
   bool ambiguous_paths = false;  // ambiguousPaths: with an encoded slash or parameters (http::path_readings)
-  Duration timeout = 0s;         // until its answer begins; 0 = 30 s, for a gRPC call 5 min
-  std::string tls;               // client profile for an https upstream
+  bool case_sensitive_paths = false;  // caseSensitivePaths
+  Duration timeout = 0s;              // until its answer begins; 0 = 30 s, for a gRPC call 5 min
+  Duration keep_alive = 50s;          // keepAliveTimeout: of a connection to it between two requests
+  std::string tls;                    // client profile for an https upstream
   std::vector<HeaderConfig> headers;
   std::vector<PolicyConfig> policies;
   std::vector<RateLimitConfig> rate_limits;
   std::string unauthorized_page;  // unauthorizedPage: redirect target of a denied browser; "" = 403
   std::string logout_path;        // logoutPath: a path of the app that also starts our single logout
+  Case letters() const { return case_sensitive_paths ? Case::counts : Case::ignored; }
 };
 
 struct GatewayConfig {

@@ -250,7 +250,8 @@ void Gateway::route_phase(RequestContext& context) {
     if (context.app->config.http2 && is_grpc(context.request()))
       context.exchange.body().allow_silence(Upstream::kSilence);
     const std::string& logout_path = context.app->config.logout_path;
-    if (!logout_path.empty() && path == logout_path) context.own_place = OwnPlace::logout;
+    if (path.size() == logout_path.size() && path_under(path, logout_path, context.app->config.letters()))
+      context.own_place = OwnPlace::logout;
   }
 }
 
@@ -267,17 +268,23 @@ Gateway::Answer Gateway::endpoint_phase(RequestContext& context) {
 // Whether the application cannot take the path for one that another app or policy is for.
 bool Gateway::is_clear(const RequestContext& context) const {
   const http::RequestHead& request = context.request();
-  if (!request.target.is_ambiguous) return true;
-  if (!context.app->config.ambiguous_paths) return false;
+  const App& app = *context.app;
+  const Case letters = app.config.letters();
+  auto is_of_app = [&](std::string_view path, Case how) {
+    const auto found = routes_->router.find(request.host, path, how);
+    return found && &routes_->apps[*found] == &app;
+  };
+  if (!request.target.is_ambiguous) return is_of_app(request.target.path, letters);
+  if (!app.config.ambiguous_paths) return false;
   // Some applications redirect to what they decoded, which must not begin as another host's address does.
   std::string_view inner = request.target.path;
-  take_prefix(inner, context.app->config.strip_prefix);
+  take_prefix(inner, app.config.strip_prefix);
   if (inner.starts_with("/%2F")) return false;
-  const PolicyConfig* policy = context.app->policies.find(request.target.path);
   const std::vector<std::string> readings = http::path_readings(request.target.path);
+  const auto policies = app.policies.find_all(request.target.path, letters);
   return std::all_of(readings.begin(), readings.end(), [&](const std::string& path) {
-    const auto app = routes_->router.find(request.host, path);
-    return app && &routes_->apps[*app] == context.app && context.app->policies.find(path) == policy;
+    return is_of_app(path, Case::counts) && is_of_app(path, letters) &&
+           app.policies.find_all(path, letters) == policies;
   });
 }
 
@@ -292,7 +299,8 @@ Gateway::Answer Gateway::policy_phase(RequestContext& context) {
     context.reason = "ambiguous path";
     return answer_error(context, 400, "This address can be read in more than one way.");
   }
-  Verdict verdict = context.app->policies.judge(context.request().target.path, context.claims());
+  Verdict verdict = context.app->policies.judge(context.request().target.path, context.claims(),
+                                                context.app->config.letters());
   if (verdict.policy != nullptr && verdict.policy->fail_closed && !services_.health.fresh())
     return refuse_blind(context);
   if (context.reason.empty()) context.reason = verdict.reason;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <span>
 
-#include "gateway/router.h"
+#include "base/text.h"
 
 namespace kith::gateway {
 
@@ -44,6 +44,22 @@ bool is_allowed(const PolicyConfig& policy, const Claims& claims) {
                                                : std::any_of(policy.rules.begin(), policy.rules.end(), ok);
 }
 
+Verdict judge_by(const PolicyConfig& policy, const Claims& claims) {
+  Verdict verdict{.policy = &policy};
+  bool known = std::any_of(policy.idps.begin(), policy.idps.end(),
+                           [&](const std::string& idp) { return claims.authenticated(idp); });
+  if (!known && !policy.allow_unauthenticated) {
+    bool can_login = !policy.idps.empty();
+    verdict.decision = can_login ? Decision::login : Decision::deny;
+    verdict.reason = can_login ? "not authenticated" : "no identity provider";
+    return verdict;
+  }
+  bool allowed = is_allowed(policy, claims);
+  verdict.decision = allowed ? Decision::allow : Decision::deny;
+  verdict.reason = allowed ? (known ? "authenticated" : "public") : "rules";
+  return verdict;
+}
+
 }  // namespace
 
 bool holds(const Condition& condition, const Claims& claims) {
@@ -69,13 +85,14 @@ bool holds(const Rule& rule, const Claims& claims) {
 Result<PolicySet> PolicySet::compile(const std::vector<PolicyConfig>& policies) {
   PolicySet set;
   for (const PolicyConfig& policy : policies) {
-    Entry entry{.policy = policy, .pattern = std::nullopt, .prefix = {}};
+    Entry entry{.policy = policy};
     if (policy.location.starts_with('~')) {
-      std::string_view text = std::string_view(policy.location).substr(1);
-      while (text.starts_with(' ')) text.remove_prefix(1);
+      const std::string_view text = trim(std::string_view(policy.location).substr(1));
       auto pattern = Pattern::compile(text);
       if (!pattern) return std::move(pattern).error().within("policy location " + policy.location);
       entry.pattern = std::move(*pattern);
+      KITH_TRY(entry.pattern_in_any_case,
+               Pattern::compile((text.starts_with("(?i)") ? "" : "(?i)") + std::string(text)));
     } else {
       auto prefix = clean_prefix(policy.location);
       if (!prefix) return std::move(prefix).error().within("policy location");
@@ -90,30 +107,38 @@ Result<PolicySet> PolicySet::compile(const std::vector<PolicyConfig>& policies) 
   return set;
 }
 
+bool PolicySet::Entry::matches(std::string_view path, Case letters) const {
+  if (!pattern) return path_under(path, prefix, letters);
+  return (letters == Case::counts ? pattern : pattern_in_any_case)->matches(path);
+}
+
 const PolicyConfig* PolicySet::find(std::string_view path) const {
   for (const Entry& entry : entries_) {
-    if (entry.pattern ? entry.pattern->matches(path) : path_under(path, entry.prefix)) return &entry.policy;
+    if (entry.matches(path, Case::counts)) return &entry.policy;
   }
   return nullptr;
 }
 
-Verdict PolicySet::judge(std::string_view path, const Claims& claims) const {
-  Verdict verdict;
-  verdict.policy = find(path);
-  if (!verdict.policy) return verdict;
-  const PolicyConfig& policy = *verdict.policy;
-  bool known = std::any_of(policy.idps.begin(), policy.idps.end(),
-                           [&](const std::string& idp) { return claims.authenticated(idp); });
-  if (!known && !policy.allow_unauthenticated) {
-    bool can_login = !policy.idps.empty();
-    verdict.decision = can_login ? Decision::login : Decision::deny;
-    verdict.reason = can_login ? "not authenticated" : "no identity provider";
-    return verdict;
+// Neither way to match includes the other: "[^a]" takes "A" only where case counts.
+recycle::Vector<const PolicyConfig*> PolicySet::find_all(std::string_view path, Case letters) const {
+  recycle::Vector<const PolicyConfig*> found;
+  for (const Entry& entry : entries_) {
+    const bool as_it_is = entry.matches(path, Case::counts);
+    const bool as_it_is_read = letters == Case::counts ? as_it_is : entry.matches(path, letters);
+    if (as_it_is || as_it_is_read) found.push_back(&entry.policy);
+    if (as_it_is && as_it_is_read) return found;
   }
-  bool allowed = is_allowed(policy, claims);
-  verdict.decision = allowed ? Decision::allow : Decision::deny;
-  verdict.reason = allowed ? (known ? "authenticated" : "public") : "rules";
-  return verdict;
+  return {};
+}
+
+Verdict PolicySet::judge(std::string_view path, const Claims& claims, Case letters) const {
+  Verdict strictest;
+  for (const PolicyConfig* policy : find_all(path, letters)) {
+    const Verdict verdict = judge_by(*policy, claims);
+    if (verdict.decision != Decision::allow) return verdict;
+    if (strictest.policy == nullptr || !strictest.policy->fail_closed) strictest = verdict;
+  }
+  return strictest;
 }
 
 }  // namespace kith::gateway

@@ -7,9 +7,11 @@
 #include <string_view>
 #include <vector>
 
+#include "base/recycle.h"
 #include "gateway/claims.h"
 #include "gateway/config.h"
 #include "gateway/pattern.h"
+#include "gateway/router.h"
 
 namespace kith::gateway {
 
@@ -45,13 +47,18 @@ class PolicySet {
   // The most specific policy for the path: regular expressions in their listed order, then the longest
   // prefix (the first listed among equals).
   const PolicyConfig* find(std::string_view path) const;
-  Verdict judge(std::string_view path, const Claims& claims) const;
+  // That one, and where case is ignored all that an application may take the path to be under: it may ignore
+  // the case of a route and heed that of a file's name below it. Empty when a reading is under none.
+  recycle::Vector<const PolicyConfig*> find_all(std::string_view path, Case letters) const;
+  // All of those have to allow it.
+  Verdict judge(std::string_view path, const Claims& claims, Case letters = Case::ignored) const;
 
  private:
   struct Entry {
     PolicyConfig policy;
-    std::optional<Pattern> pattern;  // else a prefix
+    std::optional<Pattern> pattern, pattern_in_any_case;  // else a prefix
     std::string prefix;
+    bool matches(std::string_view path, Case letters) const;
   };
   std::vector<Entry> entries_;  // most specific first
 };

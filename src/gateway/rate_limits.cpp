@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/codec.h"
-#include "gateway/paths.h"
+#include "gateway/router.h"
 
 namespace kith::gateway {
 namespace {
@@ -18,9 +18,9 @@ std::vector<std::string> readings_of(const http::Target& target) {
   return http::path_readings(target.path);
 }
 
-bool is_for(const RateLimitConfig& limit, const std::vector<std::string>& readings) {
+bool is_for(const RateLimitConfig& limit, const std::vector<std::string>& readings, Case letters) {
   return std::any_of(readings.begin(), readings.end(),
-                     [&](std::string_view path) { return take_prefix(path, limit.location); });
+                     [&](std::string_view path) { return path_under(path, limit.location, letters); });
 }
 
 // Whom the policy lets in: an account at some other connector is no way to a fresh count. Null: nobody.
@@ -58,7 +58,7 @@ runtime::Task<std::optional<WallTime>> RateLimits::take(const RequestContext& co
   const std::vector<std::string> readings = readings_of(context.request().target);
   std::vector<Limit> lenient, strict;
   for (const RateLimitConfig& config : context.app->config.rate_limits) {
-    if (!is_for(config, readings)) continue;
+    if (!is_for(config, readings, context.app->config.letters())) continue;
     const bool asks = config.strict && strict_ != nullptr;
     (asks ? strict : lenient).push_back(limit_of(config, context));
   }

@@ -7,9 +7,10 @@
 
 namespace kith::gateway {
 
-bool path_under(std::string_view path, std::string_view prefix) {
+bool path_under(std::string_view path, std::string_view prefix, Case letters) {
   if (prefix == "/") return path.starts_with('/');
-  return path.starts_with(prefix) && (path.size() == prefix.size() || path[prefix.size()] == '/');
+  if (path.size() > prefix.size() && path[prefix.size()] != '/') return false;
+  return letters == Case::counts ? path.starts_with(prefix) : iequals(path.substr(0, prefix.size()), prefix);
 }
 
 Result<std::string> clean_prefix(std::string_view text) {
@@ -61,11 +62,11 @@ Result<void> Router::add(std::string_view pattern, size_t app) {
   return {};
 }
 
-std::optional<size_t> Router::find(std::string_view host, std::string_view path) const {
+std::optional<size_t> Router::find(std::string_view host, std::string_view path, Case letters) const {
   std::string_view name = host_name(host);
   for (const Entry& entry : entries_) {
     bool host_fits = entry.host.empty() || entry.host == host || entry.host == name;
-    if (host_fits && path_under(path, entry.path)) return entry.app;
+    if (host_fits && path_under(path, entry.path, letters)) return entry.app;
   }
   return std::nullopt;
 }

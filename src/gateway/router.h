@@ -11,8 +11,11 @@
 
 namespace kith::gateway {
 
+// Of the letters of ASCII in a path. Express, ASP.NET and IIS take /ADMIN for /admin.
+enum class Case : uint8_t { counts, ignored };
+
 // Whether path is prefix or lies below it. The prefix has no trailing slash but for "/" itself.
-bool path_under(std::string_view path, std::string_view prefix);
+bool path_under(std::string_view path, std::string_view prefix, Case letters);
 // A configured path prefix without its trailing slash; fails unless it is an absolute canonical path.
 Result<std::string> clean_prefix(std::string_view text);
 // A Host value without its port: "app.test:8443" is "app.test", "[::1]:80" is "[::1]".
@@ -24,7 +27,7 @@ class Router {
   // Fails on anything else (invalid) and on a pattern that is there already (conflict); side config.
   Result<void> add(std::string_view pattern, size_t app);
   // host: lower case, maybe with a port; path: canonical.
-  std::optional<size_t> find(std::string_view host, std::string_view path) const;
+  std::optional<size_t> find(std::string_view host, std::string_view path, Case letters = Case::counts) const;
 
  private:
   struct Entry {

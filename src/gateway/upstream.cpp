@@ -92,6 +92,7 @@ Result<http::ClientRequest> Upstream::make_request(RequestContext& context, cons
     request.head_timeout = kSilence;
   }
   request.body_timeout = kSilence;
+  request.keep_alive = app.keep_alive;
   if (app.http2) request.head.takes_trailers = from.headers.has_token("TE", "trailers");
   return request;
 }

@@ -357,6 +357,9 @@ std::vector<Row> http_rows() {
       {"tls.<name>.serverName", profile("serverName: App.test"),
        [](const Config& c) { return first_profile(c).server_name == "app.test"; },
        profile("serverName: 10.0.0.5"), "tls.front.serverName: expected a host such as app.example.test"},
+      {"tls.<name>.systemCAs", profile("caFile: /c.pem, systemCAs: false"),
+       [](const Config& c) { return !first_profile(c).system_cas; }, profile("systemCAs: false"),
+       "tls.front: not a usable profile"},
       {"tls.<name>.ocspStapling", profile("certFile: /c.pem, keyFile: /k.pem, ocspStapling: true"),
        [](const Config& c) { return first_profile(c).ocsp_stapling; },
        profile("caFile: /c.pem, ocspStapling: true"), "tls.front.ocspStapling: needs certFile and keyFile"},
@@ -867,9 +870,16 @@ std::vector<Row> app_rows() {
       {"apps[].preserveHost", app("preserveHost: true"),
        [](const Config& c) { return first_app(c).preserve_host; }, app("preserveHost: yes"),
        "apps[0].preserveHost: expected true or false"},
-      {"apps[].stripPrefix", app("stripPrefix: /shop"),
+      {"apps[].stripPrefix",
+       app_with("name: hr, routePatterns: [/shop], upstream: 'http://a.test', stripPrefix: /shop"),
        [](const Config& c) { return first_app(c).strip_prefix == "/shop"; }, app("stripPrefix: shop"),
        "apps[0].stripPrefix: expected a path"},
+      {"apps[].caseSensitivePaths", app("caseSensitivePaths: true"),
+       [](const Config& c) { return first_app(c).case_sensitive_paths; }, app("caseSensitivePaths: some"),
+       "apps[0].caseSensitivePaths: expected true or false"},
+      {"apps[].keepAliveTimeout", app("keepAliveTimeout: 4s"),
+       [](const Config& c) { return first_app(c).keep_alive == 4s; }, app("keepAliveTimeout: 1h"),
+       "apps[0].keepAliveTimeout: expected a duration"},
       {"apps[].ambiguousPaths", app("ambiguousPaths: true"),
        [](const Config& c) { return first_app(c).ambiguous_paths; }, app("ambiguousPaths: some"),
        "apps[0].ambiguousPaths: expected true or false"},
@@ -1149,6 +1159,20 @@ TEST(Keys, each_wrong_value_is_refused_with_its_key_and_what_was_expected) {
         << row.bad << "\nwanted: " << row.problem << "\ngot:\n"
         << lines(loaded.problems);
     for (const Problem& problem : loaded.problems) EXPECT_GT(problem.place.line, 0) << problem.message;
+  }
+}
+
+TEST(Keys, what_would_leave_paths_to_the_wrong_policy_or_app_is_refused) {
+  const std::string twins = app_with(
+      "name: a, routePatterns: [/x], upstream: 'http://a.test'}, "
+      "{type: proxy, name: b, routePatterns: [/X], upstream: 'http://b.test'");
+  for (const auto& [text, problem] :
+       {std::pair{app("stripPrefix: /shop"), "takes paths without the stripPrefix"},
+        {app("policies: [{location: '~ /b\xc3\xbcro/.*'}]"), "percent-encoded"},
+        {twins, "differs in case alone"}}) {
+    const Loaded loaded = load(text);
+    EXPECT_FALSE(loaded.ok()) << text;
+    EXPECT_NE(lines(loaded.problems).find(problem), std::string::npos) << lines(loaded.problems);
   }
 }
 

@@ -475,7 +475,7 @@ TEST(LogoutConfiguration, MayNameAnAppsPathAndAPageAfterwards) {
   World world(config);
   world.corp->logs_out = false;
   world.log_in();
-  FakeExchange exchange("/app/bye");
+  FakeExchange exchange("/app/Bye");  // as many applications take it too
   world.run(exchange.browser().with("Sec-Fetch-Site", "none"));
   EXPECT_EQ(exchange.answer.status, 303);
   EXPECT_EQ(world.last_location, "https://www.test/bye");

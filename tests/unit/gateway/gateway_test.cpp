@@ -70,6 +70,7 @@ TEST(RateLimits, AnswerWhoeverComesTooOftenUntilTheWindowEnds) {
   EXPECT_EQ(world.client.sent.size(), 2u) << "the application is not asked";
   EXPECT_EQ(world.counters.rate_limited.value(), 1u);
   EXPECT_EQ(world.get("/public/apis").answer.status, 200) << "another path";
+  EXPECT_EQ(world.get("/public/API").answer.status, 429) << "the same to many applications";
   FakeExchange elsewhere("/public/api");
   elsewhere.origin_facts.peer.address = IpAddress::v4(192, 0, 2, 8);
   EXPECT_EQ(world.run(elsewhere).answer.status, 200) << "another client";
@@ -172,6 +173,34 @@ TEST(Requests, WithAnAmbiguousPathAreForOnePolicyHoweverReadOrRefused) {
     EXPECT_EQ(world.get(std::string(path)).answer.status, 400) << path;
   EXPECT_TRUE(world.client.sent.empty());
   EXPECT_TRUE(has(world.log->lines.back(), "ambiguous path"));
+}
+
+TEST(Requests, InAnotherCaseOpenNothingUnlessTheApplicationIsSaidToTellItApart) {
+  GatewayConfig config = test_config();
+  config.apps[0].ambiguous_paths = true;
+  config.apps[0].policies.push_back({.location = "/public/closed"});
+  config.apps[0].policies.push_back({.location = "~ [.]Bak$"});
+  for (const char* open : {"/public/closed/but", "~ /public/closed/any/[^a].*"})
+    config.apps[0].policies.push_back({.location = open, .allow_unauthenticated = true, .allow_all = true});
+  AppConfig other = config.apps[0];
+  other.name = "other";
+  other.route_patterns = {"/public/other"};
+  config.apps.push_back(other);
+  World wary(config);
+  config.apps[0].case_sensitive_paths = true;
+  World told(config);
+  for (auto [path, status] : {std::pair{"/public/CLOSED/x", 403},
+                              {"/public/x.bak", 403},
+                              {"/public/CLOSED/BUT", 403},
+                              {"/public/closed/but", 200},
+                              {"/public/closed/any/A", 403},
+                              {"/public/Closed;x", 400},
+                              {"/public/Other", 400},
+                              {"/public/Open", 200}}) {
+    EXPECT_EQ(wary.get(path).answer.status, status) << path;
+    EXPECT_EQ(told.get(path).answer.status, 200) << path;
+  }
+  EXPECT_NE(wary.get("/PUBLIC/x").answer.status, 200);
 }
 
 TEST(Requests, WithoutARouteAreNotFound) {
