@@ -10,7 +10,7 @@ from harness import cluster, websocket
 from harness.cluster import new_psk
 from harness.process import wait_until
 from harness.testing import ProcessTest, program, seen_headers
-from steady import HOST, Events, Traffic
+from steady import HOST, Events, Traffic, quick_application
 
 FULL = bool(os.environ.get("KITH_E2E_FULL"))
 
@@ -24,9 +24,9 @@ class Reload(ProcessTest):
         for change in self.changes:
             change(config)
 
-    def start(self, *changes):
+    def start(self, *changes, secure=False):
         self.changes = list(changes)
-        self.cluster = self.make_cluster(names=("a",), customize=self.customize).start()
+        self.cluster = self.make_cluster(names=("a",), customize=self.customize, secure=secure).start()
         return self.cluster.a
 
     def reload(self, *changes, expect="reloaded"):
@@ -52,15 +52,18 @@ class Reload(ProcessTest):
             headers.append({"name": "X-Generation", "value": str(number)})
         return change
 
-    def test_no_request_fails_and_no_stream_breaks(self):
-        node = self.start(self.generation(0))
+    def test_no_request_fails_and_no_stream_breaks_with_tls(self):
+        self.test_no_request_fails_and_no_stream_breaks(secure=True)
+
+    def test_no_request_fails_and_no_stream_breaks(self, secure=False):
+        node = self.start(self.generation(0), secure=secure)
         alice = self.login(self.cluster)
         cookie = alice.cookies.header("localhost", "/")
         chat = websocket.Client(node.address, HOST, "/ws", cookie)
         self.assertEqual(chat.status, 101)
         rounds = 50 if FULL else 5
         events = Events(node.address, rounds * 10, 100, cookie)
-        traffic = Traffic(node.http_port)
+        traffic = Traffic(node.address)
         for number in range(1, rounds + 1):
             self.reload(self.generation(number))
             self.assertEqual(self.seen(), str(number))
@@ -79,25 +82,16 @@ class Reload(ProcessTest):
 
     def test_millions_of_requests(self):
         """By programs that are quicker than traffic.py, which stop at the first connection that ends."""
-        port = self.run_.ports.next()
-        self.run_.process("app", [program("kith-demo-app"), port]).start()
-
-        def quick(config):
-            config["http"]["accessLog"] = {"disabled": True}
-            config["apps"].append({
-                "name": "quick", "type": "proxy", "routePatterns": ["/whoami"], "upstream": f"http://127.0.0.1:{port}",
-                "policies": [{"location": "/", "authentication": {"allowUnauthenticated": True},
-                              "authorization": {"allowAll": True}}]})
-        node = self.start(self.generation(0), quick)
+        node = self.start(self.generation(0), quick_application(self.run_), secure=True)
+        cookie = self.login(self.cluster).cookies.header("localhost", "/")
         count, rounds = (1_000_000, 50) if FULL else (10_000, 5)
-        url = f"http://127.0.0.1:{node.http_port}/whoami"
-        loads = [subprocess.Popen(["h2load", "-n", str(count), "-c", "8", *how, url], text=True, stdout=subprocess.PIPE)
-                 for how in (["--h1"], ["-m", "10"])]
+        command = ["h2load", "-n", str(count), "-c", "8", "-H", f"Cookie: {cookie}", f"https://localhost:{node.http_port}/whoami"]
+        loads = [subprocess.Popen(command + how, text=True, stdout=subprocess.PIPE) for how in (["--h1"], ["-m", "10"])]
         number = 0
         while number < rounds or any(load.poll() is None for load in loads):
             number += 1
             self.reload(self.generation(number))
-            time.sleep(2 if FULL else 0.05)
+            time.sleep(1 if FULL else 0.05)
         for load in loads:
             told = load.communicate()[0]
             self.assertRegex(told, f"{count} succeeded, 0 failed, 0 errored, 0 timeout")

@@ -63,7 +63,8 @@ class Passing(SharedClusterTest):
             by_two = http2.talk(self.cluster.a.address, [(good + 2 * [(name, "forged")],)])
             return ["forged" in str(answer) for answer in (by_one, by_two)]
         self.assertEqual(arrives("x-other"), [True, True])
-        for ours in ("X-User", "X-Email", "X-Kith-Node", "X-Kith-Forwarded-By", "X-Forwarded-For", "X-Forwarded-Host"):
+        for ours in ("X-User", "X-Email", "X-Kith-Node", "X-Kith-Forwarded-By", "X-Forwarded-For", "X-Forwarded-Host",
+                     "X-Forwarded-User", "True-Client-IP"):
             for name in (ours, ours.lower(), ours.upper(), ours.lower().replace("-", "_")):
                 for form in ("{}", "{} ", "{}\t", " {}", ":{}"):
                     self.assertEqual(arrives(form.format(name)), [False, False], repr(form.format(name)))
@@ -179,6 +180,7 @@ class Passing(SharedClusterTest):
                     pass
                 self.assertTrue(received.startswith(b"HTTP/1.1 400 "), f"{name}: {received[:200]!r}")
                 self.assertEqual(received.count(b"HTTP/1."), 1, name)
+        self.cluster.a.wait_log("request refused", "both Content-Length and Transfer-Encoding")
 
     def test_an_application_that_is_down_is_a_502_and_its_own_errors_pass_unchanged(self):
         stranger = self.browser(self.cluster)
@@ -217,7 +219,7 @@ class Below(ProcessTest):
 class OneHop(ProcessTest):
     """Replication is slowed down by a proxy in front of every node's data port."""
 
-    def lagging(self, delay=0.25, prefer="forward", body_bytes=0, **more):
+    def lagging(self, delay=0.25, prefer="forward", body_bytes=0, lost="reauth", **more):
         proxies = {}
 
         def customize(config, node):
@@ -226,7 +228,7 @@ class OneHop(ProcessTest):
                 self.addCleanup(proxies[node.name].close)
             config["clusters"][0]["addresses"]["advertise"] = {
                 "data": f"/ip4/127.0.0.1/tcp/{proxies[node.name].port}"}
-            config["http"]["routing"].update({"prefer": prefer, "timeout": "5s"})
+            config["http"]["routing"].update({"prefer": prefer, "timeout": "5s", "onLost": lost})
             config["http"]["limits"] = {"bodyBytes": body_bytes}
             config["session"]["store"]["cluster"]["ack"] = "local"  # so that the others are behind for a while
             config["session"].update(more)
@@ -358,6 +360,13 @@ class OneHop(ProcessTest):
         person = self.sign_in(cluster, cluster.a)
         cluster.a.kill()
         self.assert_unknown(person, cluster.b)  # onLost: reauth, the default; never somebody else's page
+
+    def test_or_is_told_to_try_again_where_that_is_the_policy(self):
+        cluster = self.lagging(delay=1.5, lost="fail")
+        person = self.sign_in(cluster, cluster.a)
+        cluster.a.kill()
+        self.assertEqual(person.route(cluster.b.address).get("/echo").status, 503)
+        cluster.b.wait_log("session state lost")
 
 
 class Spread(SharedClusterTest):

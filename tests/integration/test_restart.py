@@ -1,5 +1,5 @@
 """Hot restart: the node is started anew in its own process, and nobody who uses an application is refused.
-KITH_E2E_FULL=1 makes twenty of them, and ten rounds through three nodes behind a balancer."""
+KITH_E2E_FULL=1 makes twenty of them, and ten rounds through three nodes behind a balancer, at full load."""
 import os
 import shutil
 import signal
@@ -11,7 +11,7 @@ import time
 from harness import balancer
 from harness.process import wait_until
 from harness.testing import ProcessTest, program
-from steady import HOST, Chat, Ticker, Traffic
+from steady import HOST, Chat, Flood, Ticker, Traffic, quick_application
 
 
 FULL = bool(os.environ.get("KITH_E2E_FULL"))
@@ -38,9 +38,10 @@ def journal(folder):
 class Steady:
     """Requests, a WebSocket and an event stream of a user, who opens these anew when they end."""
 
-    def __init__(self, address, person):
+    def __init__(self, run, address, person):
         cookie = person.cookies.header("localhost", "/")
-        self.traffic = Traffic(address[1])
+        self.traffic = Traffic(address)
+        self.flood = Flood(run, address, cookie) if FULL else None
         self.pages = {"WebSocket": Chat(address, cookie), "event stream": Ticker(address, cookie)}
 
     def check(self, test, rounds, restarts_each=1):
@@ -48,6 +49,10 @@ class Steady:
         print(f"           {rounds} rounds: {told}")
         test.assertEqual(told["failed"], 0, told)
         test.assertGreater(told["requests"], 50 * rounds)
+        if self.flood:
+            told = self.flood.told()
+            print(f"           at full load: {told}")
+            test.assertEqual(told["failures"], [])
         for name, page in self.pages.items():
             seen = page.told()
             print(f"           {name}: opened {seen['opened']} times, {seen['heard']} messages")
@@ -57,7 +62,7 @@ class Steady:
 
 
 class Restart(ProcessTest):
-    def start(self, names=("a",), customize=None):
+    def start(self, names=("a",), customize=None, secure=False):
         keep = journal(self.run_.dir)
 
         def change(config, node):
@@ -65,19 +70,23 @@ class Restart(ProcessTest):
             keep(config, node)
             if customize:
                 customize(config, node)
-        self.cluster = self.make_cluster(names=names, customize=change, secrets={"journal-key": os.urandom(32).hex()})
+        self.cluster = self.make_cluster(names=names, customize=change, secure=secure,
+                                         secrets={"journal-key": os.urandom(32).hex()})
         return self.cluster.start().a
 
-    def test_no_request_fails(self):
-        node = self.start()
+    def test_no_request_fails_with_tls(self):
+        self.test_no_request_fails(secure=True)
+
+    def test_no_request_fails(self, secure=False):
+        node = self.start(customize=quick_application(self.run_), secure=secure)
         alice = self.login(self.cluster)
         pid = node.process.pid
         rounds = 20 if FULL else 3
-        steady = Steady(node.address, alice)
+        steady = Steady(self.run_, node.address, alice)
         for _ in range(rounds):
             restart(node)
             self.assert_known(alice, node)
-            time.sleep(0.3)
+            time.sleep(3 if FULL else 0.3)
         steady.check(self, rounds)
         self.assertTrue(node.process.alive())
         self.assertEqual(node.process.pid, pid)
@@ -211,13 +220,13 @@ class Restart(ProcessTest):
 
 class Rolling(ProcessTest):
     def test_three_nodes_behind_a_balancer(self):
-        cluster = self.make_cluster().start()
+        cluster = self.make_cluster(customize=quick_application(self.run_)).start()
         port = self.run_.ports.next()
         balancer.haproxy(self.run_, port, cluster.nodes)
         alice = self.browser(cluster)
         alice.route(("127.0.0.1", port))
         alice.login("/echo", "alice", "correct horse battery")
-        steady = Steady(("127.0.0.1", port), alice)
+        steady = Steady(self.run_, ("127.0.0.1", port), alice)
         rounds = 10 if FULL else 1
         for _ in range(rounds):
             for node in cluster.nodes:

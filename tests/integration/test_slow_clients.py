@@ -3,15 +3,17 @@
 import http.client
 import os
 import re
-import resource
 import socket
+import statistics
 import threading
 import time
 
+from harness import front
 from harness.process import run_tool, wait_until
-from harness.slow_clients import SlowClients
+from harness.slow_clients import BEGINNINGS, SlowClients
 from harness.testing import ProcessTest
 from harness.web_servers import nginx
+from steady import Flood, quick_application
 
 FULL = bool(os.environ.get("KITH_E2E_FULL"))
 SLOW = 10_000 if FULL else 600
@@ -62,7 +64,7 @@ class Watched:
 
 
 class Slow(ProcessTest):
-    def start(self, http=None, **keys):
+    def start(self, http=None, secure=False, **keys):
         """One node before NGINX."""
         port = self.origin_port = self.run_.ports.next()
         self.run_.path("download", "x" * DOWNLOAD)
@@ -72,11 +74,12 @@ class Slow(ProcessTest):
         def customize(config, _):
             config["http"].update(http or {})
             config["apps"][0].update(keys)
-        self.node = self.make_cluster(names=("a",), upstream=f"http://127.0.0.1:{port}", customize=customize).start().a
-        wait_until(lambda: self.ask()[0] == 200, 10, self.node.process.tail)
+        self.node = self.make_cluster(names=("a",), upstream=f"http://127.0.0.1:{port}", customize=customize,
+                                      secure=secure).start().a
+        wait_until(self.is_served, 10, self.node.process.tail)
 
     def connect(self, sent=b""):
-        connection = socket.create_connection(self.node.address, 30)
+        connection = front.connect(self.node.address, 30)
         self.addCleanup(connection.close)
         connection.sendall(sent)
         return connection
@@ -84,7 +87,9 @@ class Slow(ProcessTest):
     def ask(self, connection=None):
         """(status, seconds) of a client as they should be."""
         began = time.monotonic()
-        connection = connection or http.client.HTTPConnection(*self.node.address, timeout=30)
+        if connection is None:
+            connection = http.client.HTTPConnection(*self.node.address)
+            connection.sock = front.connect(self.node.address, 30)
         connection.request("GET", "/public/echo", headers={"Host": HOST})
         answer = connection.getresponse()
         answer.read()
@@ -92,18 +97,19 @@ class Slow(ProcessTest):
 
     def p99(self):
         connection = http.client.HTTPConnection(*self.node.address, timeout=30)
-        asked = [self.ask(connection) for _ in range(1000)]
+        asked = [self.ask(connection) for _ in range(20_000 if FULL else 1000)]
         self.assertEqual({status for status, _ in asked}, {200})
-        return sorted(seconds for _, seconds in asked)[989]
+        return sorted(seconds for _, seconds in asked)[len(asked) * 99 // 100]
 
     def test_thousands_of_slow_clients_cost_little_memory_and_others_no_time(self):
-        _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
+        files = self.allow_many_files()
         self.assertGreater(files, 1.9 * SLOW, "more open files have to be allowed")
         self.start()
         # Slow clients take time of this machine and of the application, whoever is between. So they are first NGINX's.
         other = self.run_.ports.next()
         text = PROXY.format(port=other, origin=self.origin_port)
         self.run_.process("other", nginx(self.run_, "other", text, connections=2 * SLOW + 500)).start()
+        print(f"\nwithout slow clients: p99 {1000 * self.p99():.2f} ms")
         before = self.node.process.resident_bytes()  # once: what is freed may stay with the node for the next kind
         for kind in ("head", "body", "read"):
             count = min(SLOW, files - 500 if kind == "head" else (files - 500) // 2)  # with one to the application
@@ -113,6 +119,20 @@ class Slow(ProcessTest):
             print(f"\n{count} slow clients ({kind}): {each / 1024:.1f} KiB each, p99 of others {1000 * here:.2f} ms, "
                   f"{1000 * elsewhere:.2f} ms when NGINX has them: {here / elsewhere:.2f} times")
             self.assertLess(each, 20 << 10, kind)
+
+    def test_with_tls_thousands_of_slow_clients_cost_no_more_than_its_own_memory_besides(self):
+        self.allow_many_files()
+        self.start({f"{kind}TimeoutSeconds": 300 for kind in ("readHeader", "read", "write")}, secure=True)
+        count = 1500  # memory comes by 2 MiB
+        before = self.node.process.resident_bytes()
+        for kind, beginning in BEGINNINGS.items():
+            slow = [self.connect(beginning.format(host=HOST).encode()) for _ in range(count)]
+            self.assertTrue(self.is_served())
+            each = (self.node.process.resident_bytes() - before) / count
+            print(f"\n{count} slow clients with TLS ({kind}): {each / 1024:.1f} KiB each")
+            self.assertLess(each, (20 + 20) << 10, kind)
+            for connection in slow:
+                connection.close()
 
     def p99_beside(self, port, count, kind):
         """While so many slow clients are at that port: (p99 of others at our node, its memory)."""
@@ -141,6 +161,15 @@ class Slow(ProcessTest):
         self.node.wait_log("http.limits.connections is reached", "closed_while_waiting")
         silent[0].settimeout(10)
         self.assertEqual(silent[0].recv(1), b"", "the first was ended")
+
+    def test_who_sends_nonsense_all_the_time_does_not_fill_the_log(self):
+        self.start()
+        count = 150 * os.cpu_count()  # each worker tells of a hundred
+        for _ in range(count):
+            with self.connect(b"nonsense\n") as connection:
+                self.assertTrue(connection.recv(100).startswith(b"HTTP/1.1 400 "))
+        self.node.wait_log("many requests are refused")
+        self.assertIn(len(self.node.find_log("request refused", "bare LF")), range(100, count))
 
     def test_one_client_has_so_many_connections(self):
         self.start({"limits": {"connectionsPerClient": 5}})
@@ -186,6 +215,27 @@ class Slow(ProcessTest):
         self.assertEqual(browser.request("POST", "/public/echo", b"x" * 20_000).status, 503)
         self.assertEqual(browser.request("POST", "/public/echo", b"x").status, 200)
         self.assertEqual(browser.get("/public/echo").status, 200)
+
+    def test_ten_times_too_many_clients_for_the_node_itself_are_all_answered_within_its_memory(self):
+        """Each asks again at once, and the fewer keep it busy already."""
+        quick, cap_mib = quick_application(self.run_), 128
+
+        def customize(config, _):
+            quick(config)
+            config["http"]["limits"] = {"memoryMiB": cap_mib}
+        cluster = self.make_cluster(names=("a",), customize=customize).start()
+        cookie = self.login(cluster).cookies.header("localhost", "/")
+        rates, memory = {64: [], 640: []}, 0
+        for clients in list(rates) * (7 if FULL else 1):
+            flood = Flood(self.run_, cluster.a.address, cookie, clients)
+            time.sleep(2)
+            memory = max(memory, cluster.a.process.resident_bytes())
+            told = flood.told()
+            self.assertEqual(told["failures"], [])
+            rates[clients].append(told["rate"])
+        few, many = map(statistics.median, rates.values())
+        print(f"\n{few:.0f} answers a second, {many:.0f} with ten times the clients: {100 * many / few:.0f} %; {memory >> 20} MiB")
+        self.assertLess(memory, cap_mib << 20)
 
     def test_ten_times_too_many_requests_leave_as_many_answers(self):
         behind = self.make_upstream()

@@ -6,21 +6,14 @@ import socket
 import ssl
 import time
 
-from harness.process import run_tool, wait_until
+from harness.front import certificate
+from harness.process import wait_until
 from harness.testing import ProcessTest
 
 OPEN = {"authentication": {"allowUnauthenticated": True}, "authorization": {"allowAll": True}}
 
 
 class Tls(ProcessTest):
-    def certificate(self, name, *names):
-        """A profile with a certificate of its own authority."""
-        folder = self.run_.dir
-        run_tool(["openssl", "req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-x509", "-days", "2",
-                  "-subj", f"/CN={name}", "-addext", "subjectAltName=" + ",".join(f"DNS:{each}" for each in names),
-                  "-keyout", folder / f"{name}.pem", "-out", folder / f"{name}.crt"])
-        return {"certFile": str(folder / f"{name}.crt"), "keyFile": str(folder / f"{name}.pem")}
-
     def trusting(self, *names):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         for name in names:
@@ -50,8 +43,8 @@ class Tls(ProcessTest):
         def customize(config, _):
             config["tls"] = profiles
             config["http"]["hosts"] = [{"name": "a.test", "tls": "a"}, {"name": "*.b.test", "tls": "b"}]
-        profiles = {"a": self.certificate("a", "a.test"),
-                    "b": {**self.certificate("b", "*.b.test"), "clientAuth": "RequireAndVerifyClientCert",
+        profiles = {"a": certificate(self.run_, "a", "a.test"),
+                    "b": {**certificate(self.run_, "b", "*.b.test"), "clientAuth": "RequireAndVerifyClientCert",
                           "clientCAFiles": [str(self.run_.dir / "b.crt")]}}
         node = self.listening(self.make_cluster(names=("a",), customize=customize)).a
         trusting = self.trusting("a", "b")
@@ -68,16 +61,61 @@ class Tls(ProcessTest):
         with self.assertRaisesRegex(ssl.SSLError, "(?i)unrecognized.name"):
             self.connect(node, trusting, "c.test")
 
-    def test_strangers_who_say_little_cost_little_memory(self):
+    def is_served(self, node, context, name):
+        try:
+            with self.connect(node, context, name) as connection:
+                return self.ask(connection, name) == 200
+        except OSError:
+            return False
+
+    def test_each_value_of_client_auth_lets_in_whom_it_says(self):
+        expected = {  # without a certificate, with a stranger's, with a known one
+            "NoClientCert": [True, True, True], "RequestClientCert": [True, True, True],
+            "RequireAnyClientCert": [False, True, True], "VerifyClientCertIfGiven": [True, False, True],
+            "RequireAndVerifyClientCert": [False, False, True]}
+        ours, stranger, known = (certificate(self.run_, name, f"*.{name}.test") for name in ("a", "stranger", "known"))
+
         def customize(config, _):
-            config["tls"] = {"front": self.certificate("front", "localhost")}
-            config["http"]["tls"] = "front"
+            config["tls"] = {value: {**ours, "clientAuth": value, "clientCAFiles": [known["certFile"]]} for value in expected}
+            config["http"]["hosts"] = [{"name": f"{value}.a.test", "tls": value} for value in expected]
         node = self.listening(self.make_cluster(names=("a",), customize=customize)).a
+        clients = [self.trusting("a") for _ in range(3)]
+        for client, shown in zip(clients[1:], (stranger, known)):
+            client.load_cert_chain(shown["certFile"], shown["keyFile"])
+        self.assertEqual({value: [self.is_served(node, client, f"{value}.a.test") for client in clients]
+                          for value in expected}, expected)
+
+    def test_only_enabled_ciphers_are_agreed_on(self):
+        def customize(config, _):
+            config["tls"]["front"]["enabledCiphers"] = ["TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"]
+        node = self.make_cluster(names=("a",), customize=customize, secure=True).start().a
+        for cipher, expected in (("ECDHE-ECDSA-AES256-GCM-SHA384", True), ("ECDHE-ECDSA-AES128-GCM-SHA256", False)):
+            client = self.trusting("front")
+            client.minimum_version = client.maximum_version = ssl.TLSVersion.TLSv1_2
+            client.set_ciphers(cipher)
+            self.assertEqual(self.is_served(node, client, "localhost"), expected, cipher)
+
+    def test_the_systems_authorities_can_be_left_out(self):
+        inner = self.make_cluster(names=("a",), secure=True, prefix="inner-").start()
+        other = certificate(self.run_, "other", "localhost")
+        for believed, status in ((True, 200), (False, 502)):
+            def customize(config, _):
+                config["tls"] = {"inner": {"caFile": other["certFile"], "systemCAs": believed}}
+                config["apps"][0]["tls"] = "inner"
+            outer = self.make_cluster(names=("a",), upstream=f"https://localhost:{inner.a.http_port}",
+                                      customize=customize, prefix=f"{status}-")
+            outer.a.process.env["SSL_CERT_FILE"] = inner.profile["certFile"]
+            self.assertEqual(self.browser(outer.start()).get("/public/echo").status, status)
+
+    def test_strangers_who_say_little_cost_little_memory(self):
+        self.allow_many_files()
+        node = self.make_cluster(names=("a",), secure=True).start().a
         with self.connect(node, self.trusting("front"), "localhost") as connection:
             self.assertEqual(self.ask(connection, "localhost:8080"), 200)
         count = 500
         with contextlib.ExitStack() as strangers:
-            for said in (b"", b"\x16\x03\x01\x10\x00" + bytes(100)):  # nothing; the beginning of a long greeting
+            # Nothing; the beginning of a long record; a whole one that announces a long greeting.
+            for said in (b"", b"\x16\x03\x01\x10\x00" + bytes(100), b"\x16\x03\x01\x00\x04\x01\x00\x30\x00"):
                 before = node.process.resident_bytes()
                 for _ in range(count):
                     strangers.enter_context(socket.create_connection(node.address, 10)).sendall(said)
@@ -88,11 +126,7 @@ class Tls(ProcessTest):
                 self.assertEqual(self.ask(connection, "localhost:8080"), 200)
 
     def test_a_client_of_one_node_goes_on_at_another_without_a_whole_handshake(self):
-        def customize(config, _):
-            config["tls"] = {"front": profile}
-            config["http"]["tls"] = "front"
-        profile = self.certificate("front", "localhost")
-        cluster = self.listening(self.make_cluster(names=("a", "b"), customize=customize))
+        cluster = self.make_cluster(names=("a", "b"), secure=True).start()
         context = self.trusting("front")
         with self.connect(cluster.a, context, "localhost") as first:
             self.assertEqual(self.ask(first, "localhost:8080"), 200)
@@ -114,7 +148,7 @@ class Tls(ProcessTest):
                 {"name": name, "type": "proxy", "routePatterns": [f"{name}.test"], "tls": name,
                  "upstream": f"https://127.0.0.1:{inner.http_port}", "policies": [{"location": "/", **OPEN}]}
                 for name in ("by-name", "by-address")]
-        profile = self.certificate("inner", "inner.test")
+        profile = certificate(self.run_, "inner", "inner.test")
         inner = self.listening(self.make_cluster(names=("a",), customize=behind, prefix="inner-")).a
         node = self.make_cluster(names=("a",), customize=front).start().a
         for host, status in (("by-name.test", 200), ("by-address.test", 502)):
@@ -137,7 +171,7 @@ class Tls(ProcessTest):
                 {"name": name, "type": "proxy", "routePatterns": [name], "upstreamProtocol": "http2", "tls": "trusting",
                  "upstream": f"https://localhost:{server.http_port}", "policies": [{"location": "/", **OPEN}]}
                 for name, server in (("new.test", new.a), ("old.test", old.a))]
-        profile = self.certificate("front", "localhost")
+        profile = certificate(self.run_, "front", "localhost")
         new = self.listening(self.make_cluster(names=("a",), customize=behind, prefix="new-"))
         old = self.listening(self.make_cluster(names=("a",), customize=without, prefix="old-"))
         node = self.make_cluster(names=("a",), customize=front).start().a

@@ -4,6 +4,7 @@ import http.client
 import json
 import time
 
+from harness import websocket
 from harness.process import wait_until
 from harness.testing import ProcessTest, program
 
@@ -29,6 +30,30 @@ class Slow(ProcessTest):
             answer = connection.getresponse()
             self.assertEqual((answer.status, json.loads(answer.read())["bytes"]), (200, size))
         wait_until(lambda: self.browser(cluster).get("/public/echo").status == 200, 10, "room at the server")
+
+
+class Choice(ProcessTest):
+    def start(self, how, names):
+        self.servers = [self.make_upstream() for _ in range(3)]
+        return self.make_cluster(names=names, upstream=[server.url for server in self.servers],
+                                 customize=lambda config, _: config["apps"][0].update(loadBalancing=how)).start()
+
+    def test_by_hash_all_nodes_ask_the_same_server_for_a_user(self):
+        cluster = self.start("hash", ("a", "b", "c"))
+        alice = self.login(cluster)
+        for node in 3 * cluster.nodes:
+            self.assert_known(alice, node)
+        self.assertEqual(sorted(server.requests for server in self.servers), [0, 0, 10])
+
+    def test_by_least_requests_those_that_are_busy_are_left_alone(self):
+        cluster = self.start("leastRequests", ("a",))
+        for _ in range(2):
+            chat = websocket.Client(cluster.a.address, "localhost:8080", "/public/ws")
+            self.addCleanup(chat.close)
+        browser = self.browser(cluster)
+        for _ in range(10):
+            self.assertEqual(browser.get("/public/echo").status, 200)
+        self.assertEqual(sorted(server.requests for server in self.servers), [1, 1, 10])
 
 
 class Servers(ProcessTest):

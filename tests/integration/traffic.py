@@ -1,5 +1,5 @@
-"""Steady requests on kept connections, by HTTP/1.1 and HTTP/2 (Python's h2): PORT HOST PATH. Ends when its standard
-input does, and tells as JSON what it saw.
+"""Steady requests on kept connections, by HTTP/1.1 and HTTP/2 (Python's h2): SCHEME PORT HOST PATH. Ends when its
+standard input does, and tells as JSON what it saw.
 
 A request fails when it gets no answer or another than 200. It is made again, as browsers and balancers do it, when the
 server has ended a kept connection without a word of answer to it (RFC 9110 section 9.2.2), or has said that it did not
@@ -14,6 +14,8 @@ import h2.connection
 import h2.errors
 import h2.events
 
+from harness import front
+
 HTTP1, HTTP2, STREAMS = 6, 2, 4  # connections, connections, and requests at a time on each of these
 PAUSE = 0.004
 GOAWAY = 7  # a frame's type
@@ -24,15 +26,16 @@ class Ended(Exception):
 
 
 class Traffic:
-    def __init__(self, port, host, path):
-        self.port, self.host, self.path = port, host, path
+    def __init__(self, scheme, port, host, path):
+        self.scheme, self.port, self.host, self.path = scheme, port, host, path
         self.going = True
         self.requests = self.again = 0
         self.longest = 0.0
         self.failures = []
 
-    async def open(self):
-        return await asyncio.open_connection("127.0.0.1", self.port)
+    async def open(self, protocol):
+        tls = front.context(protocol) if self.scheme == "https" else None
+        return await asyncio.open_connection("127.0.0.1", self.port, ssl=tls)
 
     def note(self, began, problem):
         self.requests += 1
@@ -48,7 +51,7 @@ class Traffic:
             while True:
                 try:
                     if connection is None:
-                        connection, used = await self.open(), False
+                        connection, used = await self.open("http/1.1"), False
                     status, goes_on = await self.ask(*connection)
                     problem = None if status == 200 else f"HTTP/1.1: status {status}"
                     used = True
@@ -87,7 +90,7 @@ class Traffic:
         while self.going:
             began = time.monotonic()
             try:
-                reader, writer = await self.open()
+                reader, writer = await self.open("h2")
             except OSError as error:
                 self.note(began, f"HTTP/2: {error!r}")
                 await asyncio.sleep(PAUSE)
@@ -120,8 +123,9 @@ class Http2:
             began = time.monotonic()
             stream = self.http.get_next_available_stream_id()
             self.answers[stream] = asyncio.get_running_loop().create_future()
-            self.http.send_headers(stream, [(":method", "GET"), (":scheme", "http"), (":path", self.traffic.path),
-                                            (":authority", self.traffic.host)], end_stream=True)
+            self.http.send_headers(stream, [(":method", "GET"), (":scheme", self.traffic.scheme),
+                                            (":path", self.traffic.path), (":authority", self.traffic.host)],
+                                   end_stream=True)
             self.send()
             try:
                 problem = await self.answers[stream]
@@ -175,8 +179,8 @@ class Http2:
                 self.answer(stream, Ended())
 
 
-async def main(port, host, path):
-    traffic = Traffic(int(port), host, path)
+async def main(scheme, port, host, path):
+    traffic = Traffic(scheme, int(port), host, path)
     people = [asyncio.create_task(traffic.http1()) for _ in range(HTTP1)]
     people += [asyncio.create_task(traffic.http2()) for _ in range(HTTP2)]
     await asyncio.get_running_loop().run_in_executor(None, sys.stdin.read)

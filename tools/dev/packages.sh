@@ -11,7 +11,7 @@
   demo_packages=(python3=python3 haproxy=haproxy)
   integration_packages=(python3=python3 openssl=openssl curl=curl dnsmasq-base bind9 bind9-dnsutils
     redis-server=redis-server redis-cli=redis-tools python3-redis h2load=nghttp2-client python3-h2 haproxy=haproxy
-    node=nodejs npm=npm nginx=nginx-light apache2=apache2-bin caddy=caddy gunicorn=gunicorn)
+    node=nodejs npm=npm nginx=nginx-light apache2=apache2-bin caddy=caddy gunicorn=gunicorn wrk=wrk)
   netns_packages=(python3=python3 ip=iproute2 nft=nftables)
   e2e_packages=(python3=python3 haproxy=haproxy nginx=nginx-light caddy=caddy node=nodejs npm=npm chromium=chromium
     openssl=openssl curl=curl)

@@ -6,9 +6,11 @@ origin to another address, as a load balancer would, which lets a test choose th
 import html.parser
 import http.client
 import json
-import socket
+import ssl
 import time
 import urllib.parse
+
+from . import front
 
 
 class Response:
@@ -151,7 +153,7 @@ class Browser:
         reused = origin in self._connections
         try:
             answer = self._send(origin, parts, method, target, body, sent)
-        except (http.client.RemoteDisconnected, BrokenPipeError, ConnectionResetError):
+        except (http.client.RemoteDisconnected, BrokenPipeError, ConnectionResetError, ssl.SSLEOFError):
             self._drop(origin)
             if not reused or method not in ("GET", "HEAD"):
                 raise
@@ -199,10 +201,9 @@ class Browser:
         connection = self._connections.get(origin)
         if connection is None:
             default = (parts.hostname, parts.port or {"http": 80, "https": 443}[parts.scheme])
-            host, port = self._routes.get(origin, default)
-            connection = http.client.HTTPConnection(host, port, timeout=self.timeout)
-            connection.connect()
-            connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            address = self._routes.get(origin, default)
+            connection = http.client.HTTPConnection(*address, timeout=self.timeout)
+            connection.sock = front.connect(address, self.timeout)
             self._connections[origin] = connection
         connection.request(method, target, body=body, headers=headers)
         return connection.getresponse()

@@ -8,6 +8,7 @@ import os
 import signal
 import subprocess
 
+from . import front
 from .process import Failure, wait_until
 
 PASSWORD = "correct horse battery"
@@ -48,7 +49,7 @@ class Node:
 
     @property
     def address(self):
-        return (self.host, self.http_port)
+        return (front.TlsAddress if self.cluster.profile else tuple)((self.host, self.http_port))
 
     @property
     def membership(self):
@@ -80,6 +81,7 @@ class Node:
         """(HTTP status, state), or (0, "") when nobody listens."""
         try:
             connection = http.client.HTTPConnection(*self.address, timeout=5)
+            connection.sock = front.connect(self.address, 5)
             connection.request("GET", "/status")
             answer = connection.getresponse()
             body = answer.read()
@@ -137,13 +139,14 @@ class Node:
 
 class Cluster:
     """`customize(config, node)` may change each node's configuration before it is written. With a netns.Lan
-    each node is a host of it."""
+    each node is a host of it. secure: their HTTP is behind TLS."""
 
     def __init__(self, run, kith, names=("a", "b", "c"), upstream="http://127.0.0.1:9", origin=None,
-                 connectors=None, customize=None, prefix="", secrets=None, lan=None):
+                 connectors=None, customize=None, prefix="", secrets=None, lan=None, secure=False):
         self.run, self.kith, self.prefix, self.lan = run, kith, prefix, lan
         self.upstream = upstream
-        self.origin = origin or "http://localhost:8080"
+        self.profile = front.certificate(run, f"{prefix}front", "localhost") if secure else None
+        self.origin = origin or f"{'https' if secure else 'http'}://localhost:8080"
         self.customize = customize
         self.secrets = {"mesh-psk": new_psk(), **(secrets or {})}
         self.connectors = connectors or [{"name": "local", "type": "local", "enabled": True,
@@ -187,6 +190,8 @@ class Cluster:
                 ],
             }],
         }
+        if self.profile:
+            config["tls"], config["http"]["tls"] = {"front": dict(self.profile)}, "front"
         if self.customize:
             self.customize(config, node)
         return config

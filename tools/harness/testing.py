@@ -1,6 +1,7 @@
 """The ground of a test with real processes: a Run per class or per test, the programs, a whole cluster."""
 import os
 import pathlib
+import resource
 import unittest
 
 from . import cluster, process, upstream
@@ -17,6 +18,13 @@ class ProcessTest(unittest.TestCase):
     def setUp(self):
         self.run_ = process.Run().__enter__()
         self.addCleanup(self.run_.close)
+
+    def allow_many_files(self):
+        """As many open files as this process may have, until the test ends. Returns how many."""
+        soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+        self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, (soft, hard))
+        return hard
 
     def make_upstream(self):
         made = upstream.Upstream(self.run_.ports.next())

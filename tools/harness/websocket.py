@@ -2,8 +2,9 @@
 import base64
 import hashlib
 import os
-import socket
 import struct
+
+from . import front
 
 TEXT, BINARY, CLOSE = 1, 2, 8
 
@@ -51,7 +52,7 @@ class Client:
     """Connects, upgrades; `status` and `headers` tell the answer. Only after 101: send, receive."""
 
     def __init__(self, address, host, path, cookie="", headers=(), timeout=30):
-        self.socket = socket.create_connection(address, timeout)
+        self.socket = front.connect(address, timeout)
         self._file = self.socket.makefile("rb")
         key = base64.b64encode(os.urandom(16)).decode()
         lines = [f"GET {path} HTTP/1.1", f"Host: {host}", "Upgrade: websocket", "Connection: Upgrade",
