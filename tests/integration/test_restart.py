@@ -53,6 +53,7 @@ class Steady:
             told = self.flood.told()
             print(f"           at full load: {told}")
             test.assertEqual(told["failures"], [])
+            test.assertGreater(told["requests"], 1000 * rounds)
         for name, page in self.pages.items():
             seen = page.told()
             print(f"           {name}: opened {seen['opened']} times, {seen['heard']} messages")

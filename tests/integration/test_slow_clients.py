@@ -64,6 +64,12 @@ class Watched:
 
 
 class Slow(ProcessTest):
+    def setUp(self):
+        super().setUp()
+        processors = os.sched_getaffinity(0)  # a node has a worker for each, with memory of its own
+        os.sched_setaffinity(0, sorted(processors)[:2])
+        self.addCleanup(os.sched_setaffinity, 0, processors)
+
     def start(self, http=None, secure=False, **keys):
         """One node before NGINX."""
         port = self.origin_port = self.run_.ports.next()
@@ -164,7 +170,7 @@ class Slow(ProcessTest):
 
     def test_who_sends_nonsense_all_the_time_does_not_fill_the_log(self):
         self.start()
-        count = 150 * os.cpu_count()  # each worker tells of a hundred
+        count = 300  # each worker tells of a hundred
         for _ in range(count):
             with self.connect(b"nonsense\n") as connection:
                 self.assertTrue(connection.recv(100).startswith(b"HTTP/1.1 400 "))
@@ -216,7 +222,7 @@ class Slow(ProcessTest):
         self.assertEqual(browser.request("POST", "/public/echo", b"x").status, 200)
         self.assertEqual(browser.get("/public/echo").status, 200)
 
-    def test_ten_times_too_many_clients_for_the_node_itself_are_all_answered_within_its_memory(self):
+    def test_ten_times_too_many_clients_for_the_node_itself_are_answered_within_its_memory(self):
         """Each asks again at once, and the fewer keep it busy already."""
         quick, cap_mib = quick_application(self.run_), 128
 
@@ -232,6 +238,7 @@ class Slow(ProcessTest):
             memory = max(memory, cluster.a.process.resident_bytes())
             told = flood.told()
             self.assertEqual(told["failures"], [])
+            self.assertGreater(told["requests"], clients)
             rates[clients].append(told["rate"])
         few, many = map(statistics.median, rates.values())
         print(f"\n{few:.0f} answers a second, {many:.0f} with ten times the clients: {100 * many / few:.0f} %; {memory >> 20} MiB")

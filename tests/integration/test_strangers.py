@@ -1,7 +1,6 @@
 """What strangers at the mesh ports cost: floods of connections, and thousands that are held open. The
 long form (KITH_E2E_FULL=1, ./dev soak) floods for ten seconds from several processes and holds 10,000."""
 import os
-import resource
 import socket
 import subprocess
 import sys
@@ -74,11 +73,8 @@ class Strangers(ProcessTest):
     def setUp(self):
         super().setUp()
         wanted = HELD + 500
-        soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-        if hard != resource.RLIM_INFINITY and hard < wanted:
-            self.skipTest(f"this needs {wanted} open files, {hard} are allowed")
-        resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, wanted), hard))
-        self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, (soft, hard))
+        if (allowed := self.allow_many_files()) < wanted:
+            self.skipTest(f"this needs {wanted} open files, {allowed} are allowed")
 
     def losses(self, nodes):
         """A member may be out of reach for a moment when it joins; count before and after."""
