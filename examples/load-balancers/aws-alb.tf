@@ -8,7 +8,7 @@ resource "aws_lb" "front" {
   name               = "kith"
   load_balancer_type = "application"
   subnets            = var.subnets
-  idle_timeout       = 60
+  idle_timeout       = 50 # less than http.idleTimeoutSeconds
 }
 
 resource "aws_lb_target_group" "kith" {
