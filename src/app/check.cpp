@@ -530,7 +530,10 @@ class Checker {
       for (size_t p = 0; p < app.policies.size(); ++p) {
         std::string policy = item(path + ".policies", p);
         if (is_good(policy + ".location")) {
-          auto [first, fresh] = locations.emplace(app.policies[p].location, p);
+          std::string location = app.policies[p].location;
+          if (auto prefix = gateway::clean_prefix(location))
+            location = app.case_sensitive_paths ? *prefix : lower(*prefix);
+          auto [first, fresh] = locations.emplace(location, p);
           if (!fresh) {
             reader_.error_at(policy + ".location",
                              "the location is taken by " + item(path + ".policies", first->second));
@@ -604,17 +607,22 @@ class Checker {
         if (other != same && iequals(other, same) && !app.case_sensitive_paths && !there.starts_with(path))
           reader_.error_at(here, "differs in case alone from " + there + ", which needs caseSensitivePaths");
       }
-      // /admin and /shop/admin would be one place at the application, and two to its policies.
-      const std::string above = same.substr(same.find('/'));
-      if (app.strip_prefix.starts_with(above) && app.strip_prefix != above)
-        reader_.error_at(
-            here, "takes paths without the stripPrefix, which would pass by its policies: end it with " +
-                      app.strip_prefix);
+      if (!app.strip_prefix.empty()) check_stripped(here, same.substr(same.find('/')), app.strip_prefix);
       if (pattern.starts_with('/') && hosts_differ_in_clients())
         reader_.warn_at(here,
                         "fits every host, and those of http.hosts differ in the client certificates they ask "
                         "for: name the host before the path");
     }
+  }
+
+  // /admin and /shop/admin are one place at the application, and two to its policies. route: ends with '/'.
+  void check_stripped(const std::string& path, const std::string& route, const std::string& strip) {
+    if (route.starts_with(strip.ends_with('/') ? strip : strip + "/")) return;
+    if (strip.starts_with(route))
+      return reader_.error_at(
+          path, "takes paths without the stripPrefix, past their policies: end it with " + strip);
+    reader_.warn_at(path,
+                    "the same places can be asked for below " + strip + ": policies have to guard both");
   }
 
   bool hosts_differ_in_clients() const {

@@ -102,6 +102,23 @@ Codec<std::string> host_text() {
       [](const std::string& value) { return json::value(value); });
 }
 
+// What no canonical path has would never match, and leave the paths that were meant to another policy.
+Result<void> check_spelling(std::string_view expression) {
+  namespace chars = http::chars;
+  bool is_excluded = false;  // within "[^...]"
+  for (size_t at = 0; at < expression.size(); ++at) {
+    is_excluded = is_excluded ? expression[at] != ']' : expression.substr(at).starts_with("[^");
+    if (is_excluded) continue;
+    if (!chars::is(expression[at], chars::kVisible))
+      return Error(Code::invalid, "blanks and what is not ASCII are percent-encoded in a path", Side::config);
+    const int byte = chars::percent_byte(expression, at);
+    if (byte >= 0 && byte != '/' && chars::is(static_cast<char>(byte), chars::kPathRaw))
+      return Error(Code::invalid, std::string(expression.substr(at, 3)) + " stands decoded in a path",
+                   Side::config);
+  }
+  return {};
+}
+
 // A prefix, or "~ " and a regular expression.
 Codec<std::string> location() {
   return leaf<std::string>(
@@ -115,13 +132,7 @@ Codec<std::string> location() {
         if (value.size() > kMaxRegex) return Error(Code::limit, "longer than 1000 bytes", Side::config);
         const std::string_view expression = trim(std::string_view(value).substr(2));
         KITH_TRY_VOID(gateway::Pattern::compile(expression));
-        // It would never match, and leave its paths to another policy.
-        if (!http::chars::all(expression, http::chars::kVisible)) {
-          return Error(Code::invalid,
-                       "paths are percent-encoded: write %20 for a blank, and likewise "
-                       "what is not ASCII",
-                       Side::config);
-        }
+        KITH_TRY_VOID(check_spelling(expression));
         return value;
       },
       [](const std::string& value) { return json::value(value); });
@@ -304,7 +315,7 @@ Keys<AppConfig> proxy_keys() {
           "5m for gRPC"),
       key("keepAliveTimeout", &AppConfig::keep_alive, duration(0s, 50s),
           "how long a connection of HTTP/1.1 to the application is used again after an answer: less than the "
-          "application keeps it. One that says so (Keep-Alive) is believed. 0s: one for each request"),
+          "application keeps it. One that says less (Keep-Alive) is heeded. 0s: one for each request"),
       key("tls", &AppConfig::tls, name("the name of a TLS profile"), "TLS profile for an https upstream"),
       key("headers", &AppConfig::headers, list(object<HeaderConfig>(std::move(header)), "a list of headers"),
           "headers set for the application"),

@@ -281,10 +281,10 @@ bool Gateway::is_clear(const RequestContext& context) const {
   take_prefix(inner, app.config.strip_prefix);
   if (inner.starts_with("/%2F")) return false;
   const std::vector<std::string> readings = http::path_readings(request.target.path);
-  const auto policies = app.policies.find_all(request.target.path, letters);
+  const auto policies = app.policies.find(request.target.path, letters);
   return std::all_of(readings.begin(), readings.end(), [&](const std::string& path) {
     return is_of_app(path, Case::counts) && is_of_app(path, letters) &&
-           app.policies.find_all(path, letters) == policies;
+           app.policies.find(path, letters) == policies;
   });
 }
 

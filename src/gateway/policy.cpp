@@ -112,15 +112,8 @@ bool PolicySet::Entry::matches(std::string_view path, Case letters) const {
   return (letters == Case::counts ? pattern : pattern_in_any_case)->matches(path);
 }
 
-const PolicyConfig* PolicySet::find(std::string_view path) const {
-  for (const Entry& entry : entries_) {
-    if (entry.matches(path, Case::counts)) return &entry.policy;
-  }
-  return nullptr;
-}
-
 // Neither way to match includes the other: "[^a]" takes "A" only where case counts.
-recycle::Vector<const PolicyConfig*> PolicySet::find_all(std::string_view path, Case letters) const {
+recycle::Vector<const PolicyConfig*> PolicySet::find(std::string_view path, Case letters) const {
   recycle::Vector<const PolicyConfig*> found;
   for (const Entry& entry : entries_) {
     const bool as_it_is = entry.matches(path, Case::counts);
@@ -133,7 +126,7 @@ recycle::Vector<const PolicyConfig*> PolicySet::find_all(std::string_view path, 
 
 Verdict PolicySet::judge(std::string_view path, const Claims& claims, Case letters) const {
   Verdict strictest;
-  for (const PolicyConfig* policy : find_all(path, letters)) {
+  for (const PolicyConfig* policy : find(path, letters)) {
     const Verdict verdict = judge_by(*policy, claims);
     if (verdict.decision != Decision::allow) return verdict;
     if (strictest.policy == nullptr || !strictest.policy->fail_closed) strictest = verdict;

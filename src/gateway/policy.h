@@ -45,11 +45,9 @@ class PolicySet {
   static Result<PolicySet> compile(const std::vector<PolicyConfig>& policies);
 
   // The most specific policy for the path: regular expressions in their listed order, then the longest
-  // prefix (the first listed among equals).
-  const PolicyConfig* find(std::string_view path) const;
-  // That one, and where case is ignored all that an application may take the path to be under: it may ignore
-  // the case of a route and heed that of a file's name below it. Empty when a reading is under none.
-  recycle::Vector<const PolicyConfig*> find_all(std::string_view path, Case letters) const;
+  // prefix. Where case is ignored, all that an application may take the path to be under, in that order: it
+  // may ignore the case of a route and heed that of a file's name below it. Empty when a reading has none.
+  recycle::Vector<const PolicyConfig*> find(std::string_view path, Case letters) const;
   // All of those have to allow it.
   Verdict judge(std::string_view path, const Claims& claims, Case letters = Case::ignored) const;
 

@@ -25,7 +25,8 @@ bool is_for(const RateLimitConfig& limit, const std::vector<std::string>& readin
 
 // Whom the policy lets in: an account at some other connector is no way to a fresh count. Null: nobody.
 const identity::Identity* user_of(const RequestContext& context) {
-  const auto& idps = context.app->policies.find(context.request().target.path)->idps;
+  const App& app = *context.app;
+  const auto& idps = app.policies.find(context.request().target.path, app.config.letters()).front()->idps;
   for (const identity::Identity& each : context.session.identities())
     if (idps.empty() || std::find(idps.begin(), idps.end(), each.connector) != idps.end()) return &each;
   return nullptr;

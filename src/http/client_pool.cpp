@@ -7,7 +7,8 @@ std::unique_ptr<ClientConnection> ClientPool::take(const PoolKey& key, Duration 
   if (found == idle_.end()) return nullptr;
   auto& kept = found->second;
   while (!kept.empty()) {
-    if (loop_.now() - kept.back()->idle_since >= longest) return nullptr;  // others may take it
+    const ClientConnection& last = *kept.back();
+    if (!expired(last) && loop_.now() - last.idle_since >= longest) return nullptr;  // others may take it
     std::unique_ptr<ClientConnection> connection = std::move(kept.back());
     kept.pop_back();
     // Whatever has come since, the end or bytes nobody asked for, makes it useless.

@@ -1169,6 +1169,8 @@ TEST(Keys, what_would_leave_paths_to_the_wrong_policy_or_app_is_refused) {
   for (const auto& [text, problem] :
        {std::pair{app("stripPrefix: /shop"), "takes paths without the stripPrefix"},
         {app("policies: [{location: '~ /b\xc3\xbcro/.*'}]"), "percent-encoded"},
+        {app("policies: [{location: '~ /[^ ]+/%40corp'}]"), "%40 stands decoded"},
+        {app("policies: [{location: /admin}, {location: /Admin/}]"), "the location is taken"},
         {twins, "differs in case alone"}}) {
     const Loaded loaded = load(text);
     EXPECT_FALSE(loaded.ok()) << text;

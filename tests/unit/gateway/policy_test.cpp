@@ -229,7 +229,7 @@ TEST(Policies, TheMostSpecificLocationJudges) {
   auto set = PolicySet::compile(
       {at("/", "root"), at("/a", "a"), at("~ \\.css$", "css"), at("/a/b/", "ab"), at("~ ^/a/b/c", "abc")});
   ASSERT_TRUE(set);
-  auto name = [&](std::string_view path) { return set->find(path)->idps.front(); };
+  auto name = [&](std::string_view path) { return set->find(path, Case::counts).front()->idps.front(); };
   EXPECT_EQ(name("/"), "root");
   EXPECT_EQ(name("/ab"), "root");
   EXPECT_EQ(name("/a"), "a");
