@@ -31,7 +31,7 @@ class Demo:
     def __init__(self, run, build, wished_port):
         self.run = run
         self.kith = build / "kith"
-        self.prefix, self.lan = "", None
+        self.prefix, self.lan, self.profile = "", None, None
         self.port = run.ports.next(wished_port)
         self.app_port = run.ports.next()
         self.step_number = 0
