@@ -21,7 +21,7 @@ HOST = "localhost:8080"
 DOWNLOAD = 4_000_000
 
 ORIGIN = """\
-  server {{ listen 127.0.0.1:{port} backlog=16384; root {dir}; client_max_body_size 0; keepalive_requests 100000000;
+  server {{ listen 127.0.0.1:{port} backlog=16384 {listen}; root {dir}; client_max_body_size 0; keepalive_requests 100000000;
     location / {{ return 200 "hello"; }} location /public/download {{ alias {dir}/download; }} }}"""
 PROXY = """\
   server {{ listen 127.0.0.1:{port} backlog=16384; client_max_body_size 0; proxy_max_temp_file_size 0;
@@ -70,11 +70,11 @@ class Slow(ProcessTest):
         os.sched_setaffinity(0, sorted(processors)[:2])
         self.addCleanup(os.sched_setaffinity, 0, processors)
 
-    def start(self, http=None, secure=False, **keys):
-        """One node before NGINX."""
+    def start(self, http=None, secure=False, listen="", **keys):
+        """One node before NGINX. listen: more for that directive of it."""
         port = self.origin_port = self.run_.ports.next()
         self.run_.path("download", "x" * DOWNLOAD)
-        text = ORIGIN.format(port=port, dir=self.run_.dir)
+        text = ORIGIN.format(port=port, dir=self.run_.dir, listen=listen)
         self.run_.process("origin", nginx(self.run_, "origin", text, connections=2 * SLOW + 500)).start()
 
         def customize(config, _):
@@ -128,7 +128,10 @@ class Slow(ProcessTest):
 
     def test_with_tls_thousands_of_slow_clients_cost_no_more_than_its_own_memory_besides(self):
         self.allow_many_files()
-        self.start({f"{kind}TimeoutSeconds": 300 for kind in ("readHeader", "read", "write")}, secure=True)
+        # With 3 MB unsent for each, the application would use up this system's memory for TCP. A node then holds
+        # pieces that it cannot write, up to 16 MiB a worker however many clients there are (http/relay_buffer.h).
+        self.start({f"{kind}TimeoutSeconds": 300 for kind in ("readHeader", "read", "write")}, secure=True,
+                   listen="sndbuf=16k")
         count = 1500  # memory comes by 2 MiB
         before = self.node.process.resident_bytes()
         for kind, beginning in BEGINNINGS.items():
