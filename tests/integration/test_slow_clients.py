@@ -93,9 +93,7 @@ class Slow(ProcessTest):
     def ask(self, connection=None):
         """(status, seconds) of a client as they should be."""
         began = time.monotonic()
-        if connection is None:
-            connection = http.client.HTTPConnection(*self.node.address)
-            connection.sock = front.connect(self.node.address, 30)
+        connection = connection or front.http_connection(self.node.address, 30)
         connection.request("GET", "/public/echo", headers={"Host": HOST})
         answer = connection.getresponse()
         answer.read()

@@ -201,9 +201,7 @@ class Browser:
         connection = self._connections.get(origin)
         if connection is None:
             default = (parts.hostname, parts.port or {"http": 80, "https": 443}[parts.scheme])
-            address = self._routes.get(origin, default)
-            connection = http.client.HTTPConnection(*address, timeout=self.timeout)
-            connection.sock = front.connect(address, self.timeout)
+            connection = front.http_connection(self._routes.get(origin, default), self.timeout)
             self._connections[origin] = connection
         connection.request(method, target, body=body, headers=headers)
         return connection.getresponse()

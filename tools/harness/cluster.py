@@ -80,8 +80,7 @@ class Node:
     def status(self):
         """(HTTP status, state), or (0, "") when nobody listens."""
         try:
-            connection = http.client.HTTPConnection(*self.address, timeout=5)
-            connection.sock = front.connect(self.address, 5)
+            connection = front.http_connection(self.address, 5)
             connection.request("GET", "/status")
             answer = connection.getresponse()
             body = answer.read()

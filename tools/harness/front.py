@@ -1,4 +1,5 @@
 """A node's front door, with TLS or without: the address says which. Certificates are not looked at."""
+import http.client
 import socket
 import ssl
 
@@ -28,6 +29,12 @@ def connect(address, timeout):
     connection = socket.create_connection(address, timeout)
     connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     return _HTTP1.wrap_socket(connection) if isinstance(address, TlsAddress) else connection
+
+
+def http_connection(address, timeout):
+    connection = http.client.HTTPConnection(*address, timeout=timeout)
+    connection.sock = connect(address, timeout)
+    return connection
 
 
 def certificate(run, name, *names):
