@@ -263,7 +263,7 @@ runtime::Task<void> ForwardHub::serve(std::shared_ptr<Pipe> pipe, ForwardedReque
   pipe->grant(pipe->window());  // the other side takes this as: accepted
   ForwardedExchange exchange(loop, pipe, std::move(request));
   co_await handler.handle(exchange);
-  co_await exchange.complete();
+  co_await exchange.conclude();
 }
 
 void ForwardHub::peer_lost(NodeId peer) {

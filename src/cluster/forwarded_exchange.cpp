@@ -47,7 +47,7 @@ runtime::Task<Result<void>> ForwardedExchange::until_readable() {
   return request_.head.has_body() ? pipe_->until_readable(kNever) : BodyReader::until_readable();
 }
 
-runtime::Task<void> ForwardedExchange::complete() {
+runtime::Task<void> ForwardedExchange::conclude() {
   if (upgraded_) co_return;  // the stream ended with its owner
   if (!started_) {
     http::ResponseHead head;

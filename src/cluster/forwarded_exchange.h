@@ -26,7 +26,7 @@ class ForwardedExchange final : public http::Exchange, private http::BodyReader 
   void when_gone(std::function<void()> then) override { pipe_->when_gone(std::move(then)); }
 
   // After the handler: answers 500 when nobody answered, ends the pipe when the answer is whole.
-  runtime::Task<void> complete();
+  runtime::Task<void> conclude();
 
  private:
   runtime::Task<Result<size_t>> read(MutableByteView buffer) override;
