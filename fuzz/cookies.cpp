@@ -46,7 +46,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   std::erase_if(theirs, [&](const std::string& pair) { return jar.is_ours(name_of(pair)); });
   KITH_CHECK(pairs_of(sent) == theirs);
 
-  for (const std::string& name : cookie_names(request.headers)) {
+  // One name a run: to look for each among all would be nearly all of its time.
+  if (const std::vector<std::string> names = cookie_names(request.headers); !names.empty()) {
+    const std::string& name = names[data[0] / 2 % names.size()];
     const http::CookieLookup found = http::find_cookie(request.headers, name);
     KITH_CHECK(found.value.has_value() != found.duplicate);
     if (found.value) KITH_CHECK(text.find(*found.value) != std::string::npos);
