@@ -28,6 +28,7 @@ class EarlyStream : public runtime::Stream {
   runtime::Task<Result<void>> shutdown() override { return inner_.shutdown(); }
   void close() override { inner_.close(); }
   void reset() override { inner_.reset(); }
+  bool quiet() override { return early_.empty() && inner_.quiet(); }
   void tell_hang_up(runtime::HangUpHandler* handler) override { inner_.tell_hang_up(handler); }
   Endpoint local_endpoint() const override { return inner_.local_endpoint(); }
   Endpoint remote_endpoint() const override { return inner_.remote_endpoint(); }
@@ -35,7 +36,7 @@ class EarlyStream : public runtime::Stream {
  private:
   runtime::Task<Result<size_t>> take_early(MutableByteView buffer) {
     size_t taken = early_.take(buffer);
-    early_.shrink();
+    early_.release();
     co_return taken;
   }
 

@@ -418,7 +418,7 @@ void Http1Connection::abort() {
 
 void Http1Connection::drain() {
   if (!idle_) return;
-  if (!first_) return stream_.close();
+  if (!first_ && stream_.quiet()) return stream_.close();  // else a request may wait for its turn
   first_word_ = shared_.ports.loop.call_after(kFirstWord, [this] {
     if (idle_) stream_.close();
   });

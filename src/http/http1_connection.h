@@ -111,7 +111,7 @@ class Http1Connection final : public Protocol, public Exchange, private BodyRead
   bool flush_due_ = false;     // listed in the flusher
   bool idle_ = true;           // between requests: nothing of the next one has come
   bool first_ = true;          // no request has come yet
-  runtime::Timer first_word_;  // when draining: until then the first request may come
+  runtime::Timer first_word_;  // when draining: until then a request may begin
   bool aborted_ = false;
   bool met_http2_ = false;
   bool stream_broken_ = false;  // a read timed out: the stream can only be closed

@@ -42,8 +42,8 @@ class LoopServer final : public Server {
   runtime::Task<void> stop_accepting() override {
     part();
     // What has reached the machine by now is taken first: connections from the queue, and requests on idle
-    // ones. The loop hears of them in the next round, and has read them in the one after it.
-    for (int round = 0; round < 2; ++round) {
+    // ones. The loop hears of more than a hundred in a round, and has come to them in the one after it.
+    for (size_t rounds = 2 + connections_.size() / 100; rounds > 0; --rounds) {
       runtime::OneShot<bool> next;
       shared_.ports.loop.post([&next] { next.set(true); });
       co_await next.wait();

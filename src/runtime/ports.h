@@ -93,8 +93,8 @@ class Stream {
   // close(), and the other side learns that what it has is not all (RST).
   virtual void reset() { close(); }
   // False when something has arrived that read() has not handed out: bytes, or the end, as far as the loop
-  // has heard. Asked of a kept connection before it is used again, with nothing pending; a stream that
-  // cannot tell says true.
+  // has heard. Asked of a kept connection before it is used again or closed; a stream that cannot tell says
+  // true.
   virtual bool quiet() { return true; }
   // Who hears of it from now on, more than once perhaps, and within the call when it has happened; null:
   // nobody. A stream that cannot tell never calls.

@@ -531,6 +531,18 @@ TEST_P(ServerTest, TakesNoLargeUploadsWhenMemoryIsShort) {
   EXPECT_TRUE(say(*client, large).starts_with("HTTP/1.1 503 "));
 }
 
+TEST_P(ServerTest, AnswersWhatHasComeAndIsUnreadWhenItDrains) {
+  start();
+  auto client = dial();
+  say(*client, "GET / HTTP/1.1\r\nHost: a\r\n\r\n");
+  drained = true;
+  scope.spawn(server->drain(world.loop.now() + 30s));
+  world.loop.post([&client] { client->send("GET / HTTP/1.1\r\nHost: a\r\n\r\n"); });  // in its last round
+  world.loop.advance(2s);
+  EXPECT_EQ(without_date(client->take()), kHelloClose);
+  EXPECT_EQ(scope.running(), 0u);
+}
+
 TEST_P(ServerTest, CutsWhatIsLeftAtTheDrainDeadline) {
   start();
   auto busy = dial();
