@@ -21,7 +21,8 @@ namespace kith::http {
 class WaitingPlace
     : public boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
  public:
-  virtual void make_room() = 0;  // ends the connection, and itself perhaps within the call
+  virtual bool has_unread() = 0;  // it is we who keep it waiting
+  virtual void make_room() = 0;   // ends the connection, and itself perhaps within the call
 
  protected:
   ~WaitingPlace() = default;

@@ -8,6 +8,8 @@
 namespace kith::http {
 namespace {
 
+constexpr size_t kMostPassed = 8;  // connections whose request waits to be read, in the search for room
+
 class LoopServer final : public Server {
  public:
   explicit LoopServer(ServerShared shared) : shared_(std::move(shared)) {}
@@ -67,11 +69,16 @@ class LoopServer final : public Server {
   // silent clients have waited longest.
   bool make_room() {
     if (shared_.handshakes->drop_oldest()) return true;
-    if (shared_.waiting.empty()) return false;
-    WaitingPlace& longest = shared_.waiting.front();
-    longest.unlink();
-    longest.make_room();
-    return true;
+    for (size_t passed = 0; passed < kMostPassed && !shared_.waiting.empty(); ++passed) {
+      WaitingPlace& longest = shared_.waiting.front();
+      longest.unlink();
+      if (!longest.has_unread()) {
+        longest.make_room();
+        return true;
+      }
+      shared_.waiting.push_back(longest);
+    }
+    return false;
   }
 
   runtime::Task<void> run(std::unique_ptr<runtime::Stream> stream) {

@@ -24,6 +24,7 @@ class ServerConnection final : private WaitingPlace {
   runtime::Task<bool> secure();
 
   void hang_up();  // before there is a protocol
+  bool has_unread() override { return protocol_ && !raw_->quiet(); }
   void make_room() override { abort(); }
 
   ServerShared& shared_;

@@ -3,6 +3,8 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 
+#include <algorithm>
+
 #include "platform/io_loop_impl.h"
 
 namespace kith::platform {
@@ -11,6 +13,8 @@ namespace {
 constexpr int kMaxEvents = 256;               // of one epoll_wait
 constexpr uint32_t kOperationsPerRound = 32;  // of one channel, before others go first
 constexpr uint64_t kMostRounds = 32;          // without rest
+// Each costs a close. Who came in a crowd is overdue in a crowd.
+constexpr size_t kOverduePerRound = 4;
 // Bytes. Larger transfers are made at once: to copy them is what costs, and the less so the fewer buffers
 // there are at a time.
 constexpr size_t kLargestGathered = 8 << 10;
@@ -37,35 +41,33 @@ int wait_for_events(int epoll, epoll_event* events, Duration timeout) {
   return std::max(::epoll_wait(epoll, events, kMaxEvents, milliseconds), 0);
 }
 
+// Enough to share system calls, and so few that what they need stays in the processor's cache. More where
+// other work makes the rounds long, such as TLS handshakes or downloads: requests keep their share.
+size_t arrivals_after(Duration last_round) {
+  constexpr Duration kForEach = 60us;  // well above what a request takes, or they would make room for more
+  return static_cast<size_t>(std::clamp<int64_t>(last_round / kForEach, 32, 128));
+}
+
+void wake_first(WaiterList& waiters, size_t count, Wake how) {
+  for (; count > 0 && !waiters.empty(); --count) waiters.front().wake(how);
+}
+
 }  // namespace
 
 // ---------------------------------------------------------------- deadlines and timers
 
-void DeadlineWheel::advance(MonoTime now) {
+WaiterList DeadlineWheel::advance(MonoTime now) {
+  WaiterList due;
   // After a long pause one round over the wheel is enough.
-  int64_t last = tick_of(now);
-  if (last - next_ >= static_cast<int64_t>(kBuckets)) next_ = last - static_cast<int64_t>(kBuckets) + 1;
-  for (bool goes_on = true; goes_on;) {
-    // The last tick is not over: it is looked at again next time. Past the others before anybody is woken,
-    // who may wait again, for what is over already.
-    const int64_t tick = next_;
-    goes_on = tick < last;
-    if (goes_on) ++next_;
-    auto& bucket = buckets_[static_cast<size_t>(tick) % kBuckets];
-    WaiterList due;
-    due.splice(due.end(), bucket);
-    WaiterList later;
-    while (!due.empty()) {
-      Waiter& waiter = due.front();
-      if (waiter.deadline > now) {
-        waiter.unlink();
-        later.push_back(waiter);  // another round of the wheel, or later within this tick
-      } else {
-        waiter.wake(Wake::timeout);  // may end other waiters: they unlink themselves
-      }
-    }
-    bucket.splice(bucket.end(), later);
+  const int64_t last = tick_of(now), first = std::max(next_, last - static_cast<int64_t>(kBuckets) + 1);
+  for (int64_t tick = first; tick <= last; ++tick) {
+    // The others are for another round of the wheel, or for later within this tick.
+    bucket(MonoTime(tick * kTick))
+        .remove_and_dispose_if([now](const Waiter& waiter) { return waiter.deadline <= now; },
+                               [&due](Waiter* waiter) { due.push_back(*waiter); });
   }
+  next_ = last;  // it is not over, and is looked at again
+  return due;
 }
 
 runtime::Timer TimerQueue::add(MonoTime when, std::function<void()> fn) {
@@ -116,14 +118,24 @@ void Channel::close() {
 
 void Channel::on_events(uint32_t events) {
   if (closed()) return;
+  const bool was_readable = readable;
   broken = broken || (events & (EPOLLHUP | EPOLLERR)) != 0;
   if (broken || (events & EPOLLRDHUP) != 0) hung_up = true;
   if (hung_up || (events & EPOLLIN) != 0) readable = true;
   if (broken || (events & EPOLLOUT) != 0) writable = true;
   // Nobody waits when the reader has closed it. Who waits for a transfer has it at the end of the round.
-  if (readable && reader_.transfer == nullptr) reader_.wake(Wake::ready);
+  if (readable && reader_.transfer == nullptr) tell_reader(was_readable);
   if (writable && writer_.transfer == nullptr) writer_.wake(Wake::ready);
   if (hung_up && hang_up_handler_ != nullptr && !closed()) hang_up_handler_->on_hang_up(broken);
+}
+
+// To be accepted was the turn for the first bytes: a flood of connections does not fill the arrivals.
+void Channel::tell_reader(bool knows) {
+  const bool is_first = !std::exchange(has_spoken_, true);
+  if (is_first || !reader_.takes_turns) return reader_.wake(Wake::ready);
+  if (knows) return;  // and keeps its place
+  reader_.unlink();
+  loop_.arrivals.push_back(reader_);
 }
 
 void Channel::tell_hang_up(runtime::HangUpHandler* handler) {
@@ -149,6 +161,7 @@ void Channel::Readiness::await_suspend(std::coroutine_handle<> handle) {
   KITH_CHECK(!waiter.handle);  // one read and one write at a time
   waiter.handle = handle;
   waiter.deadline = deadline;
+  waiter.takes_turns = takes_turns;
   const bool ready = &waiter == &channel.reader_ ? channel.readable : channel.writable;
   if (ready) {
     channel.loop_.yielded.push_back(waiter);
@@ -200,11 +213,14 @@ void LoopState::run() {
   wheel.start(now);
   if (may_gather) ring = TransferRing::make();
   while (!stopped_.load(std::memory_order_relaxed)) {
+    const MonoTime before = now;
     wait();
     run_posted();
     resume_yielded();
+    wake_first(arrivals, arrivals_after(now - before), Wake::ready);
     timers.run(now);
-    if (now >= wheel.next()) wheel.advance(now);
+    if (now >= wheel.next()) pass_deadlines();
+    wake_first(overdue, kOverduePerRound, Wake::timeout);
     make_transfers();
     retired_.clear();
   }
@@ -212,6 +228,17 @@ void LoopState::run() {
   ring.reset();
   running_here = nullptr;
   thread = std::thread::id();  // what happens from here on is teardown
+}
+
+void LoopState::pass_deadlines() {
+  WaiterList due = wheel.advance(now);
+  while (!due.empty()) {
+    if (due.front().takes_turns) {
+      overdue.splice(overdue.end(), due, due.begin());
+    } else {
+      due.front().wake(Wake::timeout);  // may end other waiters: they unlink themselves
+    }
+  }
 }
 
 // Those whose transfer was made go on, and may ask for the next: a request that was read is answered, or sent
@@ -249,7 +276,7 @@ WallTime wall_now_here() { return running_here != nullptr ? running_here->wall_n
 // Waits until something is due, then takes the time and hands out the events.
 void LoopState::wait() {
   Duration timeout = Duration::zero();
-  const bool busy = !posted_here_.empty() || !yielded.empty();
+  const bool busy = !posted_here_.empty() || !yielded.empty() || !arrivals.empty() || !overdue.empty();
   if (!busy && rests.empty()) {
     const MonoTime next = std::min(timers.next(), wheel.next());
     timeout = std::max(Duration::zero(), next - clock_now());

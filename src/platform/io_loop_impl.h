@@ -4,6 +4,9 @@
 // kernel said last, so that no system call is needed to re-arm it. What the coroutines of a round read and
 // write goes to the kernel together (transfers.h): a busy loop makes a few system calls a round, however many
 // connections it serves.
+//
+// What is under way goes first: of the clients that bring something new a round takes a few, in the order of
+// their coming, and the bytes of the others stay in the kernel (decision 0023).
 #pragma once
 
 #include <array>
@@ -26,12 +29,12 @@ namespace kith::platform {
 enum class Wake : uint8_t { ready, timeout, closed };
 
 // One direction of one descriptor: at most one coroutine waits here. In the wheel while it has a
-// deadline, in the loop's list of those that yielded while it only lets others go first, in the list of
-// transfers until the round's are made.
+// deadline, and in one of the loop's lists while it only lets others go first or its transfer is to be made.
 struct Waiter : boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
   std::coroutine_handle<> handle;
   MonoTime deadline = kNever;
   Wake outcome = Wake::ready;
+  bool takes_turns = false;      // is resumed from the loop's arrivals, or its overdue
   Transfer* transfer = nullptr;  // that is still to be made
 
   // Ends the present wait, if there is one, and resumes the coroutine.
@@ -39,6 +42,7 @@ struct Waiter : boost::intrusive::list_base_hook<boost::intrusive::link_mode<boo
     if (!handle) return;
     unlink();
     outcome = how;
+    takes_turns = false;
     transfer = nullptr;
     std::exchange(handle, {}).resume();
   }
@@ -47,14 +51,14 @@ using WaiterList = boost::intrusive::list<Waiter, boost::intrusive::constant_tim
 
 // Deadlines of socket operations: a hashed wheel with one coarse tick, so that setting and cancelling
 // one costs two pointer writes instead of a timer (most are cancelled long before they pass).
-// A deadline passes at most one tick late. (Varghese and Lauck, scheme 6.)
+// A deadline is seen at most one tick late. (Varghese and Lauck, scheme 6.)
 class DeadlineWheel {
  public:
   static constexpr Duration kTick = 50ms;
 
   // Also with a deadline that has passed: then the next tick ends the wait.
   void add(Waiter& waiter) { bucket(std::max(waiter.deadline, MonoTime(next_ * kTick))).push_back(waiter); }
-  void advance(MonoTime now);
+  WaiterList advance(MonoTime now);  // takes out those whose deadline has passed
   void start(MonoTime now) { next_ = tick_of(now); }
   MonoTime next() const { return MonoTime((next_ + 1) * kTick); }
 
@@ -124,6 +128,7 @@ class Channel {
     Channel& channel;
     Waiter& waiter;
     MonoTime deadline;
+    bool takes_turns = false;
     bool await_ready() const noexcept;  // there is no wait for one that is closed
     void await_suspend(std::coroutine_handle<> handle);
     Wake await_resume() const noexcept { return waiter.outcome; }
@@ -139,12 +144,17 @@ class Channel {
   };
   Transferring make(Transfer& transfer) { return {*this, transfer}; }
 
-  Readiness until_readable(MonoTime deadline) { return {*this, reader_, deadline}; }
+  Readiness until_readable(MonoTime deadline, bool takes_turns = false) {
+    return {*this, reader_, deadline, takes_turns};
+  }
   Readiness until_writable(MonoTime deadline) { return {*this, writer_, deadline}; }
 
  private:
+  void tell_reader(bool knows);  // that the descriptor is readable
+
   LoopState& loop_;
   int fd_;
+  bool has_spoken_ = false;  // it was readable at some time
   Waiter reader_;
   Waiter writer_;
   runtime::HangUpHandler* hang_up_handler_ = nullptr;
@@ -175,6 +185,8 @@ struct LoopState {
   TimerQueue timers;
   WaiterList yielded;                  // resumed in the next round
   WaiterList transfers;                // made at the end of this one
+  WaiterList arrivals;                 // readable; a few are resumed in each round
+  WaiterList overdue;                  // past their deadline; likewise
   std::unique_ptr<TransferRing> ring;  // while the loop runs, where it is allowed
   bool may_gather = true;
   std::vector<std::function<void()>> rests;  // called when there is nothing else to do
@@ -186,6 +198,7 @@ struct LoopState {
   void wait();
   void run_posted();
   void resume_yielded();
+  void pass_deadlines();
   void make_transfers();
   void call_rests();
 

@@ -82,8 +82,13 @@ Error not_ready(Wake wake) {
   return wake == Wake::timeout ? Error(Code::timeout, "the deadline passed") : Error(Code::closed, "closed");
 }
 
-SocketStream::SocketStream(LoopState& loop, std::unique_ptr<Channel> channel, const Endpoint& remote)
-    : loop_(loop), channel_(std::move(channel)), local_(local_of(channel_->fd())), remote_(remote) {
+SocketStream::SocketStream(LoopState& loop, std::unique_ptr<Channel> channel, const Endpoint& remote,
+                           Made made)
+    : loop_(loop),
+      channel_(std::move(channel)),
+      local_(local_of(channel_->fd())),
+      remote_(remote),
+      made_(made) {
   set_option(channel_->fd(), IPPROTO_TCP, TCP_NODELAY, 1);
 }
 
@@ -121,8 +126,12 @@ runtime::Task<Result<size_t>> SocketStream::read(MutableByteView buffer, MonoTim
 
 runtime::Task<Result<void>> SocketStream::until_readable(MonoTime deadline) {
   if (channel_->closed()) co_return Error(Code::closed, "closed");
-  if (channel_->readable) co_return Result<void>();
-  const Wake wake = co_await channel_->until_readable(deadline);
+  const bool takes_turns = made_ == Made::accepted;
+  // After a read that filled its buffer, as the last of a body does, only the kernel knows.
+  if (takes_turns ? !quiet() : channel_->readable) co_return Result<void>();
+  // Or who trickles would leave the overdue with each byte.
+  if (deadline <= loop_.now) co_return not_ready(Wake::timeout);
+  const Wake wake = co_await channel_->until_readable(deadline, takes_turns);
   if (wake != Wake::ready) co_return not_ready(wake);
   co_return Result<void>();
 }
@@ -213,8 +222,8 @@ runtime::Task<Result<std::unique_ptr<runtime::Stream>>> SocketListener::accept()
     SockAddr remote;
     const int fd = ::accept4(channel_->fd(), remote.get(), &remote.size, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd >= 0) {
-      std::unique_ptr<runtime::Stream> stream =
-          std::make_unique<SocketStream>(loop_, std::make_unique<Channel>(loop_, fd), from_sockaddr(remote));
+      std::unique_ptr<runtime::Stream> stream = std::make_unique<SocketStream>(
+          loop_, std::make_unique<Channel>(loop_, fd), from_sockaddr(remote), SocketStream::Made::accepted);
       co_return stream;
     }
     if (errno == EAGAIN) {

@@ -25,7 +25,10 @@ Error not_ready(Wake wake);
 
 class SocketStream final : public runtime::Stream {
  public:
-  SocketStream(LoopState& loop, std::unique_ptr<Channel> channel, const Endpoint& remote);
+  // What comes on an accepted one is new work, and waits for its turn in until_readable().
+  enum class Made : uint8_t { dialled, accepted };
+  SocketStream(LoopState& loop, std::unique_ptr<Channel> channel, const Endpoint& remote,
+               Made made = Made::dialled);
   ~SocketStream() override { loop_.retire(std::move(channel_)); }
 
   // Of a connection that is being made: waits until it stands or has failed.
@@ -49,6 +52,7 @@ class SocketStream final : public runtime::Stream {
   std::unique_ptr<Channel> channel_;
   Endpoint local_;
   Endpoint remote_;
+  Made made_;
 };
 
 class SocketListener final : public runtime::Listener {

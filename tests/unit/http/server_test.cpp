@@ -462,6 +462,18 @@ TEST_P(ServerTest, WhoHasWaitedLongestForARequestMakesRoom) {
   for (auto* client : {&busy, &other, &third}) EXPECT_EQ(without_date((*client)->take()), kSlow);
 }
 
+TEST_P(ServerTest, WhoseRequestHasComeMakesNoRoom) {
+  ServerOptions options;
+  options.max_connections = 2;
+  start(options);
+  auto asks = dial();
+  auto silent = dial();
+  world.loop.post([&asks] { asks->send("GET / HTTP/1.1\r\nHost: a\r\n\r\n"); });
+  auto other = dial();
+  EXPECT_EQ(without_date(asks->take()), kHello);
+  EXPECT_TRUE(silent->at_end());
+}
+
 TEST_P(ServerTest, AClientMayHaveSoManyConnectionsAndAProxyAnyNumber) {
   ServerOptions options;
   options.max_connections_per_client = 2;

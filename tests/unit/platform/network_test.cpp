@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <csignal>
 #include <future>
 
@@ -270,6 +271,85 @@ TEST_P(Network, ReadsClosedWhenAnotherOfItsRoundClosesIt) {
     auto n = co_await near[1]->read(one, kNever);
     EXPECT_EQ(n ? Code::internal : n.error().code(), Code::closed);
     co_await scope.close();
+  });
+}
+
+// Both ends of many connections, and in which order waits at them have ended.
+struct Crowd {
+  static constexpr size_t kSize = 200, kOther = kSize;
+
+  Task<void> connect(Ports& ports) {
+    auto listener = listen(ports);
+    for (size_t i = 0; i <= kOther; ++i) {
+      auto there = co_await ports.network.connect(listener->local_endpoint(), kNever);
+      auto here = co_await listener->accept();
+      dialled.push_back(std::move(*there));
+      accepted.push_back(std::move(*here));
+      co_await say(*dialled.back());  // the first bytes take no turn
+      Bytes first(2);
+      (void)co_await accepted.back()->read(first, kNever);
+    }
+  }
+  static Task<void> say(Stream& stream) { (void)co_await stream.write_all(as_bytes("x"), kNever); }
+
+  std::vector<std::unique_ptr<Stream>> dialled, accepted;
+  std::vector<size_t> order;
+  runtime::Scope scope;
+
+  // With the first of the crowd, an answer comes for the other.
+  Task<void> wait(Stream& stream, size_t number, MonoTime deadline) {
+    auto come = co_await stream.until_readable(deadline);
+    EXPECT_EQ(come.has_value(), deadline == kNever);
+    order.push_back(number);
+    if (number == 0) co_await say(*accepted[kOther]);
+  }
+  void wait_all(MonoTime deadline) {
+    for (size_t i = 0; i < kSize; ++i) scope.spawn(wait(*accepted[i], i, deadline));
+    scope.spawn(wait(*dialled[kOther], kOther, kNever));
+  }
+  void expect_the_other_in_between() {
+    EXPECT_NE(order.back(), kOther);
+    std::erase(order, kOther);
+    EXPECT_EQ(order.size(), kSize);
+    EXPECT_TRUE(std::is_sorted(order.begin(), order.end()));
+  }
+};
+
+TEST_P(Network, AnAnswerDoesNotWaitForAllWhoBringSomethingNew) {
+  run([](Ports& ports, IoLoop&) -> Task<void> {
+    Crowd crowd;
+    co_await crowd.connect(ports);
+    crowd.wait_all(kNever);
+    for (size_t i = 0; i < Crowd::kSize; ++i) crowd.scope.spawn(Crowd::say(*crowd.dialled[i]));
+    // Who says more keeps its place.
+    ports.loop.post([&crowd] { crowd.scope.spawn(Crowd::say(*crowd.dialled[Crowd::kSize - 10])); });
+    while (crowd.scope.running() > 0) (void)co_await runtime::sleep(ports.loop, 1ms);
+    crowd.expect_the_other_in_between();
+  });
+}
+
+TEST_P(Network, AnAnswerDoesNotWaitForAllWhoseTimeIsOver) {
+  run([](Ports& ports, IoLoop&) -> Task<void> {
+    Crowd crowd;
+    co_await crowd.connect(ports);
+    crowd.wait_all(ports.loop.now() + 10ms);
+    co_await crowd.scope.close();
+    crowd.expect_the_other_in_between();
+  });
+}
+
+TEST_P(Network, NothingIsReadableAfterAReadThatFitsExactly) {
+  run([](Ports& ports, IoLoop&) -> Task<void> {
+    auto listener = listen(ports);
+    auto connected = co_await ports.network.connect(listener->local_endpoint(), kNever);
+    auto accepted = co_await listener->accept();
+    co_await Crowd::say(**connected);
+    Bytes one(1);
+    (void)co_await (*accepted)->read(one, kNever);
+    const MonoTime round = ports.loop.now();
+    auto more = co_await (*accepted)->until_readable(round);
+    EXPECT_EQ(ports.loop.now(), round) << "who is late does not wait again";
+    EXPECT_TRUE(!more && more.error().code() == Code::timeout);
   });
 }
 
