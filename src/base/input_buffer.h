@@ -34,7 +34,7 @@ class InputBuffer {
         std::memmove(memory_.data(), memory_.data() + begin_, size());
         end_ -= std::exchange(begin_, 0);
       } else {
-        grow(std::min(std::max(initial_, capacity() * 2), std::max(limit, initial_)));
+        move_to(std::min(std::max(initial_, capacity() * 2), std::max(limit, initial_)));
       }
     }
     return {memory_.data() + end_, std::min(capacity() - end_, limit - size())};
@@ -42,8 +42,7 @@ class InputBuffer {
   // For whoever empties it each time: memory of that size, when what came last has filled what there was.
   void widen(size_t to) {
     if (!empty() || end_ == 0 || end_ < capacity() || to <= capacity()) return;
-    release();
-    grow(to);
+    move_to(to);
   }
   void commit(size_t bytes) {
     KITH_CHECK(bytes <= capacity() - end_);
@@ -70,13 +69,22 @@ class InputBuffer {
     memory_ = {};
     begin_ = end_ = 0;
   }
+  // Before a wait: as release(), and a few bytes keep no more than they need. Many stay where they are, or
+  // each that trickles in would move them all. Views taken before are void.
+  void rest() {
+    if (empty()) return release();
+    if (size() <= kFew && size() < capacity()) move_to(size());
+  }
 
  private:
+  static constexpr size_t kFew = 1 << 10;
+
   size_t capacity() const { return memory_.size(); }
-  void grow(size_t to) {
-    recycle::Bytes larger(to);
-    if (end_ > 0) std::memcpy(larger.data(), memory_.data(), end_);
-    memory_ = std::move(larger);
+  void move_to(size_t capacity) {
+    recycle::Bytes other(capacity);
+    end_ = take({other.data(), capacity});
+    begin_ = 0;
+    memory_ = std::move(other);
   }
 
   size_t initial_;

@@ -26,6 +26,10 @@ Error upstream_error(const Error& cause, std::string_view doing) {
   return Error(cause.code(), std::string(doing) + ": " + cause.message(), Side::upstream);
 }
 
+Error unanswered(const Error& cause, const ClientRequest& request) {
+  return upstream_error(cause, "waiting for the response of " + request.url.host);
+}
+
 Error protocol_error(std::string_view why) {
   return Error(Code::protocol, "response: " + std::string(why), Side::upstream);
 }
@@ -340,8 +344,10 @@ class LoopClient final : public Client {
         ++interim;
         continue;
       }
+      auto come = co_await connection.stream->until_readable(deadline);
+      if (!come) co_return unanswered(come.error(), request);
       auto n = co_await connection.stream->read(connection.input.space(limits.max_head_bytes), deadline);
-      if (!n) co_return upstream_error(n.error(), "waiting for the response of " + request.url.host);
+      if (!n) co_return unanswered(n.error(), request);
       if (*n == 0) co_return Error(Code::reset, "the connection ended before the response", Side::upstream);
       progress.answered = true;
       connection.input.commit(*n);

@@ -21,7 +21,7 @@ std::unique_ptr<ClientConnection> ClientPool::take(const PoolKey& key, Duration 
 void ClientPool::give(std::unique_ptr<ClientConnection> connection) {
   if (options_.max_idle_per_host == 0 || !connection->to.stands()) return;
   connection->idle_since = loop_.now();
-  connection->input.shrink();
+  connection->input.release();
   auto& kept = idle_[connection->key];
   if (kept.size() >= options_.max_idle_per_host) kept.erase(kept.begin());
   kept.push_back(std::move(connection));

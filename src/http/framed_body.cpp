@@ -62,6 +62,7 @@ runtime::Task<Result<size_t>> FramedBody::read(runtime::Stream& stream, InputBuf
   decoder_.advance(taken);
   // Looking ahead costs nothing and lets the owner see at once that the body is complete.
   KITH_CO_TRY_VOID(settle(input));
+  input.release();  // whoever gets these bytes may take long
   co_return taken;
 }
 

@@ -4,6 +4,8 @@ namespace kith::http {
 
 runtime::Task<Result<void>> GatheredBody::gather() {
   while (gathered_.size() < kBeginning && !inner_.complete()) {
+    gathered_.rest();
+    KITH_CO_TRY_VOID(co_await inner_.until_readable());
     KITH_CO_TRY(size_t n, co_await inner_.read(gathered_.space(kBeginning + 1)));
     if (n == 0) break;
     gathered_.commit(n);

@@ -106,6 +106,9 @@ runtime::Task<bool> Http1Connection::read_head(MonoTime deadline) {
         co_return false;
       }
       if (state == HeadState::complete) break;
+      input_.rest();
+      auto more = co_await stream_.until_readable(deadline);
+      if (!more) co_return false;
     }
     // The parser refuses a head that fills the limit, so there is room; it may pass over one empty line.
     auto n = co_await stream_.read(input_.space(options.max_head_bytes + 2), deadline);

@@ -128,7 +128,7 @@ runtime::Task<void> Http2Connection::run() {
   if (shared_.draining) drain();
   receive(peer_.input.view());
   peer_.input.consume(peer_.input.size());
-  peer_.input.shrink();
+  peer_.input.release();
   return Http2Link::run();
 }
 

@@ -68,11 +68,7 @@ void Http2Link::set_common(nghttp2_session_callbacks* callbacks) {
 
 Http2Link::Http2Link(runtime::Loop& loop, std::shared_ptr<Flusher> flusher, runtime::Stream& stream,
                      Duration write_timeout)
-    : loop_(loop),
-      flusher_(std::move(flusher)),
-      stream_(stream),
-      write_timeout_(write_timeout),
-      buffer_(kFirstRead) {}
+    : loop_(loop), flusher_(std::move(flusher)), stream_(stream), write_timeout_(write_timeout) {}
 
 Http2Link::~Http2Link() {
   if (flush_due_) flusher_->forget(this);
@@ -87,11 +83,14 @@ void Http2Link::begin(nghttp2_session* session, std::vector<nghttp2_settings_ent
 }
 
 runtime::Task<void> Http2Link::run() {
-  for (;;) {
-    auto n = co_await stream_.read(buffer_, kNever);
+  for (size_t size = kFirstRead;;) {
+    auto come = co_await stream_.until_readable(kNever);
+    if (!come) break;
+    const recycle::Bytes buffer(size);
+    auto n = co_await stream_.read({buffer.data(), size}, kNever);
     if (!n || *n == 0) break;
-    receive(ByteView(buffer_).first(*n));
-    if (*n == buffer_.size() && *n < kLargeRead) buffer_.resize(kLargeRead);
+    receive({buffer.data(), *n});
+    if (*n == size) size = kLargeRead;
   }
   over_ = true;
   stream_.close();

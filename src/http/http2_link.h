@@ -89,7 +89,6 @@ class Http2Link : private Flushable {
   std::vector<Http2Stream*> streams_;
   std::vector<Http2Stream*> noticed_;  // to be resumed
 
-  Bytes buffer_;            // received
   Bytes output_;            // being sent
   bool flush_due_ = false;  // listed in the flusher
   bool writing_ = false;

@@ -195,7 +195,7 @@ runtime::Task<Result<size_t>> Http2Stream::receive(MutableByteView out, MonoTime
   if (aborted_) co_return *failure();
   const size_t n = received_.take(out);
   if (n == 0) co_return size_t{0};
-  received_.shrink();
+  received_.release();
   bytes_in_ += n;
   release(n);
   co_return n;

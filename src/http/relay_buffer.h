@@ -16,13 +16,12 @@ class RelayBuffer {
   // end; fails as the source does. Valid until the next call.
   template <class Source, class... Deadline>
   runtime::Task<Result<ByteView>> fill(Source& from, Deadline... deadline) {
-    if (!was_filled_ || memory_.size() < size_) memory_ = {};
-    if (!was_filled_) KITH_CO_TRY_VOID(co_await from.until_readable(deadline...));
-    if (memory_.size() == 0) memory_ = recycle::Bytes(blocked < kMostBlocked ? size_ : kScarce);
+    memory_ = {};
+    KITH_CO_TRY_VOID(co_await from.until_readable(deadline...));
+    memory_ = recycle::Bytes(blocked < kMostBlocked ? size_ : kScarce);
     KITH_CO_TRY(const size_t n,
                 co_await from.read(MutableByteView(memory_.data(), memory_.size()), deadline...));
-    was_filled_ = n == memory_.size();
-    if (was_filled_) size_ = kLarge;
+    if (n == memory_.size()) size_ = kLarge;
     co_return ByteView(memory_.data(), n);
   }
   bool is_for_much() const { return size_ == kLarge; }  // whoever takes it may need to be waited for
@@ -48,7 +47,6 @@ class RelayBuffer {
   inline static thread_local size_t blocked = 0;
 
   size_t size_ = kFirst;  // of the next
-  bool was_filled_ = false;
   recycle::Bytes memory_;
 };
 

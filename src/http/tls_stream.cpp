@@ -37,7 +37,10 @@ class EngineStream final : public TlsStream {
       if (ended_) co_return size_t{0};
       if (engine_.has_input()) {
         auto n = engine_.read(buffer);
-        if (n && *n > 0) co_return n;
+        if (n && *n > 0) {
+          engine_.rest();  // the next read may be long in coming
+          co_return n;
+        }
         if (!n && n.error().code() == Code::closed) {
           ended_ = true;
           continue;
