@@ -17,15 +17,13 @@ from steady import Flood, quick_application
 
 FULL = bool(os.environ.get("KITH_E2E_FULL"))
 SLOW = 10_000 if FULL else 600
+ROUNDS = 5 if FULL else 1
 HOST = "localhost:8080"
 DOWNLOAD = 4_000_000
 
 ORIGIN = """\
   server {{ listen 127.0.0.1:{port} backlog=16384 {listen}; root {dir}; client_max_body_size 0; keepalive_requests 100000000;
     location / {{ return 200 "hello"; }} location /public/download {{ alias {dir}/download; }} }}"""
-PROXY = """\
-  server {{ listen 127.0.0.1:{port} backlog=16384; client_max_body_size 0; proxy_max_temp_file_size 0;
-    location / {{ proxy_pass http://127.0.0.1:{origin}; }} }}"""
 
 
 def head(path, method="GET", more=""):
@@ -72,7 +70,7 @@ class Slow(ProcessTest):
 
     def start(self, http=None, secure=False, listen="", **keys):
         """One node before NGINX. listen: more for that directive of it."""
-        port = self.origin_port = self.run_.ports.next()
+        port = self.run_.ports.next()
         self.run_.path("download", "x" * DOWNLOAD)
         text = ORIGIN.format(port=port, dir=self.run_.dir, listen=listen)
         self.run_.process("origin", nginx(self.run_, "origin", text, connections=2 * SLOW + 500)).start()
@@ -105,23 +103,21 @@ class Slow(ProcessTest):
         self.assertEqual({status for status, _ in asked}, {200})
         return sorted(seconds for _, seconds in asked)[len(asked) * 99 // 100]
 
-    def test_thousands_of_slow_clients_cost_little_memory_and_others_no_time(self):
+    def test_thousands_of_slow_clients_cost_little_memory_and_others_are_served(self):
         files = self.allow_many_files()
         self.assertGreater(files, 1.9 * SLOW, "more open files have to be allowed")
+        # The crowd's own work is more than the node's, and would be done on other machines.
+        cores = sorted(os.sched_getaffinity(0))
+        os.sched_setaffinity(0, cores[:1])
         self.start()
-        # Slow clients take time of this machine and of the application, whoever is between. So they are first NGINX's.
-        other = self.run_.ports.next()
-        text = PROXY.format(port=other, origin=self.origin_port)
-        self.run_.process("other", nginx(self.run_, "other", text, connections=2 * SLOW + 500)).start()
-        print(f"\nwithout slow clients: p99 {1000 * self.p99():.2f} ms")
         before = self.node.process.resident_bytes()  # once: what is freed may stay with the node for the next kind
-        for kind in ("head", "body", "read"):
+        for kind in BEGINNINGS:
             count = min(SLOW, files - 500 if kind == "head" else (files - 500) // 2)  # with one to the application
-            elsewhere, _ = self.p99_beside(other, count, kind)
-            here, after = self.p99_beside(self.node.http_port, count, kind)
-            each = (after - before) / count
-            print(f"\n{count} slow clients ({kind}): {each / 1024:.1f} KiB each, p99 of others {1000 * here:.2f} ms, "
-                  f"{1000 * elsewhere:.2f} ms when NGINX has them: {here / elsewhere:.2f} times")
+            *times, memory = zip(*[(self.p99(), *self.p99_beside(count, kind, cores[-1])) for _ in range(ROUNDS)])
+            alone, first, then = map(statistics.median, times)
+            each = (max(memory) - before) / count
+            print(f"\n{count} slow clients ({kind}): {each / 1024:.1f} KiB each; p99 of others {1000 * alone:.2f} ms without "
+                  f"them, {first / alone:.2f} times that when they have just come, then {then / alone:.2f} times")
             self.assertLess(each, 20 << 10, kind)
 
     def test_with_tls_thousands_of_slow_clients_cost_no_more_than_its_own_memory_besides(self):
@@ -137,19 +133,29 @@ class Slow(ProcessTest):
             self.assertTrue(self.is_served())
             each = (self.node.process.resident_bytes() - before) / count
             print(f"\n{count} slow clients with TLS ({kind}): {each / 1024:.1f} KiB each")
-            self.assertLess(each, (20 + 20) << 10, kind)
+            self.assertLess(each, (20 + 12) << 10, kind)
             for connection in slow:
                 connection.close()
 
-    def p99_beside(self, port, count, kind):
-        """While so many slow clients are at that port: (p99 of others at our node, its memory)."""
-        slow = SlowClients(port, count, [kind])
+    def p99_beside(self, count, kind, core):
+        """While there are so many slow clients: (p99 of others at first, p99 after that, the node's memory)."""
+        slow = SlowClients(self.node.http_port, count, [kind], core=core)
         self.addCleanup(slow.end)
         time.sleep(3)
-        p99 = self.p99()
+        first, then = self.p99(), self.p99()
         memory = self.node.process.resident_bytes()
         slow.end()
-        return p99, memory
+        time.sleep(1)  # their leaving is no part of what is measured next
+        return first, then, memory
+
+    def test_an_upload_that_stops_after_a_full_piece_keeps_no_buffer(self):
+        self.allow_many_files()
+        self.start({"readTimeoutSeconds": 300})
+        count, before = 1000, self.node.process.resident_bytes()
+        for _ in range(count):
+            self.connect(head("/public/upload", "POST", "Content-Length: 1000000\r\n") + b"x" * (16 << 10))
+            self.assertTrue(self.is_served())
+        self.assertLess((self.node.process.resident_bytes() - before) / count, 20 << 10)
 
     def test_a_form_that_trickles_keeps_no_application_busy(self):
         self.start(maxRequests=1)
@@ -233,7 +239,7 @@ class Slow(ProcessTest):
         cluster = self.make_cluster(names=("a",), customize=customize).start()
         cookie = self.login(cluster).cookies.header("localhost", "/")
         rates, memory = {64: [], 640: []}, 0
-        for clients in list(rates) * (7 if FULL else 1):
+        for clients in list(rates) * (15 if FULL else 1):
             flood = Flood(self.run_, cluster.a.address, cookie, clients)
             time.sleep(2)
             memory = max(memory, cluster.a.process.resident_bytes())

@@ -16,7 +16,7 @@ import sys
 import time
 
 PAUSE = 2.0  # between two signs of life of a client
-AT_A_TIME = 200  # new ones per round: others are to come in between
+AT_A_TIME = 10  # new ones per round: others are to come in between
 HARD = struct.pack("ii", 1, 0)  # leave nothing behind in the kernel
 BEGINNINGS = {
     "head": "GET /public/echo HTTP/1.1\r\nHost: {host}\r\n",
@@ -67,13 +67,13 @@ class Crowd:
 
     def run(self):
         at, told = 0, False
-        while not select.select([sys.stdin], [], [], 0.01)[0]:
+        while not select.select([sys.stdin], [], [], PAUSE / self.count)[0]:
             for _ in range(min(AT_A_TIME, self.count - len(self.clients))):
                 self.clients.append(self.begin())
             if len(self.clients) == self.count and not told:
                 print("all are there", flush=True)
                 told = True
-            # Each has its turn once in a PAUSE.
+            # Each has its turn once in a PAUSE, and by itself: they know nothing of each other.
             due = int(time.monotonic() / PAUSE * self.count)
             for turn in range(max(at, due - self.count), due):
                 place = turn % self.count
