@@ -98,7 +98,7 @@ class Slow(ProcessTest):
         return answer.status, time.monotonic() - began
 
     def p99(self):
-        connection = http.client.HTTPConnection(*self.node.address, timeout=30)
+        connection = front.http_connection(self.node.address, 30)
         asked = [self.ask(connection) for _ in range(20_000 if FULL else 1000)]
         self.assertEqual({status for status, _ in asked}, {200})
         return sorted(seconds for _, seconds in asked)[len(asked) * 99 // 100]
