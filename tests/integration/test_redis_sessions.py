@@ -14,6 +14,16 @@ def kith(node, *arguments):
                           timeout=60)
 
 
+def status_once_redis_is_used(browser, node):
+    """The first that is not 503. Each worker tries Redis again in its own time, so what one connection was answered
+    says nothing of the next."""
+    def decided():
+        status = browser.get("/echo").status
+        return status != 503 and status
+    browser.route(node.address)
+    return wait_until(decided, 20, f"{node} uses Redis again")
+
+
 class SessionsInRedis(ProcessTest):
     def setUp(self):
         super().setUp()
@@ -101,6 +111,5 @@ class SessionsInRedis(ProcessTest):
         self.assertIn("refused", kith(a, "cache", "stats").stdout)
         self.redis.start()
         for node in (a, b):
-            alice.route(node.address)
-            wait_until(lambda: alice.get("/echo").status == 200, 20, f"alice at {node}")
-            self.assert_unknown(thief, node)
+            self.assertEqual(status_once_redis_is_used(alice, node), 200)
+            self.assertIn(status_once_redis_is_used(thief, node), (302, 303, 401))
