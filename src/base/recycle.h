@@ -1,7 +1,7 @@
 // Memory for what comes and goes with each request (coroutine frames, header fields): per-thread free lists
 // of a few size classes, so that in steady state a request allocates next to nothing from the heap. Given
-// back on another thread it is that thread's from then on. In builds with sanitizers it is the heap, so that
-// they see every birth and death.
+// back on another thread it is that thread's from then on. Under the address and thread sanitizers it is the
+// heap, so that they see every birth and death.
 #pragma once
 
 #include <cstddef>

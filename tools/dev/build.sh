@@ -8,7 +8,7 @@ export CCACHE_BASEDIR="$root" CCACHE_NOHASHDIR=1
 configure_preset() {
   local preset="$1" log="build/$1/configure.txt" tests=OFF
   installed libgtest-dev && tests=ON
-  [[ "$preset" == fuzz ]] && tests=OFF
+  [[ "$preset" == fuzz* ]] && tests=OFF
   mkdir -p "build/$preset"
   if ! cmake --preset "$preset" -DKITH_TESTS="$tests" >"$log" 2>&1; then
     cat "$log" >&2

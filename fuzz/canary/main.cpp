@@ -1,0 +1,19 @@
+// Makes the mistake that its input names. ./dev fuzz begins with this: a sanitizer that is blind, for an
+// option of its own or for memory that we recycle, says as little as one that has found nothing.
+#include <cstdint>
+#include <string_view>
+
+#include "base/recycle.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  const std::string_view mistake(reinterpret_cast<const char*>(data), size);
+  if (mistake == "leak") {
+    // Several, for a register may still point to the last.
+    for (int i = 0; i < 10; ++i) kith::recycle::take(size);
+  } else if (mistake == "heap-use-after-free") {
+    void* memory = kith::recycle::take(size);
+    kith::recycle::give(memory, size);
+    *static_cast<volatile char*>(memory) = 0;
+  }
+  return 0;
+}

@@ -1,0 +1,33 @@
+# shellcheck shell=bash
+# ./dev fuzz: one target under libFuzzer, once the sanitizers have shown that they see.
+
+# Twice as many runs: what is freed is kept from use for a while, but not for longer than a run takes, and stacks are
+# short. With fewer than two frames no leak is reported. A finding run alone tells where memory was allocated.
+sanitize_for_fuzzing() {
+  export ASAN_OPTIONS="${ASAN_OPTIONS:-quarantine_size_mb=4:thread_local_quarantine_size_kb=64:max_malloc_fill_size=0}"
+  export LSAN_OPTIONS="${LSAN_OPTIONS:-malloc_context_size=2}" # the address sanitizer reads these too
+}
+
+# build_fuzzer PRESET TARGET MISTAKE...: ends unless each mistake of fuzz/canary is reported in that build.
+build_fuzzer() {
+  local preset="$1" target="$2" mistake input report
+  shift 2
+  build_preset "$preset" "fuzz_$target" fuzz_canary
+  for mistake in "$@"; do
+    input="$(mktemp)"
+    printf %s "$mistake" >"$input"
+    report="$("build/$preset/fuzz/fuzz_canary" "$input" 2>&1 || true)"
+    rm "$input"
+    grep -q "^SUMMARY: .*$mistake" <<<"$report" ||
+      die "the sanitizer does not see a $mistake that was made on purpose: look at ASAN_OPTIONS and LSAN_OPTIONS"
+  done
+}
+
+# fuzz PRESET TARGET [OPTION of libFuzzer]...
+fuzz() {
+  local preset="$1" target="$2"
+  shift 2
+  # With a large corpus, libFuzzer 14 spends up to three quarters of its time on the entropic schedule.
+  "build/$preset/fuzz/fuzz_$target" -entropic=0 -timeout=10 -rss_limit_mb=2048 "$@" \
+    "build/fuzz/corpus/$target" "fuzz/corpus/$target"
+}
