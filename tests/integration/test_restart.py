@@ -114,9 +114,12 @@ class Restart(ProcessTest):
         node.process.signal(signal.SIGUSR2)
         wait_until(lambda: node.status() == (503, "draining"), 10, "draining")
         began = time.monotonic()
-        answer = browser.get("/public/echo", fresh=True)
-        self.assertEqual(answer.status, 200)
-        self.assertEqual(answer.header("Connection"), "close")
+
+        def is_told_to_go():
+            answer = browser.get("/public/echo", fresh=True)
+            self.assertEqual(answer.status, 200)
+            return answer.header("Connection") == "close"
+        wait_until(is_told_to_go, 2, "the workers hear of it too")
         self.assertLess(time.monotonic() - began, 2, "it does not wait for the slow one")
         self.assertEqual(restarts(node), before)
         self.assertTrue(slow.makefile("rb").readline().startswith(b"HTTP/1.1 200"))

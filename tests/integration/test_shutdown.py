@@ -49,9 +49,8 @@ class Leaving(ProcessTest):
             slow = [pool.submit(self.get_slow, cluster.a, 4000) for _ in range(count)]
             time.sleep(0.5)
             cluster.a.terminate()
-            wait_until(lambda: cluster.a.status() == (0, ""), 3, "the listeners to close", every=0.01)
-            for _ in range(3 * count):
-                self.assertEqual(cluster.a.status(), (0, ""))
+            wait_until(lambda: all(cluster.a.status() == (0, "") for _ in range(3 * count)), 3,
+                       "each worker to close its listener", every=0.01)
             self.assertFalse(any(one.done() for one in slow))
             self.assertEqual([one.result(20) for one in slow], [200] * count)
         self.assertEqual(cluster.a.process.wait_exit(30), 0)

@@ -3,6 +3,7 @@
 import http.client
 import os
 import re
+import select
 import socket
 import statistics
 import threading
@@ -188,9 +189,10 @@ class Slow(ProcessTest):
         self.start({"limits": {"connectionsPerClient": 5}})
         wait_until(lambda: self.ask()[0] == 200, 10, "the connections of the start are gone")
         time.sleep(0.2)
-        some = [self.connect() for _ in range(5)]
-        one_more = self.connect()
-        self.assertEqual(one_more.recv(1), b"")
+        some = [self.connect() for _ in range(6)]
+        (refused,), _, _ = select.select(some, [], [], 10)  # the last that a worker got to, whichever came last
+        self.assertEqual(refused.recv(1), b"")
+        some.remove(refused)
         self.node.wait_log("http.limits.connectionsPerClient is reached", '"client_ip":"127.0.0.1"')
         some[0].close()
         wait_until(self.is_served, 10, "another is taken for the one that has left")
