@@ -8,8 +8,10 @@
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view mistake(reinterpret_cast<const char*>(data), size);
   if (mistake == "leak") {
-    // Several, for a register may still point to the last.
-    for (int i = 0; i < 10; ++i) kith::recycle::take(size);
+    for (int i = 0; i < 10; ++i) {  // a register may still point to the last
+      kith::recycle::give(kith::recycle::take(size), size);
+      kith::recycle::take(size);  // which the heap does not hear of, where memory is recycled
+    }
   } else if (mistake == "heap-use-after-free") {
     void* memory = kith::recycle::take(size);
     kith::recycle::give(memory, size);

@@ -8,17 +8,21 @@ sanitize_for_fuzzing() {
   export LSAN_OPTIONS="${LSAN_OPTIONS:-malloc_context_size=2}" # the address sanitizer reads these too
 }
 
-# build_fuzzer PRESET TARGET MISTAKE...: ends unless each mistake of fuzz/canary is reported in that build.
+# sees PRESET MISTAKE: whether fuzz/canary fails for that mistake. libFuzzer's own search for leaks is off: it gives
+# up in a long run, and what decides is the sanitizer's at the exit.
+sees() {
+  local input="build/$1/fuzz/canary-$2" report
+  [[ -s "$input" ]] || printf %s "$2" >"$input"
+  ! report="$("build/$1/fuzz/fuzz_canary" -detect_leaks=0 "$input" 2>&1)" && grep -q "^SUMMARY: .*$2" <<<"$report"
+}
+
+# build_fuzzer PRESET TARGET MISTAKE...: ends unless that build sees each mistake.
 build_fuzzer() {
-  local preset="$1" target="$2" mistake input report
+  local preset="$1" target="$2" mistake
   shift 2
   build_preset "$preset" "fuzz_$target" fuzz_canary
   for mistake in "$@"; do
-    input="$(mktemp)"
-    printf %s "$mistake" >"$input"
-    report="$("build/$preset/fuzz/fuzz_canary" "$input" 2>&1 || true)"
-    rm "$input"
-    grep -q "^SUMMARY: .*$mistake" <<<"$report" ||
+    sees "$preset" "$mistake" ||
       die "the sanitizer does not see a $mistake that was made on purpose: look at ASAN_OPTIONS and LSAN_OPTIONS"
   done
 }
