@@ -42,7 +42,8 @@ bool is_ours(const http::Header& header) {
                      [&](std::string_view prefix) { return starts_folded(header.name, prefix); });
 }
 
-// Names that the message's Connection header declares to be of that connection.
+// Names that the message's Connection header declares to be of that connection. They are few: the parser
+// takes no long list.
 http::NameSet connection_names(const http::Headers& headers) {
   http::NameSet names;
   for (const http::Header& header : headers) {

@@ -10,6 +10,8 @@ namespace kith::http {
 namespace {
 
 constexpr size_t kMaxMethod = 32;  // the longest registered one has 18
+// Of Connection, where two or three are usual. Each may name a header, and the gateway looks for all of them.
+constexpr size_t kMaxOptions = 32;
 
 // What the framing rules need to know of a head's fields.
 struct Fields {
@@ -19,6 +21,7 @@ struct Fields {
   size_t hosts = 0;
   std::string_view host;
   std::string_view expect;
+  size_t options = 0;       // of Connection
   bool close = false;       // Connection: close
   bool keep_alive = false;  // Connection: keep-alive
 };
@@ -30,14 +33,17 @@ constexpr uint32_t kHostKey = name_key("host");
 constexpr uint32_t kExpectKey = name_key("expect");
 constexpr uint32_t kConnectionKey = name_key("connection");
 
-void note_connection(std::string_view value, Fields& fields) {
+// False when there are too many options.
+bool note_connection(std::string_view value, Fields& fields) {
   while (!value.empty()) {
+    if (++fields.options > kMaxOptions) return false;
     const size_t comma = value.find(',');
     const std::string_view token = trim(value.substr(0, comma));
     if (iequals(token, "close")) fields.close = true;
     if (iequals(token, "keep-alive")) fields.keep_alive = true;
     value = comma == std::string_view::npos ? std::string_view() : value.substr(comma + 1);
   }
+  return true;
 }
 
 std::string_view why_no_name(std::string_view line) {
@@ -76,7 +82,7 @@ std::string_view parse_field(std::string_view line, Fields& fields) {
       fields.expect = value;
       break;
     case kConnectionKey:
-      if (iequals(name, "connection")) note_connection(value, fields);
+      if (iequals(name, "connection") && !note_connection(value, fields)) return "too long Connection";
       break;
     default: break;
   }

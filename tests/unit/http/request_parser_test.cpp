@@ -72,6 +72,13 @@ TEST(RequestParser, KeepAliveFollowsVersionAndConnection) {
   EXPECT_TRUE(parse_ok("GET / HTTP/1.0\r\nConnection: Keep-Alive\r\n\r\n").head.keep_alive);
 }
 
+TEST(RequestParser, ConnectionHasFewOptionsInHoweverManyLines) {
+  std::string head = "GET / HTTP/1.1\r\nHost: a\r\n";
+  for (int line = 0; line < 8; ++line) head += "Connection: a, b,, close\r\n";
+  EXPECT_FALSE(parse_ok(head + "\r\n").head.keep_alive);
+  EXPECT_EQ(parse(head + "Connection: c\r\n\r\n").refusal.why, "too long Connection");
+}
+
 TEST(RequestParser, SeesUpgradesAndExpectations) {
   std::string ws = "GET / HTTP/1.1\r\nHost: a\r\nConnection: keep-alive, Upgrade\r\nUpgrade: WebSocket\r\n";
   EXPECT_EQ(parse_ok(ws + "\r\n").head.upgrade, "websocket");
