@@ -63,13 +63,13 @@ std::string IpAddress::text() const {
 
 Result<IpAddress> IpAddress::parse(std::string_view text) {
   IpAddress out;
-  std::string copy(text);
+  const std::string copy(text.find('\0') == text.npos ? text : "");  // inet_pton would end there
   if (in_addr v4{}; inet_pton(AF_INET, copy.c_str(), &v4) == 1) {
     std::copy(kV4Prefix.begin(), kV4Prefix.end(), out.bytes.begin());
     std::memcpy(out.bytes.data() + 12, &v4, 4);
     return out;
   }
-  if (copy.size() == text.size() && inet_pton(AF_INET6, copy.c_str(), out.bytes.data()) == 1) return out;
+  if (inet_pton(AF_INET6, copy.c_str(), out.bytes.data()) == 1) return out;
   return Error(Code::invalid, "'" + printable(text, 60) + "' is not an IP address");
 }
 

@@ -41,6 +41,8 @@ TEST(IpAddress, KnowsItsKind) {
   EXPECT_TRUE(IpAddress::parse("::")->is_unspecified());
   EXPECT_EQ(IpAddress::parse("::ffff:1.2.3.4")->text(), "1.2.3.4");
   EXPECT_FALSE(IpAddress::parse("1.2.3"));
+  EXPECT_FALSE(IpAddress::parse(std::string_view("1.2.3.4\0x", 9)));
+  EXPECT_FALSE(IpAddress::parse(std::string_view("::1\0x", 5)));
 }
 
 }  // namespace
