@@ -87,8 +87,9 @@ std::optional<IpAddress> parse_node(std::string_view node) {
   if (v6 && end == kNone) return std::nullopt;
   const std::string_view rest = end == kNone ? "" : node.substr(v6 ? end + 1 : end);
   if (!rest.empty() && (rest.size() < 2 || rest.front() != ':')) return std::nullopt;
-  auto address = IpAddress::parse(v6 ? node.substr(1, end - 1) : node.substr(0, end));
-  if (!address || address->is_v4() == v6) return std::nullopt;
+  const std::string_view text = v6 ? node.substr(1, end - 1) : node.substr(0, end);
+  auto address = IpAddress::parse(text);
+  if (!address || (v6 && text.find(':') == kNone)) return std::nullopt;
   return *address;
 }
 

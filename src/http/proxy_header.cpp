@@ -22,10 +22,12 @@ bool begins(std::string_view text, std::string_view with) {
   return text.substr(0, with.size()) == with.substr(0, text.size());
 }
 
+// v4: how it is written. A balancer that listens for both families tells of IPv4 clients as
+// "::ffff:192.0.2.1".
 std::optional<Endpoint> endpoint(std::string_view address, std::string_view port, bool v4) {
   auto parsed = IpAddress::parse(address);
   const auto number = parse_u64(port);
-  if (!parsed || parsed->is_v4() != v4 || !number || *number > 65535) return std::nullopt;
+  if (!parsed || (address.find(':') == address.npos) != v4 || !number || *number > 65535) return std::nullopt;
   return Endpoint{*parsed, static_cast<uint16_t>(*number)};
 }
 

@@ -61,6 +61,8 @@ TEST(ClientFacts, HaveAnAddressWithAPortToo) {
   origin.peer.address = IpAddress::v4(10, 2, 2, 2);
   for (auto [said, address] : {std::pair("203.0.113.5:50123", "203.0.113.5"),
                                {"[2001:db8::7]:443", "2001:db8::7"},
+                               {"[::ffff:203.0.113.5]:443", "203.0.113.5"},
+                               {"[203.0.113.5]", "10.2.2.2"},
                                {"2001:db8::7", "2001:db8::7"},
                                {"[2001:db8::7]", "2001:db8::7"}}) {
     http::RequestHead request;

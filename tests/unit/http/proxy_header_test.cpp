@@ -33,6 +33,7 @@ TEST(ProxyHeader, BothVersionsNameTheClient) {
   EXPECT_EQ(told(binary(0x21, 0x11, kFour) + "GET /"), "28" + ends);
   EXPECT_EQ(told(binary(0x21, 0x11, kFour + "\x04\x00\x02xx"s)), "33" + ends);  // with something more
   EXPECT_EQ(told("PROXY TCP6 2001:db8::1 ::1 1 65535\r\n"), "36 [2001:db8::1]:1 [::1]:65535");
+  EXPECT_EQ(told("PROXY TCP6 ::ffff:192.0.2.1 ::ffff:192.0.2.2 56324 443\r\n"), "56" + ends);
   std::string six(36, '\0');
   six[0] = 0x20;
   six[1] = 0x01;
@@ -60,6 +61,7 @@ TEST(ProxyHeader, AnythingElseIsRefused) {
   for (const std::string& bad :
        {"GET / HTTP/1.1\r\n"s, "PROXY TCP4 192.0.2.1 192.0.2.2 56324\r\n"s, "PROXY TCP4 ::1 ::1 1 1\r\n"s,
         "PROXY TCP4 192.0.2.1 192.0.2.2 1 65536\r\n"s, "PROXY  TCP4 192.0.2.1 192.0.2.2 1 1\r\n"s,
+        "PROXY TCP4 ::ffff:192.0.2.1 192.0.2.2 1 1\r\n"s, "PROXY TCP6 192.0.2.1 192.0.2.2 1 1\r\n"s,
         "PROXY UDP4 192.0.2.1 192.0.2.2 1 1\r\n"s, "PROXY " + std::string(200, 'x'),
         binary(0x31, 0x11, kFour), binary(0x22, 0x11, kFour), binary(0x21, 0x11, "short"),
         binary(0x21, 0x11, std::string(5000, 'x'))})
