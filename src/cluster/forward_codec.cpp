@@ -3,18 +3,19 @@
 #include <algorithm>
 
 #include "base/codec.h"
+#include "http/authority.h"
 #include "http/chars.h"
+#include "http/trailers.h"
 
 namespace kith::cluster {
 namespace {
 
 constexpr size_t kMaxText = 64 << 10;
 
-bool is_field_value(std::string_view text) {
-  return std::none_of(text.begin(), text.end(), [](char c) {
-    auto byte = static_cast<uint8_t>(c);
-    return (byte < 0x20 && byte != '\t') || byte == 0x7f;
-  });
+// As the HTTP server gives it: canonical, or none at all.
+bool is_host(std::string_view text) {
+  const auto authority = http::parse_authority(text);
+  return authority ? authority->text() == text : text.empty();
 }
 
 Error malformed(const char* what) {
@@ -46,7 +47,7 @@ bool get_framing(Reader& in, bool& chunked, std::optional<uint64_t>& length) {
   uint8_t kind = in.u8();
   chunked = kind == static_cast<uint8_t>(Framing::chunked);
   if (kind == static_cast<uint8_t>(Framing::length)) length = in.varint();
-  return kind <= static_cast<uint8_t>(Framing::chunked);
+  return kind <= static_cast<uint8_t>(Framing::chunked) && length.value_or(0) <= INT64_MAX;
 }
 
 void put_headers(Writer& out, const http::Headers& headers) {
@@ -63,7 +64,7 @@ bool get_headers(Reader& in, http::Headers& headers) {
   for (uint64_t i = 0; i < count && in.ok(); ++i) {
     std::string name = in.string(kMaxText);
     std::string value = in.string(kMaxText);
-    if (!http::chars::is_token(name) || !is_field_value(value)) return false;
+    if (!http::chars::is_token(name) || !http::chars::all_value(value)) return false;
     headers.add(std::move(name), std::move(value));
   }
   return in.ok();
@@ -103,11 +104,12 @@ Result<ForwardedRequest> decode_request(ByteView payload) {
   out.head.expects_continue = in.u8() != 0;
   if (!get_framing(in, out.head.chunked, out.head.content_length)) return malformed("bad framing");
   if (!get_headers(in, out.head.headers) || !in.done()) return malformed("bad headers");
-  if (!http::chars::is_token(out.head.method) || out.head.minor_version > 1 ||
-      !is_field_value(out.head.host) || !is_field_value(out.head.upgrade) ||
-      !is_field_value(out.origin.tls_subject))
+  if (!http::chars::is_token(out.head.method) || out.head.minor_version > 1 || !is_host(out.head.host) ||
+      (!out.head.upgrade.empty() && !http::chars::is_token(out.head.upgrade)) ||
+      !http::chars::all_value(out.origin.tls_subject))
     return malformed("bad request line");
   KITH_TRY(out.head.target, http::parse_target(target, http::AmbiguousPaths::taken));
+  if (out.head.target.text() != target) return malformed("the target is not canonical");
   return out;
 }
 
@@ -128,7 +130,8 @@ Result<http::ResponseHead> decode_response(ByteView payload) {
   bool chunked = false;
   if (!get_framing(in, chunked, head.content_length)) return malformed("bad framing");
   if (!get_headers(in, head.headers) || !in.done()) return malformed("bad headers");
-  if (head.status < 100 || head.status > 599 || !is_field_value(head.reason)) return malformed("bad status");
+  if (head.status < 100 || head.status > 599 || !http::chars::all_value(head.reason))
+    return malformed("bad status");
   return head;
 }
 
@@ -141,7 +144,10 @@ void encode_trailers(Bytes& out, const http::Headers& trailers) {
 http::Headers decode_trailers(ByteView payload) {
   Reader in(payload);
   http::Headers trailers;
-  if (payload.empty() || payload.size() > kMaxForwardHead || !get_headers(in, trailers)) return {};
+  if (payload.empty() || payload.size() > kMaxForwardHead || !get_headers(in, trailers) || !in.done())
+    return {};
+  const auto is_late = [](const http::Header& field) { return http::may_come_late(field.name); };
+  if (!std::all_of(trailers.begin(), trailers.end(), is_late)) return {};
   return trailers;
 }
 

@@ -47,7 +47,8 @@ TEST(ForwardCodec, TheLargestHeadThatTheServerMayBeConfiguredToTakeCanBeForwarde
   sent.origin.tls_subject = std::string(1000, 's');
   sent.head.headers = {};
   for (size_t i = 0; i < http::kMaxHeaders; ++i)
-    sent.head.headers.add("X-" + std::to_string(i), std::string(http::kMaxHeadBytes / http::kMaxHeaders, 'x'));
+    sent.head.headers.add("X-" + std::to_string(i),
+                          std::string(http::kMaxHeadBytes / http::kMaxHeaders, 'x'));
   Bytes bytes;
   encode_request(bytes, sent.origin, sent.head);
   EXPECT_LE(bytes.size(), kMaxForwardHead);
@@ -83,13 +84,35 @@ TEST(ForwardCodec, APeerCannotSmuggleWhatTheServerWouldHaveRefused) {
   EXPECT_TRUE(refused([](auto& r) { r.head.target.path = "/../etc"; }));
   EXPECT_TRUE(refused([](auto& r) { r.head.host = std::string("a\0b", 3); }));
   EXPECT_TRUE(refused([](auto& r) { r.head.minor_version = 7; }));
+  EXPECT_TRUE(refused([](auto& r) { r.head.target.path = "//a"; }));
+  EXPECT_TRUE(refused([](auto& r) { r.head.host = "app.example.test:1@evil.test"; }));
+  EXPECT_TRUE(refused([](auto& r) { r.head.host = "App.example.test"; }));
+  EXPECT_TRUE(refused([](auto& r) { r.head.upgrade = "websocket, h2c"; }));
+  EXPECT_TRUE(refused([](auto& r) { r.head.content_length = uint64_t{1} << 63; }));
+  EXPECT_FALSE(refused([](auto& r) { r.head.host = "[2001:db8::1]:8443"; }));
+  EXPECT_FALSE(refused([](auto& r) { r.head.host = ""; }));  // HTTP/1.0
+}
+
+TEST(ForwardCodec, TrailersBringNothingThatMayNotComeLate) {
+  auto arrived = [](std::string_view name, std::string_view surplus = "") {
+    http::Headers trailers;
+    trailers.add(name, "a=b");
+    Bytes bytes;
+    encode_trailers(bytes, trailers);
+    append(bytes, as_bytes(surplus));
+    return decode_trailers(bytes).size();
+  };
+  EXPECT_EQ(arrived("Digest"), 1u);
+  EXPECT_EQ(arrived("Digest", "x"), 0u);
+  EXPECT_EQ(arrived("Set-Cookie"), 0u);
 }
 
 TEST(ForwardCodec, CutOrChangedBytesAreRefusedOrReadAsSomethingValidNeverMore) {
   ForwardedRequest request = sample();
   Bytes whole;
   encode_request(whole, request.origin, request.head);
-  for (size_t size = 0; size < whole.size(); ++size) EXPECT_FALSE(decode_request(ByteView(whole).first(size)));
+  for (size_t size = 0; size < whole.size(); ++size)
+    EXPECT_FALSE(decode_request(ByteView(whole).first(size)));
   std::mt19937 random(1);
   for (int i = 0; i < 20000; ++i) {
     Bytes changed = whole;
