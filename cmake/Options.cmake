@@ -28,7 +28,8 @@ add_library(kith_flags INTERFACE)
 target_compile_options(kith_flags INTERFACE -Wall -Wextra -Wshadow -Wnon-virtual-dtor
   -Wno-missing-field-initializers)
 if(KITH_WERROR)
-  target_compile_options(kith_flags INTERFACE -Werror)
+  # At -Og, g++ 12 takes each std::stop_source for uninitialized. A release build still warns of the rest.
+  target_compile_options(kith_flags INTERFACE -Werror -Wno-maybe-uninitialized)
 endif()
 
 if(KITH_SANITIZE)
