@@ -1,5 +1,5 @@
-// Heads that another member forwards: the first byte chooses request or response. What is accepted is
-// accepted again when it is passed on, and does not change any more.
+// Heads that another member forwards: the first byte chooses request, response or trailers. What is accepted
+// is accepted again when it is passed on, and does not change any more.
 #include "cluster/forward_codec.h"
 
 using namespace kith;
@@ -19,12 +19,18 @@ Bytes response(ByteView payload) {
   return out;
 }
 
+Bytes trailers(ByteView payload) {
+  Bytes out;
+  if (const http::Headers got = decode_trailers(payload); !got.empty()) encode_trailers(out, got);
+  return out;
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size == 0) return 0;
   ByteView payload(data + 1, size - 1);
-  auto pass_on = data[0] % 2 == 0 ? request : response;
+  auto pass_on = data[0] == 't' ? trailers : data[0] % 2 == 0 ? request : response;
   Bytes once = pass_on(payload);
   if (once.empty()) return 0;
   KITH_CHECK(once.size() <= kMaxForwardHead);

@@ -2,7 +2,6 @@
 // trailers. What is taken means the same in HTTP/1.1.
 #include "base/bytes.h"
 #include "base/text.h"
-#include "http/hop_headers.h"
 #include "http/http2_head.h"
 #include "rewritten.h"
 
@@ -16,13 +15,15 @@ using Fields = std::vector<std::pair<std::string_view, std::string_view>>;
 // nghttp2 takes none in capitals, none of a connection, and each pseudo-header field once (RFC 9113
 // section 8.2).
 Fields fields_of(std::string_view text) {
+  constexpr std::string_view kOfConnection[] = {"connection", "keep-alive", "proxy-connection",
+                                                "transfer-encoding", "upgrade"};
   Fields fields;
   for (std::string_view line : split(text, '\n')) {
     const size_t equals = std::min(line.find('='), line.size());
     const std::string_view name = line.substr(0, equals);
     const bool is_there =
         std::any_of(fields.begin(), fields.end(), [&](auto& one) { return one.first == name; });
-    if (name.empty() || name != lower(name) || hop_headers().contains(name)) continue;
+    if (name.empty() || name != lower(name) || std::ranges::count(kOfConnection, name) > 0) continue;
     if (name.starts_with(':') && is_there) continue;
     fields.emplace_back(name, line.substr(std::min(equals + 1, line.size())));
   }
