@@ -27,7 +27,7 @@ add_library(fuzz_world OBJECT ${CMAKE_SOURCE_DIR}/tests/unit/http/fake_world.cpp
 target_include_directories(fuzz_world PUBLIC ${CMAKE_SOURCE_DIR}/tests/unit/http)
 target_link_libraries(fuzz_world PRIVATE kith_http kith_flags)
 target_compile_options(fuzz_world PRIVATE $<$<BOOL:${KITH_FUZZ}>:-fno-sanitize=fuzzer-no-link>)
-foreach(target http2_server http2_client)
+foreach(target http1_server http1_client http2_server http2_client)
   kith_fuzzer(${target} ROOMS http)
   target_link_libraries(fuzz_${target} PRIVATE fuzz_world)
 endforeach()

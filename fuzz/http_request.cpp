@@ -1,34 +1,10 @@
 // Bytes of a client into the request parser and body decoder: split anywhere they mean the same, and
 // what is accepted survives being written again (so nothing hides between us and an upstream).
-#include <algorithm>
-
-#include "http/body_codec.h"
+#include "bodies.h"
 #include "rewritten.h"
-
-namespace {
 
 using namespace kith;
 using namespace kith::http;
-
-// Consumes a body; returns what is left behind it, or nothing when it is refused or not whole.
-std::string_view skip_body(BodyDecoder decoder, std::string_view text, size_t step) {
-  while (!decoder.done()) {
-    if (text.empty()) return {};
-    std::string_view piece = text.substr(0, step);
-    size_t used = std::min<uint64_t>(decoder.due(), piece.size());
-    if (used > 0) {
-      decoder.advance(used);
-    } else {
-      auto parsed = decoder.parse(as_bytes(piece));
-      if (!parsed) return {};
-      used = *parsed;
-    }
-    text.remove_prefix(used);
-  }
-  return text;
-}
-
-}  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size < 1) return 0;
@@ -51,11 +27,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     if (state == HeadState::incomplete) return 0;
     KITH_CHECK(whole.size() == split.size() && whole.size() <= text.size());
     text.remove_prefix(whole.size());
-    RequestHead head = whole.head();
+    const RequestHead& head = whole.head();
     check_rewritten(head);
-    BodyDecoder body(request_framing(head), head.content_length.value_or(0));
-    std::string_view rest = skip_body(body, text, text.size());
-    KITH_CHECK(rest == skip_body(body, text, step));
+    std::string_view rest = skip_body(head, text, text.size());
+    KITH_CHECK(rest == skip_body(head, text, step));
     text = rest;
   }
   return 0;
