@@ -55,7 +55,18 @@ kith_fuzzer(trace_context ROOMS gateway)
 kith_fuzzer(form ROOMS gateway)
 kith_fuzzer(location ROOMS gateway)
 
-if(KITH_FUZZ)
-  add_executable(fuzz_canary canary/main.cpp)
-  target_link_libraries(fuzz_canary PRIVATE kith_base kith_flags -fsanitize=fuzzer)
+if(NOT KITH_FUZZ)
+  return()
 endif()
+
+# What runs a target. Without sanitizers (--light) the search for leaks is ours, and static libraries save a tenth.
+add_library(fuzz_engine INTERFACE)
+target_link_options(fuzz_engine INTERFACE -fsanitize=fuzzer)
+if(NOT KITH_SANITIZE)
+  target_sources(fuzz_engine INTERFACE light/leaks.cpp)
+  target_link_options(fuzz_engine INTERFACE LINKER:--wrap=LLVMFuzzerTestOneInput)
+  target_link_libraries(fuzz_engine INTERFACE -l:libjemalloc_pic.a -l:libnghttp2.a)
+endif()
+
+add_executable(fuzz_canary canary/main.cpp)
+target_link_libraries(fuzz_canary PRIVATE kith_base kith_flags fuzz_engine)

@@ -1,5 +1,5 @@
-// Makes the mistake that its input names. ./dev fuzz begins with this: a sanitizer that is blind, for an
-// option of its own or for memory that we recycle, says as little as one that has found nothing.
+// Makes the mistake that its input names. ./dev fuzz begins with this: a build that is blind, for an option
+// of its sanitizer or for memory that we recycle, says as little as one that has found nothing.
 #include <cstdint>
 #include <string_view>
 

@@ -23,7 +23,7 @@ build_fuzzer() {
   build_preset "$preset" "fuzz_$target" fuzz_canary
   for mistake in "$@"; do
     sees "$preset" "$mistake" ||
-      die "the sanitizer does not see a $mistake that was made on purpose: look at ASAN_OPTIONS and LSAN_OPTIONS"
+      die "the build $preset does not see a $mistake that was made on purpose: look at ASAN_OPTIONS and LSAN_OPTIONS"
   done
 }
 
