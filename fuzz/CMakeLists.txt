@@ -54,6 +54,8 @@ kith_fuzzer(client_address ROOMS gateway)
 kith_fuzzer(trace_context ROOMS gateway)
 kith_fuzzer(form ROOMS gateway)
 kith_fuzzer(location ROOMS gateway)
+kith_fuzzer(login_cookie ROOMS gateway)
+kith_fuzzer(accept ROOMS gateway)
 
 if(NOT KITH_FUZZ)
   return()
