@@ -61,11 +61,13 @@ if(NOT KITH_FUZZ)
   return()
 endif()
 
-# What runs a target. Without sanitizers (--light) the search for leaks is ours, and static libraries save a tenth.
+# What runs a target. Without sanitizers (--light) a part of that is ours, and static libraries save a tenth.
 add_library(fuzz_engine INTERFACE)
 target_link_options(fuzz_engine INTERFACE -fsanitize=fuzzer)
 if(NOT KITH_SANITIZE)
-  target_sources(fuzz_engine INTERFACE light/leaks.cpp)
+  target_sources(fuzz_engine INTERFACE light/run.cpp)
+  set_source_files_properties(light/run.cpp PROPERTIES
+    COMPILE_OPTIONS "-march=native;-fno-sanitize-coverage=inline-8bit-counters,pc-table")
   target_link_options(fuzz_engine INTERFACE LINKER:--wrap=LLVMFuzzerTestOneInput)
   target_link_libraries(fuzz_engine INTERFACE -l:libjemalloc_pic.a -l:libnghttp2.a)
 endif()
