@@ -64,6 +64,8 @@ OIDCScope "openid profile email"
 OIDCCacheType redis
 OIDCRedisCacheServer 127.0.0.1:{redis}
 OIDCSessionType server-cache
+# Its turn comes last, and by default its user would be logged out after five minutes without a request.
+OIDCSessionInactivityTimeout 3600
 OIDCPassIDTokenAs claims
 <Location />
   AuthType openid-connect
