@@ -1,6 +1,4 @@
 // A client wants a page exactly when its Accept names text/html itself (RFC 9110 section 12.5.1).
-#include <algorithm>
-
 #include "base/check.h"
 #include "base/text.h"
 #include "gateway/answers.h"
