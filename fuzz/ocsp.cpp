@@ -75,7 +75,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     at = std::copy(authority.key_hash.begin(), authority.key_hash.end(), at);
   }
 
-  const auto staple = authority.staple();
+  static auto staple = authority.staple();  // which takes far longer than to refuse an answer
   KITH_CHECK(!staple->take(answer));
   const Bytes genuine = sign(answer, authority);
   const auto standing = staple->take(genuine);
@@ -83,5 +83,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (standing) KITH_CHECK(staple->valid_for() > WallTime::duration::zero() && !staple->take(answer));
   const auto shown = staple->shown();
   KITH_CHECK(good ? shown && *shown == genuine : !shown);
+  if (standing) staple = authority.staple();  // only what it believes stays with it
   return 0;
 }
