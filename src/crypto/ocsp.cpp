@@ -22,10 +22,9 @@ constexpr WallTime::duration kWithoutEnd = 1h;
 
 Error refused(std::string message) { return Error(Code::protocol, std::move(message), Side::upstream); }
 
-template <class T>
-Bytes to_der(int (*encode)(const T*, unsigned char**), const T* object) {
+Bytes to_der(const OCSP_REQUEST* request) {
   unsigned char* made = nullptr;
-  const int size = encode(object, &made);
+  const int size = i2d_OCSP_REQUEST(request, &made);
   KITH_CHECK(size > 0);
   Bytes bytes(made, made + size);
   OPENSSL_free(made);
@@ -33,13 +32,12 @@ Bytes to_der(int (*encode)(const T*, unsigned char**), const T* object) {
 }
 
 // Null when it is malformed, or more follows.
-template <auto Free, class T>
-Owned<T, Free> from_der(T* (*decode)(T**, const unsigned char**, long), ByteView der) {
+Response from_der(ByteView der) {
   const unsigned char* at = der.data();
-  Owned<T, Free> object(decode(nullptr, &at, static_cast<long>(der.size())));
+  Response response(d2i_OCSP_RESPONSE(nullptr, &at, static_cast<long>(der.size())));
   ERR_clear_error();
-  if (at != der.data() + der.size()) object.reset();
-  return object;
+  if (at != der.data() + der.size()) response.reset();
+  return response;
 }
 
 std::string responder_of(X509* certificate) {
@@ -53,11 +51,11 @@ std::string responder_of(X509* certificate) {
 }
 
 // By its name and by its signature, since authorities keep their names when they change their keys.
-X509* find_issuer(const std::vector<Certificate>& among, X509* certificate) {
+Certificate find_issuer(const std::vector<Certificate>& among, X509* certificate) {
   for (const Certificate& one : among) {
     if (X509_check_issued(one.get(), certificate) == X509_V_OK &&
-        X509_verify(certificate, X509_get0_pubkey(one.get())) == 1)
-      return one.get();
+        X509_verify(certificate, X509_get0_pubkey(one.get())) == 1 && X509_up_ref(one.get()) == 1)
+      return Certificate(one.get());
   }
   ERR_clear_error();
   return nullptr;
@@ -102,6 +100,17 @@ Result<Reading> read(OCSP_BASICRESP* answer, OCSP_CERTID* id) {
 
 }  // namespace
 
+struct OcspStaple::Expected {
+  Certificate issuer;
+  Request request;
+};
+
+OcspStaple::OcspStaple(std::string responder, Expected expected, Now now)
+    : responder_(std::move(responder)),
+      question_(to_der(expected.request.get())),
+      expected_(std::make_shared<Expected>(std::move(expected))),
+      now_(std::move(now)) {}
+
 Result<std::shared_ptr<OcspStaple>> OcspStaple::make(const TlsProfile& profile, Now now) {
   KITH_TRY(std::vector<Certificate> known, read_certificates(profile.certificate_pem, "certificate file"));
   X509* certificate = known.front().get();
@@ -112,22 +121,21 @@ Result<std::shared_ptr<OcspStaple>> OcspStaple::make(const TlsProfile& profile, 
     KITH_TRY(std::vector<Certificate> more, read_certificates(profile.ca_pem, "authorities file"));
     std::move(more.begin(), more.end(), std::back_inserter(known));
   }
-  X509* issuer = find_issuer(known, certificate);
-  if (issuer == nullptr)
+  Certificate issuer = find_issuer(known, certificate);
+  if (!issuer)
     return Error(Code::not_found, "the certificate's issuer is neither in certFile nor in caFile",
                  Side::config);
-  const Request request(OCSP_REQUEST_new());
+  Request request(OCSP_REQUEST_new());
   // Responders with prepared answers know certificates by SHA-1 (RFC 5019 section 2.1.1), which protects
   // nothing.
-  OCSP_CERTID* id = OCSP_cert_to_id(EVP_sha1(), certificate, issuer);
+  OCSP_CERTID* id = OCSP_cert_to_id(EVP_sha1(), certificate, issuer.get());
   KITH_CHECK(request && id != nullptr && OCSP_request_add0_id(request.get(), id) != nullptr);
-  return std::shared_ptr<OcspStaple>(new OcspStaple(std::move(responder),
-                                                    to_der(i2d_OCSP_REQUEST, request.get()),
-                                                    to_der(i2d_X509, issuer), std::move(now)));
+  return std::shared_ptr<OcspStaple>(
+      new OcspStaple(std::move(responder), {std::move(issuer), std::move(request)}, std::move(now)));
 }
 
 Result<OcspStaple::Standing> OcspStaple::take(ByteView answer) {
-  const Response response = from_der<OCSP_RESPONSE_free>(d2i_OCSP_RESPONSE, answer);
+  const Response response = from_der(answer);
   if (!response) return refused("it is no OCSP answer");
   const int status = OCSP_response_status(response.get());
   if (status != OCSP_RESPONSE_STATUS_SUCCESSFUL)
@@ -137,8 +145,7 @@ Result<OcspStaple::Standing> OcspStaple::take(ByteView answer) {
   if (!basic) return refused("it is no OCSP answer of the basic type");
 
   const WallTime now = now_();
-  const Certificate issuer = from_der<X509_free>(d2i_X509, issuer_);
-  const Request request = from_der<OCSP_REQUEST_free>(d2i_OCSP_REQUEST, question_);
+  const auto& [issuer, request] = *expected_;
   KITH_TRY_VOID(check_signature(basic.get(), issuer.get(), now));
   KITH_TRY(const Reading reading,
            read(basic.get(), OCSP_onereq_get0_id(OCSP_request_onereq_get0(request.get(), 0))));

@@ -40,15 +40,12 @@ class OcspStaple {
   std::shared_ptr<const Bytes> shown() const;
 
  private:
-  OcspStaple(std::string responder, Bytes question, Bytes issuer, Now now)
-      : responder_(std::move(responder)),
-        question_(std::move(question)),
-        issuer_(std::move(issuer)),
-        now_(std::move(now)) {}
+  struct Expected;  // of an answer: who has signed it, and what it is about
+  OcspStaple(std::string responder, Expected expected, Now now);
 
   const std::string responder_;
   const Bytes question_;
-  const Bytes issuer_;  // DER
+  const std::shared_ptr<const Expected> expected_;
   const Now now_;
 
   mutable std::mutex mutex_;
