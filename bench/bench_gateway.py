@@ -6,30 +6,39 @@ claims, and a line in the access log. NGINX and HAProxy pass on what comes and w
 better of the two. The reply is 1 KiB, with 64 connections that are kept, unless the row says otherwise; medians of the
 rounds. CPU is the scheduler's account of all threads of a proxy.
 
-tls: TLS 1.3 in front, ECDSA P-256. handshake: a connection with a full handshake for each request, nothing resumed.
+tls: TLS 1.3 in front, ECDSA P-256, counted once the connections are made. handshake: one connection after the other,
+each with a full handshake (X25519) and a request; kith gives a ticket, which the client does not use.
 p99: of all requests sent at a fixed rate, which is 70 % of the most that the slower of kith and the peer manages; wrk
 finds that, h2load sends. idle connection: what a proxy has grown by 2,000 connections over which one request went.
 apache: mod_auth_openidc with its sessions in Redis does the same job as kith, for the same user of the same provider;
 the CPU of both servers counts.
 """
+import concurrent.futures
+import http.client
+import os
 import re
 import resource
 import socket
 import ssl
 import statistics
+import time
 
 from gateway_proxies import LOAD_CORE, Stage
 from harness.process import Failure, run_tool
 
 CONNECTIONS, IDLE = 64, 2000
 
+TLS_CLIENT = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+TLS_CLIENT.check_hostname, TLS_CLIENT.verify_mode = False, ssl.CERT_NONE
+TLS_CLIENT.set_ecdh_curve("X25519")  # a slower curve would hide all that the three do differently
+
 
 class Load:
     """What wrk saw, and what the proxy took for it."""
 
-    def __init__(self, proxy, seconds, connections=CONNECTIONS, path="/page", tls=False, keep=True):
+    def __init__(self, proxy, seconds, connections=CONNECTIONS, path="/page", tls=False):
         command = ["taskset", "-c", LOAD_CORE, "wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--latency"]
-        for header in proxy.headers() + ([] if keep else ["Connection: close"]):
+        for header in proxy.headers():
             command += ["-H", header]
         before = proxy.cpu_seconds()
         told = run_tool(command + [proxy.url(path, tls)], timeout=seconds + 60)
@@ -56,21 +65,44 @@ def p99_us(bench, proxy, rate, seconds):
     return times[len(times) * 99 // 100]
 
 
+def tls_cpu_us(stage, proxy, seconds):
+    """For a request, from the middle of a load: with a slow curve its handshakes take a third of a turn."""
+    with concurrent.futures.ThreadPoolExecutor() as beside:
+        load = beside.submit(Load, proxy, seconds + 2, tls=True)
+        time.sleep(1.5)
+        cpu, answered = proxy.cpu_seconds(), stage.answered()
+        time.sleep(seconds)
+        cpu, answered = proxy.cpu_seconds() - cpu, stage.answered() - answered
+        load.result()
+    return 1e6 * cpu / answered
+
+
+def new_tls_connection(proxy):
+    """After a full handshake and one request. Not by wrk, which resumes wherever it was given a ticket."""
+    connection = TLS_CLIENT.wrap_socket(socket.create_connection(("127.0.0.1", proxy.tls), 10))
+    connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    connection.sendall("\r\n".join(["GET /page HTTP/1.1", "Host: localhost", *proxy.headers(), "", ""]).encode())
+    answer = http.client.HTTPResponse(connection)
+    answer.begin()
+    if (answer.status, len(answer.read())) != (200, 1024):
+        raise Failure(f"{proxy.name} answered {answer.status} with TLS")
+    return connection
+
+
+def handshake_cpu_us(proxy, seconds):
+    before, end, made = proxy.cpu_seconds(), time.monotonic() + seconds, 0
+    while time.monotonic() < end:
+        new_tls_connection(proxy).close()
+        made += 1
+    return 1e6 * (proxy.cpu_seconds() - before) / made
+
+
 def idle_bytes(proxy):
     """What one more TLS connection that waits costs the proxy."""
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    request = "".join(f"{line}\r\n" for line in ["GET /page HTTP/1.1", "Host: localhost", *proxy.headers(), ""]).encode()
     connections = []
 
     def more(count):
-        for _ in range(count):
-            connection = context.wrap_socket(socket.create_connection(("127.0.0.1", proxy.tls), 10))
-            connections.append(connection)
-            connection.sendall(request)
-            answer = b""
-            while b"\r\n\r\n" not in answer or len(answer.partition(b"\r\n\r\n")[2]) < 1024:
-                answer += connection.recv(65536)
+        connections.extend(new_tls_connection(proxy) for _ in range(count))
         return proxy.resident_bytes()
     try:
         before = more(100)
@@ -86,6 +118,7 @@ def measure(bench):
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))  # those we start have it from us
     most = min(10000, files // 2 - 500)
     stage = Stage(bench, most)
+    os.sched_setaffinity(0, {LOAD_CORE})  # a part of the load is made here
     proxies = stage.kith, stage.nginx, stage.haproxy
     rows = []
 
@@ -109,8 +142,8 @@ def measure(bench):
         Load(proxy, 1)
     plain = in_turns(lambda proxy: Load(proxy, seconds))
     row("cpu_us_per_request_plain", "µs", {who: [one.cpu_us for one in loads] for who, loads in plain.items()}, 0.8)
-    row("cpu_us_per_request_tls", "µs", in_turns(lambda proxy: Load(proxy, seconds, tls=True).cpu_us), 0.85)
-    row("cpu_us_per_tls_handshake", "µs", in_turns(lambda proxy: Load(proxy, seconds, tls=True, keep=False).cpu_us), 1.0)
+    row("cpu_us_per_request_tls", "µs", in_turns(lambda proxy: tls_cpu_us(stage, proxy, seconds)), 0.85)
+    row("cpu_us_per_tls_handshake", "µs", in_turns(lambda proxy: handshake_cpu_us(proxy, seconds)), 1.0)
     row("cpu_us_per_request_64k", "µs", in_turns(lambda proxy: Load(proxy, seconds, path="/big").cpu_us), 1.0)
     rate = 0.7 * min(statistics.median(one.rate for one in loads) for loads in plain.values())
     row("p99_us_at_70_percent", "µs", in_turns(lambda proxy: p99_us(bench, proxy, rate, seconds)), 1.0)

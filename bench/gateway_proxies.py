@@ -19,7 +19,7 @@ KEEP = "keepalive_requests 100000000; keepalive_timeout 600s;"
 
 ORIGIN = """\
   server {{ listen 127.0.0.1:{port} backlog=16384; root {dir}/www; sendfile on; open_file_cache max=10 inactive=600s;
-    location / {{ return 200 "{kib}"; }} location = /big {{ }} }}"""
+    location / {{ return 200 "{kib}"; }} location = /big {{ }} location = /counts {{ stub_status; }} }}"""
 
 PEER = """\
   upstream origin {{ server 127.0.0.1:{origin}; keepalive 256; keepalive_requests 100000000; }}
@@ -126,6 +126,11 @@ class Stage:
         apache, kith = self.run.ports.next(), self.run.ports.next()
         self._start_idp({"apache": apache, "kith": kith})
         self.kith, self.apache = self._start_kith(kith), self._start_apache(apache)
+
+    def answered(self):
+        """How many requests the origin has had."""
+        counts = Browser(f"http://localhost:{self.origin_port}").get("/counts").text
+        return int(counts.splitlines()[2].split()[2])
 
     def _process(self, name, argv, core=PROXY_CORE, **options):
         return self.run.process(name, ["taskset", "-c", core, *argv], **options).start()
