@@ -2,6 +2,7 @@
 HTTP/2 to a server behind."""
 import contextlib
 import http.client
+import pathlib
 import socket
 import ssl
 import time
@@ -60,6 +61,19 @@ class Tls(ProcessTest):
             self.assertEqual(self.ask(connection, "x.b.test"), 200)
         with self.assertRaisesRegex(ssl.SSLError, "(?i)unrecognized.name"):
             self.connect(node, trusting, "c.test")
+
+    def test_certificate_and_key_come_from_secrets_and_are_renewed_there(self):
+        def secrets(name):
+            return {key: pathlib.Path(file).read_text() for key, file in certificate(self.run_, name, "a.test").items()}
+
+        def customize(config, _):
+            config["tls"] = {"front": {"certFile": "<certFile>", "keyFile": "<keyFile>"}}
+            config["http"]["tls"] = "front"
+        cluster = self.listening(self.make_cluster(names=("a",), customize=customize, secrets=secrets("old")))
+        self.assertTrue(self.is_served(cluster.a, self.trusting("old"), "a.test"))
+        cluster.a.set_secrets({**cluster.secrets, **secrets("new")})
+        wait_until(lambda: self.is_served(cluster.a, self.trusting("new"), "a.test"), 20, cluster.a.process.tail)
+        self.assertFalse(self.is_served(cluster.a, self.trusting("old"), "a.test"))
 
     def is_served(self, node, context, name):
         try:
