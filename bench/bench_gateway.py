@@ -19,17 +19,16 @@ import os
 import re
 import resource
 import socket
-import ssl
 import statistics
 import time
 
 from gateway_proxies import LOAD_CORE, Stage
+from harness import front
 from harness.process import Failure, run_tool
 
 CONNECTIONS, IDLE = 64, 2000
 
-TLS_CLIENT = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-TLS_CLIENT.check_hostname, TLS_CLIENT.verify_mode = False, ssl.CERT_NONE
+TLS_CLIENT = front.context()
 TLS_CLIENT.set_ecdh_curve("X25519")  # a slower curve would hide all that the three do differently
 
 
