@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "fake_world.h"
-#include "http/client.h"
+#include "http/client/client.h"
 #include "rewritten.h"
 
 namespace kith::http::test {

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "http/body_codec.h"
-#include "http/codec.h"
+#include "http/http1/body_codec.h"
+#include "http/http1/codec.h"
 
 namespace kith::http {
 

@@ -3,7 +3,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "browser.h"
-#include "gateway/return_target.h"
+#include "gateway/login/return_target.h"
 #include "http/chars.h"
 #include "http/message.h"
 

@@ -1,6 +1,6 @@
 // Heads that another member forwards: the first byte chooses request, response or trailers. What is accepted
 // is accepted again when it is passed on, and does not change any more.
-#include "cluster/forward_codec.h"
+#include "cluster/forward/forward_codec.h"
 
 using namespace kith;
 using namespace kith::cluster;

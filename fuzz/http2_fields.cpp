@@ -2,7 +2,7 @@
 // trailers. What is taken means the same in HTTP/1.1.
 #include "base/bytes.h"
 #include "base/text.h"
-#include "http/http2_head.h"
+#include "http/http2/http2_head.h"
 #include "rewritten.h"
 
 namespace {

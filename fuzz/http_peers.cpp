@@ -7,7 +7,7 @@
 #include <boost/beast/http.hpp>
 #include <optional>
 
-#include "http/body_codec.h"
+#include "http/http1/body_codec.h"
 
 namespace {
 

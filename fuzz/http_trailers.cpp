@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "http/body_codec.h"
+#include "http/http1/body_codec.h"
 #include "http/trailers.h"
 
 using namespace kith;

@@ -3,7 +3,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "browser.h"
-#include "gateway/paths.h"
+#include "gateway/upstream/paths.h"
 #include "http/chars.h"
 
 using namespace kith;

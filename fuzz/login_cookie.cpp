@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "gateway/transaction.h"
+#include "gateway/login/transaction.h"
 
 namespace {
 

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "gateway/headers.h"
+#include "gateway/upstream/headers.h"
 
 namespace {
 

@@ -2,7 +2,7 @@
 // around the whole expression changes nothing.
 #include "base/bytes.h"
 #include "base/check.h"
-#include "gateway/pattern.h"
+#include "gateway/policy/pattern.h"
 
 using namespace kith;
 using namespace kith::gateway;

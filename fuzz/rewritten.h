@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "http/codec.h"
+#include "http/http1/codec.h"
 
 namespace kith::http {
 

@@ -1,6 +1,6 @@
 // The body of a session record, as it comes from another member. What is read can be written again, and
 // reads the same.
-#include "gateway/session_body.h"
+#include "gateway/session/session_body.h"
 
 #include "base/check.h"
 

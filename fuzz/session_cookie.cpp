@@ -1,6 +1,6 @@
 // The session cookie as any client may send it. One text for one cookie: what is taken as genuine is, byte
 // for byte, what we would have written, so no change of any byte goes unnoticed.
-#include "gateway/position_token.h"
+#include "gateway/session/position_token.h"
 
 using namespace kith;
 using namespace kith::gateway;

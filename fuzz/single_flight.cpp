@@ -2,7 +2,7 @@
 // which. What is understood comes back as it was.
 #include <cstdlib>
 
-#include "cluster/single_flight.h"
+#include "cluster/services/single_flight.h"
 
 using namespace kith;
 using namespace kith::cluster;

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "base/text.h"
-#include "http/server.h"
+#include "http/server/server.h"
 #include "page.h"
 #include "platform/runtime.h"
 #include "runtime/scope.h"

@@ -9,7 +9,7 @@
 #include "cache/config.h"
 #include "cache/redis_cache.h"
 #include "cache/redis_sessions.h"
-#include "cluster/replicated_cache.h"
+#include "cluster/services/replicated_cache.h"
 
 namespace kith::app {
 

@@ -9,9 +9,9 @@
 #include "base/text.h"
 #include "crypto/ocsp.h"
 #include "crypto/tls.h"
-#include "gateway/headers.h"
 #include "gateway/router.h"
-#include "gateway/servers.h"
+#include "gateway/upstream/headers.h"
+#include "gateway/upstream/servers.h"
 #include "identity/connectors.h"
 
 namespace kith::app {

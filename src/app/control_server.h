@@ -10,7 +10,7 @@
 #include <string>
 
 #include "base/json.h"
-#include "http/server.h"
+#include "http/server/server.h"
 #include "platform/runtime.h"
 
 namespace kith::app {

@@ -4,8 +4,8 @@
 
 #include "app/keys.h"
 #include "base/text.h"
-#include "gateway/headers.h"
-#include "gateway/pattern.h"
+#include "gateway/policy/pattern.h"
+#include "gateway/upstream/headers.h"
 #include "http/chars.h"
 
 namespace kith::app {

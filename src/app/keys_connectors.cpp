@@ -5,7 +5,7 @@
 #include "app/keys.h"
 #include "base/text.h"
 #include "crypto/password.h"
-#include "gateway/session_body.h"
+#include "gateway/session/session_body.h"
 
 namespace kith::app {
 

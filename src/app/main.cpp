@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "app/cli.h"
+#include "app/cli/cli.h"
 #include "app/node.h"
 #include "platform/heap.h"
 

@@ -23,7 +23,7 @@
 #include "app/worker.h"
 #include "cache/endpoint.h"
 #include "cluster/cluster.h"
-#include "cluster/node_key.h"
+#include "cluster/links/node_key.h"
 #include "platform/limits.h"
 #include "platform/runtime.h"
 #include "runtime/dns.h"

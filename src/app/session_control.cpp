@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/text.h"
-#include "gateway/session_body.h"
-#include "gateway/session_reference.h"
+#include "gateway/session/session_body.h"
+#include "gateway/session/session_reference.h"
 
 namespace kith::app {
 namespace {

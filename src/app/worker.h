@@ -9,8 +9,8 @@
 
 #include "cluster/cluster.h"
 #include "gateway/current_gateway.h"
-#include "gateway/health_checks.h"
-#include "http/server.h"
+#include "gateway/upstream/health_checks.h"
+#include "http/server/server.h"
 #include "identity/connectors.h"
 
 namespace kith::app {

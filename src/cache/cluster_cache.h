@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "cache/cache.h"
-#include "cluster/replicated_cache.h"
+#include "cluster/services/replicated_cache.h"
 
 namespace kith::cache {
 

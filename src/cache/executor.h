@@ -1,6 +1,6 @@
 // Carries out commands about keys where that has to be: reads anywhere, plain writes on this node's control
-// loop, and what depends on what is there at the key's home (cluster/replicated_cache.h), which is asked by a
-// call. Bytes of the call: docs/formats/calls.md.
+// loop, and what depends on what is there at the key's home (cluster/services/replicated_cache.h), which is
+// asked by a call. Bytes of the call: docs/formats/calls.md.
 #pragma once
 
 #include <stop_token>
@@ -9,7 +9,7 @@
 
 #include "base/log.h"
 #include "cache/commands.h"
-#include "cluster/replicated_cache.h"
+#include "cluster/services/replicated_cache.h"
 
 namespace kith::cache {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "cluster/replicated_cache.h"
+#include "cluster/services/replicated_cache.h"
 #include "store/cache_table.h"
 
 namespace kith::cache {

@@ -11,7 +11,7 @@
 #include <set>
 #include <string>
 
-#include "cluster/replicated_cache.h"
+#include "cluster/services/replicated_cache.h"
 
 namespace kith::cache {
 

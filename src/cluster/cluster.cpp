@@ -4,8 +4,8 @@
 
 #include "base/check.h"
 #include "base/codec.h"
-#include "cluster/node_key.h"
-#include "cluster/replicated_sessions.h"
+#include "cluster/links/node_key.h"
+#include "cluster/services/replicated_sessions.h"
 #include "crypto/hash.h"
 
 namespace kith::cluster {

@@ -7,7 +7,7 @@
 
 #include "base/net.h"
 #include "base/time.h"
-#include "cluster/admission.h"
+#include "cluster/links/admission.h"
 #include "crypto/secret.h"
 #include "mesh/rotation.h"
 

@@ -6,7 +6,7 @@
 #include "base/html.h"
 #include "base/json.h"
 #include "base/text.h"
-#include "cluster/forwarder.h"
+#include "cluster/forward/forwarder.h"
 
 namespace kith::gateway {
 

@@ -6,11 +6,11 @@
 #include <string>
 #include <string_view>
 
-#include "gateway/claims.h"
 #include "gateway/client_address.h"
 #include "gateway/observed_exchange.h"
+#include "gateway/policy/claims.h"
 #include "gateway/routes.h"
-#include "gateway/session_manager.h"
+#include "gateway/session/session_manager.h"
 #include "gateway/trace_context.h"
 #include "gateway/under_way.h"
 #include "http/gathered_body.h"

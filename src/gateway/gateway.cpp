@@ -6,14 +6,14 @@
 #include "gateway/access_log.h"
 #include "gateway/answers.h"
 #include "gateway/context.h"
-#include "gateway/headers.h"
-#include "gateway/login.h"
-#include "gateway/logout.h"
-#include "gateway/paths.h"
-#include "gateway/rate_limits.h"
-#include "gateway/session_manager.h"
-#include "gateway/session_phase.h"
-#include "gateway/upstream.h"
+#include "gateway/login/login.h"
+#include "gateway/login/logout.h"
+#include "gateway/policy/rate_limits.h"
+#include "gateway/session/session_manager.h"
+#include "gateway/session/session_phase.h"
+#include "gateway/upstream/headers.h"
+#include "gateway/upstream/paths.h"
+#include "gateway/upstream/upstream.h"
 
 namespace kith::gateway {
 

@@ -1,7 +1,7 @@
 #include "gateway/routes.h"
 
 #include "base/text.h"
-#include "gateway/headers.h"
+#include "gateway/upstream/headers.h"
 
 namespace kith::gateway {
 

@@ -7,10 +7,10 @@
 
 #include "gateway/client_address.h"
 #include "gateway/config.h"
-#include "gateway/cookies.h"
-#include "gateway/policy.h"
+#include "gateway/policy/policy.h"
 #include "gateway/router.h"
-#include "gateway/servers.h"
+#include "gateway/session/cookies.h"
+#include "gateway/upstream/servers.h"
 
 namespace kith::gateway {
 

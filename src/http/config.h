@@ -6,7 +6,7 @@
 
 #include "base/log.h"
 #include "crypto/tls.h"
-#include "http/server_options.h"
+#include "http/server/server_options.h"
 
 namespace kith::http {
 

@@ -10,7 +10,7 @@
 
 #include "base/log.h"
 #include "crypto/ocsp.h"
-#include "http/client.h"
+#include "http/client/client.h"
 #include "runtime/scope.h"
 
 namespace kith::http {

@@ -13,7 +13,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "http/client.h"
+#include "http/client/client.h"
 #include "http/message.h"
 #include "identity/claim.h"
 #include "runtime/ports.h"

@@ -1,6 +1,6 @@
 // What the modes may rely on when they mint and redeem codes, wherever: on a node that is in no cluster, and
 // in a cluster at the node that made the code and at another one.
-#include "cluster/single_use.h"
+#include "cluster/services/single_use.h"
 
 #include <gtest/gtest.h>
 

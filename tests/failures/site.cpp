@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "gateway/sealer.h"
+#include "gateway/session/sealer.h"
 #include "once/record.h"
 
 namespace kith::failures {

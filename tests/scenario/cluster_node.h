@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster/cluster.h"
-#include "cluster/forward_codec.h"
+#include "cluster/forward/forward_codec.h"
 #include "crypto/hash.h"
 #include "sim/ports.h"
 #include "sim/world.h"

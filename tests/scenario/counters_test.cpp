@@ -23,7 +23,7 @@ struct Trial {
   struct Node {
     Replica life;
     std::unique_ptr<Counters> counters;
-    std::map<Replica, uint64_t> told;  // as cluster/shared_counters.h keeps it
+    std::map<Replica, uint64_t> told;  // as cluster/services/shared_counters.h keeps it
   };
   struct Letter {
     int64_t arrives;

@@ -1,5 +1,5 @@
 // A link whose stream fails inside the calls made on it, as real sockets do.
-#include "cluster/link_driver.h"
+#include "cluster/links/link_driver.h"
 
 #include <gtest/gtest.h>
 

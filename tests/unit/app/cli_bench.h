@@ -3,7 +3,7 @@
 
 #include <sstream>
 
-#include "app/cli.h"
+#include "app/cli/cli.h"
 #include "support.h"
 
 namespace kith::app {

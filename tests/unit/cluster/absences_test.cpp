@@ -1,5 +1,5 @@
 // Why somebody is not a member: what is kept, what ends it, and its bounds.
-#include "cluster/absences.h"
+#include "cluster/links/absences.h"
 
 #include <gtest/gtest.h>
 

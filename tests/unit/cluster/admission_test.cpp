@@ -1,4 +1,4 @@
-#include "cluster/admission.h"
+#include "cluster/links/admission.h"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 // updated, nodes of two versions ask one another.
 #include "../../vectors/recorded.h"
 #include "calls_end.h"
-#include "cluster/single_flight.h"
+#include "cluster/services/single_flight.h"
 #include "store/counters.h"
 
 namespace kith::cluster {

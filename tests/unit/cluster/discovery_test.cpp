@@ -1,4 +1,4 @@
-#include "cluster/discovery.h"
+#include "cluster/links/discovery.h"
 
 #include <gtest/gtest.h>
 

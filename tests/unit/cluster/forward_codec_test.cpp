@@ -1,4 +1,4 @@
-#include "cluster/forward_codec.h"
+#include "cluster/forward/forward_codec.h"
 
 #include <gtest/gtest.h>
 

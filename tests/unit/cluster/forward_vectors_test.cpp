@@ -4,8 +4,8 @@
 #include "../../vectors/recorded.h"
 #include "../platform/on_a_loop.h"
 #include "base/codec.h"
-#include "cluster/forward_hub.h"
-#include "cluster/forwarded_exchange.h"
+#include "cluster/forward/forward_hub.h"
+#include "cluster/forward/forwarded_exchange.h"
 
 namespace kith::cluster {
 namespace {

@@ -1,4 +1,4 @@
-#include "cluster/pipe.h"
+#include "cluster/forward/pipe.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "cluster/single_flight.h"
+#include "cluster/services/single_flight.h"
 
 #include <gtest/gtest.h>
 

@@ -2,12 +2,12 @@
 
 #include "../../vectors/recorded.h"
 #include "fakes.h"
-#include "gateway/cookies.h"
-#include "gateway/position_token.h"
-#include "gateway/return_target.h"
-#include "gateway/sealer.h"
-#include "gateway/session_body.h"
-#include "gateway/transaction.h"
+#include "gateway/login/return_target.h"
+#include "gateway/login/transaction.h"
+#include "gateway/session/cookies.h"
+#include "gateway/session/position_token.h"
+#include "gateway/session/sealer.h"
+#include "gateway/session/session_body.h"
 
 namespace kith::gateway::testing {
 namespace {

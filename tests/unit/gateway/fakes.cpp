@@ -1,6 +1,6 @@
 #include "fakes.h"
 
-#include "gateway/cookies.h"
+#include "gateway/session/cookies.h"
 
 namespace kith::gateway::testing {
 

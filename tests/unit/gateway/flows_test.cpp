@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "fakes.h"
-#include "gateway/session_body.h"
+#include "gateway/session/session_body.h"
 
 namespace kith::gateway::testing {
 namespace {

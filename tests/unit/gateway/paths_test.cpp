@@ -1,4 +1,4 @@
-#include "gateway/paths.h"
+#include "gateway/upstream/paths.h"
 
 #include <gtest/gtest.h>
 

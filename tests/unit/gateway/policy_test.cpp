@@ -1,4 +1,4 @@
-#include "gateway/policy.h"
+#include "gateway/policy/policy.h"
 
 #include <gtest/gtest.h>
 

@@ -1,10 +1,10 @@
-#include "gateway/sealer.h"
+#include "gateway/session/sealer.h"
 
 #include <gtest/gtest.h>
 
 #include <thread>
 
-#include "gateway/position_token.h"
+#include "gateway/session/position_token.h"
 
 namespace kith::gateway {
 namespace {

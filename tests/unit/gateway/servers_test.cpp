@@ -1,5 +1,5 @@
 // Several servers for one application: who gets a request, who rests, and which requests are made again.
-#include "gateway/servers.h"
+#include "gateway/upstream/servers.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <map>
 
 #include "fakes.h"
-#include "gateway/health_checks.h"
+#include "gateway/upstream/health_checks.h"
 
 namespace kith::gateway {
 namespace {

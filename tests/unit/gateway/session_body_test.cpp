@@ -1,6 +1,6 @@
 // The body of a session, as it was recorded (tests/vectors/session_body.v2.txt). Nodes of two versions read
 // it while a cluster is updated, and a later version finds it in journals and in Redis.
-#include "gateway/session_body.h"
+#include "gateway/session/session_body.h"
 
 #include "../../vectors/recorded.h"
 

@@ -1,8 +1,8 @@
-#include "gateway/session_memo.h"
+#include "gateway/session/session_memo.h"
 
 #include <gtest/gtest.h>
 
-#include "gateway/session_body.h"
+#include "gateway/session/session_body.h"
 
 namespace kith::gateway {
 namespace {

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "http/body_codec.h"
+#include "http/http1/body_codec.h"
 
 namespace kith::http {
 namespace {

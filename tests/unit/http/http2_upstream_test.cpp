@@ -3,7 +3,7 @@
 
 #include <deque>
 
-#include "http/client.h"
+#include "http/client/client.h"
 #include "server_fixture.h"
 
 namespace kith::http {

@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "../crypto/certificates.h"
-#include "http/client.h"
-#include "http/server.h"
+#include "http/client/client.h"
+#include "http/server/server.h"
 #include "platform/runtime.h"
 
 namespace kith::http {

@@ -3,10 +3,10 @@
 #include <gtest/gtest.h>
 
 #include "fake_world.h"
-#include "http/body_codec.h"
-#include "http/client.h"
+#include "http/client/client.h"
 #include "http/hop_headers.h"
-#include "http/server.h"
+#include "http/http1/body_codec.h"
+#include "http/server/server.h"
 #include "test_handler.h"
 
 namespace kith::http {

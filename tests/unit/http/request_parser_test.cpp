@@ -1,7 +1,7 @@
 // RFC 9112 as tables: what is accepted, and each way of smuggling that is refused.
 #include <gtest/gtest.h>
 
-#include "http/codec.h"
+#include "http/http1/codec.h"
 
 namespace kith::http {
 namespace {

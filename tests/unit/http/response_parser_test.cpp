@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "http/codec.h"
+#include "http/http1/codec.h"
 
 namespace kith::http {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "fake_world.h"
-#include "http/server.h"
+#include "http/server/server.h"
 #include "runtime/sync.h"
 
 namespace kith::http::test {

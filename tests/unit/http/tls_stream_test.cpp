@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "../crypto/certificates.h"
-#include "http/client.h"
+#include "http/client/client.h"
 #include "test_handler.h"
 
 namespace kith::http {

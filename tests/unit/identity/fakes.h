@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "http/client.h"
+#include "http/client/client.h"
 #include "runtime/ports.h"
 #include "runtime/scope.h"
 #include "runtime/sync.h"

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "http/client.h"
+#include "http/client/client.h"
 #include "runtime/ports.h"
 
 namespace kith::identity::oidc {

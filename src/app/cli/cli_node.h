@@ -1,0 +1,69 @@
+// The commands that talk to a running node through its control socket: members, sessions, monitor, cache,
+// leave, reload, restart, forget, health.
+#pragma once
+
+#include "app/cli/cli.h"
+#include "app/sources.h"
+
+namespace kith::app {
+
+struct NodeOptions {
+  std::string socket;              // "": from the configuration
+  std::string format = "text";     // or json
+  std::string node;                // forget: an id, its beginning, or a name
+  std::string session;             // show, revoke: its reference
+  std::string user, connector;     // sessions of whom; "": of anybody
+  bool everybody = false;          // revoke
+  int limit = 100;                 // list
+  std::string cache, key;          // cache: its name, and a key in it
+  int database = -1;               // cache; -1: not said
+  std::vector<std::string> kinds;  // monitor: of events; none: all
+  std::string level = "info";      // monitor: the least
+  std::string since;               // monitor: a duration; "": what happens from now on
+  bool no_follow = false;          // monitor: only what has happened
+  int timeout_seconds = 30;
+};
+
+class NodeCommands {
+ public:
+  // All outlive it.
+  NodeCommands(Shell& shell, const SourceOptions& source, const NodeOptions& options)
+      : shell_(shell), source_(source), options_(options) {}
+
+  // Each returns the exit status of the program.
+  int members();
+  int leave();
+  int reload();
+  int restart();
+  int forget();
+  int health();
+  int list_sessions();
+  int show_session();
+  int revoke_sessions();
+  int show_caches();
+  int get_from_cache();
+  int remove_from_cache();
+  int flush_cache();
+  int monitor();  // cli_monitor.cpp
+
+ private:
+  Result<std::string> socket() const;
+  // The body of an answer with the status 2xx; says what is wrong otherwise.
+  std::optional<json::object> ask(const std::string& method, const std::string& path);
+  // Asks until the node's answer, its status or the failure, is as is_there says; false: not in time.
+  bool wait_for_health(const std::function<bool(const Result<ControlAnswer>&)>& is_there);
+  std::string session_query() const;
+  std::string cache_path(std::string query) const;
+  int remove_cached(const std::string& path);
+  // Says so when not every member has it, and gives the status.
+  int confirmed(const json::object& body);
+  // True, and it is printed, when that is how answers are wanted.
+  bool print_json(const json::object& body);
+  void complain(const Error& error, const std::string& socket);
+
+  Shell& shell_;
+  const SourceOptions& source_;
+  const NodeOptions& options_;
+};
+
+}  // namespace kith::app

@@ -1,0 +1,198 @@
+#include "cluster/services/replicated_sessions.h"
+
+#include <algorithm>
+
+#include "cluster/cluster.h"
+#include "runtime/sync.h"
+
+namespace kith::cluster {
+namespace {
+
+constexpr Duration kLinkLook = 20ms;  // between looks at who has come back
+// How long one member is waited for before the next is asked as well: a connection may stand still for
+// seconds after heavy loss, and others have the write, too.
+constexpr Duration kTurn = 200ms;
+
+}  // namespace
+
+SessionLookup ReplicatedSessions::get(const SessionKey& key, WallTime now) {
+  return cluster_.table_.get(key, now);
+}
+
+bool ReplicatedSessions::covers(const Dot& position) { return cluster_.applied_.covers(position); }
+
+size_t ReplicatedSessions::size() const { return cluster_.table_.size(); }
+
+std::vector<SessionListing> ReplicatedSessions::list(size_t part, WallTime now) {
+  return cluster_.table_.list(part, now);
+}
+
+void ReplicatedSessions::touch(const SessionKey& key, WallTime now) {
+  if (auto op = cluster_.table_.touch(key, now)) cluster_.write(std::move(*op));
+}
+
+// ---------------------------------------------------------------- writes
+
+Result<Dot> ReplicatedSessions::append(Result<replication::Op> op) {
+  if (!op) return std::move(op).error();
+  if (cluster_.phase() == Phase::left) return Error(Code::unavailable, "this node has left the cluster");
+  const Dot position = cluster_.write(std::move(*op));
+  return position;
+}
+
+Result<Dot> ReplicatedSessions::append_end(replication::Op op) {
+  auto position = append(std::move(op));
+  if (position) cluster_.replication_.hurry(*position);
+  return position;
+}
+
+runtime::Task<Result<SessionWrite>> ReplicatedSessions::acknowledged(Result<Dot> position, AckLevel level,
+                                                                     MonoTime deadline) {
+  if (!position) co_return std::move(position).error();
+  const bool at_level = co_await cluster_.wait_acks({position->seq, position->seq}, level, deadline);
+  co_return SessionWrite{*position, at_level};
+}
+
+runtime::Task<Result<SessionWrite>> ReplicatedSessions::create(runtime::Loop& here, SessionKey key,
+                                                               SessionRecord record, AckLevel level,
+                                                               MonoTime deadline) {
+  auto make = [this, key, &record, level, deadline] {
+    auto op = cluster_.table_.create(key, std::move(record), cluster_.ports_.loop.wall_now());
+    return acknowledged(append(std::move(op)), level, deadline);
+  };
+  co_return co_await runtime::run_on<Result<SessionWrite>>(here, cluster_.ports_.loop, make);
+}
+
+runtime::Task<Result<SessionWrite>> ReplicatedSessions::update(runtime::Loop& here, SessionKey key,
+                                                               Bytes body, AckLevel level,
+                                                               MonoTime deadline) {
+  auto make = [this, key, &body, level, deadline] {
+    auto op = cluster_.table_.update(key, std::move(body), cluster_.ports_.loop.wall_now());
+    return acknowledged(append(std::move(op)), level, deadline);
+  };
+  co_return co_await runtime::run_on<Result<SessionWrite>>(here, cluster_.ports_.loop, make);
+}
+
+runtime::Task<Result<SessionWrite>> ReplicatedSessions::revoke(runtime::Loop& here, SessionKey key,
+                                                               EndReason reason, WallTime expires_hint,
+                                                               AckLevel level, MonoTime deadline) {
+  auto make = [this, key, reason, expires_hint, level, deadline] {
+    const WallTime now = cluster_.ports_.loop.wall_now();
+    const SessionLookup before = cluster_.table_.get(key, now);
+    auto op = cluster_.table_.revoke(key, reason, expires_hint, now);
+    cluster_.note_merge(key, store::Merged::ended);
+    auto position = append_end(std::move(op));
+    if (position && before.state == SessionState::live)
+      cluster_.events_.session_ended(*position, key, before, reason);
+    return acknowledged(std::move(position), level, deadline);
+  };
+  co_return co_await runtime::run_on<Result<SessionWrite>>(here, cluster_.ports_.loop, make);
+}
+
+runtime::Task<Result<SessionWrite>> ReplicatedSessions::mark(runtime::Loop& here, store::Key scope,
+                                                             WallTime keep_until, AckLevel level,
+                                                             MonoTime deadline) {
+  auto make = [this, scope, keep_until, level, deadline] {
+    // Its stamp would end too little, or outrank the marks that hold without holding itself.
+    if (cluster_.has_wrong_clock_)
+      return acknowledged(
+          Error(Code::unavailable, "the clock of this node is wrong: set it, or ask another node"), level,
+          deadline);
+    auto op = cluster_.table_.mark(scope, keep_until, cluster_.ports_.loop.wall_now());
+    cluster_.note_merge(scope, store::Merged::marked);
+    return acknowledged(append_end(std::move(op)), level, deadline);
+  };
+  co_return co_await runtime::run_on<Result<SessionWrite>>(here, cluster_.ports_.loop, make);
+}
+
+// ---------------------------------------------------------------- catching up
+
+runtime::Task<CatchUp> ReplicatedSessions::catch_up(runtime::Loop& here, SessionKey key, Dot position,
+                                                    Duration wait, bool pull, MonoTime deadline) {
+  auto make = [this, key, position, wait, pull, deadline] {
+    return catch_up_there(key, position, wait, pull, deadline);
+  };
+  co_return co_await runtime::run_on<CatchUp>(here, cluster_.ports_.loop, make);
+}
+
+std::vector<NodeId> ReplicatedSessions::sources(const Dot& position) {
+  std::vector<NodeId> nodes = cluster_.replication_.holders(position);
+  // The origin has its own writes, whatever its last vector said.
+  auto present = cluster_.replication_.present();
+  bool origin_present = std::find(present.begin(), present.end(), position.origin.node) != present.end() &&
+                        cluster_.is_member(position.origin);
+  if (origin_present && std::find(nodes.begin(), nodes.end(), position.origin.node) == nodes.end())
+    nodes.insert(nodes.begin(), position.origin.node);
+  std::stable_partition(nodes.begin(), nodes.end(),
+                        [&](const NodeId& node) { return !cluster_.silent_.contains(node); });
+  return nodes;
+}
+
+runtime::Task<CatchUp> ReplicatedSessions::catch_up_there(SessionKey key, Dot position, Duration wait,
+                                                          bool pull, MonoTime deadline) {
+  runtime::Loop& loop = cluster_.ports_.loop;
+  CatchUp here{CatchUp::Kind::here, cluster_.self_.node};
+  const bool came = co_await cluster_.wait_applied(position, std::min(loop.now() + wait, deadline));
+  if (came) co_return here;
+
+  for (std::vector<NodeId> asked;;) {
+    std::vector<NodeId> nodes = sources(position);
+    // Nobody has told us of having it. Who has may not have come to that: the write's node died right after
+    // it, and the word is still on its way. So all are asked before somebody is sent away to log in again.
+    const bool unheard = nodes.empty();
+    std::vector<NodeId> to_ask = unheard ? cluster_.replication_.present() : nodes;
+    if ((pull || unheard) && to_ask != asked) {
+      asked = to_ask;
+      if (co_await pull_any(std::move(to_ask), key, position, deadline)) co_return here;
+      nodes = sources(position);
+    }
+    if (!nodes.empty()) co_return CatchUp{CatchUp::Kind::elsewhere, nodes.front()};
+    // With members that we have no link to, nothing is lost yet: a node that stood still for a while is in
+    // that state, or one whose path to another is bad. Nor is it if the writer itself stood still, and takes
+    // requests again before it is a member again.
+    const bool may_come = cluster_.membership_.live_members() > cluster_.replication_.peers() + 1 ||
+                          cluster_.may_return(position.origin.node);
+    if (!may_come || loop.now() >= deadline) {
+      if (cluster_.is_member(position.origin))  // has it, and cannot be reached from here
+        co_return CatchUp{CatchUp::Kind::elsewhere, position.origin.node};
+      co_return CatchUp{CatchUp::Kind::lost, {}};
+    }
+    const bool applied = co_await cluster_.wait_applied(position, std::min(loop.now() + kLinkLook, deadline));
+    if (applied) co_return here;
+  }
+}
+
+runtime::Task<bool> ReplicatedSessions::pull_any(std::vector<NodeId> nodes, SessionKey key, Dot position,
+                                                 MonoTime deadline) {
+  runtime::Loop& loop = cluster_.ports_.loop;
+  auto& pulled = cluster_.pulled_;
+  std::vector<uint64_t> open;  // requests
+  auto next = nodes.begin();
+  MonoTime turn = loop.now();
+  bool came = false;
+  while (!came && loop.now() < deadline && (next != nodes.end() || !open.empty())) {
+    if (next != nodes.end() && (open.empty() || loop.now() >= turn)) {
+      open.push_back(
+          cluster_.replication_.pull(*next++, replication::StoreId::session, key, position, loop.now()));
+      pulled.emplace(open.back(), std::nullopt);
+      turn = loop.now() + kTurn;
+      cluster_.pump();
+    } else {
+      const MonoTime until = next == nodes.end() ? deadline : std::min(turn, deadline);
+      co_await cluster_.pulled_event_.wait_until(loop, until, cluster_.scope_.stop_token());
+      if (cluster_.scope_.stopping()) break;
+    }
+    std::erase_if(open, [&](uint64_t request) {
+      const auto& answer = pulled[request];
+      if (!answer) return false;
+      came |= answer->covers;
+      pulled.erase(request);
+      return true;
+    });
+    came |= cluster_.replication_.covers(position);
+  }
+  for (uint64_t request : open) pulled.erase(request);
+  co_return came;
+}
+
+}  // namespace kith::cluster

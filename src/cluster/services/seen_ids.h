@@ -1,0 +1,55 @@
+// "Has anybody seen this id?": for what others made and that must count once in the whole cluster, such as
+// SAML assertions, logout tokens and client assertions (jti). Ask after the signature was verified. It costs
+// a question to another node and a write on all: too much for what comes with every request.
+//
+// Problem: a code names the three nodes that decide about it (single_use.h). A stranger's id names nobody,
+// and nodes that do not see the same members would ask different ones.
+// Idea: the id's home decides (replicated_cache.h). What it has seen is kept as the end of a session is: on
+// every node, first on every link, in the journal, never dropped for want of room, until its time is over.
+//
+// What it guarantees. While the members see the same members, one claim of an id is the first, and stays the
+// only one, whoever dies or restarts later: a node that starts takes what was seen before it decides. Two are
+// told to be the first when both come within the moment in which a member comes or goes, or on both sides of
+// a split. (Nobody is, unless one other member has confirmed it within two seconds, or there is none.) Where
+// that is not enough let the id be ours: a code as the request's id, which the answer has to name
+// (InResponseTo, nonce), is redeemed once under all circumstances.
+//
+// A member that means harm can claim what it likes, and lie about the ids whose home it is.
+#pragma once
+
+#include <string>
+
+#include "cluster/services/replicated_cache.h"
+#include "cluster/session_store.h"
+
+namespace kith::cluster {
+
+enum class Claim : uint8_t {
+  unavailable,  // not decided, or not heard of: it may count as seen from now on
+  seen,
+  first,  // the only one that lets anybody in
+};
+
+class SeenIds {
+ public:
+  static constexpr auto kLongest = std::chrono::hours(24);  // beyond, nothing is claimed: unavailable
+
+  // max: how many ended and live sessions there may be before no id is taken any more. Everything outlives
+  // this.
+  SeenIds(ReplicatedCache& homes, SessionStore& sessions, size_t max);
+
+  // From any worker loop; completes there. kind and issuer keep apart what may have the same id. until: when
+  // what bears the id expires; up to a minute after that it may still be claimed, for clocks that differ.
+  runtime::Task<Claim> claim(runtime::Loop& here, std::string kind, std::string issuer, std::string id,
+                             WallTime until, MonoTime deadline);
+
+ private:
+  runtime::Task<Claim> claim_there(SessionKey key, WallTime until, MonoTime deadline);
+  runtime::Task<Result<Bytes>> decide(Bytes request);
+
+  ReplicatedCache& homes_;
+  SessionStore& sessions_;
+  const size_t max_;
+};
+
+}  // namespace kith::cluster

@@ -1,0 +1,191 @@
+#include "cluster/services/shared_counters.h"
+
+#include <algorithm>
+
+#include "base/codec.h"
+#include "cluster/clock_watch.h"
+#include "cluster/cluster.h"
+
+namespace kith::cluster {
+namespace {
+
+using WhenFull = store::Counters::WhenFull;
+
+constexpr Duration kPatience = 3s;  // for a member to take what it is told
+constexpr Duration kSweepEvery = 10s;
+constexpr size_t kMaxLent = 100'000;  // counters; beyond, there is no room to count
+constexpr auto kMostBehind = std::chrono::duration_cast<std::chrono::milliseconds>(ClockWatch::kMost);
+constexpr auto kKept = std::chrono::minutes(1);  // a count whose window is over, since it was last asked for
+
+// For Service::lend_count.
+Bytes request_of(const store::Counters::Limit& limit) {
+  Bytes request;
+  request.reserve(64);
+  Writer out(request);
+  out.id(limit.counter.key);
+  out.varint(static_cast<uint64_t>(limit.counter.ends_ms));
+  out.varint(limit.most);
+  if (limit.when_full != WhenFull::refuse) out.u8(static_cast<uint8_t>(limit.when_full));
+  return request;
+}
+
+}  // namespace
+
+void SharedCounters::share(store::Counters& counters) {
+  counters_ = &counters;
+  counters.on_news([this] { cluster_.ports_.loop.post([this] { tend(); }); });
+  cluster_.calls_.answer(Service::counts,
+                         [this](NodeId from, Bytes news) { return hear(from, std::move(news)); });
+  cluster_.calls_.answer(Service::lend_count,
+                         [this](NodeId, Bytes request) { return answer(std::move(request)); });
+}
+
+// ---------------------------------------------------------------- lenient: what members tell one another
+
+void SharedCounters::tend() {
+  if (counters_ == nullptr || cluster_.scope_.stopping()) return;
+  std::set<Replica> present;
+  for (const NodeId& node : cluster_.replication_.present())
+    if (const auto* record = cluster_.membership_.member(node)) present.insert(record->replica());
+  std::erase_if(told_, [&](const auto& each) { return !present.contains(each.first); });
+  for (const Replica& member : present)
+    if (telling_.insert(member).second) cluster_.scope_.spawn(tell(member));
+  sweep();
+}
+
+void SharedCounters::sweep() {
+  const MonoTime now = cluster_.ports_.loop.now();
+  if (now < next_sweep_) return;
+  next_sweep_ = now + kSweepEvery;
+  const int64_t now_ms = unix_ms(cluster_.ports_.loop.wall_now());
+  std::lock_guard lock(mutex_);
+  std::erase_if(lent_, [&](const auto& each) { return each.second.ends_ms <= now_ms; });
+  if (lent_.size() >= kMaxLent / 2)
+    cluster_.log_.warn(
+        "there are more clients and users than rate limits can count: new ones are not limited");
+}
+
+runtime::Task<void> SharedCounters::tell(Replica member) {
+  runtime::Loop& loop = cluster_.ports_.loop;
+  for (;;) {
+    store::Counters::News news = counters_->news(told_[member]);
+    if (news.slots.empty()) break;
+    auto taken = co_await cluster_.calls_.ask(member.node, Service::counts, std::move(news.slots),
+                                              loop.now() + kPatience);
+    if (!taken) break;
+    told_[member] = news.version;
+    const bool goes_on = co_await runtime::sleep(loop, kPause, cluster_.scope_.stop_token());
+    if (!goes_on) break;
+  }
+  telling_.erase(member);
+}
+
+runtime::Task<Result<Bytes>> SharedCounters::hear(NodeId from, Bytes news) {
+  // Its life is what its record says, not what it says here.
+  const membership::NodeRecord* record = cluster_.membership_.member(from);
+  if (record == nullptr) co_return Error(Code::unavailable, "not a member here");
+  KITH_CO_TRY_VOID(counters_->merge(record->replica(), news, cluster_.ports_.loop.wall_now()));
+  co_return Bytes{};
+}
+
+// ---------------------------------------------------------------- strict: what a home lends
+
+runtime::Task<bool> SharedCounters::take(runtime::Loop& here, Limit limit, MonoTime deadline) {
+  if (const auto known = spend(limit)) co_return *known;
+  auto ask = [this, limit, deadline] { return borrow_in_turn(limit, deadline); };
+  co_return co_await runtime::run_on<bool>(here, cluster_.ports_.loop, ask);
+}
+
+// Nothing: the home has to be asked.
+std::optional<bool> SharedCounters::spend(const Limit& limit) {
+  std::lock_guard lock(mutex_);
+  const auto found = lent_.find(limit.counter.key);
+  if (found == lent_.end()) {
+    if (lent_.size() < (limit.when_full == WhenFull::pass_at_half ? kMaxLent / 2 : kMaxLent))
+      return std::nullopt;
+    return limit.when_full != WhenFull::refuse;
+  }
+  Lent& lent = found->second;
+  if (lent.left == 0) return lent.is_used_up(limit) ? std::optional(false) : std::nullopt;
+  --lent.left;
+  return true;
+}
+
+void SharedCounters::give_back(const Limit& limit) {
+  std::lock_guard lock(mutex_);
+  const auto found = lent_.find(limit.counter.key);
+  if (found != lent_.end()) ++found->second.left;
+}
+
+bool SharedCounters::is_used_up(const Limit& limit) const {
+  std::lock_guard lock(mutex_);
+  const auto found = lent_.find(limit.counter.key);
+  return found != lent_.end() && found->second.is_used_up(limit);
+}
+
+// One question at a time for each counter: if all who come at once were lent a part, little would be left
+// for the other nodes.
+runtime::Task<bool> SharedCounters::borrow_in_turn(Limit limit, MonoTime deadline) {
+  runtime::Event answered;
+  for (;;) {
+    if (const auto known = spend(limit)) co_return *known;
+    const auto [asking, is_ours] = borrowing_.emplace(limit.counter.key, &answered);
+    if (is_ours) break;
+    const bool in_time = co_await asking->second->wait_until(cluster_.ports_.loop, deadline);
+    if (!in_time) co_return false;
+  }
+  const bool taken = co_await borrow(limit, deadline);
+  borrowing_.erase(limit.counter.key);
+  answered.notify_all();
+  co_return taken;
+}
+
+runtime::Task<bool> SharedCounters::borrow(Limit limit, MonoTime deadline) {
+  const NodeId home = cluster_.cache_.home_of(limit.counter.key);
+  uint64_t count = 0;
+  if (home == cluster_.id()) {
+    count = lend(limit);
+  } else {
+    auto answer = co_await cluster_.calls_.ask(home, Service::lend_count, request_of(limit), deadline);
+    if (!answer) co_return false;
+    Reader in(*answer);
+    count = in.varint();
+    if (!in.ok()) co_return false;
+  }
+  std::lock_guard lock(mutex_);
+  Lent& lent = lent_[limit.counter.key];
+  lent.ends_ms = limit.counter.ends_ms;
+  lent.gone = count == 0 ? limit.most : 0;
+  lent.left += count;
+  if (lent.left == 0) co_return false;
+  --lent.left;
+  co_return true;
+}
+
+// Half of what is left for all members alike: what one holds in vain is little, and the last ones go singly.
+uint64_t SharedCounters::lend(const Limit& limit) {
+  const uint64_t left = limit.most - std::min(limit.most, counters_->count(limit.counter));
+  const uint64_t part = std::max<uint64_t>(1, left / (2 * (cluster_.replication_.peers() + 1)));
+  return counters_->take({&limit, 1}, cluster_.ports_.loop.wall_now(), part);
+}
+
+runtime::Task<Result<Bytes>> SharedCounters::answer(Bytes request) {
+  Reader in(request);
+  Limit limit;
+  limit.counter.key = in.id<replication::Key>();
+  const uint64_t ends = in.varint();
+  limit.most = in.varint();
+  if (in.remaining() > 0) limit.when_full = WhenFull{in.u8()};
+  const WallTime now = cluster_.ports_.loop.wall_now();
+  // Who is behind asks for windows that are over here.
+  if (!in.ok() || limit.when_full > WhenFull::pass_at_half ||
+      !store::Counters::is_now(ends, now - kMostBehind))
+    co_return Error(Code::protocol, "malformed question for a count");
+  const bool is_over = !store::Counters::is_now(ends, now);
+  limit.counter.ends_ms = is_over ? unix_ms(now + kKept) : static_cast<int64_t>(ends);
+  Bytes answer;
+  Writer(answer).varint(lend(limit));
+  co_return answer;
+}
+
+}  // namespace kith::cluster

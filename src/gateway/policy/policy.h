@@ -1,0 +1,64 @@
+// Who may do what: the policies of one app. A request is judged by its canonical path and the claims
+// of its session, by nothing else; whatever is not allowed in so many words is denied.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/recycle.h"
+#include "gateway/config.h"
+#include "gateway/policy/claims.h"
+#include "gateway/policy/pattern.h"
+#include "gateway/router.h"
+
+namespace kith::gateway {
+
+enum class Decision : uint8_t {
+  deny,   // the zero value
+  login,  // not authenticated by any of the policy's connectors
+  allow,
+};
+
+struct Verdict {
+  Decision decision = Decision::deny;
+  std::string_view reason = "no policy";  // a constant, for the log
+  const PolicyConfig* policy = nullptr;   // the one that judged; null when none matched
+};
+
+// Whether one condition holds. An operand that is one claim and nothing else may be a list; then
+//   equals     some value of one side is some value of the other (a text is its only value);
+//   contains   left a list: as equals, so elements are compared whole; left a text: some value on the
+//              right is a part of it. An empty value on the right is in nothing, and if there is no other
+//              notContains is false as well;
+//   notEquals, notContains   that does not hold, of any value.
+// An operand with a missing claim makes all four false: "not x" of somebody we know nothing about proves
+// nothing.
+bool holds(const Condition& condition, const Claims& claims);
+// No conditions: false, whatever the join.
+bool holds(const Rule& rule, const Claims& claims);
+
+class PolicySet {
+ public:
+  // Fails (side config) on a bad prefix or regular expression.
+  static Result<PolicySet> compile(const std::vector<PolicyConfig>& policies);
+
+  // The most specific policy for the path: regular expressions in their listed order, then the longest
+  // prefix. Where case is ignored, all that an application may take the path to be under, in that order: it
+  // may ignore the case of a route and heed that of a file's name below it. Empty when a reading has none.
+  recycle::Vector<const PolicyConfig*> find(std::string_view path, Case letters) const;
+  // All of those have to allow it.
+  Verdict judge(std::string_view path, const Claims& claims, Case letters = Case::ignored) const;
+
+ private:
+  struct Entry {
+    PolicyConfig policy;
+    std::optional<Pattern> pattern, pattern_in_any_case;  // else a prefix
+    std::string prefix;
+    bool matches(std::string_view path, Case letters) const;
+  };
+  std::vector<Entry> entries_;  // most specific first
+};
+
+}  // namespace kith::gateway

@@ -1,0 +1,107 @@
+#include "gateway/session/session_body.h"
+
+#include "base/codec.h"
+#include "crypto/hash.h"
+
+namespace kith::gateway {
+
+namespace {
+
+constexpr uint8_t kVersion = 2;
+
+Result<void> write_identity(Writer& writer, const identity::Identity& identity) {
+  if (identity.claims.size() > kMaxClaims) return Error(Code::limit, "too many claims");
+  for (const std::string* text : {&identity.connector, &identity.issuer, &identity.subject, &identity.sid,
+                                  &identity.acr, &identity.id_token}) {
+    writer.string(*text);
+  }
+  writer.u64(static_cast<uint64_t>(unix_ms(identity.authenticated)));
+  writer.varint(identity.claims.size());
+  for (const auto& [name, claim] : identity.claims) {
+    if (claim.values.size() > kMaxClaimValues) return Error(Code::limit, "too many values of a claim");
+    writer.string(name);
+    writer.u8(claim.list ? 1 : 0);
+    writer.varint(claim.values.size());
+    for (const std::string& value : claim.values) writer.string(value);
+  }
+  return {};
+}
+
+// A count, refused above max before anything is allocated for it.
+size_t read_count(Reader& reader, size_t max) {
+  uint64_t count = reader.varint();
+  if (count > max) reader.fail();
+  return reader.ok() ? static_cast<size_t>(count) : 0;
+}
+
+identity::Identity read_identity(Reader& reader) {
+  identity::Identity identity;
+  for (std::string* text : {&identity.connector, &identity.issuer, &identity.subject, &identity.sid,
+                            &identity.acr, &identity.id_token}) {
+    *text = reader.string(kMaxSessionBody);
+  }
+  identity.authenticated = from_unix_ms(static_cast<int64_t>(reader.u64()));
+  size_t claims = read_count(reader, kMaxClaims);
+  for (size_t i = 0; i < claims && reader.ok(); ++i) {
+    std::string name = reader.string(kMaxSessionBody);
+    identity::Claim claim;
+    uint8_t list = reader.u8();
+    if (list > 1) reader.fail();
+    claim.list = list == 1;
+    size_t values = read_count(reader, kMaxClaimValues);
+    for (size_t j = 0; j < values && reader.ok(); ++j) claim.values.push_back(reader.string(kMaxSessionBody));
+    if (!identity.claims.emplace(std::move(name), std::move(claim)).second) reader.fail();
+  }
+  return identity;
+}
+
+store::Key scope_of(std::initializer_list<std::string_view> words) {
+  Bytes text;
+  Writer writer(text);
+  for (std::string_view word : words) writer.string(word);
+  return *store::Key::from(crypto::sha256(text));
+}
+
+}  // namespace
+
+store::Key scope_of(std::string_view connector, std::string_view subject) {
+  return scope_of({"kith scope subject 1", connector, subject});
+}
+
+store::Key scope_of(std::string_view connector) { return scope_of({"kith scope connector 1", connector}); }
+
+Result<Bytes> encode_session_body(const SessionBody& body) {
+  if (body.identities.size() > kMaxIdentities) return Error(Code::limit, "too many identities in a session");
+  Bytes bytes;
+  Writer writer(bytes);
+  writer.u8(kVersion);
+  writer.varint(body.identities.size());
+  for (const identity::Identity& identity : body.identities) KITH_TRY_VOID(write_identity(writer, identity));
+  writer.u8(!body.former ? 0 : !body.former->was_live ? 1 : 2);
+  if (body.former) {
+    writer.id(body.former->key);
+    writer.u64(static_cast<uint64_t>(unix_ms(body.former->expires)));
+  }
+  if (bytes.size() > kMaxSessionBody) return Error(Code::limit, "claims too large for a session");
+  return bytes;
+}
+
+Result<SessionBody> decode_session_body(ByteView bytes) {
+  Reader reader(bytes);
+  if (bytes.size() > kMaxSessionBody || reader.u8() != kVersion) {
+    return Error(Code::invalid, "session body of an unknown version");
+  }
+  SessionBody body;
+  size_t count = read_count(reader, kMaxIdentities);
+  for (size_t i = 0; i < count && reader.ok(); ++i) body.identities.push_back(read_identity(reader));
+  if (const size_t kind = read_count(reader, 2); kind != 0) {
+    FormerSession& former = body.former.emplace();
+    former.key = reader.id<store::Key>();
+    former.expires = from_unix_ms(static_cast<int64_t>(reader.u64()));
+    former.was_live = kind == 2;
+  }
+  if (!reader.done()) return Error(Code::invalid, "malformed session body");
+  return body;
+}
+
+}  // namespace kith::gateway
