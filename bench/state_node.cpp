@@ -44,7 +44,7 @@
 namespace kith::bench {
 namespace {
 
-using cluster::AckLevel;
+using state::AckLevel;
 
 constexpr auto kLife = std::chrono::hours(8);
 constexpr Duration kPatience = 20s;     // of a write for its level
@@ -74,8 +74,8 @@ struct Mixer {
     }
   }
 };
-cluster::SessionKey key_of(uint64_t number) {
-  cluster::SessionKey key;
+state::SessionKey key_of(uint64_t number) {
+  state::SessionKey key;
   Mixer{number}.fill(key.bytes);
   return key;
 }
@@ -226,20 +226,20 @@ runtime::Task<void> Node::follow(uint64_t number, Replica origin) {
 // ---------------------------------------------------------------- what it does
 
 runtime::Task<void> Node::write(Load& load, uint64_t number) {
-  cluster::SessionStore& store = cluster_->sessions();
+  state::SessionStore& store = cluster_->sessions();
   const bool revokes = load.revoke_every > 0 && number % load.revoke_every == 0 && number > kRevokeAfter;
   const MonoTime deadline = worker().now() + kPatience;
   const WallTime now = worker().wall_now();
   Write note;
   note.revoked = revokes;
-  Result<cluster::SessionWrite> made = Error(Code::unavailable, "not called");
+  Result<state::SessionWrite> made = Error(Code::unavailable, "not called");
   if (revokes) {
-    const cluster::SessionKey key = key_of(load.first + number - kRevokeAfter + 1);
+    const state::SessionKey key = key_of(load.first + number - kRevokeAfter + 1);
     note.called = now_ns();
     made = co_await store.revoke(worker(), key, store::EndReason::logout, now + kLife, load.level, deadline);
   } else {
-    const cluster::SessionKey key = key_of(load.first + number);
-    cluster::SessionRecord record{body_of(number, load.size), now, now + kLife, now, {}};
+    const state::SessionKey key = key_of(load.first + number);
+    state::SessionRecord record{body_of(number, load.size), now, now + kLife, now, {}};
     note.called = now_ns();
     made = co_await store.create(worker(), key, std::move(record), load.level, deadline);
   }
@@ -313,14 +313,14 @@ std::string Node::read(std::istream& words) {
   uint64_t first = 0, known = 0, count = 0;
   words >> first >> known >> count;
   if (!words || known == 0) return R"({"error": "read FIRST KNOWN COUNT"})";
-  std::vector<cluster::SessionKey> keys(count);
+  std::vector<state::SessionKey> keys(count);
   Mixer which{count};
-  for (cluster::SessionKey& key : keys) key = key_of(first + which.next() % known);
+  for (state::SessionKey& key : keys) key = key_of(first + which.next() % known);
   int64_t cpu = 0, live = 0;
   on(worker(), [&] {
     const WallTime now = worker().wall_now();
     const int64_t before = cpu_ns(CLOCK_THREAD_CPUTIME_ID);
-    for (const cluster::SessionKey& key : keys)
+    for (const state::SessionKey& key : keys)
       live += cluster_->sessions().get(key, now).state == store::SessionState::live ? 1 : 0;
     cpu = cpu_ns(CLOCK_THREAD_CPUTIME_ID) - before;
   });

@@ -15,10 +15,10 @@ struct Zeros final : runtime::Entropy {
   void fill(MutableByteView bytes) override { std::ranges::fill(bytes, 0); }
 };
 
-std::shared_ptr<const cluster::CookieKeys> keys() {
-  cluster::CookieKeys::List list;
+std::shared_ptr<const state::CookieKeys> keys() {
+  state::CookieKeys::List list;
   list.emplace_back(Bytes(32, 1));
-  return std::make_shared<cluster::CookieKeys>(std::move(list));
+  return std::make_shared<state::CookieKeys>(std::move(list));
 }
 
 // A browser that has begun one login. The corpus holds its cookie.

@@ -1,12 +1,12 @@
 // Replies of a Redis server about who has which keys: what is believed of them names slots that there are and
 // hosts that can be dialled.
-#include "cache/redis_map.h"
+#include "redis/client/redis_map.h"
 #include "base/check.h"
 #include "base/net.h"
 #include "resp/reply_parser.h"
 
 using namespace kith;
-using namespace kith::cache;
+using namespace kith::redis;
 
 namespace {
 

@@ -1,10 +1,10 @@
 // A session as it lies in Redis. What is read can be written again, and reads the same.
-#include "cache/redis_session.h"
+#include "redis/client/redis_session.h"
 
 #include "base/check.h"
 
 using namespace kith;
-using namespace kith::cache;
+using namespace kith::redis;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const ByteView input(data, size);

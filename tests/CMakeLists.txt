@@ -2,7 +2,7 @@
 # conformance/      one suite, every implementation of an interface
 # scenario/         clusters in the simulator
 # integration/ and e2e/ drive real processes and are run by ./dev test
-foreach(room base crypto runtime membership lease once mesh replication journal store resp http identity cluster cache gateway platform app)
+foreach(room base crypto runtime membership lease once mesh replication journal store resp state net http identity cluster redis gateway platform admin app)
   file(GLOB sources CONFIGURE_DEPENDS unit/${room}/*.cpp)
   if(sources)
     kith_test(${room}_tests ROOMS ${room} SOURCES ${sources})
@@ -14,7 +14,7 @@ if(TARGET http_tests)
 endif()
 if(TARGET platform_tests)
   # These rooms are tested on real loopback sockets.
-  foreach(room http identity cluster cache gateway)
+  foreach(room state net http identity cluster redis gateway)
     if(TARGET ${room}_tests)
       target_link_libraries(${room}_tests PRIVATE kith_platform)
     endif()
@@ -31,7 +31,7 @@ kith_test(membership_scenarios ROOMS sim SOURCES ${membership_sources} LABEL sce
 file(GLOB sources CONFIGURE_DEPENDS scenario/*.cpp)
 list(REMOVE_ITEM sources ${membership_sources})
 if(sources)
-  kith_test(scenario_tests ROOMS sim cluster cache lease once journal SOURCES ${sources} LABEL scenario TIMEOUT 900 SHARDS 4)
+  kith_test(scenario_tests ROOMS sim cluster redis lease once journal SOURCES ${sources} LABEL scenario TIMEOUT 900 SHARDS 4)
 endif()
 file(GLOB sources CONFIGURE_DEPENDS failures/*.cpp)
 if(sources)
@@ -40,6 +40,6 @@ if(sources)
 endif()
 file(GLOB sources CONFIGURE_DEPENDS conformance/*.cpp)
 if(sources)
-  kith_test(conformance_tests ROOMS cluster cache sim platform SOURCES ${sources} LABEL unit)
+  kith_test(conformance_tests ROOMS cluster redis sim platform SOURCES ${sources} LABEL unit)
   target_sources(conformance_tests PRIVATE unit/crypto/certificates.cpp) # for servers with TLS
 endif()

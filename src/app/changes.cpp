@@ -75,7 +75,7 @@ void take_keys(const std::vector<cluster::ClusterConfig>& fresh, std::vector<clu
 
 // Secrets are masked where configurations are shown, so those that wait for a restart are looked at by
 // themselves.
-bool has_same_secrets(const cache::CacheConfig& one, const cache::CacheConfig& other) {
+bool has_same_secrets(const redis::CacheConfig& one, const redis::CacheConfig& other) {
   return one.endpoint.password == other.endpoint.password && one.redis.password == other.redis.password &&
          one.redis.encryption.current == other.redis.encryption.current &&
          one.redis.encryption.old == other.redis.encryption.old;

@@ -202,8 +202,8 @@ class Checker {
   }
 
   // path: of the store's `cluster`.
-  void check_ack_level(const std::string& path, const std::string& cluster, cluster::AckLevel level) {
-    if (level != cluster::AckLevel::journal && level != cluster::AckLevel::fsync) return;
+  void check_ack_level(const std::string& path, const std::string& cluster, state::AckLevel level) {
+    if (level != state::AckLevel::journal && level != state::AckLevel::fsync) return;
     const auto* one = find_cluster(cluster);
     if (one != nullptr && one->journal.directory.empty())
       reader_.error_at(path + ".ack", "the cluster \"" + one->name + "\" has no journal");
@@ -233,8 +233,8 @@ class Checker {
     }
   }
 
-  static bool in_cluster(const cache::CacheConfig& one) {
-    return one.type == cache::CacheConfig::Type::cluster;
+  static bool in_cluster(const redis::CacheConfig& one) {
+    return one.type == redis::CacheConfig::Type::cluster;
   }
 
   void check_caches() {
@@ -244,11 +244,11 @@ class Checker {
     if (auto address = IpAddress::parse(http.host.empty() ? "::" : http.host); address && http.port != 0)
       bound.emplace(Endpoint{*address, http.port}, "http.address");
     for (size_t i = 0; i < config_.caches.size(); ++i) {
-      const cache::CacheConfig& one = config_.caches[i];
+      const redis::CacheConfig& one = config_.caches[i];
       const std::string path = item("caches", i);
       if (!has_good_type(path)) continue;
       if (one.name == "local_default") reader_.error_at(path + ".name", "is the name of the built-in cache");
-      if (one.type == cache::CacheConfig::Type::redis) {
+      if (one.type == redis::CacheConfig::Type::redis) {
         check_redis(path, one);
         continue;
       }
@@ -259,21 +259,21 @@ class Checker {
     }
   }
 
-  void check_redis(const std::string& path, const cache::CacheConfig& one) {
+  void check_redis(const std::string& path, const redis::CacheConfig& one) {
     tls_reference(path + ".redis.tls", one.redis_tls);
     if (one.redis.addresses.empty() && is_good(path + ".redis.addresses"))
       reader_.error_at(path + ".redis.addresses", "expected at least one address, found none");
-    const cache::RedisEncryption& encryption = one.redis.encryption;
+    const redis::RedisEncryption& encryption = one.redis.encryption;
     if (!encryption.disabled && encryption.current.empty() && !reader_.failed(path + ".encryption"))
       reader_.error_at(path,
                        "needs encryption.keys.current (`kith keygen psk` makes such a key), or "
                        "encryption.disabled: true");
     if (reader_.failed(path)) return;
     // What the room itself refuses.
-    auto usable = cache::check(one.redis);
+    auto usable = redis::check(one.redis);
     if (!usable) reader_.error_at(path + ".redis", usable.error().message());
     const bool leaves_machine = std::any_of(
-        one.redis.addresses.begin(), one.redis.addresses.end(), [](const cache::RedisAddress& server) {
+        one.redis.addresses.begin(), one.redis.addresses.end(), [](const redis::RedisAddress& server) {
           const auto address = IpAddress::parse(server.host);
           return address ? !address->is_loopback() : server.host != "localhost";
         });
@@ -282,7 +282,7 @@ class Checker {
   }
 
   void check_endpoint(std::map<Endpoint, std::string>& bound, const std::string& path,
-                      const cache::EndpointConfig& one) {
+                      const redis::EndpointConfig& one) {
     if (const auto* profile = tls_reference(path + ".tls", one.tls)) check_serves(path + ".tls", *profile);
     auto address = IpAddress::parse(one.host.empty() ? "::" : one.host);
     if (!address || !is_good(path + ".address")) return;
@@ -419,8 +419,8 @@ class Checker {
       return;
     }
     std::vector<std::string_view> known;
-    for (const cache::CacheConfig& one : config_.caches) {
-      if (one.type != cache::CacheConfig::Type::redis) continue;
+    for (const redis::CacheConfig& one : config_.caches) {
+      if (one.type != redis::CacheConfig::Type::redis) continue;
       known.push_back(one.name);
       if (one.name != wanted) continue;
       if (one.redis.encryption.disabled)

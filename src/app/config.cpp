@@ -158,7 +158,7 @@ Loaded load_config(std::string_view text, const std::string& file, const Surroun
       if (store == Store::cluster) store = Store::local;
       loaded.config.gateway.http.routing.enabled = false;
       std::erase_if(loaded.config.caches,
-                    [](const auto& one) { return one.type == cache::CacheConfig::Type::cluster; });
+                    [](const auto& one) { return one.type == redis::CacheConfig::Type::cluster; });
     }
   }
   sort_by_place(loaded.problems);

@@ -7,10 +7,10 @@
 
 #include "app/problem.h"
 #include "app/secrets.h"
-#include "cache/config.h"
 #include "cluster/config.h"
 #include "gateway/config.h"
 #include "platform/log_sink.h"
+#include "redis/config.h"
 
 namespace kith::app {
 
@@ -36,7 +36,7 @@ struct Config {
   ControlConfig control;
   gateway::GatewayConfig gateway;
   std::vector<cluster::ClusterConfig> clusters;  // empty unless clusters_enabled; may hold disabled ones
-  std::vector<cache::CacheConfig> caches;        // of the type cluster none unless clusters_enabled
+  std::vector<redis::CacheConfig> caches;        // of the type cluster none unless clusters_enabled
   platform::LoggerConfig logger;
 };
 

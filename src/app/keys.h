@@ -18,7 +18,7 @@ Keys<gateway::SessionConfig> session_keys();
 Keys<gateway::SingleLogoutConfig> single_logout_keys();
 Keys<gateway::HealthConfig> health_keys();
 Codec<std::vector<cluster::ClusterConfig>> clusters_codec();
-Codec<std::vector<cache::CacheConfig>> caches_codec();
+Codec<std::vector<redis::CacheConfig>> caches_codec();
 Codec<std::vector<identity::ConnectorConfig>> connectors_codec();
 Codec<std::vector<gateway::AppConfig>> apps_codec();
 
@@ -27,7 +27,7 @@ Codec<std::string> name(std::string what, bool dots = true);  // letters, digits
 Codec<std::string> url();                                     // absolute, http or https
 Codec<std::string> local_path();                              // "/status": canonical, no query
 Codec<crypto::Secret> secret(std::string what);
-Codec<cluster::AckLevel> ack_level();
+Codec<state::AckLevel> ack_level();
 Codec<crypto::Secret> random_key();  // 32 bytes, as `kith keygen psk` makes them
 Codec<Level> level(std::vector<std::pair<std::string, Level>> words);
 Codec<gateway::Template> template_text();

@@ -8,11 +8,11 @@ namespace kith::app {
 
 namespace {
 
-using cache::CacheConfig;
-using cache::EndpointConfig;
-using cache::RedisAddress;
-using cache::RedisConfig;
-using cache::RedisEncryption;
+using redis::CacheConfig;
+using redis::EndpointConfig;
+using redis::RedisAddress;
+using redis::RedisConfig;
+using redis::RedisEncryption;
 using Type = CacheConfig::Type;
 
 Keys<EndpointConfig> endpoint_keys() {

@@ -129,8 +129,8 @@ Codec<crypto::Secret> random_key() {
           [](const crypto::Secret&) { return json::value(kMasked); }};
 }
 
-Codec<cluster::AckLevel> ack_level() {
-  using Ack = cluster::AckLevel;
+Codec<state::AckLevel> ack_level() {
+  using Ack = state::AckLevel;
   return choice<Ack>({{"local", Ack::local},
                       {"journal", Ack::journal},
                       {"fsync", Ack::fsync},

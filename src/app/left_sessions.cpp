@@ -19,18 +19,18 @@ Bytes get_bytes(Reader& in, size_t max) {
   return {view.begin(), view.end()};
 }
 
-runtime::Task<void> create(cluster::SessionStore& store, runtime::Loop& loop, cluster::SessionKey key,
-                           cluster::SessionRecord record) {
-  (void)co_await store.create(loop, key, std::move(record), cluster::AckLevel::local, kNever);
+runtime::Task<void> create(state::SessionStore& store, runtime::Loop& loop, state::SessionKey key,
+                           state::SessionRecord record) {
+  (void)co_await store.create(loop, key, std::move(record), state::AckLevel::local, kNever);
 }
 
 }  // namespace
 
-Bytes pack_sessions(cluster::SessionStore& store, const crypto::Secret& cookie_key, WallTime now) {
-  std::vector<cluster::SessionListing> live;
-  for (size_t part = 0; part < cluster::SessionStore::kParts; ++part)
-    for (cluster::SessionListing& each : store.list(part, now))
-      if (each.view.state == cluster::SessionState::live) live.push_back(std::move(each));
+Bytes pack_sessions(state::SessionStore& store, const crypto::Secret& cookie_key, WallTime now) {
+  std::vector<state::SessionListing> live;
+  for (size_t part = 0; part < state::SessionStore::kParts; ++part)
+    for (state::SessionListing& each : store.list(part, now))
+      if (each.view.state == state::SessionState::live) live.push_back(std::move(each));
   std::sort(live.begin(), live.end(),
             [](const auto& a, const auto& b) { return a.view.record->last_seen < b.view.record->last_seen; });
   Bytes packed;
@@ -38,8 +38,8 @@ Bytes pack_sessions(cluster::SessionStore& store, const crypto::Secret& cookie_k
   out.string(kForm);
   out.bytes(cookie_key.reveal());
   out.varint(live.size());
-  for (const cluster::SessionListing& each : live) {
-    const cluster::SessionRecord& record = *each.view.record;
+  for (const state::SessionListing& each : live) {
+    const state::SessionRecord& record = *each.view.record;
     out.id(each.key);
     for (WallTime time : {record.created, record.expires, record.last_seen}) put_time(out, time);
     out.bytes(record.body);
@@ -55,8 +55,8 @@ std::optional<LeftSessions> unpack_sessions(ByteView packed) {
   LeftSessions left;
   left.cookie_key = crypto::Secret(get_bytes(in, kMaxKey));
   for (uint64_t count = in.varint(); count > 0 && in.ok(); --count) {
-    cluster::SessionRecord record;
-    const auto key = in.id<cluster::SessionKey>();
+    state::SessionRecord record;
+    const auto key = in.id<state::SessionKey>();
     for (WallTime* time : {&record.created, &record.expires, &record.last_seen}) *time = get_time(in);
     record.body = get_bytes(in, store::kMaxSessionBody);
     for (uint64_t scopes = in.varint(); scopes > 0 && in.ok(); --scopes)
@@ -67,7 +67,7 @@ std::optional<LeftSessions> unpack_sessions(ByteView packed) {
   return left;
 }
 
-void put_back(LeftSessions left, cluster::SessionStore& store, runtime::Loop& loop) {
+void put_back(LeftSessions left, state::SessionStore& store, runtime::Loop& loop) {
   runtime::Scope scope;  // the local store never waits
   for (auto& [key, record] : left.sessions) scope.spawn(create(store, loop, key, std::move(record)));
 }

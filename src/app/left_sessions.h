@@ -6,21 +6,21 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/session_store.h"
 #include "crypto/secret.h"
+#include "state/session_store.h"
 
 namespace kith::app {
 
 struct LeftSessions {
   crypto::Secret cookie_key;
-  std::vector<std::pair<cluster::SessionKey, cluster::SessionRecord>> sessions;  // the longest unused first
+  std::vector<std::pair<state::SessionKey, state::SessionRecord>> sessions;  // the longest unused first
 };
 
 // What is live in the store.
-Bytes pack_sessions(cluster::SessionStore& store, const crypto::Secret& cookie_key, WallTime now);
+Bytes pack_sessions(state::SessionStore& store, const crypto::Secret& cookie_key, WallTime now);
 // nullopt when there is nothing, or when another version wrote it in another form.
 std::optional<LeftSessions> unpack_sessions(ByteView packed);
 // On the thread that builds the node.
-void put_back(LeftSessions left, cluster::SessionStore& store, runtime::Loop& loop);
+void put_back(LeftSessions left, state::SessionStore& store, runtime::Loop& loop);
 
 }  // namespace kith::app

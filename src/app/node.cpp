@@ -7,25 +7,25 @@
 #include <csignal>
 #include <cstdlib>
 
-#include "app/awaited.h"
-#include "app/cache_control.h"
+#include "admin/cache_control.h"
+#include "admin/event_control.h"
+#include "admin/session_control.h"
 #include "app/changes.h"
-#include "app/event_control.h"
 #include "app/heartbeat.h"
 #include "app/left_sessions.h"
 #include "app/memory_watch.h"
 #include "app/node_control.h"
 #include "app/node_redis.h"
 #include "app/reload.h"
-#include "app/session_control.h"
 #include "app/tls_profiles.h"
 #include "app/version.h"
 #include "app/worker.h"
-#include "cache/endpoint.h"
 #include "cluster/cluster.h"
 #include "cluster/links/node_key.h"
 #include "platform/limits.h"
 #include "platform/runtime.h"
+#include "redis/server/endpoint.h"
+#include "runtime/awaited.h"
 #include "runtime/dns.h"
 #include "runtime/sync.h"
 
@@ -101,9 +101,9 @@ class Node final : public gateway::HealthSource {
   Result<void> build_caches();
   Result<void> build_control();
   cluster::Cluster* find_cluster(const std::string& name);
-  Result<std::shared_ptr<const cluster::CookieKeys>> build_sessions();
+  Result<std::shared_ptr<const state::CookieKeys>> build_sessions();
   gateway::Place place() const { return {config_.node.region, config_.node.zone}; }
-  cluster::SessionStore& sessions() {
+  state::SessionStore& sessions() {
     if (session_cluster_ != nullptr) return session_cluster_->sessions();
     return redis_.sessions ? *redis_.sessions : *local_sessions_;
   }
@@ -140,19 +140,19 @@ class Node final : public gateway::HealthSource {
   std::vector<std::unique_ptr<cluster::Cluster>> clusters_;
   NodeRedis redis_;
   cluster::Cluster* session_cluster_ = nullptr;            // null: sessions are in Redis or local
-  std::unique_ptr<cluster::SessionStore> local_sessions_;  // null: they are not
+  std::unique_ptr<state::SessionStore> local_sessions_;    // null: they are not
   cluster::Cluster* routing_cluster_ = nullptr;            // null: nothing is forwarded
   identity::AttemptLimiter attempts_{counters_};
-  std::shared_ptr<const cluster::CookieKeys> cookie_keys_;
+  std::shared_ptr<const state::CookieKeys> cookie_keys_;
   TlsProfiles tls_;
-  std::vector<std::unique_ptr<cache::PubSub>> channels_;  // of each cluster
-  std::vector<std::unique_ptr<cache::Endpoint>> endpoints_;
+  std::vector<std::unique_ptr<redis::PubSub>> channels_;  // of each cluster
+  std::vector<std::unique_ptr<redis::Endpoint>> endpoints_;
   std::shared_ptr<const gateway::Routes> routes_;
   std::vector<std::unique_ptr<Worker>> workers_;
   std::unique_ptr<Heartbeat> heartbeat_;
   const std::shared_ptr<std::atomic<bool>> is_short_of_memory_ = std::make_shared<std::atomic<bool>>(false);
   std::optional<MemoryWatch> memory_watch_;
-  std::unique_ptr<ControlServer> control_;  // null: nobody can ask
+  std::unique_ptr<admin::ControlServer> control_;  // null: nobody can ask
   runtime::Scope control_scope_;
   runtime::Scope reload_scope_;  // what goes on beside serving, and ends before this node drains
   std::atomic<bool> serving_{false};
@@ -183,7 +183,7 @@ Result<void> Node::build_clusters() {
       limits.max_bytes = session.cluster_memory_mib << 20;
     }
     size_t cache_mib = 0;
-    for (const cache::CacheConfig& one : config_.caches)
+    for (const redis::CacheConfig& one : config_.caches)
       if (one.cluster == entry.name) cache_mib += one.max_memory_mib;
     cluster::ClusterOptions options{
         .node_name = name_,
@@ -207,16 +207,16 @@ Result<void> Node::build_clusters() {
 }
 
 Result<void> Node::build_caches() {
-  std::map<std::string, cache::PubSub*> channels;
+  std::map<std::string, redis::PubSub*> channels;
   for (auto& cluster : clusters_) {
-    cache::Executor::serve(cluster->cache());
-    channels_.push_back(std::make_unique<cache::PubSub>(cluster->cache()));
+    redis::Executor::serve(cluster->cache());
+    channels_.push_back(std::make_unique<redis::PubSub>(cluster->cache()));
     channels[cluster->name()] = channels_.back().get();
   }
-  for (const cache::CacheConfig& entry : config_.caches) {
+  for (const redis::CacheConfig& entry : config_.caches) {
     cluster::Cluster* cluster = find_cluster(entry.cluster);
     if (cluster == nullptr || !entry.has_endpoint) continue;
-    auto endpoint = std::make_unique<cache::Endpoint>(
+    auto endpoint = std::make_unique<redis::Endpoint>(
         entry.endpoint, cluster->cache(), entry.name, entry.ack, *channels[entry.cluster],
         tls_.server(entry.endpoint.tls), name_, runtime_.control().now(), log_.named("cache " + entry.name));
     for (size_t i = 0; i < runtime_.worker_count(); ++i) {
@@ -233,7 +233,7 @@ Result<void> Node::build_caches() {
 Result<void> Node::build_control() {
   const ControlConfig& config = config_.control;
   if (!config.enabled || config.socket.empty()) return {};
-  auto opened = ControlServer::open(runtime_, config.socket, log_.named("control"));
+  auto opened = admin::ControlServer::open(runtime_, config.socket, log_.named("control"));
   if (!opened && !config.is_default) return std::move(opened).error().within("control.socket");
   if (!opened) {
     log_.warn("no control socket: kith members and its like cannot reach this node",
@@ -241,41 +241,42 @@ Result<void> Node::build_control() {
     return {};
   }
   control_ = std::move(*opened);
-  serve_node(*control_,
-             {.name = name_,
-              .loop = runtime_.control(),
-              .clusters = clusters_,
-              .health = *this,
-              .workers = workers_,
-              .leave =
-                  [this] {
-                    (void)end(Aim::stop, {{"asked", "control socket"}});
-                  },
-              .reload = [this] { return await_in(reload_scope_, reloader_.reload("control socket")); },
-              .restart = [this] { return await_in(reload_scope_, restart()); }});
-  serve_events(*control_, runtime_.control(), clusters_);
+  serve_node(
+      *control_,
+      {.name = name_,
+       .loop = runtime_.control(),
+       .clusters = clusters_,
+       .health = *this,
+       .workers = workers_,
+       .leave =
+           [this] {
+             (void)end(Aim::stop, {{"asked", "control socket"}});
+           },
+       .reload = [this] { return runtime::await_in(reload_scope_, reloader_.reload("control socket")); },
+       .restart = [this] { return runtime::await_in(reload_scope_, restart()); }});
+  admin::serve_events(*control_, runtime_.control(), clusters_);
   return {};
 }
 
 // Nodes that share sessions sign cookies with the same keys.
-Result<std::shared_ptr<const cluster::CookieKeys>> Node::build_sessions() {
+Result<std::shared_ptr<const state::CookieKeys>> Node::build_sessions() {
   using Store = gateway::SessionConfig::Store;
   const gateway::SessionConfig& session = config_.gateway.session;
   const crypto::Secret memory = std::move(memory_);
   if (session.store == Store::redis)
-    return std::make_shared<const cluster::CookieKeys>(std::move(redis_.cookie_keys));
+    return std::make_shared<const state::CookieKeys>(std::move(redis_.cookie_keys));
   if (session.store == Store::local) {
-    local_sessions_ = cluster::make_local_session_store(session.local_capacity, session.idle_timeout);
+    local_sessions_ = state::make_local_session_store(session.local_capacity, session.idle_timeout);
     if (auto former = unpack_sessions(memory.reveal())) {
       log_.info("sessions are taken over", {{"count", former->sessions.size()}});
-      cluster::CookieKeys::List keys = {former->cookie_key};
+      state::CookieKeys::List keys = {former->cookie_key};
       put_back(std::move(*former), *local_sessions_, runtime_.control());
-      return std::make_shared<const cluster::CookieKeys>(std::move(keys));
+      return std::make_shared<const state::CookieKeys>(std::move(keys));
     }
     Bytes random(32);
     runtime_.control_ports().entropy.fill(random);
-    return std::make_shared<const cluster::CookieKeys>(
-        cluster::CookieKeys::List{crypto::Secret(std::move(random))});
+    return std::make_shared<const state::CookieKeys>(
+        state::CookieKeys::List{crypto::Secret(std::move(random))});
   }
   session_cluster_ = find_cluster(session.cluster);
   if (session_cluster_ == nullptr)
@@ -290,7 +291,7 @@ Result<std::shared_ptr<const cluster::CookieKeys>> Node::build_sessions() {
   }
   // Whoever may be asked to forward a request has to read its cookie.
   auto cookie_keys = (routing_cluster_ != nullptr ? routing_cluster_ : session_cluster_)->cookie_keys();
-  name_sessions(*session_cluster_, cookie_keys);
+  admin::name_sessions(*session_cluster_, cookie_keys);
   session_cluster_->counters().share(counters_);
   attempts_.on_stopped([cluster = session_cluster_](std::string_view limit, const IpAddress& client) {
     cluster->events().tell(Level::warn, "login.limited", {{"client_ip", client.text()}, {"limit", limit}});
@@ -317,23 +318,23 @@ Result<void> Node::build() {
         names.push_back(identity::connector_name(entry));
       return names;
     };
-    serve_sessions(*control_,
-                   {.loop = runtime_.control(),
+    admin::serve_sessions(
+        *control_, {.loop = runtime_.control(),
                     .store = sessions(),
                     .cluster = session_cluster_,
                     .cookie_keys = cookie_keys_,
                     .connectors = connectors,
                     .longest = std::chrono::duration_cast<std::chrono::milliseconds>(session.max_timeout),
                     .log = log_.named("sessions")});
-    std::vector<CacheControl::Entry> caches;
-    for (const cache::CacheConfig& entry : config_.caches) {
+    std::vector<admin::CacheControl::Entry> caches;
+    for (const redis::CacheConfig& entry : config_.caches) {
       const bool has_sessions = redis_.sessions && entry.name == session.redis_cache;
       if (auto redis = redis_.caches.find(entry.name); redis != redis_.caches.end())
         caches.push_back(
             {entry, nullptr, redis->second.get(), has_sessions ? redis_.sessions.get() : nullptr});
       if (auto* cluster = find_cluster(entry.cluster)) caches.push_back({entry, &cluster->cache()});
     }
-    serve_caches(*control_, {runtime_.control(), std::move(caches), log_.named("caches")});
+    admin::serve_caches(*control_, {runtime_.control(), std::move(caches), log_.named("caches")});
   }
 
   if (session_cluster_ == nullptr) return {};
@@ -452,7 +453,7 @@ void Node::open_doors() {
     Worker* worker = workers_[i].get();
     runtime_.worker(i).post([worker] { worker->start(); });
     for (auto& each : endpoints_) {
-      cache::Endpoint* endpoint = each.get();
+      redis::Endpoint* endpoint = each.get();
       runtime_.worker(i).post([worker, endpoint, i] { worker->scope().spawn(endpoint->serve(i)); });
     }
   }

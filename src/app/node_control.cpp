@@ -19,7 +19,7 @@ json::object counters_of(const NodeControl& node) {
   return out;
 }
 
-ControlReply members(const NodeControl& node) {
+admin::ControlReply members(const NodeControl& node) {
   json::array clusters;
   for (const auto& cluster : node.clusters)
     clusters.push_back(cluster::status_of(*cluster, node.loop.now(), node.loop.wall_now()));
@@ -31,7 +31,7 @@ ControlReply members(const NodeControl& node) {
 }
 
 // The one node that is gone and has this id, the beginning of it (4 digits at least) or this name.
-ControlReply forget(const NodeControl& node, const std::string& who) {
+admin::ControlReply forget(const NodeControl& node, const std::string& who) {
   std::set<NodeId> meant;
   bool is_member = false;
   for (const auto& cluster : node.clusters) {
@@ -43,50 +43,52 @@ ControlReply forget(const NodeControl& node, const std::string& who) {
                   (who.size() >= 4 && member.record.id.hex().starts_with(who));
   }
   if (meant.empty() && is_member)
-    return control_failure(409, "it is a member: ask itself to leave (kith leave)");
-  if (meant.empty()) return control_failure(404, "no node that is gone has this id or name");
+    return admin::control_failure(409, "it is a member: ask itself to leave (kith leave)");
+  if (meant.empty()) return admin::control_failure(404, "no node that is gone has this id or name");
   if (meant.size() > 1)
-    return control_failure(409, "several nodes that are gone are meant: give more of the id");
+    return admin::control_failure(409, "several nodes that are gone are meant: give more of the id");
   for (const auto& cluster : node.clusters) cluster->forget(*meant.begin());
   return {200, {{"id", meant.begin()->hex()}}};
 }
 
 json::array list_of(const std::vector<std::string>& words) { return json::array(words.begin(), words.end()); }
 
-ControlReply refused(const Error& error) {
-  return control_failure(error.code() == Code::invalid ? 422 : 503, error.message());
+admin::ControlReply refused(const Error& error) {
+  return admin::control_failure(error.code() == Code::invalid ? 422 : 503, error.message());
 }
 
-runtime::Task<ControlReply> restart(const NodeControl& node) {
+runtime::Task<admin::ControlReply> restart(const NodeControl& node) {
   auto begun = co_await node.restart();
   if (!begun) co_return refused(begun.error());
-  co_return ControlReply{202, {{"status", "restarting"}}};
+  co_return admin::ControlReply{202, {{"status", "restarting"}}};
 }
 
-runtime::Task<ControlReply> reload(const NodeControl& node) {
+runtime::Task<admin::ControlReply> reload(const NodeControl& node) {
   auto taken = co_await node.reload();
   if (!taken) co_return refused(taken.error());
-  co_return ControlReply{200,
-                         {{"changed", list_of(taken->changed)},
-                          {"waiting", list_of(taken->waiting)},
-                          {"refused", list_of(taken->refused)}}};
+  co_return admin::ControlReply{200,
+                                {{"changed", list_of(taken->changed)},
+                                 {"waiting", list_of(taken->waiting)},
+                                 {"refused", list_of(taken->refused)}}};
 }
 
 }  // namespace
 
-void serve_node(ControlServer& server, NodeControl node) {
-  server.on("GET /v1/members", [node](const ControlRequest&) { return reply_now(members(node)); });
-  server.on("GET /v1/health", [node](const ControlRequest&) {
-    return reply_now({200, {{"status", gateway::to_string(node.health.health())}}});
+void serve_node(admin::ControlServer& server, NodeControl node) {
+  server.on("GET /v1/members",
+            [node](const admin::ControlRequest&) { return admin::reply_now(members(node)); });
+  server.on("GET /v1/health", [node](const admin::ControlRequest&) {
+    return admin::reply_now({200, {{"status", gateway::to_string(node.health.health())}}});
   });
-  server.on("POST /v1/leave", [node](const ControlRequest&) {
+  server.on("POST /v1/leave", [node](const admin::ControlRequest&) {
     node.leave();
-    return reply_now({202, {{"status", "leaving"}}});
+    return admin::reply_now({202, {{"status", "leaving"}}});
   });
-  server.on("POST /v1/reload", [node](const ControlRequest&) { return reload(node); });
-  server.on("POST /v1/restart", [node](const ControlRequest&) { return restart(node); });
-  server.on("DELETE /v1/departed/",
-            [node](const ControlRequest& request) { return reply_now(forget(node, request.argument)); });
+  server.on("POST /v1/reload", [node](const admin::ControlRequest&) { return reload(node); });
+  server.on("POST /v1/restart", [node](const admin::ControlRequest&) { return restart(node); });
+  server.on("DELETE /v1/departed/", [node](const admin::ControlRequest& request) {
+    return admin::reply_now(forget(node, request.argument));
+  });
 }
 
 }  // namespace kith::app

@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "app/control_server.h"
+#include "admin/control_server.h"
 #include "app/reload.h"
 #include "app/worker.h"
 #include "cluster/cluster.h"
@@ -25,6 +25,6 @@ struct NodeControl {
   std::function<runtime::Task<Result<void>>()> restart;  // when it is checked that it will start again
 };
 
-void serve_node(ControlServer& server, NodeControl node);
+void serve_node(admin::ControlServer& server, NodeControl node);
 
 }  // namespace kith::app

@@ -10,17 +10,17 @@ Result<NodeRedis> build_redis(const Config& config, platform::Runtime& runtime,
   for (size_t i = 0; i < runtime.worker_count(); ++i) loops.push_back(&runtime.worker_ports(i));
   const gateway::SessionConfig& session = config.gateway.session;
   const bool sessions_here = session.store == gateway::SessionConfig::Store::redis;
-  for (const cache::CacheConfig& entry : config.caches) {
-    if (entry.type != cache::CacheConfig::Type::redis) continue;
-    cache::RedisConfig server = entry.redis;
+  for (const redis::CacheConfig& entry : config.caches) {
+    if (entry.type != redis::CacheConfig::Type::redis) continue;
+    redis::RedisConfig server = entry.redis;
     if (!entry.redis_tls.empty()) server.tls = tls.at(entry.redis_tls);
     server.key_prefix = entry.redis_prefix + ":" + entry.name + ":";
     server.session_prefix = entry.redis_prefix + "-session";
     KITH_TRY(redis.caches[entry.name],
-             cache::make_redis_cache(control, server, log.named("cache " + entry.name)));
+             redis::make_redis_cache(control, server, log.named("cache " + entry.name)));
     if (!sessions_here || entry.name != session.redis_cache) continue;
-    redis.cookie_keys = cache::session_cookie_keys(server.encryption);
-    KITH_TRY(redis.sessions, cache::make_redis_sessions(loops, std::move(server), session.idle_timeout,
+    redis.cookie_keys = redis::session_cookie_keys(server.encryption);
+    KITH_TRY(redis.sessions, redis::make_redis_sessions(loops, std::move(server), session.idle_timeout,
                                                         log.named("sessions")));
   }
   if (sessions_here && !redis.sessions)

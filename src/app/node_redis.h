@@ -6,17 +6,17 @@
 #include <string>
 
 #include "app/config.h"
-#include "cache/redis_cache.h"
-#include "cache/redis_sessions.h"
 #include "identity/connectors.h"
 #include "platform/runtime.h"
+#include "redis/client/redis_cache.h"
+#include "redis/client/redis_sessions.h"
 
 namespace kith::app {
 
 struct NodeRedis {
-  std::map<std::string, std::unique_ptr<cache::RedisCache>> caches;  // by name; for the control loop
-  std::unique_ptr<cache::RedisSessions> sessions;  // for all loops; null: they are elsewhere
-  cluster::CookieKeys::List cookie_keys;           // that go with the sessions
+  std::map<std::string, std::unique_ptr<redis::RedisCache>> caches;  // by name; for the control loop
+  std::unique_ptr<redis::RedisSessions> sessions;  // for all loops; null: they are elsewhere
+  state::CookieKeys::List cookie_keys;             // that go with the sessions
 };
 
 // tls: the client contexts of all profiles. The runtime outlives what is made.

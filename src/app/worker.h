@@ -19,10 +19,10 @@ namespace kith::app {
 struct WorkerSetup {
   std::string node_name;
   size_t workers;
-  cluster::SessionStore& sessions;
+  state::SessionStore& sessions;
   cluster::Cluster* session_cluster;  // null: sessions are elsewhere
   cluster::Cluster* routing_cluster;  // null: nothing is forwarded
-  std::shared_ptr<const cluster::CookieKeys> cookie_keys;
+  std::shared_ptr<const state::CookieKeys> cookie_keys;
   store::Counters& limits;
   identity::AttemptLimiter& attempts;
   const gateway::HealthSource& health;

@@ -1,1 +1,1 @@
-kith_room(cluster ROOMS base crypto runtime membership lease once mesh replication journal store http)
+kith_room(cluster ROOMS base crypto runtime membership lease once mesh replication journal store state http)

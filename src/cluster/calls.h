@@ -23,8 +23,8 @@ inline constexpr uint8_t kCallsFirst = 0x50;
 inline constexpr uint8_t kCallsLast = 0x52;
 
 enum class Service : uint8_t {
-  cache_commands = 1,  // asked: src/cache/executor.h
-  publish = 2,         // told: src/cache/pubsub.h
+  cache_commands = 1,  // asked: src/redis/server/executor.h
+  publish = 2,         // told: src/redis/server/pubsub.h
   claim_id = 3,        // asked: seen_ids.h
   single_flight = 4,   // asked: single_flight.h
   counts = 5,          // asked: shared_counters.h

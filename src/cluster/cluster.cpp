@@ -873,8 +873,8 @@ void Cluster::leave_stuck_links() {
 
 // ---------------------------------------------------------------- acknowledgement, leaving
 
-Cluster::Acks Cluster::acks_of(Interval writes, AckLevel level) const {
-  if (level != AckLevel::zone) return {replication_.peers(), replication_.acked_by(writes)};
+Cluster::Acks Cluster::acks_of(Interval writes, state::AckLevel level) const {
+  if (level != state::AckLevel::zone) return {replication_.peers(), replication_.acked_by(writes)};
   auto count = [&](const std::vector<NodeId>& nodes) {
     return static_cast<size_t>(std::count_if(nodes.begin(), nodes.end(), [&](const NodeId& node) {
       const membership::NodeRecord* record = membership_.member(node);
@@ -890,24 +890,24 @@ bool Cluster::is_elsewhere(const membership::NodeRecord& record) const {
 }
 
 // One that is joining has yet to take all there is.
-bool Cluster::is_missing_links(AckLevel level) const {
+bool Cluster::is_missing_links(state::AckLevel level) const {
   const std::vector<membership::Member> members = membership_.members();
   return std::any_of(members.begin(), members.end(), [&](const membership::Member& member) {
     return !member.self && member.record.state != membership::State::joining &&
            !links_.has(member.record.id, Channel::urgent) &&
-           (level != AckLevel::zone || is_elsewhere(member.record));
+           (level != state::AckLevel::zone || is_elsewhere(member.record));
   });
 }
 
-bool Cluster::has_acks(Interval writes, AckLevel level) const {
+bool Cluster::has_acks(Interval writes, state::AckLevel level) const {
   const Acks acks = acks_of(writes, level);
-  return acks.asked == 0 || acks.have >= (level == AckLevel::all ? acks.asked : 1);
+  return acks.asked == 0 || acks.have >= (level == state::AckLevel::all ? acks.asked : 1);
 }
 
 // Who waits for more than the last write that has come there, waits on, unless what has come has gaps.
 void Cluster::wake_acknowledged() {
   for (auto& [level, waiters] : ack_waiters_) {
-    if (level == AckLevel::journal || level == AckLevel::fsync) continue;
+    if (level == state::AckLevel::journal || level == state::AckLevel::fsync) continue;
     auto holds = [this, level = level](uint64_t seq) { return has_acks({seq, seq}, level); };
     waiters.wake_while(holds);
     if (!waiters.empty() && holds(waiters.highest())) waiters.wake_all();
@@ -916,9 +916,9 @@ void Cluster::wake_acknowledged() {
 
 void Cluster::wake_journaled() {
   const bool works = journal_->whole();
-  ack_waiters_[AckLevel::journal].wake_while(
+  ack_waiters_[state::AckLevel::journal].wake_while(
       [&](uint64_t seq) { return !works || journal_->written() >= seq; });
-  ack_waiters_[AckLevel::fsync].wake_all();  // each asks for its sync again
+  ack_waiters_[state::AckLevel::fsync].wake_all();  // each asks for its sync again
 }
 
 void Cluster::wake_applied(const Replica& origin) {
@@ -937,9 +937,9 @@ void Cluster::wake_all_waiters() {
   for (auto& [level, waiters] : ack_waiters_) waiters.wake_all();
 }
 
-void Cluster::note_nobody_asked(AckLevel level) {
+void Cluster::note_nobody_asked(state::AckLevel level) {
   if (!nobody_asked_.insert(level).second) return;
-  if (level == AckLevel::zone) {
+  if (level == state::AckLevel::zone) {
     log_.warn("no member of another zone to acknowledge writes: one of this zone is enough for now");
   } else {
     log_.warn("no other member can acknowledge writes: they are held on this node alone for now");
@@ -998,28 +998,29 @@ runtime::Task<bool> Cluster::wait_journal(uint64_t seq, bool synced, MonoTime de
       journal_->want_sync();
       journal_->flush();
     }
-    const AckLevel level = synced ? AckLevel::fsync : AckLevel::journal;
+    const state::AckLevel level = synced ? state::AckLevel::fsync : state::AckLevel::journal;
     bool woken = co_await ack_waiters_[level].wait(ports_.loop, seq, deadline, scope_.stop_token());
     if (!woken) break;
   }
   co_return false;
 }
 
-runtime::Task<bool> Cluster::wait_acks(Interval writes, AckLevel level, MonoTime deadline) {
-  if (level == AckLevel::journal || level == AckLevel::fsync)
-    co_return co_await wait_journal(writes.last, level == AckLevel::fsync, deadline);
+runtime::Task<bool> Cluster::wait_acks(Interval writes, state::AckLevel level, MonoTime deadline) {
+  if (level == state::AckLevel::journal || level == state::AckLevel::fsync)
+    co_return co_await wait_journal(writes.last, level == state::AckLevel::fsync, deadline);
   bool counted = false, all_asked = true;
-  while (level != AckLevel::local) {
+  while (level != state::AckLevel::local) {
     const Acks acks = acks_of(writes, level);
     if (acks.asked == 0) {
       all_asked = all_asked && !is_missing_links(level);
       note_nobody_asked(level);
       if (!std::exchange(counted, true)) ++unacknowledged_writes_;
-      level = level == AckLevel::zone ? AckLevel::one : AckLevel::local;
+      level = level == state::AckLevel::zone ? state::AckLevel::one : state::AckLevel::local;
       continue;
     }
     nobody_asked_.erase(level);
-    if (has_acks(writes, level)) co_return all_asked && (level != AckLevel::all || !is_missing_links(level));
+    if (has_acks(writes, level))
+      co_return all_asked && (level != state::AckLevel::all || !is_missing_links(level));
     bool woken = co_await ack_waiters_[level].wait(ports_.loop, writes.last, deadline, scope_.stop_token());
     if (!woken) co_return false;
   }
@@ -1055,7 +1056,7 @@ void Cluster::give_way(uint64_t incarnation) {
 runtime::Task<void> Cluster::leave(MonoTime deadline) {
   set_draining();
   const Interval written{1, replication_.own_seq()};
-  bool handed_over = co_await wait_acks(written, AckLevel::all, deadline);
+  bool handed_over = co_await wait_acks(written, state::AckLevel::all, deadline);
   if (!handed_over)
     log_.warn("leaving although not every member has confirmed the last writes",
               {{"confirmed_by", replication_.acked_by(written)}, {"members", replication_.peers()}});

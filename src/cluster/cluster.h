@@ -26,10 +26,10 @@
 #include "cluster/services/shared_counters.h"
 #include "cluster/services/single_flight.h"
 #include "cluster/services/single_use.h"
-#include "cluster/session_store.h"
 #include "cluster/waiters.h"
 #include "membership/core.h"
 #include "replication/core.h"
+#include "state/session_store.h"
 #include "store/tables.h"
 
 namespace kith::cluster {
@@ -81,7 +81,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   bool has_wrong_clock() const { return has_wrong_clock_.load(); }
   Standing standing(MonoTime now) const { return leadership_.standing(now); }
   bool fresh(MonoTime now) const { return leadership_.fresh(now); }
-  SessionStore& sessions() { return *sessions_; }
+  state::SessionStore& sessions() { return *sessions_; }
   ReplicatedCache& cache() { return cache_; }
   SingleUse& single_use() { return single_use_; }
   const SingleUse& single_use() const { return single_use_; }
@@ -95,7 +95,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   std::optional<NodeId> find_node(ByteView prefix) const { return applied_.find(prefix); }
   // Keys for cookies and codes, the same on all nodes. They change while keys rotate: the first, which signs,
   // derives from a key that every member holds, and what was signed before stays readable.
-  std::shared_ptr<const CookieKeys> cookie_keys() const { return keys_.cookie_keys(); }
+  std::shared_ptr<const state::CookieKeys> cookie_keys() const { return keys_.cookie_keys(); }
   const std::string& name() const { return config_.name; }
   NodeId id() const { return self_.node; }
   Endpoint membership_endpoint() const { return links_.membership_endpoint(); }
@@ -216,19 +216,19 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   runtime::Task<bool> wait_applied(Dot position, MonoTime deadline);
   // Waits until these writes of ours are acknowledged at the level, by whom it can ask. False at the
   // deadline, and when there is a member whom the level is about and no link leads to.
-  runtime::Task<bool> wait_acks(replication::Interval writes, AckLevel level, MonoTime deadline);
+  runtime::Task<bool> wait_acks(replication::Interval writes, state::AckLevel level, MonoTime deadline);
   runtime::Task<bool> wait_journal(uint64_t seq, bool synced, MonoTime deadline);
   struct Acks {  // of the linked members that a level is about
     size_t asked = 0;
     size_t have = 0;
   };
-  Acks acks_of(replication::Interval writes, AckLevel level) const;
+  Acks acks_of(replication::Interval writes, state::AckLevel level) const;
   // Whether a member that the level is about cannot be asked now: it may live on without the write.
-  bool is_missing_links(AckLevel level) const;
+  bool is_missing_links(state::AckLevel level) const;
   bool is_elsewhere(const membership::NodeRecord& record) const;  // in another zone
   // Whether the level has what it asks for, or nobody to ask.
-  bool has_acks(replication::Interval writes, AckLevel level) const;
-  void note_nobody_asked(AckLevel level);
+  bool has_acks(replication::Interval writes, state::AckLevel level) const;
+  void note_nobody_asked(state::AckLevel level);
   void wake_acknowledged();
   void wake_journaled();
   void wake_applied(const Replica& origin);
@@ -256,7 +256,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   ForwardHub hub_;
   Calls calls_;
   Leadership leadership_;
-  std::unique_ptr<SessionStore> sessions_;
+  std::unique_ptr<state::SessionStore> sessions_;
   ReplicatedCache cache_;
   SingleUse single_use_;
   SeenIds seen_ids_;
@@ -271,7 +271,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   AppliedView applied_;
   std::vector<NodeId> homes_;  // ready members that can be asked, this node among them: ReplicatedCache
   std::map<Replica, Waiters> applied_waiters_;                     // by whose log
-  std::map<AckLevel, Waiters> ack_waiters_;                        // by the level
+  std::map<state::AckLevel, Waiters> ack_waiters_;                 // by the level
   runtime::Event pulled_event_;                                    // an answer to a pull is in pulled_
   std::map<uint64_t, std::optional<replication::Pulled>> pulled_;  // requests that somebody waits for
   bool pumping_ = false;
@@ -301,7 +301,8 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
     Duration patience;
   };
   std::map<NodeId, Unconfirmed> unconfirmed_;
-  std::set<AckLevel> nobody_asked_;  // levels of which it was said that there is nobody, until there is
+  std::set<state::AckLevel>
+      nobody_asked_;  // levels of which it was said that there is nobody, until there is
   bool said_banned_ = false;
   bool said_unread_ = false;
   uint64_t over_limit_ = 0;             // sessions that came although there was no room ...

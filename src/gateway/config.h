@@ -6,12 +6,12 @@
 
 #include "base/log.h"
 #include "base/time.h"
-#include "cluster/ack_level.h"
 #include "cluster/config.h"
 #include "gateway/router.h"
 #include "http/config.h"
 #include "http/message.h"
 #include "identity/config.h"
+#include "state/ack_level.h"
 
 namespace kith::gateway {
 
@@ -33,7 +33,7 @@ struct SessionConfig {  // session
   Store store = Store::local;                      // store.type
   size_t local_capacity = 50'000;                  // store.local.capacity: oldest used is dropped when full
   std::string cluster;                             // store.cluster.name
-  cluster::AckLevel ack = cluster::AckLevel::one;  // store.cluster.ack
+  state::AckLevel ack = state::AckLevel::one;      // store.cluster.ack
   size_t cluster_capacity = 2'000'000;             // store.cluster.capacity ...
   size_t cluster_memory_mib = 1024;                // ... and maxMemoryMiB: nobody can log in when it is full
   std::string redis_cache;                         // store.redis.cache

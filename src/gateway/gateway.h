@@ -16,10 +16,8 @@
 #include <vector>
 
 #include "base/log.h"
-#include "cluster/cookie_keys.h"
 #include "cluster/forward/forwarder.h"
 #include "cluster/services/shared_counters.h"
-#include "cluster/session_store.h"
 #include "gateway/counters.h"
 #include "gateway/health.h"
 #include "gateway/routes.h"
@@ -30,6 +28,8 @@
 #include "runtime/ports.h"
 #include "runtime/scope.h"
 #include "runtime/sync.h"
+#include "state/cookie_keys.h"
+#include "state/session_store.h"
 
 namespace kith::gateway {
 
@@ -47,7 +47,7 @@ using TlsContexts = identity::TlsContexts;  // client contexts, by profile
 struct Services {
   runtime::Ports& ports;
   http::Client& client;                     // of this loop
-  cluster::SessionStore& store;             // called from any loop
+  state::SessionStore& store;               // called from any loop
   cluster::Forwarder* forwarder = nullptr;  // null: standalone, nothing is ever forwarded
   // The forwarder is of another cluster than the store, and may reach nodes whose sessions are not here.
   bool forwards_beyond_store = false;
@@ -55,7 +55,7 @@ struct Services {
   std::string node_name;
   // With a cluster they derive from its PSKs, so that any node can finish what another began; standalone
   // they are random per process.
-  std::shared_ptr<const cluster::CookieKeys> cookie_keys;
+  std::shared_ptr<const state::CookieKeys> cookie_keys;
   // The known replica whose NodeId begins with the prefix; null or nullopt: unknown, treated as not
   // covered. Called on this loop.
   std::function<std::optional<NodeId>(const NodePrefix&)> find_node;

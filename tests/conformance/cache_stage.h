@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "cache/cache.h"
+#include "state/cache.h"
 
-namespace kith::cache {
+namespace kith::redis {
 
 using Make = std::function<runtime::Task<void>(runtime::Loop&)>;
 
@@ -17,7 +17,7 @@ using Make = std::function<runtime::Task<void>(runtime::Loop&)>;
 class Stage {
  public:
   virtual ~Stage() = default;
-  virtual Cache& cache() = 0;
+  virtual state::Cache& cache() = 0;
   virtual size_t loops() const = 0;  // at least 1
   // Runs tasks to their end, all at once: of each pair, the task that the function makes, on the loop of that
   // index.
@@ -37,4 +37,4 @@ std::unique_ptr<Stage> secured_redis_stage();
 std::unique_ptr<Stage> old_redis_stage();
 std::unique_ptr<Stage> redis_cluster_stage();
 
-}  // namespace kith::cache
+}  // namespace kith::redis

@@ -3,15 +3,15 @@
 #include <thread>
 
 #include "../scenario/cluster_node.h"
-#include "cache/cluster_cache.h"
-#include "cache/local_cache.h"
-#include "cache/redis_cache.h"
 #include "cache_stage.h"
+#include "cluster/services/cluster_cache.h"
 #include "real_loops.h"
+#include "redis/client/redis_cache.h"
 #include "redis_server.h"
 #include "secured_redis.h"
+#include "state/local_cache.h"
 
-namespace kith::cache {
+namespace kith::redis {
 namespace {
 
 class RealStage : public Stage {
@@ -34,10 +34,10 @@ class RealStage : public Stage {
 
 class LocalStage final : public RealStage {
  public:
-  Cache& cache() override { return *cache_; }
+  state::Cache& cache() override { return *cache_; }
 
  private:
-  std::unique_ptr<Cache> cache_ = make_local_cache(8 << 20);
+  std::unique_ptr<state::Cache> cache_ = state::make_local_cache(8 << 20);
 };
 
 // The cache of a node of two, so that `one` has somebody to ask; virtual time.
@@ -51,9 +51,9 @@ class ClusterStage final : public Stage {
       return node.ready() && node.cluster->replication().peers() == 1;
     };
     EXPECT_TRUE(world_.run_while_not([&] { return joined(here_) && joined(there_); }, 30s));
-    cache_ = make_cluster_cache(here_.cluster->cache(), "shared", cluster::AckLevel::one);
+    cache_ = cluster::make_cluster_cache(here_.cluster->cache(), "shared", state::AckLevel::one);
   }
-  Cache& cache() override { return *cache_; }
+  state::Cache& cache() override { return *cache_; }
   size_t loops() const override { return 1; }
   void run(std::vector<std::pair<size_t, Make>> tasks) override {
     runtime::Scope scope;
@@ -66,7 +66,7 @@ class ClusterStage final : public Stage {
   sim::World world_{1};
   ClusterNode here_{world_, "here"};
   ClusterNode there_{world_, "there"};
-  std::unique_ptr<Cache> cache_;
+  std::unique_ptr<state::Cache> cache_;
 };
 
 template <class Server, class... Arguments>
@@ -85,7 +85,7 @@ class RedisStage final : public RealStage {
     cache_ = std::move(*made);
   }
   ~RedisStage() override { stop(); }
-  Cache& cache() override { return *cache_; }
+  state::Cache& cache() override { return *cache_; }
 
  private:
   std::unique_ptr<RedisCache> cache_;
@@ -134,4 +134,4 @@ std::unique_ptr<Stage> redis_cluster_stage() {
   return std::make_unique<RedisStage>(sealed(shared<RedisCluster>().addresses()));
 }
 
-}  // namespace kith::cache
+}  // namespace kith::redis

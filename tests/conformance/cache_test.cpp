@@ -1,7 +1,7 @@
 // What every Cache must do, whatever is behind it: one suite, one stage per kind (cache_stages.cpp). A cache
 // joins by adding its stage to kCaches at the end. Those in Redis meet real servers; what is theirs alone is
 // in redis_cache_test.cpp.
-#include "cache/cache.h"
+#include "state/cache.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 
 #include "cache_stage.h"
 
-namespace kith::cache {
+namespace kith::redis {
 namespace {
 
 using runtime::Loop;
@@ -25,7 +25,7 @@ struct CacheKind {
 class CacheTest : public ::testing::TestWithParam<CacheKind> {
  protected:
   using Got = Result<std::optional<Bytes>>;
-  using Wrote = Result<CacheWrite>;
+  using Wrote = Result<state::CacheWrite>;
 
   CacheTest() : stage_(GetParam().make()) {
     static std::atomic<int> serial = 0;
@@ -44,7 +44,7 @@ class CacheTest : public ::testing::TestWithParam<CacheKind> {
     return std::move(*out);
   }
   // Keys of this test alone: servers are shared.
-  std::string named(std::string_view key) const { return key_in(space_, key); }
+  std::string named(std::string_view key) const { return state::key_in(space_, key); }
 
   Got get(const std::string& key) {
     return call<Got>([&](Loop& here) { return stage_->cache().get(here, named(key), Dot{}, soon(here)); });
@@ -126,9 +126,9 @@ TEST_P(CacheTest, TellsKeysApartThatAreAlike) {
 }
 
 TEST_P(CacheTest, TakesKeysAndValuesUpToTheirLimits) {
-  Bytes large(kMaxValue);
+  Bytes large(state::kMaxValue);
   for (size_t i = 0; i < large.size(); ++i) large[i] = static_cast<uint8_t>(i * 7);
-  const std::string key(kMaxKey - named("").size(), 'k');
+  const std::string key(state::kMaxKey - named("").size(), 'k');
   ASSERT_TRUE(set(key, large));
   EXPECT_EQ(value(key), large);
 
@@ -172,18 +172,20 @@ TEST_P(CacheTest, TakesTheLongestTimeToLive) {
 TEST_P(CacheTest, KeepsNamespacesApart) {
   const auto in = [&](std::string_view name_space) {
     return call<Got>([&](Loop& here) {
-      return stage_->cache().get(here, key_in(space_ + std::string(name_space), "a"), Dot{}, soon(here));
+      return stage_->cache().get(here, state::key_in(space_ + std::string(name_space), "a"), Dot{},
+                                 soon(here));
     });
   };
   ASSERT_TRUE(call<Wrote>([&](Loop& here) {
-    return stage_->cache().set(here, key_in(space_ + "/oidc", "a"), Bytes{1}, std::nullopt, soon(here));
+    return stage_->cache().set(here, state::key_in(space_ + "/oidc", "a"), Bytes{1}, std::nullopt,
+                               soon(here));
   }));
   EXPECT_EQ(*in("/oidc"), Bytes{1});
   EXPECT_EQ(*in("/saml"), std::nullopt);
 }
 
 // Each of many tasks writes, reads and removes keys of its own, and one that all of them share.
-Task<void> churn(Cache& cache, Loop& here, std::string space, int task, std::atomic<int>& good) {
+Task<void> churn(state::Cache& cache, Loop& here, std::string space, int task, std::atomic<int>& good) {
   const MonoTime deadline = here.now() + 30s;
   for (int round = 0; round < 10; ++round) {
     std::string own = space + ":" + std::to_string(task) + "." + std::to_string(round);
@@ -244,4 +246,4 @@ INSTANTIATE_TEST_SUITE_P(Caches, CacheTest, ::testing::ValuesIn(kCaches),
                          [](const auto& each) { return each.param.name; });
 
 }  // namespace
-}  // namespace kith::cache
+}  // namespace kith::redis

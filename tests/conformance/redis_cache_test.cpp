@@ -7,7 +7,7 @@
 #include "redis_fixture.h"
 #include "redis_server.h"
 
-namespace kith::cache {
+namespace kith::redis {
 namespace {
 
 std::string only_key(const RedisServer& server) {
@@ -273,4 +273,4 @@ TEST(RedisCache, UsesThePrimaryOfItsAddressesWhicheverItIs) {
 }
 
 }  // namespace
-}  // namespace kith::cache
+}  // namespace kith::redis

@@ -5,11 +5,11 @@
 #include <array>
 #include <atomic>
 
-#include "cache/redis_map.h"
+#include "redis/client/redis_map.h"
 #include "redis_fixture.h"
 #include "redis_server.h"
 
-namespace kith::cache {
+namespace kith::redis {
 namespace {
 
 // Keys named by hand, so that a test knows their slots.
@@ -154,4 +154,4 @@ TEST(RedisClusterCache, FailsOnlyWhereANodeOfAClusterIsDead) {
 }
 
 }  // namespace
-}  // namespace kith::cache
+}  // namespace kith::redis

@@ -7,10 +7,10 @@
 #include <mutex>
 #include <thread>
 
-#include "cache/redis_cache.h"
 #include "real_loops.h"
+#include "redis/client/redis_cache.h"
 
-namespace kith::cache {
+namespace kith::redis {
 
 using runtime::Loop;
 using runtime::Task;
@@ -49,7 +49,7 @@ inline RedisConfig config_for(std::vector<RedisAddress> addresses) {
 class Client {
  public:
   using Got = Result<std::optional<Bytes>>;
-  using Wrote = Result<CacheWrite>;
+  using Wrote = Result<state::CacheWrite>;
 
   explicit Client(RedisConfig config) {
     auto made = make_redis_cache(loops_.ports(), std::move(config), Log(lines, "cache"));
@@ -102,4 +102,4 @@ inline bool eventually(const std::function<bool()>& condition) {
   return false;
 }
 
-}  // namespace kith::cache
+}  // namespace kith::redis

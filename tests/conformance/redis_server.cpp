@@ -18,7 +18,7 @@
 #include "resp/reply_parser.h"
 #include "resp/request_writer.h"
 
-namespace kith::cache {
+namespace kith::redis {
 namespace {
 
 constexpr auto kPatience = std::chrono::seconds(30);  // for a server on a machine that is busy
@@ -261,4 +261,4 @@ std::unique_ptr<RedisServer> RedisCluster::add_replica(size_t index) {
   return replica;
 }
 
-}  // namespace kith::cache
+}  // namespace kith::redis

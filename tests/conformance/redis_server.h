@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "cache/redis_config.h"
+#include "redis/client/redis_config.h"
 #include "resp/reply.h"
 
-namespace kith::cache {
+namespace kith::redis {
 
 class RedisServer {
  public:
@@ -66,4 +66,4 @@ class RedisCluster {
   std::vector<std::unique_ptr<RedisServer>> masters_;
 };
 
-}  // namespace kith::cache
+}  // namespace kith::redis

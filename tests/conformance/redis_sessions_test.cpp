@@ -1,6 +1,6 @@
 // Sessions in Redis, where the suite of all stores does not look: several nodes, a Redis that forgets, fails
 // or is tampered with. Real servers; waits poll for what they wait for.
-#include "cache/redis_sessions.h"
+#include "redis/client/redis_sessions.h"
 
 #include <gtest/gtest.h>
 
@@ -10,15 +10,15 @@
 #include "redis_fixture.h"
 #include "redis_server.h"
 
-namespace kith::cache {
+namespace kith::redis {
 namespace {
 
-using cluster::AckLevel;
-using cluster::SessionKey;
-using cluster::SessionLookup;
-using cluster::SessionRecord;
-using cluster::SessionState;
-using cluster::SessionWrite;
+using state::AckLevel;
+using state::SessionKey;
+using state::SessionLookup;
+using state::SessionRecord;
+using state::SessionState;
+using state::SessionWrite;
 
 constexpr auto kIdle = std::chrono::minutes(60);
 
@@ -47,7 +47,7 @@ class NodeStore {
   }
   Result<SessionWrite> revoke(const std::string& name) {
     return loops_.call<Result<SessionWrite>>([&](Loop& here) {
-      return store_->revoke(here, key(name), cluster::EndReason::logout,
+      return store_->revoke(here, key(name), state::EndReason::logout,
                             here.wall_now() + std::chrono::hours(8), AckLevel::one, here.now() + 20s);
     });
   }
@@ -97,7 +97,7 @@ TEST(RedisSessions, AreThoseOfAllNodesAndEndOnAllOfThem) {
   ASSERT_TRUE(a.create("one"));
   EXPECT_EQ(b.state("one"), SessionState::live);
   std::atomic<int> told = 0;
-  std::optional<cluster::SessionWatches::Watch> open;  // a WebSocket at the other node
+  std::optional<state::SessionWatches::Watch> open;  // a WebSocket at the other node
   b.run([&] { open.emplace(b.store().watches().add(b.loop(), key("one"), [&] { ++told; })); });
   ASSERT_TRUE(a.revoke("one"));
   EXPECT_EQ(b.state("one"), SessionState::ended);
@@ -225,4 +225,4 @@ TEST(RedisSessions, AreRefusedWithoutEncryption) {
 }
 
 }  // namespace
-}  // namespace kith::cache
+}  // namespace kith::redis

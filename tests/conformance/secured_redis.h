@@ -9,7 +9,7 @@
 #include "../unit/crypto/certificates.h"
 #include "redis_server.h"
 
-namespace kith::cache {
+namespace kith::redis {
 
 class SecuredRedis {
  public:
@@ -66,4 +66,4 @@ class SecuredRedis {
   std::unique_ptr<RedisServer> server_;
 };
 
-}  // namespace kith::cache
+}  // namespace kith::redis

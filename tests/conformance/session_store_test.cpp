@@ -1,6 +1,6 @@
 // What every SessionStore must do, whatever is behind it: one suite, one factory per store. A store joins
 // by adding its factory to kStores at the end.
-#include "cluster/session_store.h"
+#include "state/session_store.h"
 
 #include <gtest/gtest.h>
 
@@ -13,9 +13,9 @@
 #include <thread>
 
 #include "../scenario/cluster_node.h"
-#include "cache/redis_sessions.h"
 #include "crypto/hash.h"
 #include "real_loops.h"
+#include "redis/client/redis_sessions.h"
 #include "redis_server.h"
 #include "runtime/scope.h"
 #include "secured_redis.h"
@@ -31,7 +31,7 @@ constexpr auto kIdle = std::chrono::minutes(60);
 class Stage {
  public:
   virtual ~Stage() = default;
-  virtual SessionStore& store() = 0;
+  virtual state::SessionStore& store() = 0;
   virtual runtime::Loop& loop() = 0;               // where the caller lives
   virtual void run(runtime::Task<void> task) = 0;  // there, to its end
   virtual void pass(Duration time) = 0;
@@ -47,11 +47,13 @@ class SessionStoreTest : public ::testing::TestWithParam<StoreKind> {
  protected:
   SessionStoreTest() : stage_(GetParam().make()) {}
 
-  SessionStore& store() { return stage_->store(); }
+  state::SessionStore& store() { return stage_->store(); }
   WallTime now() { return stage_->loop().wall_now(); }
 
-  static SessionKey key(const std::string& name) { return *SessionKey::from(crypto::sha256(as_bytes(name))); }
-  SessionRecord record(Bytes body = {1, 2, 3}) {
+  static state::SessionKey key(const std::string& name) {
+    return *state::SessionKey::from(crypto::sha256(as_bytes(name)));
+  }
+  state::SessionRecord record(Bytes body = {1, 2, 3}) {
     return {std::move(body), now(), now() + std::chrono::hours(8), now()};
   }
 
@@ -70,39 +72,40 @@ class SessionStoreTest : public ::testing::TestWithParam<StoreKind> {
     co_return;
   }
   MonoTime soon() { return stage_->loop().now() + 20s; }  // the machine may be busy
-  Result<SessionWrite> create(const std::string& name, SessionRecord with) {
-    return run(store().create(stage_->loop(), key(name), std::move(with), AckLevel::one, soon()));
+  Result<state::SessionWrite> create(const std::string& name, state::SessionRecord with) {
+    return run(store().create(stage_->loop(), key(name), std::move(with), state::AckLevel::one, soon()));
   }
-  Result<SessionWrite> update(const std::string& name, Bytes body) {
-    return run(store().update(stage_->loop(), key(name), std::move(body), AckLevel::one, soon()));
+  Result<state::SessionWrite> update(const std::string& name, Bytes body) {
+    return run(store().update(stage_->loop(), key(name), std::move(body), state::AckLevel::one, soon()));
   }
-  Result<SessionWrite> revoke(const std::string& name) {
-    return run(store().revoke(stage_->loop(), key(name), EndReason::logout, now() + std::chrono::hours(8),
-                              AckLevel::one, soon()));
+  Result<state::SessionWrite> revoke(const std::string& name) {
+    return run(store().revoke(stage_->loop(), key(name), state::EndReason::logout,
+                              now() + std::chrono::hours(8), state::AckLevel::one, soon()));
   }
-  Result<SessionWrite> mark(const store::Key& scope) {
-    return run(store().mark(stage_->loop(), scope, now() + std::chrono::hours(8), AckLevel::one, soon()));
+  Result<state::SessionWrite> mark(const store::Key& scope) {
+    return run(
+        store().mark(stage_->loop(), scope, now() + std::chrono::hours(8), state::AckLevel::one, soon()));
   }
   void touch(const std::string& name, WallTime at) {
     store().touch(key(name), at);
     stage_->settle();
   }
-  SessionRecord record_of(std::initializer_list<std::string> users) {
-    SessionRecord made = record();
+  state::SessionRecord record_of(std::initializer_list<std::string> users) {
+    state::SessionRecord made = record();
     for (const std::string& user : users) made.scopes.push_back(key("user " + user));
     return made;
   }
-  SessionLookup look(const std::string& name, std::optional<WallTime> at = std::nullopt) {
+  state::SessionLookup look(const std::string& name, std::optional<WallTime> at = std::nullopt) {
     auto found = run(store().look(stage_->loop(), key(name), at.value_or(now()), soon()));
     EXPECT_TRUE(found) << found.error().message();
-    return found ? *found : SessionLookup{};
+    return found ? *found : state::SessionLookup{};
   }
-  SessionState state(const std::string& name) { return look(name).state; }
-  std::vector<SessionListing> all() {
-    std::vector<SessionListing> seen;
-    auto done = run(store().visit(stage_->loop(), [&](SessionListing& each) {
+  state::SessionState state(const std::string& name) { return look(name).state; }
+  std::vector<state::SessionListing> all() {
+    std::vector<state::SessionListing> seen;
+    auto done = run(store().visit(stage_->loop(), [&](state::SessionListing& each) {
       seen.push_back(each);
-      return SessionStore::Walk::on;
+      return state::SessionStore::Walk::on;
     }));
     EXPECT_TRUE(done) << done.error().message();
     return seen;
@@ -124,7 +127,7 @@ class SessionStoreTest : public ::testing::TestWithParam<StoreKind> {
    private:
     SessionStoreTest& test_;
     std::atomic<int> count_{0};
-    std::optional<SessionWatches::Watch> watch_;
+    std::optional<state::SessionWatches::Watch> watch_;
   };
   bool eventually(const std::function<bool()>& condition) {
     for (int i = 0; i < 3000 && !condition(); ++i) stage_->pass(10ms);
@@ -135,16 +138,16 @@ class SessionStoreTest : public ::testing::TestWithParam<StoreKind> {
 };
 
 TEST_P(SessionStoreTest, KnowsNothingOfAKeyThatWasNeverWritten) {
-  const SessionLookup lookup = look("a");
-  EXPECT_EQ(lookup.state, SessionState::unknown);
+  const state::SessionLookup lookup = look("a");
+  EXPECT_EQ(lookup.state, state::SessionState::unknown);
   EXPECT_EQ(lookup.record, nullptr);
 }
 
 TEST_P(SessionStoreTest, ReadsBackWhatWasCreated) {
-  const SessionRecord made = record({9, 8, 7});
+  const state::SessionRecord made = record({9, 8, 7});
   ASSERT_TRUE(create("a", made));
-  const SessionLookup lookup = look("a");
-  ASSERT_EQ(lookup.state, SessionState::live);
+  const state::SessionLookup lookup = look("a");
+  ASSERT_EQ(lookup.state, state::SessionState::live);
   EXPECT_EQ(lookup.record->body, made.body);
   EXPECT_EQ(lookup.record->created, made.created);
   EXPECT_EQ(lookup.record->expires, made.expires);
@@ -156,8 +159,9 @@ TEST_P(SessionStoreTest, CoversThePositionsOfItsOwnWritesAndTheZeroPosition) {
   auto write = create("a", record());
   ASSERT_TRUE(write);
   EXPECT_TRUE(store().covers(write->position));
-  const CatchUp caught = run(store().catch_up(stage_->loop(), key("a"), write->position, 10ms, true, soon()));
-  EXPECT_EQ(caught.kind, CatchUp::Kind::here);
+  const state::CatchUp caught =
+      run(store().catch_up(stage_->loop(), key("a"), write->position, 10ms, true, soon()));
+  EXPECT_EQ(caught.kind, state::CatchUp::Kind::here);
 }
 
 TEST_P(SessionStoreTest, SaysThatAPositionIsLostWhenNobodyHasIt) {
@@ -166,8 +170,8 @@ TEST_P(SessionStoreTest, SaysThatAPositionIsLostWhenNobodyHasIt) {
   position.origin.incarnation = 3;
   position.seq = 12;
   EXPECT_FALSE(store().covers(position));
-  const CatchUp caught = run(store().catch_up(stage_->loop(), key("a"), position, 10ms, true, soon()));
-  EXPECT_EQ(caught.kind, CatchUp::Kind::lost);
+  const state::CatchUp caught = run(store().catch_up(stage_->loop(), key("a"), position, 10ms, true, soon()));
+  EXPECT_EQ(caught.kind, state::CatchUp::Kind::lost);
 }
 
 TEST_P(SessionStoreTest, RefusesToCreateAKeyTwiceAndKeepsTheFirst) {
@@ -189,12 +193,12 @@ TEST_P(SessionStoreTest, RefusesABodyAbove64KiB) {
 }
 
 TEST_P(SessionStoreTest, ReplacesTheBodyAndNothingElse) {
-  const SessionRecord made = record({1});
+  const state::SessionRecord made = record({1});
   ASSERT_TRUE(create("a", made));
   stage_->pass(10ms);
   ASSERT_TRUE(update("a", {2, 2}));
-  const SessionLookup lookup = look("a");
-  ASSERT_EQ(lookup.state, SessionState::live);
+  const state::SessionLookup lookup = look("a");
+  ASSERT_EQ(lookup.state, state::SessionState::live);
   EXPECT_EQ(lookup.record->body, (Bytes{2, 2}));
   EXPECT_EQ(lookup.record->created, made.created);
   EXPECT_EQ(lookup.record->expires, made.expires);
@@ -214,49 +218,49 @@ TEST_P(SessionStoreTest, DoesNotUpdateWhatIsNotLive) {
 TEST_P(SessionStoreTest, EndsARevokedSessionForGood) {
   ASSERT_TRUE(create("a", record()));
   ASSERT_TRUE(revoke("a"));
-  EXPECT_EQ(state("a"), SessionState::ended);
+  EXPECT_EQ(state("a"), state::SessionState::ended);
   EXPECT_TRUE(revoke("a"));
   touch("a", now());
   EXPECT_FALSE(create("a", record()));
-  EXPECT_EQ(state("a"), SessionState::ended);
+  EXPECT_EQ(state("a"), state::SessionState::ended);
 }
 
 TEST_P(SessionStoreTest, RemembersTheRevocationOfAKeyThatItDoesNotKnow) {
   ASSERT_TRUE(revoke("a"));
   EXPECT_FALSE(create("a", record()));
-  EXPECT_EQ(state("a"), SessionState::ended);
+  EXPECT_EQ(state("a"), state::SessionState::ended);
 }
 
 TEST_P(SessionStoreTest, EndsASessionThatIsIdle) {
-  const SessionRecord made = record();
+  const state::SessionRecord made = record();
   const WallTime start = made.last_seen;
   ASSERT_TRUE(create("a", made));
   const auto quantum = store::touch_quantum(kIdle);
-  EXPECT_EQ(look("a", start + kIdle).state, SessionState::live);
-  EXPECT_EQ(look("a", start + kIdle + quantum).state, SessionState::ended);
+  EXPECT_EQ(look("a", start + kIdle).state, state::SessionState::live);
+  EXPECT_EQ(look("a", start + kIdle + quantum).state, state::SessionState::ended);
 }
 
 TEST_P(SessionStoreTest, EndsNoSessionEarlyForAUseThatWasNotWrittenDown) {
-  const SessionRecord made = record();
+  const state::SessionRecord made = record();
   const WallTime start = made.last_seen;
   ASSERT_TRUE(create("a", made));
   const WallTime used = start + store::touch_quantum(kIdle) - std::chrono::seconds(1);
   touch("a", used);
   EXPECT_EQ(look("a", used).record->last_seen, start) << "too soon to be noted";
-  EXPECT_EQ(look("a", used + kIdle - std::chrono::seconds(1)).state, SessionState::live);
-  EXPECT_EQ(look("a", used + kIdle + std::chrono::seconds(1)).state, SessionState::ended);
+  EXPECT_EQ(look("a", used + kIdle - std::chrono::seconds(1)).state, state::SessionState::live);
+  EXPECT_EQ(look("a", used + kIdle + std::chrono::seconds(1)).state, state::SessionState::ended);
 }
 
 TEST_P(SessionStoreTest, KeepsASessionThatIsTouchedAndNotPastItsAbsoluteExpiry) {
-  const SessionRecord made = record();
+  const state::SessionRecord made = record();
   ASSERT_TRUE(create("a", made));
   for (WallTime at = made.created; at < made.expires; at += std::chrono::minutes(30)) touch("a", at);
-  EXPECT_EQ(look("a", made.expires - 1ms).state, SessionState::live);
-  EXPECT_EQ(look("a", made.expires).state, SessionState::ended);
+  EXPECT_EQ(look("a", made.expires - 1ms).state, state::SessionState::live);
+  EXPECT_EQ(look("a", made.expires).state, state::SessionState::ended);
 }
 
 TEST_P(SessionStoreTest, KnowsTheLastActivityToATwentiethOfTheIdleTime) {
-  const SessionRecord made = record();
+  const state::SessionRecord made = record();
   ASSERT_TRUE(create("a", made));
   WallTime at = made.created;
   for (int i = 0; i < 40; ++i) {
@@ -294,11 +298,11 @@ TEST_P(SessionStoreTest, TellsWhoWatchesASessionThatItWasRevokedAndNobodyElse) {
 TEST_P(SessionStoreTest, SaysWhyASessionWasEnded) {
   ASSERT_TRUE(create("a", record()));
   ASSERT_TRUE(revoke("a"));
-  EXPECT_EQ(look("a").reason, EndReason::logout);
+  EXPECT_EQ(look("a").reason, state::EndReason::logout);
   ASSERT_TRUE(create("b", record()));
-  const SessionLookup expired = look("b", now() + std::chrono::hours(9));
-  EXPECT_EQ(expired.state, SessionState::ended);
-  EXPECT_EQ(expired.reason, EndReason::unknown);
+  const state::SessionLookup expired = look("b", now() + std::chrono::hours(9));
+  EXPECT_EQ(expired.state, state::SessionState::ended);
+  EXPECT_EQ(expired.reason, state::EndReason::unknown);
 }
 
 TEST_P(SessionStoreTest, AMarkEndsWhatItsScopeHadAndNothingElse) {
@@ -307,17 +311,17 @@ TEST_P(SessionStoreTest, AMarkEndsWhatItsScopeHadAndNothingElse) {
   ASSERT_TRUE(create("b", record_of({"bob"})));
   ASSERT_TRUE(mark(key("user alice")));
   for (const char* name : {"a1", "a2"}) {
-    EXPECT_EQ(state(name), SessionState::ended) << name;
-    EXPECT_EQ(look(name).reason, EndReason::administrator);
+    EXPECT_EQ(state(name), state::SessionState::ended) << name;
+    EXPECT_EQ(look(name).reason, state::EndReason::administrator);
     EXPECT_FALSE(update(name, {1}));
   }
-  EXPECT_EQ(state("b"), SessionState::live);
+  EXPECT_EQ(state("b"), state::SessionState::live);
   ASSERT_TRUE(create("a3", record_of({"alice"})));
-  EXPECT_EQ(state("a3"), SessionState::live) << "a login after the mark";
+  EXPECT_EQ(state("a3"), state::SessionState::live) << "a login after the mark";
   ASSERT_TRUE(mark(store::everybody()));
-  for (const char* name : {"a1", "a2", "a3", "b"}) EXPECT_EQ(state(name), SessionState::ended) << name;
+  for (const char* name : {"a1", "a2", "a3", "b"}) EXPECT_EQ(state(name), state::SessionState::ended) << name;
   ASSERT_TRUE(create("c", record()));
-  EXPECT_EQ(state("c"), SessionState::live);
+  EXPECT_EQ(state("c"), state::SessionState::live);
 }
 
 TEST_P(SessionStoreTest, AMarkIsToldToWhoWatchesWhatItEnds) {
@@ -334,11 +338,11 @@ TEST_P(SessionStoreTest, AMarkIsToldToWhoWatchesWhatItEnds) {
 TEST_P(SessionStoreTest, ListsAllThatItHolds) {
   for (int i = 0; i < 150; ++i) ASSERT_TRUE(create("s" + std::to_string(i), record()));
   ASSERT_TRUE(revoke("s7"));
-  std::set<SessionKey> live;
-  const std::vector<SessionListing> held = all();
-  for (const SessionListing& each : held) {
-    EXPECT_EQ(each.view.state == SessionState::ended, each.key == key("s7"));
-    if (each.view.state == SessionState::live) live.insert(each.key);
+  std::set<state::SessionKey> live;
+  const std::vector<state::SessionListing> held = all();
+  for (const state::SessionListing& each : held) {
+    EXPECT_EQ(each.view.state == state::SessionState::ended, each.key == key("s7"));
+    if (each.view.state == state::SessionState::live) live.insert(each.key);
   }
   EXPECT_EQ(held.size(), 150u) << "each once";
   EXPECT_EQ(live.size(), 149u);
@@ -347,9 +351,9 @@ TEST_P(SessionStoreTest, ListsAllThatItHolds) {
 TEST_P(SessionStoreTest, ListsNoMoreThanIsWanted) {
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(create("s" + std::to_string(i), record()));
   int seen = 0;
-  ASSERT_TRUE(run(store().visit(stage_->loop(), [&](SessionListing&) {
+  ASSERT_TRUE(run(store().visit(stage_->loop(), [&](state::SessionListing&) {
     ++seen;
-    return SessionStore::Walk::enough;
+    return state::SessionStore::Walk::enough;
   })));
   EXPECT_EQ(seen, 1);
 }
@@ -372,13 +376,14 @@ class SimulatedStage : public Stage {
 class LocalStage final : public SimulatedStage {
  public:
   explicit LocalStage(size_t capacity = 1000)
-      : ports_(world_.start(world_.add_host("here"))), store_(make_local_session_store(capacity, kIdle)) {}
-  SessionStore& store() override { return *store_; }
+      : ports_(world_.start(world_.add_host("here"))),
+        store_(state::make_local_session_store(capacity, kIdle)) {}
+  state::SessionStore& store() override { return *store_; }
   runtime::Loop& loop() override { return ports_; }
 
  private:
   sim::ProcessPorts ports_;
-  std::unique_ptr<SessionStore> store_;
+  std::unique_ptr<state::SessionStore> store_;
 };
 
 // The store of a node of two, so that `one` has somebody to ask.
@@ -395,7 +400,7 @@ class ClusterStage final : public SimulatedStage {
     };
     EXPECT_TRUE(world_.run_while_not([&] { return joined(here_) && joined(there_); }, 30s));
   }
-  SessionStore& store() override { return here_.cluster->sessions(); }
+  state::SessionStore& store() override { return here_.cluster->sessions(); }
   runtime::Loop& loop() override { return here_.ports->loop; }
 
  private:
@@ -406,9 +411,9 @@ class ClusterStage final : public SimulatedStage {
 // At a real server, over a real loop.
 class RedisStage final : public Stage {
  public:
-  explicit RedisStage(cache::RedisConfig config) {
+  explicit RedisStage(redis::RedisConfig config) {
     config.command_timeout = config.connect_timeout = 20s;  // the machine may be busy
-    auto made = cache::make_redis_sessions(loops_.ports(), std::move(config), kIdle, Log());
+    auto made = redis::make_redis_sessions(loops_.ports(), std::move(config), kIdle, Log());
     EXPECT_TRUE(made);
     store_ = std::move(*made);
   }
@@ -416,7 +421,7 @@ class RedisStage final : public Stage {
     run(store_->stop());
     loops_.stop();
   }
-  SessionStore& store() override { return *store_; }
+  state::SessionStore& store() override { return *store_; }
   runtime::Loop& loop() override { return loops_.ports().front()->loop; }
   void run(runtime::Task<void> task) override {
     const auto box = std::make_shared<runtime::Task<void>>(std::move(task));
@@ -427,11 +432,11 @@ class RedisStage final : public Stage {
 
  private:
   RealLoops loops_{1};
-  std::unique_ptr<cache::RedisSessions> store_;
+  std::unique_ptr<redis::RedisSessions> store_;
 };
 
-cache::RedisConfig sealed(std::vector<cache::RedisAddress> addresses) {
-  cache::RedisConfig config;
+redis::RedisConfig sealed(std::vector<redis::RedisAddress> addresses) {
+  redis::RedisConfig config;
   config.addresses = std::move(addresses);
   config.encryption.current = crypto::Secret(Bytes(32, 7));
   return config;
@@ -439,21 +444,21 @@ cache::RedisConfig sealed(std::vector<cache::RedisAddress> addresses) {
 
 // Servers are started once for all tests, which find them empty.
 std::unique_ptr<Stage> at_redis() {
-  static cache::RedisServer server;
+  static redis::RedisServer server;
   server.command({"FLUSHALL"});
   return std::make_unique<RedisStage>(sealed({server.address()}));
 }
 
 std::unique_ptr<Stage> at_redis_cluster() {
-  static cache::RedisCluster cluster;
+  static redis::RedisCluster cluster;
   for (size_t i = 0; i < 3; ++i) cluster.master(i).command({"FLUSHALL"});
   return std::make_unique<RedisStage>(sealed(cluster.addresses()));
 }
 
 // Over TLS, as a user who may do no more than sessions need (docs/formats/redis-cache.md).
 std::unique_ptr<Stage> at_secured_redis() {
-  static std::unique_ptr<cache::SecuredRedis> server;  // nobody may empty it
-  server = std::make_unique<cache::SecuredRedis>(std::vector<std::string>{
+  static std::unique_ptr<redis::SecuredRedis> server;  // nobody may empty it
+  server = std::make_unique<redis::SecuredRedis>(std::vector<std::string>{
       "~kith-session*", "+get", "+set", "+mget", "+pttl", "+eval", "+scan", "+ping"});
   return std::make_unique<RedisStage>(server->config(sealed({})));
 }
@@ -474,24 +479,24 @@ INSTANTIATE_TEST_SUITE_P(Stores, SessionStoreTest, ::testing::ValuesIn(kStores),
 TEST(LocalSessionStore, DropsTheLeastRecentlyUsedSessionWhenItIsFull) {
   LocalStage stage(3);
   auto add = [&](uint8_t id) {
-    SessionKey key;
+    state::SessionKey key;
     key.bytes.fill(id);
     const WallTime now = stage.loop().wall_now();
-    SessionRecord record{Bytes{id}, now, now + std::chrono::hours(1), now};
+    state::SessionRecord record{Bytes{id}, now, now + std::chrono::hours(1), now};
     runtime::Scope scope;
-    scope.spawn([](runtime::Task<Result<SessionWrite>> task) -> runtime::Task<void> {
+    scope.spawn([](runtime::Task<Result<state::SessionWrite>> task) -> runtime::Task<void> {
       EXPECT_TRUE(co_await std::move(task));
-    }(stage.store().create(stage.loop(), key, std::move(record), AckLevel::local, kNever)));
+    }(stage.store().create(stage.loop(), key, std::move(record), state::AckLevel::local, kNever)));
     return key;
   };
   const WallTime now = stage.loop().wall_now();
-  const SessionKey one = add(1), two = add(2), three = add(3);
-  EXPECT_EQ(stage.store().get(one, now).state, SessionState::live);  // and so used
-  const SessionKey four = add(4);
+  const state::SessionKey one = add(1), two = add(2), three = add(3);
+  EXPECT_EQ(stage.store().get(one, now).state, state::SessionState::live);  // and so used
+  const state::SessionKey four = add(4);
   EXPECT_EQ(stage.store().size(), 3u);
-  EXPECT_EQ(stage.store().get(two, now).state, SessionState::unknown);
-  for (const SessionKey& key : {one, three, four})
-    EXPECT_EQ(stage.store().get(key, now).state, SessionState::live);
+  EXPECT_EQ(stage.store().get(two, now).state, state::SessionState::unknown);
+  for (const state::SessionKey& key : {one, three, four})
+    EXPECT_EQ(stage.store().get(key, now).state, state::SessionState::live);
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ class AloneStage final : public Stage {
   sim::World world_{1};
   sim::ProcessPorts ports_{world_.start(world_.add_host("here"))};
   SingleUse codes_{Replica{{}, 1},
-                   std::make_shared<CookieKeys>(CookieKeys::List{kPsk}),
+                   std::make_shared<state::CookieKeys>(state::CookieKeys::List{kPsk}),
                    1,
                    ports_,
                    ports_,

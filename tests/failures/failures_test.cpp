@@ -8,7 +8,7 @@
 namespace kith::failures {
 namespace {
 
-using cluster::AckLevel;
+using state::AckLevel;
 
 using Scenario = std::function<void(Site&, sim::Random&)>;
 
@@ -229,7 +229,7 @@ TEST(Failures, ARollingRestartIsNotNoticed) {
 
 runtime::Task<void> fill(SiteNode& node, sim::World& world, int sessions) {
   for (int i = 0; i < sessions; ++i) {
-    cluster::SessionRecord record = node.record(std::string(500, 'x'));
+    state::SessionRecord record = node.record(std::string(500, 'x'));
     (void)co_await node.cluster->sessions().create(node.ports->loop, key_of(i), std::move(record),
                                                    AckLevel::local, world.now() + 5s);
   }
@@ -291,13 +291,13 @@ TEST(Failures, KeysRotateUnderPeople) {
 }
 
 runtime::Task<void> storm(SiteNode& node, sim::World& world, int sessions) {
-  cluster::SessionStore& store = node.cluster->sessions();
+  state::SessionStore& store = node.cluster->sessions();
   runtime::Loop& loop = node.ports->loop;
   for (int i = 0; i < sessions; ++i) {
-    const cluster::SessionKey key = key_of(i);
-    cluster::SessionRecord record = node.record("storm");
+    const state::SessionKey key = key_of(i);
+    state::SessionRecord record = node.record("storm");
     (void)co_await store.create(loop, key, std::move(record), AckLevel::local, world.now() + 5s);
-    (void)co_await store.revoke(loop, key, cluster::EndReason::logout, world.wall_now(node.host) + 24h,
+    (void)co_await store.revoke(loop, key, state::EndReason::logout, world.wall_now(node.host) + 24h,
                                 AckLevel::local, world.now() + 5s);
   }
 }

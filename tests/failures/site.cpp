@@ -351,12 +351,12 @@ void Site::close() {
 }
 
 void Site::expect_equal_stores() {
-  std::map<cluster::SessionKey, Bytes> first;
+  std::map<state::SessionKey, Bytes> first;
   for (auto& node : nodes) {
-    std::map<cluster::SessionKey, Bytes> live;
-    for (size_t part = 0; part < cluster::SessionStore::kParts; ++part)
+    std::map<state::SessionKey, Bytes> live;
+    for (size_t part = 0; part < state::SessionStore::kParts; ++part)
       for (const auto& each : node->cluster->sessions().list(part, world.wall_now(node->host)))
-        if (each.view.state == cluster::SessionState::live) live[each.key] = each.view.record->body;
+        if (each.view.state == state::SessionState::live) live[each.key] = each.view.record->body;
     if (node == nodes.front()) first = live;
     EXPECT_EQ(live.size(), first.size()) << node->name;
     EXPECT_TRUE(live == first) << node->name << " has other sessions than " << nodes.front()->name;
@@ -393,11 +393,11 @@ std::string Site::describe(const std::string& cookie) const {
     }
     const auto view =
         node->cluster->sessions().get(gateway::session_key(read->id), world.wall_now(node->host));
-    out += view.state == cluster::SessionState::live    ? "live"
-           : view.state == cluster::SessionState::ended ? "ended"
-                                                        : "unknown";
+    out += view.state == state::SessionState::live    ? "live"
+           : view.state == state::SessionState::ended ? "ended"
+                                                      : "unknown";
     if (view.expired) out += " by age";
-    if (view.state == cluster::SessionState::ended) out += ", " + std::string(store::word_of(view.reason));
+    if (view.state == state::SessionState::ended) out += ", " + std::string(store::word_of(view.reason));
     const auto origin = node->cluster->find_node(read->position.origin.view());
     const Dot dot{{origin.value_or(NodeId{}), read->position.incarnation}, read->position.seq};
     out += node->cluster->sessions().covers(dot) ? ", has the write" : ", has not the write";

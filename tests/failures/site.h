@@ -114,7 +114,7 @@ struct SiteOptions {
   size_t nodes = 3;
   size_t zones = 1;
   size_t people = 6;
-  cluster::AckLevel ack = cluster::AckLevel::one;
+  state::AckLevel ack = state::AckLevel::one;
   Duration lifetime = 24h;  // of a session
   bool journals = false;
   bool code_thieves = false;  // present each code, at every node at once, when its client does

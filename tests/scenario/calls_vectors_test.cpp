@@ -1,9 +1,9 @@
 // What services say in their calls, as it was recorded (tests/vectors/calls.v1.txt): whole nodes say it, and
 // understand it. The calls themselves: tests/unit/cluster/calls_vectors_test.cpp.
 #include "../vectors/recorded.h"
-#include "cache/executor.h"
-#include "cache/pubsub.h"
 #include "cluster_scenario.h"
+#include "redis/server/executor.h"
+#include "redis/server/pubsub.h"
 
 namespace kith {
 namespace {
@@ -55,20 +55,20 @@ struct ServiceVectors : ClusterScenario {
 
   const Recorded recorded;
   std::array<store::Counters, 2> counters;
-  std::vector<std::unique_ptr<cache::PubSub>> channels;
+  std::vector<std::unique_ptr<redis::PubSub>> channels;
   int heard = 0;
 };
 
 TEST_F(ServiceVectors, OfCommandsOfACache) {
   start_ready();
   world.run_for(6s);  // what was written before need not be waited for
-  cache::Executor::serve(nodes[1]->cluster->cache());
+  redis::Executor::serve(nodes[1]->cluster->cache());
   answers(Service::cache_commands, "commands", "commands answer");
   answers(Service::cache_commands, "commands known", "commands answer");
   expect(Service::cache_commands, "commands", "commands answer");
   for (auto& node : nodes) {
-    cache::Executor executor(node->cluster->cache(), "shared", cluster::AckLevel::one);
-    cache::Batch batch;
+    redis::Executor executor(node->cluster->cache(), "shared", state::AckLevel::one);
+    redis::Batch batch;
     const std::vector<std::string_view> set = {"SET", "a key", "a value", "XX"}, get = {"GETDEL", "a key"};
     batch.add(0, set);
     batch.add(3, get);
@@ -82,11 +82,11 @@ TEST_F(ServiceVectors, OfCommandsOfACache) {
 
 TEST_F(ServiceVectors, OfWhatIsPublished) {
   start_ready();
-  for (auto& node : nodes) channels.push_back(std::make_unique<cache::PubSub>(node->cluster->cache()));
+  for (auto& node : nodes) channels.push_back(std::make_unique<redis::PubSub>(node->cluster->cache()));
   std::string got;
-  auto box = std::make_shared<cache::Mailbox>(
+  auto box = std::make_shared<redis::Mailbox>(
       nodes[1]->ports->loop,
-      [&](const cache::Publication& told, const std::string*) { got = told.channel + ": " + told.payload; });
+      [&](const redis::Publication& told, const std::string*) { got = told.channel + ": " + told.payload; });
   channels[1]->subscribe("shared", "a channel", box);
   tell(Service::publish, "publish");
   EXPECT_EQ(got, "a channel: a payload");

@@ -1,16 +1,16 @@
 // Caches of a cluster in the simulator: what is decided at a key's home, and what is published.
 #include <gtest/gtest.h>
 
-#include "cache/cluster_cache.h"
-#include "cache/executor.h"
-#include "cache/pubsub.h"
+#include "cluster/services/cluster_cache.h"
 #include "cluster_scenario.h"
+#include "redis/server/executor.h"
+#include "redis/server/pubsub.h"
 
 namespace kith {
 namespace {
 
-using cache::Args;
-using cluster::AckLevel;
+using redis::Args;
+using state::AckLevel;
 
 struct CacheScenario : ClusterScenario {
   explicit CacheScenario(size_t count = 3) : ClusterScenario(count) { executors.resize(count); }
@@ -22,24 +22,24 @@ struct CacheScenario : ClusterScenario {
   }
   void serve(size_t i) {
     cluster::ReplicatedCache& cache = nodes[i]->cluster->cache();
-    cache::Executor::serve(cache);
-    executors[i] = std::make_unique<cache::Executor>(cache, "shared", AckLevel::local);
+    redis::Executor::serve(cache);
+    executors[i] = std::make_unique<redis::Executor>(cache, "shared", AckLevel::local);
   }
   void kill(size_t i) {
     executors[i].reset();
     nodes[i]->kill();
   }
 
-  runtime::Task<Bytes> carry_out(size_t node, cache::Batch batch, bool together) {
+  runtime::Task<Bytes> carry_out(size_t node, redis::Batch batch, bool together) {
     auto replies = co_await run_batch(node, std::move(batch), together);
     co_return std::move(replies->bytes);
   }
-  runtime::Task<Result<cache::Replies>> run_batch(size_t node, cache::Batch batch, bool together) {
+  runtime::Task<Result<redis::Replies>> run_batch(size_t node, redis::Batch batch, bool together) {
     co_return co_await executors[node]->run(nodes[node]->ports->loop, std::move(batch), resp::Protocol::resp2,
                                             together, {});
   }
   runtime::Task<Bytes> asked(size_t node, std::vector<std::string> words, bool together = false) {
-    cache::Batch batch;
+    redis::Batch batch;
     const std::vector<std::string_view> args(words.begin(), words.end());
     batch.add(0, args);
     co_return co_await carry_out(node, std::move(batch), together);
@@ -48,7 +48,7 @@ struct CacheScenario : ClusterScenario {
     return to_string(run(asked(node, std::move(words))));
   }
   NodeId home(size_t node, std::string_view key) {
-    return nodes[node]->cluster->cache().home_of(store::key_of(cache::space_of("shared", 0), key));
+    return nodes[node]->cluster->cache().home_of(store::key_of(redis::space_of("shared", 0), key));
   }
   size_t index_of(NodeId id) const {
     for (size_t i = 0; i < nodes.size(); ++i)
@@ -67,7 +67,7 @@ struct CacheScenario : ClusterScenario {
     world.block(nodes[b]->host, nodes[a]->host);
   }
 
-  std::vector<std::unique_ptr<cache::Executor>> executors;
+  std::vector<std::unique_ptr<redis::Executor>> executors;
 };
 
 TEST_F(CacheScenario, AllNodesAgreeOnTheHomeOfEachKeyAndShareThem) {
@@ -118,7 +118,7 @@ TEST_F(CacheScenario, ATransactionKnowsWhatItsClientWasToldByOtherHomes) {
   // What the home of keys[1] writes reaches the home of keys[2] late.
   world.block(nodes[1]->host, nodes[2]->host);
   EXPECT_EQ(ask(0, {"INCR", keys[1]}), ":1\r\n");
-  cache::Batch batch;
+  redis::Batch batch;
   const std::vector<std::string_view> first = {"INCR", keys[2]}, second = {"INCR", keys[1]};
   batch.add(0, first);
   batch.add(0, second);
@@ -132,7 +132,7 @@ TEST_F(CacheScenario, ATransactionKnowsWhatItsClientWasToldByOtherHomes) {
   EXPECT_EQ(to_string(*answer), ":1\r\n:2\r\n");
 }
 
-// What the scripts of lock helpers do, by names of ours: cache/scripts.h.
+// What the scripts of lock helpers do, by names of ours: redis/server/scripts.h.
 TEST_F(CacheScenario, ALockIsKeptAndGivenBackByItsOwnerAloneAtWhateverNode) {
   start_caches();
   auto eval = [&](size_t node, std::vector<std::string> words) {
@@ -174,7 +174,7 @@ TEST_F(CacheScenario, NothingIsDoneWhenWatchedKeysHaveChangedOrCannotBeCompared)
   while (index_of(home(0, key)) != 1) key += '0';
   const std::vector<std::string_view> set = {"SET", "other", "1"};
   const auto attempt = [&](store::Stamp seen) {
-    cache::Batch batch;
+    redis::Batch batch;
     batch.watch({0, key, seen});
     batch.add(0, set);
     return run(run_batch(0, std::move(batch), true));
@@ -193,7 +193,7 @@ TEST_F(CacheScenario, NothingIsDoneWhenWatchedKeysHaveChangedOrCannotBeCompared)
 // The control loop carries it out without a pause, and its heartbeats wait meanwhile.
 TEST_F(CacheScenario, ATransactionThatLooksAroundForLongWritesAllTheSameAndReadsNoMore) {
   start_caches();
-  cache::Batch batch;
+  redis::Batch batch;
   const std::vector<std::string_view> keys = {"KEYS", "none*"}, set = {"SET", "after", "1"};
   for (int i = 0; i < 1000; ++i) batch.add(0, keys);
   batch.add(0, set);
@@ -283,7 +283,7 @@ TEST_F(CacheScenario, WhatAMemberAsksThatIsMalformedIsRefusedAndTheLinkStays) {
   out.u8(0);
   out.varint(1000);  // ms
   out.varint(0);     // nothing is known
-  cache::Batch batch;
+  redis::Batch batch;
   const std::vector<std::string_view> args = {"NOSUCH", "x"};
   batch.add(0, args);
   out.raw(batch.view());
@@ -330,7 +330,7 @@ TEST_F(CacheScenario, AWriteDoesNotWaitBehindWhatIsPublished) {
   create(*nodes[0], 1, AckLevel::local);
   world.run_for(50ms);
   world.heal();
-  ASSERT_TRUE(world.run_while_not([&] { return nodes[1]->state_of(1) == cluster::SessionState::live; }, 10s));
+  ASSERT_TRUE(world.run_while_not([&] { return nodes[1]->state_of(1) == state::SessionState::live; }, 10s));
   EXPECT_LT(heard, kWords / 2);
   ASSERT_TRUE(world.run_while_not([&] { return heard == kWords; }, 10s));
 }
@@ -353,13 +353,13 @@ TEST_F(CacheScenario, AMemberThatTakesNothingIsToldNoMoreThanSoMuch) {
 
 TEST_F(CacheScenario, WhatIsPublishedReachesTheSubscribersOfAllNodesInOrder) {
   start_all();
-  std::vector<std::unique_ptr<cache::PubSub>> hubs;
+  std::vector<std::unique_ptr<redis::PubSub>> hubs;
   std::vector<std::vector<std::string>> got(3);
-  std::vector<cache::PubSub::Box> boxes;
+  std::vector<redis::PubSub::Box> boxes;
   for (size_t i = 0; i < 3; ++i) {
-    hubs.push_back(std::make_unique<cache::PubSub>(nodes[i]->cluster->cache()));
-    boxes.push_back(std::make_shared<cache::Mailbox>(
-        nodes[i]->ports->loop, [&got, i](const cache::Publication& publication, const std::string* pattern) {
+    hubs.push_back(std::make_unique<redis::PubSub>(nodes[i]->cluster->cache()));
+    boxes.push_back(std::make_shared<redis::Mailbox>(
+        nodes[i]->ports->loop, [&got, i](const redis::Publication& publication, const std::string* pattern) {
           got[i].push_back((pattern ? *pattern + " " : "") + publication.channel + "=" + publication.payload);
         }));
   }
@@ -386,16 +386,16 @@ TEST_F(CacheScenario, WhatIsPublishedReachesTheSubscribersOfAllNodesInOrder) {
 
 TEST_F(CacheScenario, PatternsOfANodeAreBoundedAndSoIsWhatComparingThemTakes) {
   start_all();
-  cache::PubSub hub(nodes[0]->cluster->cache());
+  redis::PubSub hub(nodes[0]->cluster->cache());
   std::set<std::string> got;
-  const auto box = std::make_shared<cache::Mailbox>(
+  const auto box = std::make_shared<redis::Mailbox>(
       nodes[0]->ports->loop,
-      [&got](const cache::Publication&, const std::string* pattern) { got.insert(*pattern); });
+      [&got](const redis::Publication&, const std::string* pattern) { got.insert(*pattern); });
   const std::string costly = "*" + std::string(100, 'a') + "b";
   EXPECT_TRUE(hub.subscribe_pattern("shared", costly, box));
   const std::string channel = std::string(800, 'a') + "b";
   EXPECT_EQ(hub.publish("shared", {channel, "x"}), 1u);
-  for (size_t i = 2; i < cache::PubSub::kMaxPatterns; ++i)
+  for (size_t i = 2; i < redis::PubSub::kMaxPatterns; ++i)
     EXPECT_TRUE(hub.subscribe_pattern("shared", "news:" + std::to_string(i), box));
   EXPECT_TRUE(hub.subscribe_pattern("shared", "a*b", box));
   EXPECT_FALSE(hub.subscribe_pattern("shared", "one more", box));
@@ -409,9 +409,9 @@ TEST_F(CacheScenario, PatternsOfANodeAreBoundedAndSoIsWhatComparingThemTakes) {
 
 TEST_F(CacheScenario, AModesCacheReadsWhatWasWrittenElsewhereByItsPosition) {
   start_all();
-  std::vector<std::unique_ptr<cache::Cache>> caches;
+  std::vector<std::unique_ptr<state::Cache>> caches;
   for (auto& node : nodes)
-    caches.push_back(cache::make_cluster_cache(node->cluster->cache(), "shared", AckLevel::local));
+    caches.push_back(cluster::make_cluster_cache(node->cluster->cache(), "shared", AckLevel::local));
   for (int i = 0; i < 20; ++i) {
     auto write = run(caches[0]->set(nodes[0]->ports->loop, "k", Bytes{static_cast<uint8_t>(i)}, std::nullopt,
                                     world.now() + 1s));

@@ -9,8 +9,8 @@
 namespace kith {
 namespace {
 
-using cluster::AckLevel;
-using cluster::SessionState;
+using state::AckLevel;
+using state::SessionState;
 
 const char* kFolder = "/journal";
 const crypto::Secret kKey(Bytes(32, 0x51)), kNewKey(Bytes(32, 0x52));
@@ -35,7 +35,7 @@ struct JournalScenario : ClusterScenario {
   }
   void revoke(ClusterNode& node, int session, AckLevel level) {
     auto write =
-        run(node.cluster->sessions().revoke(node.ports->loop, key_of(session), cluster::EndReason::logout,
+        run(node.cluster->sessions().revoke(node.ports->loop, key_of(session), state::EndReason::logout,
                                             world.wall_now(node.host) + 24h, level, world.now() + 5s));
     ASSERT_TRUE(write);
     EXPECT_TRUE(write->at_level);

@@ -5,14 +5,14 @@ namespace kith {
 namespace {
 
 using cluster::Phase;
-using cluster::SessionState;
+using state::SessionState;
 
 struct ClusterLives : ClusterScenario {
   bool has_left(const ClusterNode& node) const { return node.cluster->phase() == Phase::left; }
   void revoke(ClusterNode& node, int session) {
     auto revoked = run(node.cluster->sessions().revoke(
-        node.ports->loop, key_of(session), cluster::EndReason::administrator,
-        world.wall_now(node.host) + std::chrono::hours(24), cluster::AckLevel::one, world.now() + 5s));
+        node.ports->loop, key_of(session), state::EndReason::administrator,
+        world.wall_now(node.host) + std::chrono::hours(24), state::AckLevel::one, world.now() + 5s));
     ASSERT_TRUE(revoked);
   }
 };

@@ -13,8 +13,8 @@ namespace kith {
 
 inline const crypto::Secret kPsk(Bytes(32, 0x42));
 
-inline cluster::SessionKey key_of(int number) {
-  return *cluster::SessionKey::from(crypto::sha256(as_bytes("session " + std::to_string(number))));
+inline state::SessionKey key_of(int number) {
+  return *state::SessionKey::from(crypto::sha256(as_bytes("session " + std::to_string(number))));
 }
 
 class KeptLog final : public LogSink {
@@ -152,10 +152,10 @@ struct ClusterNode {
     return ready() && cluster->membership().live_members() == members &&
            cluster->replication().peers() == members - 1;
   }
-  cluster::SessionState state_of(int session) {
+  state::SessionState state_of(int session) {
     return cluster->sessions().get(key_of(session), world_.wall_now(host)).state;
   }
-  cluster::SessionRecord record(std::string_view body) {
+  state::SessionRecord record(std::string_view body) {
     WallTime now = world_.wall_now(host);
     return {to_bytes(body), now, now + std::chrono::hours(24), now};
   }

@@ -279,7 +279,7 @@ TEST_F(OnceScenario, NobodyIsTheFirstWithAnIdThatNoOtherMemberHasConfirmed) {
   ClusterNode& a = *nodes[0];
   a.host.bytes_per_second = 2'000;  // for seconds nothing follows this session
   (void)run(a.cluster->sessions().create(a.ports->loop, key_of(1), a.record(std::string(15'000, 'x')),
-                                         cluster::AckLevel::local, world.now() + 1s));
+                                         state::AckLevel::local, world.now() + 1s));
   world.run_for(10ms);
   std::vector<std::optional<Claim>> told(20);  // it is the home of some
   runtime::Scope scope;

@@ -43,12 +43,11 @@ struct ClusterScenario : testing::Test {
     EXPECT_TRUE(world.run_while_not([&] { return out.has_value(); }, 60s));
     return std::move(*out);
   }
-  cluster::SessionWrite create(ClusterNode& node, int session,
-                               cluster::AckLevel level = cluster::AckLevel::one) {
+  state::SessionWrite create(ClusterNode& node, int session, state::AckLevel level = state::AckLevel::one) {
     auto write = run(node.cluster->sessions().create(node.ports->loop, key_of(session), node.record("alice"),
                                                      level, world.now() + 5s));
     EXPECT_TRUE(write);
-    return write ? *write : cluster::SessionWrite{};
+    return write ? *write : state::SessionWrite{};
   }
 
   sim::World world;

@@ -11,11 +11,11 @@
 namespace kith {
 namespace {
 
-using cluster::AckLevel;
-using cluster::CatchUp;
 using cluster::Cluster;
-using cluster::SessionState;
 using runtime::Task;
+using state::AckLevel;
+using state::CatchUp;
+using state::SessionState;
 
 const crypto::Secret kOtherPsk(Bytes(32, 0x43));
 
@@ -51,12 +51,12 @@ TEST_F(ClusterScenario, ARevokedSessionIsDeadEverywhere) {
   create(*nodes[0], 1);
   world.run_for(100ms);
   int told = 0;
-  std::vector<cluster::SessionWatches::Watch> watches;
+  std::vector<state::SessionWatches::Watch> watches;
   for (auto& node : nodes)
     watches.push_back(
         node->cluster->sessions().watches().add(node->ports->loop, key_of(1), [&told] { ++told; }));
   auto revoked = run(nodes[2]->cluster->sessions().revoke(
-      nodes[2]->ports->loop, key_of(1), cluster::EndReason::logout, world.wall_now(nodes[2]->host) + 24h,
+      nodes[2]->ports->loop, key_of(1), state::EndReason::logout, world.wall_now(nodes[2]->host) + 24h,
       AckLevel::all, world.now() + 5s));
   ASSERT_TRUE(revoked);
   EXPECT_TRUE(revoked->at_level);
@@ -65,7 +65,7 @@ TEST_F(ClusterScenario, ARevokedSessionIsDeadEverywhere) {
   EXPECT_EQ(told, 3);
   for (auto& node : nodes)
     EXPECT_EQ(node->cluster->sessions().get(key_of(1), world.wall_now(node->host)).reason,
-              cluster::EndReason::logout);
+              state::EndReason::logout);
 }
 
 TEST_F(ClusterScenario, ANodeThatIsBehindPullsFromTheOriginOrNamesIt) {
@@ -160,7 +160,7 @@ TEST_F(ClusterScenario, ANodeThatComesBackIsFreshWhenItHasWhatItMissed) {
   world.split({&nodes[0]->host}, {&nodes[1]->host, &nodes[2]->host});
   world.run_for(20s);
   ClusterNode& b = *nodes[1];
-  (void)run(b.cluster->sessions().revoke(b.ports->loop, key_of(1), cluster::EndReason::logout,
+  (void)run(b.cluster->sessions().revoke(b.ports->loop, key_of(1), state::EndReason::logout,
                                          world.wall_now(b.host) + 24h, AckLevel::one, world.now() + 5s));
   world.run_for(11min);
   ASSERT_EQ(nodes[0]->state_of(1), SessionState::live);
@@ -268,7 +268,7 @@ struct SlowLine : ClusterScenario {
     world.run_for(1s);
     // Of a session that nobody knows, so that no event follows it: it is the last write.
     ASSERT_TRUE(
-        run(a.cluster->sessions().revoke(a.ports->loop, key_of(0), cluster::EndReason::logout,
+        run(a.cluster->sessions().revoke(a.ports->loop, key_of(0), state::EndReason::logout,
                                          world.wall_now(a.host) + 24h, AckLevel::one, world.now() + 50s))
             ->at_level);
   }

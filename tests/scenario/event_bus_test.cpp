@@ -11,8 +11,8 @@
 namespace kith {
 namespace {
 
-using cluster::AckLevel;
 using cluster::EventBus;
+using state::AckLevel;
 
 std::string text(const json::object& event, std::string_view name) {
   return std::string(find_string(event, name));
@@ -28,7 +28,7 @@ struct EventScenario : ClusterScenario {
   }
   void revoke(ClusterNode& node, int session) {
     auto write = run(
-        node.cluster->sessions().revoke(node.ports->loop, key_of(session), cluster::EndReason::logout,
+        node.cluster->sessions().revoke(node.ports->loop, key_of(session), state::EndReason::logout,
                                         world.wall_now(node.host) + 24h, AckLevel::local, world.now() + 5s));
     ASSERT_TRUE(write);
   }

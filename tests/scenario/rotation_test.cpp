@@ -9,9 +9,9 @@
 namespace kith {
 namespace {
 
-using cluster::AckLevel;
-using cluster::SessionState;
 using runtime::Task;
+using state::AckLevel;
+using state::SessionState;
 
 crypto::Secret psk(int number) {
   crypto::Digest digest = crypto::sha256(as_bytes("psk " + std::to_string(number)));
@@ -76,7 +76,7 @@ struct Rotating : testing::Test {
   Task<void> write_sessions() {
     while (!stop) {
       ClusterNode& node = *nodes[static_cast<size_t>(written) % nodes.size()];
-      cluster::SessionRecord record = node.record("alice");
+      state::SessionRecord record = node.record("alice");
       auto write = co_await node.cluster->sessions().create(
           node.ports->loop, key_of(++written), std::move(record), AckLevel::all, world.now() + 5s);
       if (!write || !write->at_level) ++not_at_level;
@@ -187,7 +187,7 @@ TEST_F(Rotating, MembersThatRestartInTheMiddleWithBothKeysComeBackAtOnce) {
 
 TEST_F(Rotating, CookiesAreSignedWithAKeyThatEveryMemberHoldsAndReadableEverywhereAtEveryMoment) {
   start_all();
-  const auto holds = [](const cluster::CookieKeys::List& keys, const crypto::Secret& key) {
+  const auto holds = [](const state::CookieKeys::List& keys, const crypto::Secret& key) {
     return std::any_of(keys.begin(), keys.end(), [&](const crypto::Secret& one) {
       return crypto::equal_constant_time(one.reveal(), key.reveal());
     });

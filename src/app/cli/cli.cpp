@@ -14,10 +14,10 @@
 #include "app/version.h"
 #include "app/yaml_text.h"
 #include "base/text.h"
-#include "cache/keyspace.h"
 #include "crypto/ed25519.h"
 #include "crypto/password.h"
 #include "platform/system.h"
+#include "redis/server/keyspace.h"
 
 namespace kith::app {
 
@@ -257,7 +257,7 @@ void declare_cache_commands(CLI::App& app, const Declare& command, NodeOptions& 
   for (CLI::App* sub : {get, del, flush})
     sub->add_option("--database", options.database,
                     "of a cache of the type cluster: 0 unless said; flush takes all")
-        ->check(CLI::Range(0, cache::kDatabases - 1));
+        ->check(CLI::Range(0, redis::kDatabases - 1));
   for (CLI::App* sub : {stats, get, del, flush}) {
     add_format(*sub, options.format, {"text", "json"});
     add_node_options(*sub, options);

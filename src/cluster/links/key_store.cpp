@@ -25,7 +25,7 @@ KeyStore::KeyStore(const std::string& cluster, const mesh::RotationConfig& confi
       rotation_(config, psks, now),
       seen_(rotation_.keyring()) {
   for (const crypto::Secret& psk : rotation_.psks()) made_.push_back(cookie_key(psk));
-  cookie_keys_ = std::make_shared<CookieKeys>(made_);
+  cookie_keys_ = std::make_shared<state::CookieKeys>(made_);
 }
 
 crypto::Secret KeyStore::cookie_key(const crypto::Secret& psk) const {

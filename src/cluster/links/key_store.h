@@ -8,8 +8,8 @@
 #include <string>
 
 #include "base/log.h"
-#include "cluster/cookie_keys.h"
 #include "mesh/rotation.h"
+#include "state/cookie_keys.h"
 
 namespace kith::cluster {
 
@@ -26,7 +26,7 @@ class KeyStore {
 
   mesh::Rotation& rotation() { return rotation_; }
   const std::shared_ptr<const mesh::Keyring>& keyring() const { return rotation_.keyring(); }
-  const std::shared_ptr<CookieKeys>& cookie_keys() const { return cookie_keys_; }
+  const std::shared_ptr<state::CookieKeys>& cookie_keys() const { return cookie_keys_; }
 
   struct Changes {
     bool keyring = false;
@@ -50,7 +50,7 @@ class KeyStore {
   std::shared_ptr<const mesh::Keyring> seen_;
   std::vector<crypto::Secret> made_;  // the cookie keys of the keys held
   std::deque<OldCookieKey> old_;      // the newest first
-  std::shared_ptr<CookieKeys> cookie_keys_;
+  std::shared_ptr<state::CookieKeys> cookie_keys_;
 };
 
 }  // namespace kith::cluster

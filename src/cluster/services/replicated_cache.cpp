@@ -93,11 +93,12 @@ std::string ReplicatedCache::name_of(NodeId node) const { return cluster_.name_o
 
 Calls& ReplicatedCache::calls() const { return cluster_.calls_; }
 
-runtime::Task<bool> ReplicatedCache::reached(Dot position, AckLevel level, MonoTime deadline) {
+runtime::Task<bool> ReplicatedCache::reached(Dot position, state::AckLevel level, MonoTime deadline) {
   return cluster_.wait_acks({position.seq, position.seq}, level, deadline);
 }
 
-runtime::Task<bool> ReplicatedCache::reached_since(uint64_t before, AckLevel level, MonoTime deadline) {
+runtime::Task<bool> ReplicatedCache::reached_since(uint64_t before, state::AckLevel level,
+                                                   MonoTime deadline) {
   return cluster_.wait_acks({before + 1, written()}, level, deadline);
 }
 

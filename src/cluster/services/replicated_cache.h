@@ -12,8 +12,8 @@
 
 #include "base/node.h"
 #include "base/result.h"
-#include "cluster/ack_level.h"
 #include "cluster/calls.h"
+#include "state/ack_level.h"
 #include "store/cache_table.h"
 
 namespace kith::cluster {
@@ -55,9 +55,9 @@ class ReplicatedCache {
   Calls& calls() const;
 
   // False when it was not at the level at the deadline. Of a write of this node.
-  runtime::Task<bool> reached(Dot position, AckLevel level, MonoTime deadline);
+  runtime::Task<bool> reached(Dot position, state::AckLevel level, MonoTime deadline);
   // Likewise, of all that this node has written since written() was `before`.
-  runtime::Task<bool> reached_since(uint64_t before, AckLevel level, MonoTime deadline);
+  runtime::Task<bool> reached_since(uint64_t before, state::AckLevel level, MonoTime deadline);
   uint64_t written() const;
   // The ends of the logs of all members, and of others that have moved lately.
   std::vector<Dot> ends() const;

@@ -15,7 +15,7 @@ constexpr Duration kTurn = 200ms;
 
 }  // namespace
 
-SessionLookup ReplicatedSessions::get(const SessionKey& key, WallTime now) {
+state::SessionLookup ReplicatedSessions::get(const state::SessionKey& key, WallTime now) {
   return cluster_.table_.get(key, now);
 }
 
@@ -23,11 +23,11 @@ bool ReplicatedSessions::covers(const Dot& position) { return cluster_.applied_.
 
 size_t ReplicatedSessions::size() const { return cluster_.table_.size(); }
 
-std::vector<SessionListing> ReplicatedSessions::list(size_t part, WallTime now) {
+std::vector<state::SessionListing> ReplicatedSessions::list(size_t part, WallTime now) {
   return cluster_.table_.list(part, now);
 }
 
-void ReplicatedSessions::touch(const SessionKey& key, WallTime now) {
+void ReplicatedSessions::touch(const state::SessionKey& key, WallTime now) {
   if (auto op = cluster_.table_.touch(key, now)) cluster_.write(std::move(*op));
 }
 
@@ -46,52 +46,57 @@ Result<Dot> ReplicatedSessions::append_end(replication::Op op) {
   return position;
 }
 
-runtime::Task<Result<SessionWrite>> ReplicatedSessions::acknowledged(Result<Dot> position, AckLevel level,
-                                                                     MonoTime deadline) {
+runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::acknowledged(Result<Dot> position,
+                                                                            state::AckLevel level,
+                                                                            MonoTime deadline) {
   if (!position) co_return std::move(position).error();
   const bool at_level = co_await cluster_.wait_acks({position->seq, position->seq}, level, deadline);
-  co_return SessionWrite{*position, at_level};
+  co_return state::SessionWrite{*position, at_level};
 }
 
-runtime::Task<Result<SessionWrite>> ReplicatedSessions::create(runtime::Loop& here, SessionKey key,
-                                                               SessionRecord record, AckLevel level,
-                                                               MonoTime deadline) {
+runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::create(runtime::Loop& here,
+                                                                      state::SessionKey key,
+                                                                      state::SessionRecord record,
+                                                                      state::AckLevel level,
+                                                                      MonoTime deadline) {
   auto make = [this, key, &record, level, deadline] {
     auto op = cluster_.table_.create(key, std::move(record), cluster_.ports_.loop.wall_now());
     return acknowledged(append(std::move(op)), level, deadline);
   };
-  co_return co_await runtime::run_on<Result<SessionWrite>>(here, cluster_.ports_.loop, make);
+  co_return co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.ports_.loop, make);
 }
 
-runtime::Task<Result<SessionWrite>> ReplicatedSessions::update(runtime::Loop& here, SessionKey key,
-                                                               Bytes body, AckLevel level,
-                                                               MonoTime deadline) {
+runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::update(runtime::Loop& here,
+                                                                      state::SessionKey key, Bytes body,
+                                                                      state::AckLevel level,
+                                                                      MonoTime deadline) {
   auto make = [this, key, &body, level, deadline] {
     auto op = cluster_.table_.update(key, std::move(body), cluster_.ports_.loop.wall_now());
     return acknowledged(append(std::move(op)), level, deadline);
   };
-  co_return co_await runtime::run_on<Result<SessionWrite>>(here, cluster_.ports_.loop, make);
+  co_return co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.ports_.loop, make);
 }
 
-runtime::Task<Result<SessionWrite>> ReplicatedSessions::revoke(runtime::Loop& here, SessionKey key,
-                                                               EndReason reason, WallTime expires_hint,
-                                                               AckLevel level, MonoTime deadline) {
+runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::revoke(
+    runtime::Loop& here, state::SessionKey key, state::EndReason reason, WallTime expires_hint,
+    state::AckLevel level, MonoTime deadline) {
   auto make = [this, key, reason, expires_hint, level, deadline] {
     const WallTime now = cluster_.ports_.loop.wall_now();
-    const SessionLookup before = cluster_.table_.get(key, now);
+    const state::SessionLookup before = cluster_.table_.get(key, now);
     auto op = cluster_.table_.revoke(key, reason, expires_hint, now);
     cluster_.note_merge(key, store::Merged::ended);
     auto position = append_end(std::move(op));
-    if (position && before.state == SessionState::live)
+    if (position && before.state == state::SessionState::live)
       cluster_.events_.session_ended(*position, key, before, reason);
     return acknowledged(std::move(position), level, deadline);
   };
-  co_return co_await runtime::run_on<Result<SessionWrite>>(here, cluster_.ports_.loop, make);
+  co_return co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.ports_.loop, make);
 }
 
-runtime::Task<Result<SessionWrite>> ReplicatedSessions::mark(runtime::Loop& here, store::Key scope,
-                                                             WallTime keep_until, AckLevel level,
-                                                             MonoTime deadline) {
+runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::mark(runtime::Loop& here, store::Key scope,
+                                                                    WallTime keep_until,
+                                                                    state::AckLevel level,
+                                                                    MonoTime deadline) {
   auto make = [this, scope, keep_until, level, deadline] {
     // Its stamp would end too little, or outrank the marks that hold without holding itself.
     if (cluster_.has_wrong_clock_)
@@ -102,17 +107,18 @@ runtime::Task<Result<SessionWrite>> ReplicatedSessions::mark(runtime::Loop& here
     cluster_.note_merge(scope, store::Merged::marked);
     return acknowledged(append_end(std::move(op)), level, deadline);
   };
-  co_return co_await runtime::run_on<Result<SessionWrite>>(here, cluster_.ports_.loop, make);
+  co_return co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.ports_.loop, make);
 }
 
 // ---------------------------------------------------------------- catching up
 
-runtime::Task<CatchUp> ReplicatedSessions::catch_up(runtime::Loop& here, SessionKey key, Dot position,
-                                                    Duration wait, bool pull, MonoTime deadline) {
+runtime::Task<state::CatchUp> ReplicatedSessions::catch_up(runtime::Loop& here, state::SessionKey key,
+                                                           Dot position, Duration wait, bool pull,
+                                                           MonoTime deadline) {
   auto make = [this, key, position, wait, pull, deadline] {
     return catch_up_there(key, position, wait, pull, deadline);
   };
-  co_return co_await runtime::run_on<CatchUp>(here, cluster_.ports_.loop, make);
+  co_return co_await runtime::run_on<state::CatchUp>(here, cluster_.ports_.loop, make);
 }
 
 std::vector<NodeId> ReplicatedSessions::sources(const Dot& position) {
@@ -128,10 +134,11 @@ std::vector<NodeId> ReplicatedSessions::sources(const Dot& position) {
   return nodes;
 }
 
-runtime::Task<CatchUp> ReplicatedSessions::catch_up_there(SessionKey key, Dot position, Duration wait,
-                                                          bool pull, MonoTime deadline) {
+runtime::Task<state::CatchUp> ReplicatedSessions::catch_up_there(state::SessionKey key, Dot position,
+                                                                 Duration wait, bool pull,
+                                                                 MonoTime deadline) {
   runtime::Loop& loop = cluster_.ports_.loop;
-  CatchUp here{CatchUp::Kind::here, cluster_.self_.node};
+  state::CatchUp here{state::CatchUp::Kind::here, cluster_.self_.node};
   const bool came = co_await cluster_.wait_applied(position, std::min(loop.now() + wait, deadline));
   if (came) co_return here;
 
@@ -146,7 +153,7 @@ runtime::Task<CatchUp> ReplicatedSessions::catch_up_there(SessionKey key, Dot po
       if (co_await pull_any(std::move(to_ask), key, position, deadline)) co_return here;
       nodes = sources(position);
     }
-    if (!nodes.empty()) co_return CatchUp{CatchUp::Kind::elsewhere, nodes.front()};
+    if (!nodes.empty()) co_return state::CatchUp{state::CatchUp::Kind::elsewhere, nodes.front()};
     // With members that we have no link to, nothing is lost yet: a node that stood still for a while is in
     // that state, or one whose path to another is bad. Nor is it if the writer itself stood still, and takes
     // requests again before it is a member again.
@@ -154,16 +161,16 @@ runtime::Task<CatchUp> ReplicatedSessions::catch_up_there(SessionKey key, Dot po
                           cluster_.may_return(position.origin.node);
     if (!may_come || loop.now() >= deadline) {
       if (cluster_.is_member(position.origin))  // has it, and cannot be reached from here
-        co_return CatchUp{CatchUp::Kind::elsewhere, position.origin.node};
-      co_return CatchUp{CatchUp::Kind::lost, {}};
+        co_return state::CatchUp{state::CatchUp::Kind::elsewhere, position.origin.node};
+      co_return state::CatchUp{state::CatchUp::Kind::lost, {}};
     }
     const bool applied = co_await cluster_.wait_applied(position, std::min(loop.now() + kLinkLook, deadline));
     if (applied) co_return here;
   }
 }
 
-runtime::Task<bool> ReplicatedSessions::pull_any(std::vector<NodeId> nodes, SessionKey key, Dot position,
-                                                 MonoTime deadline) {
+runtime::Task<bool> ReplicatedSessions::pull_any(std::vector<NodeId> nodes, state::SessionKey key,
+                                                 Dot position, MonoTime deadline) {
   runtime::Loop& loop = cluster_.ports_.loop;
   auto& pulled = cluster_.pulled_;
   std::vector<uint64_t> open;  // requests

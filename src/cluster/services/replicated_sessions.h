@@ -2,43 +2,46 @@
 // the control loop, with acknowledgement by other members.
 #pragma once
 
-#include "cluster/session_store.h"
+#include "state/session_store.h"
 
 namespace kith::cluster {
 
 class Cluster;
 
-class ReplicatedSessions final : public SessionStore {
+class ReplicatedSessions final : public state::SessionStore {
  public:
   explicit ReplicatedSessions(Cluster& cluster) : cluster_(cluster) {}
 
-  SessionLookup get(const SessionKey& key, WallTime now) override;
+  state::SessionLookup get(const state::SessionKey& key, WallTime now) override;
   bool covers(const Dot& position) override;
-  runtime::Task<CatchUp> catch_up(runtime::Loop& here, SessionKey key, Dot position, Duration wait, bool pull,
-                                  MonoTime deadline) override;
-  runtime::Task<Result<SessionWrite>> create(runtime::Loop& here, SessionKey key, SessionRecord record,
-                                             AckLevel level, MonoTime deadline) override;
-  runtime::Task<Result<SessionWrite>> update(runtime::Loop& here, SessionKey key, Bytes body, AckLevel level,
-                                             MonoTime deadline) override;
-  runtime::Task<Result<SessionWrite>> revoke(runtime::Loop& here, SessionKey key, EndReason reason,
-                                             WallTime expires_hint, AckLevel level,
-                                             MonoTime deadline) override;
-  runtime::Task<Result<SessionWrite>> mark(runtime::Loop& here, store::Key scope, WallTime keep_until,
-                                           AckLevel level, MonoTime deadline) override;
-  void touch(const SessionKey& key, WallTime now) override;
+  runtime::Task<state::CatchUp> catch_up(runtime::Loop& here, state::SessionKey key, Dot position,
+                                         Duration wait, bool pull, MonoTime deadline) override;
+  runtime::Task<Result<state::SessionWrite>> create(runtime::Loop& here, state::SessionKey key,
+                                                    state::SessionRecord record, state::AckLevel level,
+                                                    MonoTime deadline) override;
+  runtime::Task<Result<state::SessionWrite>> update(runtime::Loop& here, state::SessionKey key, Bytes body,
+                                                    state::AckLevel level, MonoTime deadline) override;
+  runtime::Task<Result<state::SessionWrite>> revoke(runtime::Loop& here, state::SessionKey key,
+                                                    state::EndReason reason, WallTime expires_hint,
+                                                    state::AckLevel level, MonoTime deadline) override;
+  runtime::Task<Result<state::SessionWrite>> mark(runtime::Loop& here, store::Key scope, WallTime keep_until,
+                                                  state::AckLevel level, MonoTime deadline) override;
+  void touch(const state::SessionKey& key, WallTime now) override;
   size_t size() const override;
-  std::vector<SessionListing> list(size_t part, WallTime now) override;
+  std::vector<state::SessionListing> list(size_t part, WallTime now) override;
 
  private:
   // These run on the control loop.
-  runtime::Task<CatchUp> catch_up_there(SessionKey key, Dot position, Duration wait, bool pull,
-                                        MonoTime deadline);
+  runtime::Task<state::CatchUp> catch_up_there(state::SessionKey key, Dot position, Duration wait, bool pull,
+                                               MonoTime deadline);
   // From any of them, in this order; the next is asked, too, when one does not answer at once. Whether this
   // node is now as new as the position.
-  runtime::Task<bool> pull_any(std::vector<NodeId> nodes, SessionKey key, Dot position, MonoTime deadline);
+  runtime::Task<bool> pull_any(std::vector<NodeId> nodes, state::SessionKey key, Dot position,
+                               MonoTime deadline);
   Result<Dot> append(Result<replication::Op> op);
   Result<Dot> append_end(replication::Op op);  // of sessions: it goes ahead of what waits for others
-  runtime::Task<Result<SessionWrite>> acknowledged(Result<Dot> position, AckLevel level, MonoTime deadline);
+  runtime::Task<Result<state::SessionWrite>> acknowledged(Result<Dot> position, state::AckLevel level,
+                                                          MonoTime deadline);
   std::vector<NodeId> sources(const Dot& position);
 
   Cluster& cluster_;

@@ -10,16 +10,16 @@ namespace {
 constexpr Duration kPatience = 2s;  // of the home, until another member has what it decided
 constexpr std::string_view kLabel = "kith seen 1";
 
-SessionKey key_of(std::string_view kind, std::string_view issuer, std::string_view id) {
+state::SessionKey key_of(std::string_view kind, std::string_view issuer, std::string_view id) {
   Bytes name;
   Writer out(name);
   for (std::string_view part : {kLabel, kind, issuer, id}) out.string(part);
-  return SessionKey{.bytes = crypto::sha256(name)};
+  return state::SessionKey{.bytes = crypto::sha256(name)};
 }
 
 }  // namespace
 
-SeenIds::SeenIds(ReplicatedCache& homes, SessionStore& sessions, size_t max)
+SeenIds::SeenIds(ReplicatedCache& homes, state::SessionStore& sessions, size_t max)
     : homes_(homes), sessions_(sessions), max_(max) {
   homes_.calls().answer(Service::claim_id,
                         [this](NodeId, Bytes request) { return decide(std::move(request)); });
@@ -27,12 +27,12 @@ SeenIds::SeenIds(ReplicatedCache& homes, SessionStore& sessions, size_t max)
 
 runtime::Task<Claim> SeenIds::claim(runtime::Loop& here, std::string kind, std::string issuer, std::string id,
                                     WallTime until, MonoTime deadline) {
-  const SessionKey key = key_of(kind, issuer, id);
+  const state::SessionKey key = key_of(kind, issuer, id);
   auto make = [this, key, until, deadline] { return claim_there(key, until, deadline); };
   co_return co_await runtime::run_on<Claim>(here, homes_.loop(), make);
 }
 
-runtime::Task<Claim> SeenIds::claim_there(SessionKey key, WallTime until, MonoTime deadline) {
+runtime::Task<Claim> SeenIds::claim_there(state::SessionKey key, WallTime until, MonoTime deadline) {
   Bytes request;
   Writer out(request);
   out.id(key);
@@ -51,7 +51,7 @@ runtime::Task<Claim> SeenIds::claim_there(SessionKey key, WallTime until, MonoTi
 // Between the look and the write nothing comes in between.
 runtime::Task<Result<Bytes>> SeenIds::decide(Bytes request) {
   Reader in(request);
-  const SessionKey key = in.id<SessionKey>();
+  const state::SessionKey key = in.id<state::SessionKey>();
   const uint64_t until_ms = in.u64();
   if (!in.ok() || until_ms > static_cast<uint64_t>(store::kMaxTimeMs))
     co_return Error(Code::protocol, "malformed claim");
@@ -61,10 +61,10 @@ runtime::Task<Result<Bytes>> SeenIds::decide(Bytes request) {
   if (until > now + kLongest) co_return Error(Code::invalid, "nothing is remembered for so long");
   // What is over may have been forgotten.
   const bool over = until + store::kTombstoneGrace <= now;
-  if (over || sessions_.get(key, now).state != SessionState::unknown) co_return Bytes{0};
+  if (over || sessions_.get(key, now).state != state::SessionState::unknown) co_return Bytes{0};
   if (sessions_.size() >= max_) co_return Error(Code::limit, "no room to remember another id");
-  auto written =
-      co_await sessions_.revoke(loop, key, EndReason::unknown, until, AckLevel::one, loop.now() + kPatience);
+  auto written = co_await sessions_.revoke(loop, key, state::EndReason::unknown, until, state::AckLevel::one,
+                                           loop.now() + kPatience);
   if (!written) co_return std::move(written).error();
   if (!written->at_level) co_return Error(Code::unavailable, "no other member has confirmed the id");
   co_return Bytes{1};

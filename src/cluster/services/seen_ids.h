@@ -20,7 +20,7 @@
 #include <string>
 
 #include "cluster/services/replicated_cache.h"
-#include "cluster/session_store.h"
+#include "state/session_store.h"
 
 namespace kith::cluster {
 
@@ -36,7 +36,7 @@ class SeenIds {
 
   // max: how many ended and live sessions there may be before no id is taken any more. Everything outlives
   // this.
-  SeenIds(ReplicatedCache& homes, SessionStore& sessions, size_t max);
+  SeenIds(ReplicatedCache& homes, state::SessionStore& sessions, size_t max);
 
   // From any worker loop; completes there. kind and issuer keep apart what may have the same id. until: when
   // what bears the id expires; up to a minute after that it may still be claimed, for clocks that differ.
@@ -44,11 +44,11 @@ class SeenIds {
                              WallTime until, MonoTime deadline);
 
  private:
-  runtime::Task<Claim> claim_there(SessionKey key, WallTime until, MonoTime deadline);
+  runtime::Task<Claim> claim_there(state::SessionKey key, WallTime until, MonoTime deadline);
   runtime::Task<Result<Bytes>> decide(Bytes request);
 
   ReplicatedCache& homes_;
-  SessionStore& sessions_;
+  state::SessionStore& sessions_;
   const size_t max_;
 };
 

@@ -130,7 +130,7 @@ runtime::Task<Result<Bytes>> SingleFlight::decide(NodeId from, Bytes bytes) {
     auto written = cluster_.cache_.set({std::string(kSpace), question->name}, flight->encode(), keep_until);
     if (!written) co_return std::move(written).error();
     // So that it is known to whoever decides next, should this node go. Late it counts all the same.
-    (void)co_await cluster_.cache_.reached(*written, AckLevel::one, loop.now() + kAnswer);
+    (void)co_await cluster_.cache_.reached(*written, state::AckLevel::one, loop.now() + kAnswer);
   }
   co_return flight.value_or(Flight{}).encode();
 }

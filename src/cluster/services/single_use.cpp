@@ -20,8 +20,8 @@ Outcome outcome_of(once::Outcome outcome) {
 
 }  // namespace
 
-SingleUse::SingleUse(Replica self, std::shared_ptr<const CookieKeys> keys, uint64_t seed, runtime::Loop& loop,
-                     runtime::Entropy& entropy, Send send)
+SingleUse::SingleUse(Replica self, std::shared_ptr<const state::CookieKeys> keys, uint64_t seed,
+                     runtime::Loop& loop, runtime::Entropy& entropy, Send send)
     : keys_(std::move(keys)), loop_(loop), entropy_(entropy), send_(std::move(send)), core_({}, self, seed) {}
 
 // ---------------------------------------------------------------- for the modes

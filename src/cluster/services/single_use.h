@@ -13,12 +13,12 @@
 #include <string>
 #include <vector>
 
-#include "cluster/cookie_keys.h"
 #include "membership/core.h"
 #include "once/code.h"
 #include "once/core.h"
 #include "runtime/ports.h"
 #include "runtime/sync.h"
+#include "state/cookie_keys.h"
 
 namespace kith::cluster {
 
@@ -32,7 +32,7 @@ class SingleUse {
 
   // keys: sign and verify the codes, the same on all nodes. Everything outlives this. Without links, nor a
   // view, it serves a node that is in no cluster.
-  SingleUse(Replica self, std::shared_ptr<const CookieKeys> keys, uint64_t seed, runtime::Loop& loop,
+  SingleUse(Replica self, std::shared_ptr<const state::CookieKeys> keys, uint64_t seed, runtime::Loop& loop,
             runtime::Entropy& entropy, Send send);
 
   struct NewCode {
@@ -95,7 +95,7 @@ class SingleUse {
   void on_event(once::Redeemed& redeemed);
   void on_event(const once::Reused& reused);
 
-  const std::shared_ptr<const CookieKeys> keys_;
+  const std::shared_ptr<const state::CookieKeys> keys_;
   runtime::Loop& loop_;
   runtime::Entropy& entropy_;
   const Send send_;

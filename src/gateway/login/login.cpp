@@ -3,7 +3,7 @@
 #include "base/html.h"
 #include "base/text.h"
 #include "gateway/login/return_target.h"
-#include "gateway/within.h"
+#include "runtime/within.h"
 
 namespace kith::gateway {
 
@@ -54,7 +54,7 @@ std::string onward_page(const std::string& target) {
 }  // namespace
 
 LoginFlow::LoginFlow(const Routes& routes, runtime::Ports& ports, runtime::Scope& scope,
-                     SessionManager& sessions, std::shared_ptr<const cluster::CookieKeys> cookie_keys,
+                     SessionManager& sessions, std::shared_ptr<const state::CookieKeys> cookie_keys,
                      Counters& counters, Log log)
     : routes_(routes),
       ports_(ports),
@@ -78,7 +78,7 @@ runtime::Task<void> LoginFlow::begin(RequestContext& context, identity::Connecto
                           .remembered = {},
                           .created = context.now};
   auto starting = connector.start_login(transaction.state, context.client.origin());
-  auto start = co_await within(ports_.loop, scope_, context.endpoint_deadline, std::move(starting));
+  auto start = co_await runtime::within(ports_.loop, scope_, context.endpoint_deadline, std::move(starting));
   if (!start) {
     co_await fail(context, start.error());
     co_return;
@@ -127,7 +127,8 @@ runtime::Task<void> LoginFlow::callback(RequestContext& context, identity::Conne
     co_return;
   }
   auto finishing = connector.finish_login(std::move(*callback), transaction->remembered);
-  auto result = co_await within(ports_.loop, scope_, context.endpoint_deadline, std::move(finishing));
+  auto result =
+      co_await runtime::within(ports_.loop, scope_, context.endpoint_deadline, std::move(finishing));
   if (!result) {
     co_await fail(context, result.error());
   } else if (auto* page = std::get_if<identity::Page>(&*result)) {

@@ -4,7 +4,7 @@
 
 #include "base/codec.h"
 #include "base/text.h"
-#include "gateway/within.h"
+#include "runtime/within.h"
 
 namespace kith::gateway {
 
@@ -35,7 +35,7 @@ bool is_from_here(const http::RequestHead& request, const ClientFacts& client) {
 LogoutFlow::LogoutFlow(const Routes& routes, runtime::Ports& ports, runtime::Scope& scope,
                        SessionManager& sessions,
                        const std::vector<std::unique_ptr<identity::Connector>>& connectors,
-                       std::shared_ptr<const cluster::CookieKeys> cookie_keys, Log log)
+                       std::shared_ptr<const state::CookieKeys> cookie_keys, Log log)
     : routes_(routes),
       ports_(ports),
       scope_(scope),
@@ -121,7 +121,7 @@ runtime::Task<std::optional<std::string>> LogoutFlow::provider_url(RequestContex
   for (const auto& connector : connectors_) {
     if (connector->name() != identity.connector) continue;
     auto asking = ask_provider(*connector, identity, std::move(state), context.client.origin());
-    auto url = co_await within(ports_.loop, scope_, context.endpoint_deadline, std::move(asking));
+    auto url = co_await runtime::within(ports_.loop, scope_, context.endpoint_deadline, std::move(asking));
     if (url) co_return std::move(*url);
     log_.warn("provider logout skipped", {{"request_id", context.request_id},
                                           {"connector", identity.connector},
@@ -133,7 +133,7 @@ runtime::Task<std::optional<std::string>> LogoutFlow::provider_url(RequestContex
 // False when it could not be ended, which was answered.
 runtime::Task<bool> LogoutFlow::end_session(RequestContext& context) {
   if (!context.session.known) co_return true;
-  auto revoked = co_await sessions_.revoke(context.session, cluster::EndReason::logout, context.now);
+  auto revoked = co_await sessions_.revoke(context.session, state::EndReason::logout, context.now);
   if (revoked) co_return true;
   log_.error("session not revoked",
              {{"request_id", context.request_id}, {"error", revoked.error().message()}});

@@ -26,7 +26,7 @@ class Transactions {
   static constexpr size_t kMaxOpen = 8;  // per browser; the oldest gives way
   static constexpr size_t kStateBytes = 24;
 
-  Transactions(const CookieJar& cookies, std::shared_ptr<const cluster::CookieKeys> cookie_keys,
+  Transactions(const CookieJar& cookies, std::shared_ptr<const state::CookieKeys> cookie_keys,
                runtime::Entropy& entropy)
       : cookies_(cookies),
         sealer_(std::move(cookie_keys), "kith transaction cookie 1", entropy),

@@ -44,8 +44,8 @@ std::string session_cookie_purpose(std::string_view name) {
   return std::string(kLabel) + " " + std::string(name);
 }
 
-cluster::SessionKey session_key(const SessionId& id) {
-  return cluster::SessionKey{.bytes = crypto::sha256(id.view())};
+state::SessionKey session_key(const SessionId& id) {
+  return state::SessionKey{.bytes = crypto::sha256(id.view())};
 }
 
 std::string encode_session_cookie(const SessionCookie& cookie, const std::vector<crypto::Secret>& keys) {

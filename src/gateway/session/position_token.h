@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "base/node.h"
-#include "cluster/session_store.h"
 #include "crypto/secret.h"
+#include "state/session_store.h"
 
 namespace kith::gateway {
 
@@ -42,7 +42,7 @@ struct SessionCookie {
 std::string session_cookie_purpose(std::string_view name);
 
 // What the store knows the session by.
-cluster::SessionKey session_key(const SessionId& id);
+state::SessionKey session_key(const SessionId& id);
 
 // keys: MAC keys, at least one; the first signs, all verify.
 std::string encode_session_cookie(const SessionCookie& cookie, const std::vector<crypto::Secret>& keys);

@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/cookie_keys.h"
 #include "crypto/secret.h"
 #include "runtime/ports.h"
+#include "state/cookie_keys.h"
 
 namespace kith::gateway {
 
@@ -19,7 +19,7 @@ namespace kith::gateway {
 // keys as they change; used on one loop.
 class PurposeKeys {
  public:
-  PurposeKeys(std::shared_ptr<const cluster::CookieKeys> source, std::string_view purpose)
+  PurposeKeys(std::shared_ptr<const state::CookieKeys> source, std::string_view purpose)
       : source_(std::move(source)), purpose_(purpose) {}
 
   // The first signs and seals, all verify and open. Valid until the next call.
@@ -27,7 +27,7 @@ class PurposeKeys {
   uint64_t generation() const { return generation_; }  // of what get() gave last; never 0 after it
 
  private:
-  std::shared_ptr<const cluster::CookieKeys> source_;
+  std::shared_ptr<const state::CookieKeys> source_;
   std::string purpose_;
   mutable uint64_t generation_ = 0;
   mutable std::vector<crypto::Secret> keys_;
@@ -37,7 +37,7 @@ class Sealer {
  public:
   static constexpr size_t kMaxText = 4000;  // what fits a cookie (RFC 6265 section 6.1)
 
-  Sealer(std::shared_ptr<const cluster::CookieKeys> cookie_keys, std::string_view purpose,
+  Sealer(std::shared_ptr<const state::CookieKeys> cookie_keys, std::string_view purpose,
          runtime::Entropy& entropy)
       : keys_(std::move(cookie_keys), purpose), entropy_(entropy) {}
 

@@ -31,8 +31,8 @@ std::vector<identity::Identity> merged(const SessionView& old, identity::Identit
 
 }  // namespace
 
-SessionManager::SessionManager(const Routes& routes, runtime::Ports& ports, cluster::SessionStore& store,
-                               std::shared_ptr<const cluster::CookieKeys> cookie_keys, FindNode find_node,
+SessionManager::SessionManager(const Routes& routes, runtime::Ports& ports, state::SessionStore& store,
+                               std::shared_ptr<const state::CookieKeys> cookie_keys, FindNode find_node,
                                Counters& counters, Log log)
     : routes_(routes),
       ports_(ports),
@@ -77,15 +77,15 @@ bool SessionManager::is_current(const SessionView& view, WallTime now) {
     view.known->note_covered();
     return true;
   }
-  return store_.get(view.known->key(), now).state == cluster::SessionState::ended;
+  return store_.get(view.known->key(), now).state == state::SessionState::ended;
 }
 
-runtime::Task<cluster::CatchUp> SessionManager::catch_up(const SessionView& view, Duration wait, bool pull,
-                                                         MonoTime deadline) {
+runtime::Task<state::CatchUp> SessionManager::catch_up(const SessionView& view, Duration wait, bool pull,
+                                                       MonoTime deadline) {
   for (;;) {
     const Dot dot = position(view);
     const auto found = co_await store_.catch_up(ports_.loop, view.known->key(), dot, wait, pull, deadline);
-    if (found.kind != cluster::CatchUp::Kind::lost) co_return found;
+    if (found.kind != state::CatchUp::Kind::lost) co_return found;
     // The cookie has but the beginning of the writer's id, and a node that has just begun may yet hear whose.
     const auto is_named = [&] { return !find_node_ || find_node_(view.known->cookie().position.origin); };
     while (position(view) == dot) {
@@ -107,8 +107,8 @@ runtime::Task<Result<void>> SessionManager::look(SessionView& view, WallTime now
   co_return Result<void>();
 }
 
-void SessionManager::take(SessionView& view, const cluster::SessionLookup& found, WallTime now) {
-  if (found.state != cluster::SessionState::live || !found.record) {
+void SessionManager::take(SessionView& view, const state::SessionLookup& found, WallTime now) {
+  if (found.state != state::SessionState::live || !found.record) {
     view.known->forget_body();
     return;
   }
@@ -138,15 +138,15 @@ runtime::Task<Result<SessionManager::Created>> SessionManager::create(const Sess
   const MonoTime deadline = ports_.loop.now() + kStoreTimeout;
   bool still = false;
   if (old.live) {
-    KITH_CO_TRY(const cluster::SessionLookup found,
+    KITH_CO_TRY(const state::SessionLookup found,
                 co_await store_.look(ports_.loop, old.known->key(), ports_.loop.wall_now(), deadline));
-    still = found.state == cluster::SessionState::live;
+    still = found.state == state::SessionState::live;
   }
   const SessionView nobody;
   SessionBody body{.identities = merged(still ? old : nobody, std::move(identity)), .former = {}};
   if (old.known) body.former = {.key = old.known->key(), .expires = latest_end(old, now), .was_live = still};
   const Identities& identities = body.identities;
-  cluster::SessionRecord record;
+  state::SessionRecord record;
   KITH_CO_TRY(record.body, encode_session_body(body));
   record.created = now;
   record.last_seen = now;
@@ -161,7 +161,7 @@ runtime::Task<Result<SessionManager::Created>> SessionManager::create(const Sess
 
   SessionCookie cookie;
   ports_.entropy.fill(cookie.id.bytes);
-  cluster::SessionKey key = session_key(cookie.id);
+  state::SessionKey key = session_key(cookie.id);
   auto written =
       co_await store_.create(ports_.loop, key, std::move(record), routes_.config.session.ack, deadline);
   if (!written) co_return std::move(written).error();
@@ -181,12 +181,12 @@ runtime::Task<void> SessionManager::end_former(SessionView& view) {
   const Former former = co_await settle(*view.holds->former);
   known->note_succeeded(former != Former::live);
   if (former != Former::logged_out) co_return;
-  (void)co_await revoke(view, cluster::EndReason::logout, ports_.loop.wall_now());
+  (void)co_await revoke(view, state::EndReason::logout, ports_.loop.wall_now());
   view.live = false;
   view.holds = nullptr;
 }
 
-runtime::Task<void> SessionManager::follow(cluster::SessionKey successor, FormerSession former,
+runtime::Task<void> SessionManager::follow(state::SessionKey successor, FormerSession former,
                                            std::stop_token stop) {
   runtime::OneShot<bool> has_ended;  // one of the two
   const auto of_former = store_.watches().add(ports_.loop, former.key, [&] { has_ended.set(true); });
@@ -197,7 +197,7 @@ runtime::Task<void> SessionManager::follow(cluster::SessionKey successor, Former
   if (!ended) co_return;
   const Former outcome = co_await settle(former);
   if (outcome == Former::logged_out)
-    (void)co_await end(successor, cluster::EndReason::logout, former.expires, routes_.config.session.ack);
+    (void)co_await end(successor, state::EndReason::logout, former.expires, routes_.config.session.ack);
 }
 
 // Not acknowledged: if it is lost, the next use of the successor does it again.
@@ -205,17 +205,16 @@ runtime::Task<SessionManager::Former> SessionManager::settle(FormerSession forme
   const WallTime now = ports_.loop.wall_now();
   if (former.expires <= now) co_return Former::over;
   auto found = co_await store_.look(ports_.loop, former.key, now, ports_.loop.now() + kStoreTimeout);
-  if (found && found->state == cluster::SessionState::ended) {
+  if (found && found->state == state::SessionState::ended) {
     const bool by_somebody =
-        found->reason == cluster::EndReason::logout || found->reason == cluster::EndReason::administrator;
+        found->reason == state::EndReason::logout || found->reason == state::EndReason::administrator;
     const bool took_over = former.was_live && by_somebody && !found->expired;
     co_return took_over ? Former::logged_out : Former::over;
   }
   // It may never have been used itself.
   const auto held = found && found->record ? decode_session_body(found->record->body) : SessionBody();
   if (held && held->former) (void)co_await settle(*held->former);
-  auto ended =
-      co_await end(former.key, cluster::EndReason::replaced, former.expires, cluster::AckLevel::local);
+  auto ended = co_await end(former.key, state::EndReason::replaced, former.expires, state::AckLevel::local);
   if (ended) co_return Former::over;
   log_.warn("former session not revoked",
             {{"session_ref", references_.of(former.key)}, {"error", ended.error().message()}});
@@ -227,13 +226,13 @@ std::optional<std::string> SessionManager::renewed_cookie(const SessionView& vie
   return routes_.cookies.set_session(encode_session_cookie(view.known->cookie(), mac_keys_.get()));
 }
 
-runtime::Task<Result<void>> SessionManager::revoke(const SessionView& view, cluster::EndReason reason,
+runtime::Task<Result<void>> SessionManager::revoke(const SessionView& view, state::EndReason reason,
                                                    WallTime now) {
   return end(view.known->key(), reason, latest_end(view, now), routes_.config.session.ack);
 }
 
-runtime::Task<Result<void>> SessionManager::end(cluster::SessionKey key, cluster::EndReason reason,
-                                                WallTime until, cluster::AckLevel level) {
+runtime::Task<Result<void>> SessionManager::end(state::SessionKey key, state::EndReason reason,
+                                                WallTime until, state::AckLevel level) {
   const MonoTime deadline = ports_.loop.now() + kStoreTimeout;
   auto written = co_await store_.revoke(ports_.loop, key, reason, until, level, deadline);
   if (!written) co_return std::move(written).error();
@@ -246,12 +245,12 @@ runtime::Task<Result<void>> SessionManager::end(cluster::SessionKey key, cluster
 }
 
 SessionWatch SessionManager::watch(const SessionView& view, std::function<void()> on_end) {
-  cluster::SessionWatches& watches = store_.watches();
-  const cluster::SessionKey key = view.known->key();
+  state::SessionWatches& watches = store_.watches();
+  const state::SessionKey key = view.known->key();
   SessionWatch watch{.revoked = watches.add(ports_.loop, key, std::move(on_end)), .expired = nullptr};
   const WallTime now = ports_.loop.wall_now();
   // It may have ended since it was loaded.
-  if (store_.get(key, now).state == cluster::SessionState::ended) watches.ended(key);
+  if (store_.get(key, now).state == state::SessionState::ended) watches.ended(key);
   watch.expired = ports_.loop.call_after(view.expires - now, [&watches, key] { watches.ended(key); });
   return watch;
 }

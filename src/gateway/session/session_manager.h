@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "base/log.h"
-#include "cluster/session_store.h"
 #include "gateway/config.h"
 #include "gateway/counters.h"
 #include "gateway/routes.h"
@@ -17,6 +16,7 @@
 #include "gateway/session/session_memo.h"
 #include "gateway/session/session_reference.h"
 #include "identity/connector.h"
+#include "state/session_store.h"
 
 namespace kith::gateway {
 
@@ -34,7 +34,7 @@ struct SessionView {
 
 // While it is there, its session's end is told; see SessionManager::watch.
 struct SessionWatch {
-  cluster::SessionWatches::Watch revoked;
+  state::SessionWatches::Watch revoked;
   runtime::Timer expired;
 };
 
@@ -46,9 +46,9 @@ class SessionManager {
   // elsewhere may take to answer.
   static constexpr Duration kStoreTimeout = 2s;
 
-  SessionManager(const Routes& routes, runtime::Ports& ports, cluster::SessionStore& store,
-                 std::shared_ptr<const cluster::CookieKeys> cookie_keys, FindNode find_node,
-                 Counters& counters, Log log);
+  SessionManager(const Routes& routes, runtime::Ports& ports, state::SessionStore& store,
+                 std::shared_ptr<const state::CookieKeys> cookie_keys, FindNode find_node, Counters& counters,
+                 Log log);
 
   // The cookie of the request, verified; anonymous when there is none, or several, or a changed one.
   SessionView recognise(const http::Headers& headers);
@@ -57,8 +57,8 @@ class SessionManager {
   bool is_current(const SessionView& view, WallTime now);
   // The position in the cookie. The origin's full id when it is known, else one that nobody has.
   Dot position(const SessionView& view) const;
-  runtime::Task<cluster::CatchUp> catch_up(const SessionView& view, Duration wait, bool pull,
-                                           MonoTime deadline);
+  runtime::Task<state::CatchUp> catch_up(const SessionView& view, Duration wait, bool pull,
+                                         MonoTime deadline);
   // Fills in what the store knows now (an expired session is none), and notes the activity.
   void load(SessionView& view, WallTime now);
   // Of a store elsewhere, which is asked: is_current() is never true, and look() comes in the place of
@@ -69,7 +69,7 @@ class SessionManager {
   // A new session for the identity. Identities of other connectors are taken over from `old`, which ends
   // when the new one is first used. Fails as SessionStore::create does, or with limit.
   struct Created {
-    cluster::SessionKey key;
+    state::SessionKey key;
     std::optional<FormerSession> former;  // whose place it takes
     std::string cookie;                   // the Set-Cookie value
   };
@@ -84,12 +84,12 @@ class SessionManager {
   runtime::Task<void> end_former(SessionView& view);
   // The same while the new session is not used: whichever of the two ends first takes the other one with it.
   // In a split the browser may be sent to a node that does not know the new one, and log in once more.
-  runtime::Task<void> follow(cluster::SessionKey successor, FormerSession former, std::stop_token stop);
+  runtime::Task<void> follow(state::SessionKey successor, FormerSession former, std::stop_token stop);
   // The Set-Cookie value that signs a live session's cookie with the present key; nullopt when it is so
   // signed already. Keys rotate: a cookie follows them, so that it outlives any number of rotations.
   std::optional<std::string> renewed_cookie(const SessionView& view) const;
   // Ends the session everywhere. True also when it was not known here.
-  runtime::Task<Result<void>> revoke(const SessionView& view, cluster::EndReason reason, WallTime now);
+  runtime::Task<Result<void>> revoke(const SessionView& view, state::EndReason reason, WallTime now);
 
   // Calls on_end later, on this loop and at most once, when the live session is revoked or reaches
   // its absolute expiry.
@@ -98,15 +98,15 @@ class SessionManager {
  private:
   enum class Former : uint8_t { live /* the store refused */, over, logged_out /* what it held, too */ };
   runtime::Task<Former> settle(FormerSession former);
-  runtime::Task<Result<void>> end(cluster::SessionKey key, cluster::EndReason reason, WallTime until,
-                                  cluster::AckLevel level);
-  void take(SessionView& view, const cluster::SessionLookup& found, WallTime now);
+  runtime::Task<Result<void>> end(state::SessionKey key, state::EndReason reason, WallTime until,
+                                  state::AckLevel level);
+  void take(SessionView& view, const state::SessionLookup& found, WallTime now);
   // Of a genuine cookie's session, also one that is not known here.
   WallTime latest_end(const SessionView& view, WallTime now) const;
 
   const Routes& routes_;
   runtime::Ports& ports_;
-  cluster::SessionStore& store_;
+  state::SessionStore& store_;
   PurposeKeys mac_keys_;
   SessionReferences references_;
   FindNode find_node_;

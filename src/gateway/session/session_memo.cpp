@@ -5,15 +5,15 @@ namespace kith::gateway {
 namespace {
 
 // Neither owner comes before the other: the same object, were it gone and its address taken again or not.
-bool is_same(const std::weak_ptr<const cluster::SessionRecord>& a,
-             const std::shared_ptr<const cluster::SessionRecord>& b) {
+bool is_same(const std::weak_ptr<const state::SessionRecord>& a,
+             const std::shared_ptr<const state::SessionRecord>& b) {
   return !a.owner_before(b) && !b.owner_before(a);
 }
 
 }  // namespace
 
 Result<std::shared_ptr<const SessionBody>> KnownSession::body(
-    const std::shared_ptr<const cluster::SessionRecord>& record) {
+    const std::shared_ptr<const state::SessionRecord>& record) {
   if (body_ && is_same(record_, record)) return body_;
   KITH_TRY(SessionBody decoded, decode_session_body(record->body));
   auto body = std::make_shared<const SessionBody>(std::move(decoded));

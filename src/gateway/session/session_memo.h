@@ -12,9 +12,9 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/session_store.h"
 #include "gateway/session/position_token.h"
 #include "gateway/session/session_body.h"
+#include "state/session_store.h"
 
 namespace kith::gateway {
 
@@ -28,12 +28,11 @@ class KnownSession {
       : cookie_(cookie), key_(session_key(cookie.id)), reference_(std::move(reference)) {}
 
   const SessionCookie& cookie() const { return cookie_; }
-  const cluster::SessionKey& key() const { return key_; }
+  const state::SessionKey& key() const { return key_; }
   const std::string& reference() const { return reference_; }  // what logs show of it
 
   // What the session's record holds. invalid when it cannot be read.
-  Result<std::shared_ptr<const SessionBody>> body(
-      const std::shared_ptr<const cluster::SessionRecord>& record);
+  Result<std::shared_ptr<const SessionBody>> body(const std::shared_ptr<const state::SessionRecord>& record);
   void forget_body() { body_.reset(); }
 
   // Whether this node has once had all writes up to the cookie's position; then it has them for good.
@@ -46,11 +45,11 @@ class KnownSession {
 
  private:
   SessionCookie cookie_;
-  cluster::SessionKey key_;
+  state::SessionKey key_;
   std::string reference_;
   bool covered_ = false;
   bool succeeded_ = false;
-  std::weak_ptr<const cluster::SessionRecord> record_;  // what body_ was decoded from
+  std::weak_ptr<const state::SessionRecord> record_;  // what body_ was decoded from
   std::shared_ptr<const SessionBody> body_;
 };
 

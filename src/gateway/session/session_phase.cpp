@@ -39,9 +39,9 @@ runtime::Task<SessionPhase::Outcome> SessionPhase::behind(RequestContext& contex
   bool may_forward = routing_.enabled && forwarder_;
   bool pull_first = !may_forward || routing_.prefer == http::RoutingConfig::Prefer::pull;
   counters_.catch_up_waits.add();
-  cluster::CatchUp found = co_await catch_up(context, routing_.wait, pull_first);
-  const bool is_lost = found.kind == cluster::CatchUp::Kind::lost;
-  if (may_forward && (found.kind == cluster::CatchUp::Kind::elsewhere || (is_lost && beyond_store_))) {
+  state::CatchUp found = co_await catch_up(context, routing_.wait, pull_first);
+  const bool is_lost = found.kind == state::CatchUp::Kind::lost;
+  if (may_forward && (found.kind == state::CatchUp::Kind::elsewhere || (is_lost && beyond_store_))) {
     // A session of another cluster: the node of its last write has it, if it is one that we can ask.
     const NodeId to = is_lost ? sessions_.position(context.session).origin.node : found.node;
     auto sent = co_await forward(context, to);
@@ -58,9 +58,9 @@ runtime::Task<SessionPhase::Outcome> SessionPhase::behind(RequestContext& contex
     if (!pull_first) found = co_await catch_up(context, 0ns, true);
   }
   switch (found.kind) {
-    case cluster::CatchUp::Kind::here: co_return Outcome::use;
-    case cluster::CatchUp::Kind::lost: co_return co_await lost(context);
-    case cluster::CatchUp::Kind::elsewhere: break;
+    case state::CatchUp::Kind::here: co_return Outcome::use;
+    case state::CatchUp::Kind::lost: co_return co_await lost(context);
+    case state::CatchUp::Kind::elsewhere: break;
   }
   // Somebody has it, and this node cannot get at it: that is no reason to log in again.
   counters_.sessions_unavailable.add();
@@ -68,7 +68,7 @@ runtime::Task<SessionPhase::Outcome> SessionPhase::behind(RequestContext& contex
   co_return Outcome::answered;
 }
 
-runtime::Task<cluster::CatchUp> SessionPhase::catch_up(RequestContext& context, Duration wait, bool pull) {
+runtime::Task<state::CatchUp> SessionPhase::catch_up(RequestContext& context, Duration wait, bool pull) {
   if (pull) counters_.catch_up_pulls.add();
   MonoTime deadline = ports_.loop.now() + routing_.timeout;
   return sessions_.catch_up(context.session, wait, pull, deadline);

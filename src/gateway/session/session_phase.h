@@ -39,7 +39,7 @@ class SessionPhase {
     answered,
   };
   runtime::Task<Outcome> behind(RequestContext& context);
-  runtime::Task<cluster::CatchUp> catch_up(RequestContext& context, Duration wait, bool pull);
+  runtime::Task<state::CatchUp> catch_up(RequestContext& context, Duration wait, bool pull);
   runtime::Task<Outcome> lost(RequestContext& context);
   runtime::Task<void> refuse(RequestContext& context, std::string_view reason);  // a literal
 

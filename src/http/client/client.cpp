@@ -7,7 +7,7 @@
 #include "http/client/client_response.h"
 #include "http/http2/http2_upstream.h"
 #include "http/relay_buffer.h"
-#include "http/tls_stream.h"
+#include "net/tls_stream.h"
 #include "runtime/scope.h"
 #include "runtime/sync.h"
 
@@ -249,8 +249,8 @@ class LoopClient final : public Client {
     if (!tls) co_return stream;
     std::vector<std::string_view> protocols;
     if (http2) protocols.push_back("h2");
-    auto secured =
-        co_await tls_connect(std::move(*stream), std::move(tls), key.host, deadline, std::move(protocols));
+    auto secured = co_await net::tls_connect(std::move(*stream), std::move(tls), key.host, deadline,
+                                             std::move(protocols));
     if (!secured) co_return upstream_error(secured.error(), "TLS with " + key.host);
     if (http2 && (*secured)->alpn() != "h2")
       co_return Error(Code::protocol, key.host + " does not speak HTTP/2", Side::upstream);

@@ -12,7 +12,7 @@
 #include "http/http1/codec.h"
 #include "http/server/refusals.h"
 #include "http/server/server.h"
-#include "http/tls_stream.h"
+#include "net/tls_stream.h"
 
 namespace kith::http {
 
@@ -41,7 +41,7 @@ struct ServerShared {
   size_t in_flight = 0;
   boost::intrusive::list<WaitingPlace, boost::intrusive::constant_time_size<false>> waiting{};
   std::shared_ptr<Flusher> flusher = std::make_shared<Flusher>();
-  std::shared_ptr<HandshakeQueue> handshakes = std::make_shared<HandshakeQueue>(ports.loop);
+  std::shared_ptr<net::HandshakeQueue> handshakes = std::make_shared<net::HandshakeQueue>(ports.loop);
   std::string date{};  // of date_second
   int64_t date_second = -1;
 
@@ -56,7 +56,7 @@ struct ServerShared {
 struct ServerPeer {
   std::shared_ptr<const ServerOptions> options;  // as they were when it began: it was told some of them
   std::unique_ptr<runtime::Stream> stream;       // null until a TLS handshake is done
-  const TlsStream* tls = nullptr;                // the same, when it is one
+  const net::TlsStream* tls = nullptr;           // the same, when it is one
   const crypto::TlsSlot* profiles = nullptr;     // what TLS is made with now, then
   uint32_t demand = 0;                           // TlsSlot::demand() when it began
   Origin origin;

@@ -3,7 +3,7 @@
 #include "http/http1/early_stream.h"
 #include "http/http1/http1_connection.h"
 #include "http/http2/http2_connection.h"
-#include "http/proxy_header.h"
+#include "net/proxy_header.h"
 
 namespace kith::http {
 namespace {
@@ -55,16 +55,16 @@ Protocol* ServerConnection::next_protocol() {
 runtime::Task<bool> ServerConnection::hear_announcement() {
   const MonoTime deadline = shared_.deadline(peer_.options->header_timeout());
   for (;;) {
-    auto parsed = parse_proxy_header(peer_.input.view());
+    auto parsed = net::parse_proxy_header(peer_.input.view());
     if (parsed && *parsed) {
-      const ProxyHeader& header = **parsed;
+      const net::ProxyHeader& header = **parsed;
       peer_.input.consume(header.size);
       if (header.source) peer_.origin.peer = *header.source;
       if (header.destination) peer_.origin.local = *header.destination;
       co_return true;
     }
     Result<size_t> n = size_t{0};
-    if (parsed) n = co_await peer_.stream->read(peer_.input.space(kMaxProxyHeader + 1), deadline);
+    if (parsed) n = co_await peer_.stream->read(peer_.input.space(net::kMaxProxyHeader + 1), deadline);
     if (n && *n > 0) {
       peer_.input.commit(*n);
       continue;
@@ -104,10 +104,10 @@ runtime::Task<bool> ServerConnection::secure() {
   if (!peer_.options->http2) protocols.erase(protocols.begin());
   peer_.profiles = shared_.tls.get();
   peer_.demand = shared_.tls->demand();
-  HandshakeTurn turn(shared_.handshakes);
+  net::HandshakeTurn turn(shared_.handshakes);
   handshake_ = &turn;
-  auto secured =
-      co_await tls_accept(std::move(peer_.stream), shared_.tls->get(), deadline, turn, std::move(protocols));
+  auto secured = co_await net::tls_accept(std::move(peer_.stream), shared_.tls->get(), deadline, turn,
+                                          std::move(protocols));
   handshake_ = nullptr;
   if (turn.was_late()) shared_.refusals.note_handshake();
   if (!secured) {

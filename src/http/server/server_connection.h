@@ -31,7 +31,7 @@ class ServerConnection final : private WaitingPlace {
   std::optional<ClientConnections::Place> among_client_;
   ServerPeer peer_;
   runtime::Stream* raw_;                // the stream under TLS; null when the handshake failed
-  HandshakeTurn* handshake_ = nullptr;  // while there is one
+  net::HandshakeTurn* handshake_ = nullptr;  // while there is one
   std::unique_ptr<Protocol> protocol_;  // null before the handshake is over
   bool http2_ = false;                  // the client chose it in the handshake
   runtime::Timer first_word_;

@@ -98,7 +98,7 @@ struct Row {
 };
 
 const cluster::ClusterConfig& first_cluster(const Config& c) { return c.clusters.at(0); }
-const cache::CacheConfig& first_cache(const Config& c) { return c.caches.at(0); }
+const redis::CacheConfig& first_cache(const Config& c) { return c.caches.at(0); }
 const identity::OidcConnectorConfig& first_oidc(const Config& c) {
   return std::get<identity::OidcConnectorConfig>(c.gateway.connectors.at(0));
 }
@@ -442,7 +442,7 @@ std::vector<Row> session_rows() {
        cluster("disabled: false") + store("type: cluster, cluster: {name: ue}"),
        "there is no cluster named \"ue\", did you mean \"eu\"?"},
       {"session.store.cluster.ack", store("cluster: {ack: all}"),
-       [](const Config& c) { return c.gateway.session.ack == cluster::AckLevel::all; },
+       [](const Config& c) { return c.gateway.session.ack == state::AckLevel::all; },
        store("cluster: {ack: two}"),
        "session.store.cluster.ack: expected local, journal, fsync, one, zone or all"},
       {"session.store.cluster.capacity", store("cluster: {capacity: 5000000}"),
@@ -1004,7 +1004,7 @@ std::vector<Row> app_rows() {
 }
 
 std::vector<Row> cache_rows() {
-  using Ack = cluster::AckLevel;
+  using Ack = state::AckLevel;
   return {
       {"caches", cache_with(kInCluster), [](const Config& c) { return c.caches.size() == 1; },
        cluster("disabled: false") + "caches: {}\n", "caches: expected a list of caches"},
@@ -1053,12 +1053,12 @@ std::vector<Row> cache_rows() {
        [](const Config& c) { return first_cache(c).endpoint.max_connections == 10; },
        endpoint(kRedisPort + ", maxConnections: 0"), "caches[0].endpoint.maxConnections: expected"},
       {"caches[].redis", redis_cache(kSealed),
-       [](const Config& c) { return first_cache(c).type == cache::CacheConfig::Type::redis; },
+       [](const Config& c) { return first_cache(c).type == redis::CacheConfig::Type::redis; },
        "caches: [{name: r1, type: redis}]", "caches[0]: the key \"redis\" is missing"},
       {"caches[].redis.addresses", redis_server("addresses: ['R.test:6379', '[::1]:6380']"),
        [](const Config& c) {
          const auto& all = first_cache(c).redis.addresses;
-         return all.size() == 2 && all[0] == cache::RedisAddress{"r.test", 6379} &&
+         return all.size() == 2 && all[0] == redis::RedisAddress{"r.test", 6379} &&
                 all[1].text() == "[::1]:6380";
        },
        redis_server("addresses: ['r.test']"), "caches[0].redis.addresses[0]: expected HOST:PORT"},

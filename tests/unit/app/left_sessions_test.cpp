@@ -7,14 +7,14 @@
 namespace kith::app {
 namespace {
 
-cluster::SessionKey key_of(uint8_t n) { return {{n}}; }
+state::SessionKey key_of(uint8_t n) { return {{n}}; }
 
 TEST(LeftSessions, AreLiveAgainWithAllThatTheyHold) {
   platform::Runtime runtime(0);
   const WallTime now = from_unix_ms(1'700'000'000'000);
-  auto before = cluster::make_local_session_store(10, 0s);
-  cluster::SessionRecord record{to_bytes("body"), now, now + std::chrono::hours(1), now, {key_of(9)}};
-  cluster::SessionRecord over = record;
+  auto before = state::make_local_session_store(10, 0s);
+  state::SessionRecord record{to_bytes("body"), now, now + std::chrono::hours(1), now, {key_of(9)}};
+  state::SessionRecord over = record;
   over.expires = now;
   put_back({crypto::Secret(Bytes(32, 1)), {{key_of(1), record}, {key_of(2), over}}}, *before,
            runtime.control());
@@ -25,10 +25,10 @@ TEST(LeftSessions, AreLiveAgainWithAllThatTheyHold) {
   ASSERT_TRUE(left);
   EXPECT_EQ(left->cookie_key, crypto::Secret(Bytes(32, 7)));
   ASSERT_EQ(left->sessions.size(), 1u);  // what is over stays behind
-  auto after = cluster::make_local_session_store(10, 0s);
+  auto after = state::make_local_session_store(10, 0s);
   put_back(std::move(*left), *after, runtime.control());
-  const cluster::SessionLookup found = after->get(key_of(1), now);
-  ASSERT_EQ(found.state, cluster::SessionState::live);
+  const state::SessionLookup found = after->get(key_of(1), now);
+  ASSERT_EQ(found.state, state::SessionState::live);
   EXPECT_EQ(found.record->body, record.body);
   EXPECT_EQ(found.record->expires, record.expires);
   EXPECT_EQ(found.record->scopes, record.scopes);
@@ -37,7 +37,7 @@ TEST(LeftSessions, AreLiveAgainWithAllThatTheyHold) {
 TEST(LeftSessions, InAnotherFormAreNone) {
   EXPECT_FALSE(unpack_sessions({}));
   EXPECT_FALSE(unpack_sessions(as_bytes("kith sessions 2")));
-  auto store = cluster::make_local_session_store(10, 0s);
+  auto store = state::make_local_session_store(10, 0s);
   Bytes packed = pack_sessions(*store, crypto::Secret(Bytes(32, 7)), {});
   EXPECT_TRUE(unpack_sessions(packed));
   packed.pop_back();

@@ -18,8 +18,8 @@ std::vector<crypto::Secret> keys_of(std::initializer_list<std::string_view> text
   return keys;
 }
 
-std::shared_ptr<const cluster::CookieKeys> source_of(std::initializer_list<std::string_view> texts) {
-  return std::make_shared<const cluster::CookieKeys>(keys_of(texts));
+std::shared_ptr<const state::CookieKeys> source_of(std::initializer_list<std::string_view> texts) {
+  return std::make_shared<const state::CookieKeys>(keys_of(texts));
 }
 
 SessionCookie some_cookie() {
@@ -48,8 +48,8 @@ TEST(SessionCookie, ComesBackAsItWas) {
 // Browsers keep them while a cluster is updated.
 struct CookieVectors : RecordedBytes {
   CookieVectors() : RecordedBytes("cookies.v1.txt") {}
-  const std::shared_ptr<const cluster::CookieKeys> source =
-      std::make_shared<const cluster::CookieKeys>(cluster::CookieKeys::List{crypto::Secret(Bytes(32, 0x42))});
+  const std::shared_ptr<const state::CookieKeys> source =
+      std::make_shared<const state::CookieKeys>(state::CookieKeys::List{crypto::Secret(Bytes(32, 0x42))});
 };
 
 TEST_F(CookieVectors, OfASession) {
@@ -264,7 +264,7 @@ class Logins : public ::testing::Test {
  protected:
   CookieJar jar{CookieConfig{}};
   FakeEntropy entropy;
-  std::shared_ptr<const cluster::CookieKeys> keys = source_of({"k1"});
+  std::shared_ptr<const state::CookieKeys> keys = source_of({"k1"});
   Transactions transactions{jar, keys, entropy};
   WallTime now = from_unix_ms(1'700'000'000'000);
 

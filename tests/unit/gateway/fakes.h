@@ -206,66 +206,66 @@ class FakeExchange final : public http::Exchange {
 };
 
 // A store whose position and answers to catch_up are scripted.
-class FakeStore final : public cluster::SessionStore {
+class FakeStore final : public state::SessionStore {
  public:
-  cluster::SessionLookup get(const cluster::SessionKey& key, WallTime) override {
-    if (ended.count(key)) return {.state = cluster::SessionState::ended, .reason = ended[key]};
+  state::SessionLookup get(const state::SessionKey& key, WallTime) override {
+    if (ended.count(key)) return {.state = state::SessionState::ended, .reason = ended[key]};
     auto found = records.find(key);
     if (found == records.end()) return {};
-    return {.state = cluster::SessionState::live,
-            .record = std::make_shared<const cluster::SessionRecord>(found->second)};
+    return {.state = state::SessionState::live,
+            .record = std::make_shared<const state::SessionRecord>(found->second)};
   }
   bool covers(const Dot& position) override {
     asked.push_back(position);
     return position.seq <= applied;
   }
-  runtime::Task<cluster::CatchUp> catch_up(runtime::Loop&, cluster::SessionKey, Dot, Duration, bool pull,
-                                           MonoTime) override {
+  runtime::Task<state::CatchUp> catch_up(runtime::Loop&, state::SessionKey, Dot, Duration, bool pull,
+                                         MonoTime) override {
     pulls.push_back(pull);
     KITH_CHECK(!outcomes.empty());
-    cluster::CatchUp outcome = outcomes.front();
+    state::CatchUp outcome = outcomes.front();
     outcomes.pop_front();
     co_return outcome;
   }
-  runtime::Task<Result<cluster::SessionWrite>> create(runtime::Loop&, cluster::SessionKey key,
-                                                      cluster::SessionRecord record, cluster::AckLevel,
-                                                      MonoTime) override {
+  runtime::Task<Result<state::SessionWrite>> create(runtime::Loop&, state::SessionKey key,
+                                                    state::SessionRecord record, state::AckLevel,
+                                                    MonoTime) override {
     if (refuse) co_return Error(Code::unavailable, "draining");
     records[key] = std::move(record);
-    co_return cluster::SessionWrite{.position = {.origin = {.node = node, .incarnation = 5}, .seq = ++seq},
-                                    .at_level = at_level};
+    co_return state::SessionWrite{.position = {.origin = {.node = node, .incarnation = 5}, .seq = ++seq},
+                                  .at_level = at_level};
   }
-  runtime::Task<Result<cluster::SessionWrite>> update(runtime::Loop&, cluster::SessionKey, Bytes,
-                                                      cluster::AckLevel, MonoTime) override {
+  runtime::Task<Result<state::SessionWrite>> update(runtime::Loop&, state::SessionKey, Bytes, state::AckLevel,
+                                                    MonoTime) override {
     co_return Error(Code::not_found, "not used");
   }
-  runtime::Task<Result<cluster::SessionWrite>> revoke(runtime::Loop&, cluster::SessionKey key,
-                                                      cluster::EndReason reason, WallTime, cluster::AckLevel,
-                                                      MonoTime) override {
+  runtime::Task<Result<state::SessionWrite>> revoke(runtime::Loop&, state::SessionKey key,
+                                                    state::EndReason reason, WallTime, state::AckLevel,
+                                                    MonoTime) override {
     if (refuse) co_return Error(Code::unavailable, "draining");
     records.erase(key);
     ended[key] = reason;
     watches().ended(key);
-    co_return cluster::SessionWrite{};
+    co_return state::SessionWrite{};
   }
-  runtime::Task<Result<cluster::SessionWrite>> mark(runtime::Loop&, store::Key, WallTime, cluster::AckLevel,
-                                                    MonoTime) override {
+  runtime::Task<Result<state::SessionWrite>> mark(runtime::Loop&, store::Key, WallTime, state::AckLevel,
+                                                  MonoTime) override {
     co_return Error(Code::unavailable, "not used");
   }
-  void touch(const cluster::SessionKey&, WallTime) override { ++touches; }
+  void touch(const state::SessionKey&, WallTime) override { ++touches; }
   size_t size() const override { return records.size(); }
-  std::vector<cluster::SessionListing> list(size_t, WallTime) override { return {}; }
+  std::vector<state::SessionListing> list(size_t, WallTime) override { return {}; }
   bool is_elsewhere() const override { return elsewhere; }
-  runtime::Task<Result<cluster::SessionLookup>> look(runtime::Loop&, cluster::SessionKey key, WallTime now,
-                                                     MonoTime) override {
+  runtime::Task<Result<state::SessionLookup>> look(runtime::Loop&, state::SessionKey key, WallTime now,
+                                                   MonoTime) override {
     ++looks;
     if (refuse) co_return Error(Code::unavailable, "redis is away");
     co_return get(key, now);
   }
 
-  std::map<cluster::SessionKey, cluster::SessionRecord> records;
-  std::map<cluster::SessionKey, cluster::EndReason> ended;
-  std::deque<cluster::CatchUp> outcomes;
+  std::map<state::SessionKey, state::SessionRecord> records;
+  std::map<state::SessionKey, state::EndReason> ended;
+  std::deque<state::CatchUp> outcomes;
   std::vector<bool> pulls;
   std::vector<Dot> asked;
   uint64_t applied = 1000;
@@ -460,8 +460,8 @@ class World : public Browser {
   std::shared_ptr<KeptLog> log = std::make_shared<KeptLog>();
   FakeConnector* corp = nullptr;
   FakeConnector* other = nullptr;
-  std::shared_ptr<cluster::CookieKeys> cookie_keys = std::make_shared<cluster::CookieKeys>(
-      cluster::CookieKeys::List{crypto::Secret(std::string_view("a key of thirty-two bytes length"))});
+  std::shared_ptr<state::CookieKeys> cookie_keys = std::make_shared<state::CookieKeys>(
+      state::CookieKeys::List{crypto::Secret(std::string_view("a key of thirty-two bytes length"))});
   std::string last_location;
   std::shared_ptr<const Routes> routes;
   std::unique_ptr<Gateway> gateway;

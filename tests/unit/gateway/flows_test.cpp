@@ -226,7 +226,7 @@ TEST(Sessions, ThatTookOverWhatWasLoggedOutBeforeTheirFirstUseAreOver) {
     const auto first = world.store.records.begin()->first;
     world.log_in("other");
     world.store.records.erase(first);
-    world.store.ended[first] = cluster::EndReason::logout;
+    world.store.ended[first] = state::EndReason::logout;
     if (login_node_is_there) {
       world.store.watches().ended(first);
       EXPECT_TRUE(world.store.records.empty()) << "at once";
@@ -278,7 +278,7 @@ TEST(Sessions, EndedWhileTheNextLoginComesBackAreNotTakenOver) {
   runtime::Scope scope;
   scope.spawn(world.gateway->handle(back));
   EXPECT_FALSE(back.started());
-  for (auto& [key, record] : world.store.records) world.store.ended[key] = cluster::EndReason::administrator;
+  for (auto& [key, record] : world.store.records) world.store.ended[key] = state::EndReason::administrator;
   world.store.records.clear();
   gate.set(true);
   world.loop.advance(1s);
@@ -305,7 +305,7 @@ TEST(Sessions, ThatTheStoreCallsEndedAreNobodys) {
   World world;
   world.log_in();
   EXPECT_EQ(world.get("/private").answer.status, 200);
-  for (auto& [key, record] : world.store.records) world.store.ended[key] = cluster::EndReason::logout;
+  for (auto& [key, record] : world.store.records) world.store.ended[key] = state::EndReason::logout;
   EXPECT_EQ(world.get("/private").answer.status, 302);
 }
 

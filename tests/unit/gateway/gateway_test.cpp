@@ -453,7 +453,7 @@ TEST(Elsewhere, SessionsAreAskedForAtEachRequestThatNamesOne) {
     EXPECT_EQ(world.get("/private").answer.status, 200);
     EXPECT_EQ(world.store.looks, i);
   }
-  world.store.ended[world.store.records.begin()->first] = cluster::EndReason::administrator;
+  world.store.ended[world.store.records.begin()->first] = state::EndReason::administrator;
   EXPECT_EQ(world.get("/private").answer.status, 302) << "ended on another node";
 }
 
@@ -479,7 +479,7 @@ TEST(Elsewhere, AStoreThatDoesNotAnswerLogsNobodyOut) {
 // ---- behind the user: the decision matrix
 
 struct Behind : ::testing::Test {
-  using Kind = cluster::CatchUp::Kind;
+  using Kind = state::CatchUp::Kind;
   NodeId there{.bytes = {9}};
   GatewayConfig config = test_config();
   std::unique_ptr<World> world;
@@ -489,7 +489,7 @@ struct Behind : ::testing::Test {
     world->log_in();
     world->store.applied = 0;  // from now on this node has not seen the login
   }
-  FakeExchange ask(std::deque<cluster::CatchUp> outcomes) {
+  FakeExchange ask(std::deque<state::CatchUp> outcomes) {
     world->store.outcomes = std::move(outcomes);
     return world->get("/private");
   }
@@ -680,7 +680,7 @@ TEST_F(Behind, DoesAsConfiguredWhenTheStateIsLost) {
 
 TEST_F(Behind, DoesNotWaitForASessionThatHasEndedHere) {
   start();
-  world->store.ended[world->store.records.begin()->first] = cluster::EndReason::logout;
+  world->store.ended[world->store.records.begin()->first] = state::EndReason::logout;
   EXPECT_EQ(world->get("/private").answer.status, 302);
   EXPECT_TRUE(world->store.pulls.empty());
 }

@@ -9,15 +9,15 @@
 namespace kith::gateway {
 namespace {
 
-cluster::CookieKeys::List keys(uint8_t first, size_t count = 3) {
-  cluster::CookieKeys::List out;
+state::CookieKeys::List keys(uint8_t first, size_t count = 3) {
+  state::CookieKeys::List out;
   for (size_t i = 0; i < count; ++i) out.emplace_back(Bytes(32, static_cast<uint8_t>(first + i)));
   return out;
 }
 
 // The control loop changes them while workers read.
 TEST(PurposeKeys, FollowKeysThatChangeOnAnotherThread) {
-  auto source = std::make_shared<cluster::CookieKeys>(keys(0));
+  auto source = std::make_shared<state::CookieKeys>(keys(0));
   std::jthread control([source](std::stop_token stop) {
     for (uint8_t i = 0; !stop.stop_requested(); ++i) source->set(keys(i));
   });
@@ -32,7 +32,7 @@ TEST(PurposeKeys, FollowKeysThatChangeOnAnotherThread) {
 
 // Its former name goes on to applications, which are not ours to strip of what they see.
 TEST(SessionCookie, UnderAnotherNameIsNobodys) {
-  auto source = std::make_shared<cluster::CookieKeys>(keys(0));
+  auto source = std::make_shared<state::CookieKeys>(keys(0));
   PurposeKeys first(source, session_cookie_purpose("first")),
       second(source, session_cookie_purpose("second"));
   const std::string cookie = encode_session_cookie({.id = SessionId{{7}}, .position = {}}, first.get());

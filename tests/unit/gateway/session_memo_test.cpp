@@ -13,12 +13,12 @@ std::shared_ptr<KnownSession> session() {
   return std::make_shared<KnownSession>(cookie, "reference");
 }
 
-std::shared_ptr<const cluster::SessionRecord> record_of(std::string_view subject) {
+std::shared_ptr<const state::SessionRecord> record_of(std::string_view subject) {
   identity::Identity identity;
   identity.subject = subject;
-  cluster::SessionRecord record;
+  state::SessionRecord record;
   record.body = encode_session_body({.identities = {identity}, .former = {}}).value();
-  return std::make_shared<const cluster::SessionRecord>(std::move(record));
+  return std::make_shared<const state::SessionRecord>(std::move(record));
 }
 
 TEST(SessionMemo, FindsACookieByItsWholeTextOnly) {
@@ -90,9 +90,9 @@ TEST(KnownSession, KeepsNoLongBodyAndNoneAfterTheEnd) {
 
 TEST(KnownSession, ARecordThatCannotBeReadIsAnError) {
   auto known = session();
-  cluster::SessionRecord broken;
+  state::SessionRecord broken;
   broken.body = {0xff};
-  auto record = std::make_shared<const cluster::SessionRecord>(std::move(broken));
+  auto record = std::make_shared<const state::SessionRecord>(std::move(broken));
   EXPECT_FALSE(known->body(record));
   EXPECT_FALSE(known->body(record));
   EXPECT_TRUE(known->body(record_of("ada")));

@@ -1,4 +1,4 @@
-#include "http/proxy_header.h"
+#include "net/proxy_header.h"
 
 #include <gtest/gtest.h>
 
@@ -18,10 +18,10 @@ const std::string kFour =
     "\xc0\x00\x02\x01\xc0\x00\x02\x02\xdc\x04\x01\xbb"s;  // 192.0.2.1:56324 to 192.0.2.2:443
 
 std::string told(const std::string& bytes) {
-  auto parsed = parse_proxy_header(as_bytes(bytes));
+  auto parsed = net::parse_proxy_header(as_bytes(bytes));
   if (!parsed) return "refused";
   if (!*parsed) return "more";
-  const ProxyHeader& header = **parsed;
+  const net::ProxyHeader& header = **parsed;
   return std::to_string(header.size) +
          (header.source ? " " + header.source->text() + " " + header.destination->text() : "");
 }

@@ -1,4 +1,4 @@
-#include "http/tls_stream.h"
+#include "net/tls_stream.h"
 
 #include <gtest/gtest.h>
 
@@ -92,7 +92,7 @@ class TlsTest : public testing::TestWithParam<size_t> {
   std::shared_ptr<crypto::TlsSlot> slot;
   std::unique_ptr<Server> server;
   std::unique_ptr<Client> client = make_client(world.ports, {});
-  std::shared_ptr<HandshakeQueue> handshakes = std::make_shared<HandshakeQueue>(world.loop);
+  std::shared_ptr<net::HandshakeQueue> handshakes = std::make_shared<net::HandshakeQueue>(world.loop);
   runtime::Scope scope;
 };
 INSTANTIATE_TEST_SUITE_P(Splits, TlsTest, testing::Values(1, 1000, 100'000));
@@ -139,7 +139,7 @@ TEST_P(TlsTest, DoesNotWaitToEndAConnectionWhoseClientDoesNotRead) {
     std::unique_ptr<runtime::Stream> stream = world.network.dial(at(443));
     auto* raw = static_cast<FakeStream*>(stream.get());
     MonoTime soon = world.loop.now() + 1s;
-    auto secured = *run_now(world.loop, tls_connect(std::move(stream), context, "app.test", soon));
+    auto secured = *run_now(world.loop, net::tls_connect(std::move(stream), context, "app.test", soon));
     EXPECT_TRUE(secured);
     const std::string text = "GET / HTTP/1.1\r\nHost: app.test\r\nConnection: close\r\n\r\n";
     const ByteView request = as_bytes(text);
@@ -219,7 +219,7 @@ TEST_P(TlsTest, AnswersNoGreetingOnAConnectionThatIsClosed) {
   world.loop.run();
   EXPECT_NE(clients.front()->take(), "");
   ServerOptions options;
-  options.max_connections = 2 * HandshakeQueue::kBacklog;
+  options.max_connections = 2 * net::HandshakeQueue::kBacklog;
   server->change(options);
   while (clients.size() < 5 * options.max_connections) clients.push_back(greet());
   world.loop.run();
@@ -235,7 +235,7 @@ TEST_P(TlsTest, AnswersNoGreetingOnAConnectionThatIsClosed) {
   EXPECT_EQ(answered + closed, clients.size() - 1);
 }
 
-using Accepted = Result<std::unique_ptr<TlsStream>>;
+using Accepted = Result<std::unique_ptr<net::TlsStream>>;
 runtime::Task<void> keep(runtime::Task<Accepted> task, std::optional<Accepted>& out) {
   out.emplace(co_await std::move(task));
 }
@@ -247,13 +247,13 @@ TEST_P(TlsTest, TellsAnOrderlyEndFromACut) {
     auto [a, b] = FakeStream::pair(world.loop, world.network.options);
     FakeStream* raw = a.get();
     std::optional<Accepted> accepted, connected;
-    HandshakeTurn turn(handshakes);
-    scope.spawn(keep(tls_accept(std::move(b), server_side, kNever, turn), accepted));
-    scope.spawn(keep(tls_connect(std::move(a), client_side, "app.test", kNever), connected));
+    net::HandshakeTurn turn(handshakes);
+    scope.spawn(keep(net::tls_accept(std::move(b), server_side, kNever, turn), accepted));
+    scope.spawn(keep(net::tls_connect(std::move(a), client_side, "app.test", kNever), connected));
     world.loop.run();
     ASSERT_TRUE(accepted && *accepted && connected && *connected);
-    std::unique_ptr<TlsStream> one = std::move(**connected);
-    std::unique_ptr<TlsStream> two = std::move(**accepted);
+    std::unique_ptr<net::TlsStream> one = std::move(**connected);
+    std::unique_ptr<net::TlsStream> two = std::move(**accepted);
     Bytes buffer(100);
     ASSERT_TRUE(*run_now(world.loop, one->write_all(as_bytes("bye"), kNever)));
     if (orderly) {
@@ -279,12 +279,12 @@ TEST_P(TlsTest, TellsAnOrderlyEndFromACut) {
 TEST_P(TlsTest, IsNotQuietWhileItHoldsMoreThanWasRead) {
   auto [a, b] = FakeStream::pair(world.loop, world.network.options);
   std::optional<Accepted> accepted, connected;
-  HandshakeTurn turn(handshakes);
-  scope.spawn(keep(tls_accept(std::move(b), server_context(authority), kNever, turn), accepted));
-  scope.spawn(keep(tls_connect(std::move(a), client_context(authority), "app.test", kNever), connected));
+  net::HandshakeTurn turn(handshakes);
+  scope.spawn(keep(net::tls_accept(std::move(b), server_context(authority), kNever, turn), accepted));
+  scope.spawn(keep(net::tls_connect(std::move(a), client_context(authority), "app.test", kNever), connected));
   world.loop.run();
   ASSERT_TRUE(accepted && *accepted && connected && *connected);
-  std::unique_ptr<TlsStream> client_end = std::move(**connected), server_end = std::move(**accepted);
+  std::unique_ptr<net::TlsStream> client_end = std::move(**connected), server_end = std::move(**accepted);
   for (std::string_view text : {"answermore", "answer", "more"})
     ASSERT_TRUE(*run_now(world.loop, server_end->write_all(as_bytes(text), kNever)));
   Bytes answer(6), more(4);

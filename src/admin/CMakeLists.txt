@@ -1,0 +1,1 @@
+kith_room(admin ROOMS gateway cluster redis platform)

@@ -1,0 +1,297 @@
+#include "admin/session_control.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/text.h"
+#include "gateway/session/session_body.h"
+#include "gateway/session/session_reference.h"
+
+namespace kith::admin {
+namespace {
+
+constexpr size_t kShown = 100, kMaxShown = 10'000;
+constexpr Duration kConfirmation = 5s;  // for all members to have it
+
+// Longer than any session that is not known here lives on beyond what this node allows.
+constexpr auto kMarkMargin = std::chrono::hours(24);
+
+std::string_view reason_of(const state::SessionLookup& ended) {
+  return ended.expired ? "expired" : store::word_of(ended.reason);
+}
+
+// Users as a connector knows each, and how many sessions of theirs are live here.
+using People = std::map<std::pair<std::string, std::string>, uint64_t>;
+
+bool is_named(const identity::Identity& who, std::string_view user) {
+  if (who.subject == user) return true;
+  for (const char* name : {"preferred_username", "email"}) {
+    auto claim = who.claims.find(name);
+    if (claim == who.claims.end()) continue;
+    const auto& values = claim->second.values;
+    if (std::find(values.begin(), values.end(), user) != values.end()) return true;
+  }
+  return false;
+}
+
+struct Filter {
+  std::string user, connector;  // "": any
+
+  bool is_any() const { return user.empty() && connector.empty(); }
+  bool takes(const identity::Identity& who) const {
+    return (connector.empty() || who.connector == connector) && (user.empty() || is_named(who, user));
+  }
+  bool takes(const gateway::Identities& all) const {
+    return std::any_of(all.begin(), all.end(), [&](const identity::Identity& who) { return takes(who); });
+  }
+};
+
+json::object row_of(const std::string& reference, const state::SessionLookup& view,
+                    const gateway::Identities& identities) {
+  json::array users;
+  for (const identity::Identity& who : identities)
+    users.push_back(json::object{{"connector", who.connector}, {"user", who.subject}});
+  return {{"ref", reference},
+          {"users", std::move(users)},
+          {"created", format_rfc3339(view.record->created)},
+          {"last_seen", format_rfc3339(view.record->last_seen)},
+          {"expires", format_rfc3339(view.record->expires)}};
+}
+
+json::object details_of(const identity::Identity& who) {
+  json::array claims;
+  for (const auto& [name, claim] : who.claims) claims.push_back(json::value(name));
+  return {{"connector", who.connector},
+          {"user", who.subject},
+          {"issuer", who.issuer},
+          {"acr", who.acr},
+          {"authenticated", format_rfc3339(who.authenticated)},
+          {"claims", std::move(claims)}};
+}
+
+class Sessions {
+  using Walk = state::SessionStore::Walk;
+
+ public:
+  explicit Sessions(SessionControl control)
+      : control_(std::move(control)), references_(control_.cookie_keys) {}
+
+  runtime::Task<ControlReply> list(ControlRequest request) {
+    const Filter filter{std::string(request.get("user")), std::string(request.get("connector"))};
+    size_t limit = kShown;
+    if (std::string_view wanted = request.get("limit"); !wanted.empty()) {
+      const auto number = parse_u64(wanted);
+      if (!number || *number == 0 || *number > kMaxShown)
+        co_return control_failure(400, "limit: a number from 1 to " + std::to_string(kMaxShown));
+      limit = static_cast<size_t>(*number);
+    }
+    json::array rows;
+    uint64_t live = 0, matched = 0;
+    auto visit = [&](const state::SessionListing& each) {
+      if (each.view.state != state::SessionState::live) return Walk::on;
+      ++live;
+      if (filter.is_any() && rows.size() == limit) return Walk::on;  // to count it is enough
+      auto held = gateway::decode_session_body(each.view.record->body);
+      if (!held || !filter.takes(held->identities)) return Walk::on;
+      ++matched;
+      if (rows.size() < limit) rows.push_back(row_of(references_.of(each.key), each.view, held->identities));
+      return Walk::on;
+    };
+    auto visited = co_await control_.store.visit(control_.loop, visit);
+    if (!visited) co_return control_failure(503, visited.error().message());
+    if (filter.is_any()) matched = live;
+    co_return ControlReply{200, {{"sessions", std::move(rows)}, {"matched", matched}, {"live", live}}};
+  }
+
+  runtime::Task<ControlReply> show(ControlRequest request) {
+    auto looked = co_await find(std::move(request.argument));
+    if (!looked) co_return control_failure(503, looked.error().message());
+    const auto& found = *looked;
+    if (!found) co_return control_failure(404, "no session has this reference here");
+    const bool live = found->view.state == state::SessionState::live;
+    json::object body{{"ref", references_.of(found->key)}, {"state", live ? "live" : "ended"}};
+    if (live) {
+      auto held = gateway::decode_session_body(found->view.record->body);
+      if (!held) co_return control_failure(500, held.error().message());
+      body = row_of(references_.of(found->key), found->view, held->identities);
+      body["state"] = "live";
+      json::array details;
+      for (const identity::Identity& who : held->identities) details.push_back(details_of(who));
+      body["identities"] = std::move(details);
+    } else {
+      body["reason"] = reason_of(found->view);
+    }
+    co_return ControlReply{200, std::move(body)};
+  }
+
+  runtime::Task<ControlReply> end_one(ControlRequest request) {
+    auto looked = co_await find(std::move(request.argument));
+    if (!looked) co_return control_failure(503, looked.error().message());
+    const auto& found = *looked;
+    if (!found) co_return control_failure(404, "no session has this reference here");
+    if (found->view.state != state::SessionState::live)
+      co_return control_failure(409, "it has ended already: " + std::string(reason_of(found->view)));
+    auto written = co_await control_.store.revoke(control_.loop, found->key, state::EndReason::administrator,
+                                                  found->view.record->expires, state::AckLevel::all,
+                                                  control_.loop.now() + kConfirmation);
+    if (!written) co_return control_failure(503, written.error().message());
+    control_.log.info("session ended by an administrator", {{"session_ref", references_.of(found->key)}});
+    co_return ended(1, {}, {*written});
+  }
+
+  // Of one user or one connector, however many and wherever; or of everybody.
+  runtime::Task<ControlReply> end_many(ControlRequest request) {
+    const Filter filter{std::string(request.get("user")), std::string(request.get("connector"))};
+    if ((request.get("everybody") == "true") != filter.is_any())
+      co_return control_failure(400, "give either everybody=true, or user, connector or both");
+    WallTime keep_until = control_.loop.wall_now() + control_.longest;
+    uint64_t live = 0;
+    People people;
+    auto visit = [&](const state::SessionListing& each) {
+      if (each.view.state != state::SessionState::live) return Walk::on;
+      keep_until = std::max(keep_until, each.view.record->expires);  // another node may allow more
+      if (filter.is_any()) {
+        ++live;
+        return Walk::on;
+      }
+      auto held = gateway::decode_session_body(each.view.record->body);
+      if (!held || !filter.takes(held->identities)) return Walk::on;
+      ++live;
+      for (const identity::Identity& who : held->identities)
+        if (!filter.user.empty() && filter.takes(who)) ++people[{who.connector, who.subject}];
+      return Walk::on;
+    };
+    auto visited = co_await control_.store.visit(control_.loop, visit);
+    if (!visited) co_return control_failure(503, visited.error().message());
+    const std::vector<std::string> known = control_.connectors();
+    const bool is_known = std::find(known.begin(), known.end(), filter.connector) != known.end();
+    if (!filter.connector.empty() && !is_known && live == 0)
+      co_return control_failure(404, "there is no connector " + filter.connector);
+    // Also those that are not known here: by the name they were asked for, which then is their subject.
+    if (!filter.user.empty())
+      for (const std::string& connector : filter.connector.empty() ? known : std::vector{filter.connector})
+        people[{connector, filter.user}];
+    co_return co_await mark(filter, people, live, keep_until + kMarkMargin);
+  }
+
+ private:
+  runtime::Task<ControlReply> mark(Filter filter, People people, uint64_t live, WallTime keep_until) {
+    struct Scope {
+      store::Key key;
+      json::object told;
+    };
+    std::vector<Scope> scopes;
+    for (const auto& [person, sessions] : people) {
+      const auto& [connector, subject] = person;
+      scopes.push_back({gateway::scope_of(connector, subject),
+                        {{"subject", subject}, {"connector", connector}, {"sessions", sessions}}});
+      control_.log.info("sessions of a user ended by an administrator",
+                        {{"connector", connector}, {"user_id", subject}});
+    }
+    if (filter.is_any()) {
+      scopes.push_back({store::everybody(), {{"everybody", true}, {"sessions", live}}});
+      control_.log.warn("all sessions ended by an administrator", {{"sessions", live}});
+    } else if (filter.user.empty()) {
+      scopes.push_back(
+          {gateway::scope_of(filter.connector), {{"connector", filter.connector}, {"sessions", live}}});
+      control_.log.warn("all sessions of a connector ended by an administrator",
+                        {{"connector", filter.connector}, {"sessions", live}});
+    }
+    std::vector<state::SessionWrite> writes;
+    const MonoTime deadline = control_.loop.now() + kConfirmation;
+    for (Scope& scope : scopes) {
+      auto written = co_await control_.store.mark(control_.loop, scope.key, keep_until,
+                                                  state::AckLevel::local, deadline);
+      if (!written) co_return control_failure(503, written.error().message());
+      writes.push_back(*written);
+      if (control_.cluster == nullptr) continue;
+      scope.told["actor"] = "administrator";
+      control_.cluster->events().tell_of(written->position, Level::warn, "sessions.ended",
+                                         std::move(scope.told));
+    }
+    // When the last is everywhere the others seldom are not: without() looks at each.
+    if (control_.cluster != nullptr && !writes.empty())
+      writes.back().at_level =
+          co_await control_.cluster->cache().reached(writes.back().position, state::AckLevel::all, deadline);
+    co_return ended(live, people, writes);
+  }
+
+  runtime::Task<Result<std::optional<state::SessionListing>>> find(std::string reference) {
+    std::optional<state::SessionListing> found;
+    auto visit = [&](state::SessionListing& each) {
+      const bool known = each.view.state != state::SessionState::unknown;
+      if (!known || !references_.is_of(reference, each.key)) return Walk::on;
+      found = std::move(each);
+      return Walk::enough;
+    };
+    auto visited = co_await control_.store.visit(control_.loop, visit);
+    if (!visited) co_return std::move(visited).error();
+    co_return found;
+  }
+
+  ControlReply ended(uint64_t live, const People& people,
+                     const std::vector<state::SessionWrite>& writes) const {
+    json::array users, waiting;
+    for (const auto& [person, sessions] : people)
+      users.push_back(json::object{{"connector", person.first}, {"user", person.second}});
+    for (const std::string& name : without(writes)) waiting.push_back(json::value(name));
+    const bool confirmed = waiting.empty() && !writes.empty() && writes.back().at_level;
+    return {200,
+            {{"ended", live},
+             {"users", std::move(users)},
+             {"confirmed", confirmed},
+             {"waiting_for", std::move(waiting)}}};
+  }
+
+  // The members that are not known to have all these writes, those without a link among them; and who fell
+  // silent and was given up, for it may live on, cut off from here, and serve.
+  std::vector<std::string> without(const std::vector<state::SessionWrite>& writes) const {
+    std::vector<std::string> names;
+    if (control_.cluster == nullptr) return names;
+    for (const membership::Member& member : control_.cluster->membership().members()) {
+      const bool has = std::all_of(writes.begin(), writes.end(), [&](const state::SessionWrite& written) {
+        const std::vector<NodeId> holders = control_.cluster->replication().holders(written.position);
+        return std::find(holders.begin(), holders.end(), member.record.id) != holders.end();
+      });
+      if (!member.self && !has) names.push_back(member.record.name);
+    }
+    for (const auto& [id, absent] : control_.cluster->absences().nodes())
+      if (absent.why == to_string(membership::DownReason::hung)) names.push_back(absent.name);
+    return names;
+  }
+
+  SessionControl control_;
+  gateway::SessionReferences references_;
+};
+
+}  // namespace
+
+void serve_sessions(ControlServer& server, SessionControl control) {
+  auto sessions = std::make_shared<Sessions>(std::move(control));
+  auto serve = [&](const char* what, runtime::Task<ControlReply> (Sessions::*action)(ControlRequest)) {
+    server.on(what, [sessions, action](ControlRequest request) {
+      return ((*sessions).*action)(std::move(request));
+    });
+  };
+  serve("GET /v1/sessions", &Sessions::list);
+  serve("DELETE /v1/sessions", &Sessions::end_many);
+  serve("GET /v1/sessions/", &Sessions::show);
+  serve("DELETE /v1/sessions/", &Sessions::end_one);
+}
+
+void name_sessions(cluster::Cluster& cluster, std::shared_ptr<const state::CookieKeys> cookie_keys) {
+  auto references = std::make_shared<gateway::SessionReferences>(std::move(cookie_keys));
+  cluster.events().name_sessions_with(
+      [references](const store::Key& key, const state::SessionLookup& before) {
+        json::object names{{"session_ref", references->of(key)}};
+        if (!before.record) return names;
+        const auto held = gateway::decode_session_body(before.record->body);
+        if (!held || held->identities.empty()) return names;
+        names["subject"] = held->identities.front().subject;
+        names["connector"] = held->identities.front().connector;
+        return names;
+      });
+}
+
+}  // namespace kith::admin

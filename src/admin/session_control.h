@@ -1,0 +1,32 @@
+// What a running node answers about sessions at its control door: who is logged in, and ending it.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "admin/control_server.h"
+#include "base/log.h"
+#include "cluster/cluster.h"
+#include "state/session_store.h"
+
+namespace kith::admin {
+
+// All of it is used on the control loop and outlives the server.
+struct SessionControl {
+  runtime::Loop& loop;
+  state::SessionStore& store;
+  cluster::Cluster* cluster;  // whose store it is; null: another's
+  std::shared_ptr<const state::CookieKeys> cookie_keys;
+  std::function<std::vector<std::string>()> connectors;  // as they are now
+  std::chrono::milliseconds longest;                     // that a session may live
+  Log log;
+};
+
+void serve_sessions(ControlServer& server, SessionControl control);
+
+// So that the cluster's events say which session has ended, by its reference, and whose it was.
+void name_sessions(cluster::Cluster& cluster, std::shared_ptr<const state::CookieKeys> cookie_keys);
+
+}  // namespace kith::admin

@@ -1,1 +1,0 @@
-kith_room(cache ROOMS base crypto runtime resp store cluster http)

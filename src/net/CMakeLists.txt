@@ -1,0 +1,1 @@
+kith_room(net ROOMS base crypto runtime)

@@ -1,0 +1,1 @@
+kith_room(state ROOMS base crypto runtime store)
