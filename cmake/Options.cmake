@@ -2,6 +2,7 @@
 
 option(KITH_TESTS "build the tests" ON)
 option(KITH_FUZZ "build the libFuzzer targets (clang)" OFF)
+option(KITH_UNITY "compile the files of a folder in batches" ON)
 option(KITH_WERROR "treat warnings as errors" OFF)
 set(KITH_SANITIZE "" CACHE STRING "sanitizers, as given to -fsanitize=")
 
@@ -27,6 +28,10 @@ endif()
 add_library(kith_flags INTERFACE)
 target_compile_options(kith_flags INTERFACE -Wall -Wextra -Wshadow -Wnon-virtual-dtor
   -Wno-missing-field-initializers)
+if(KITH_UNITY)
+  # In a batch g++ takes each source file for a header.
+  target_compile_options(kith_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+endif()
 if(KITH_WERROR)
   # At -Og, g++ 12 takes each std::stop_source for uninitialized. A release build still warns of the rest.
   target_compile_options(kith_flags INTERFACE -Werror -Wno-maybe-uninitialized)

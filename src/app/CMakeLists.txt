@@ -1,4 +1,4 @@
-kith_room(app ROOMS gateway identity cluster redis platform admin PRIVATE_LIBS yaml-cpp)
+kith_room(app ROOMS gateway identity cluster redis platform admin PRIVATE_LIBS yaml-cpp ALONE version.cpp)
 set_source_files_properties(version.cpp PROPERTIES COMPILE_DEFINITIONS KITH_VERSION="${PROJECT_VERSION}")
 
 add_executable(kith main.cpp)

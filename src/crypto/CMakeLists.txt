@@ -1,1 +1,1 @@
-kith_room(crypto ROOMS base LIBS OpenSSL::Crypto OpenSSL::SSL)
+kith_room(crypto ROOMS base LIBS OpenSSL::Crypto OpenSSL::SSL ALONE aead.cpp)

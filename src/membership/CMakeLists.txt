@@ -1,1 +1,1 @@
-kith_room(membership ROOMS base crypto)
+kith_room(membership ROOMS base crypto ALONE record.cpp)

@@ -1,1 +1,1 @@
-kith_room(once ROOMS base crypto)
+kith_room(once ROOMS base crypto ALONE messages.cpp)
