@@ -1,1 +1,1 @@
-kith_room(admin ROOMS gateway cluster redis platform)
+kith_room(admin ROOMS gateway cluster redis platform ALONE event_control.cpp)

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "app/problem.h"
-#include "app/secrets.h"
+#include "config/problem.h"
+#include "config/secrets.h"
 #include "cluster/config.h"
 #include "gateway/config.h"
 #include "platform/log_sink.h"

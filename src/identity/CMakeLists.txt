@@ -1,1 +1,1 @@
-kith_room(identity ROOMS base crypto runtime store http PRIVATE_LIBS PkgConfig::cjose OpenSSL::Crypto)
+kith_room(identity ROOMS base crypto runtime store http PRIVATE_LIBS PkgConfig::cjose OpenSSL::Crypto ALONE jose/token.cpp)

@@ -1,1 +1,1 @@
-kith_room(replication ROOMS base crypto)
+kith_room(replication ROOMS base crypto ALONE receive.cpp)

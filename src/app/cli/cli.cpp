@@ -12,7 +12,7 @@
 #include "app/keys.h"
 #include "app/sources.h"
 #include "app/version.h"
-#include "app/yaml_text.h"
+#include "config/yaml_text.h"
 #include "base/text.h"
 #include "crypto/ed25519.h"
 #include "crypto/password.h"

@@ -65,7 +65,7 @@ class PubSub {
 
  private:
   using Boxes = std::set<Box>;
-  struct state::Cache {
+  struct Cache {
     std::map<std::string, Boxes> channels, patterns;
   };
   size_t deliver(const std::string& cache, const std::shared_ptr<const Publication>& publication);
@@ -73,7 +73,7 @@ class PubSub {
   cluster::ReplicatedCache& cluster_;
   const std::shared_ptr<std::atomic<size_t>> waiting_ = std::make_shared<std::atomic<size_t>>(0);
   mutable std::mutex mutex_;
-  std::map<std::string, state::Cache> caches_;
+  std::map<std::string, Cache> caches_;
 };
 
 }  // namespace kith::redis

@@ -4,7 +4,7 @@
 
 #include <boost/json/serialize.hpp>
 
-#include "app/yaml_text.h"
+#include "config/yaml_text.h"
 #include "support.h"
 
 namespace kith::app {

@@ -1,4 +1,4 @@
-#include "app/schema.h"
+#include "config/schema.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <sstream>
 
 #include "app/keys.h"
-#include "app/yaml_text.h"
+#include "config/yaml_text.h"
 
 namespace kith::app {
 namespace {

@@ -1,4 +1,4 @@
-#include "app/secrets.h"
+#include "config/secrets.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "app/yaml_tree.h"
+#include "config/yaml_tree.h"
 
 #include <gtest/gtest.h>
 

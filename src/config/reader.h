@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "app/secrets.h"
-#include "app/yaml_tree.h"
+#include "config/secrets.h"
+#include "config/yaml_tree.h"
 
-namespace kith::app {
+namespace kith::config {
 
 // A scalar after substitution. What came from the environment or from a secret provider is not shown
 // in problems.
@@ -86,4 +86,4 @@ class Reader {
   std::map<std::string, bool> unset_;  // variables already warned about
 };
 
-}  // namespace kith::app
+}  // namespace kith::config

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "app/problem.h"
+#include "config/problem.h"
 
-namespace kith::app {
+namespace kith::config {
 
 struct Entry;
 
@@ -45,4 +45,4 @@ struct YamlDocument {
 YamlDocument parse_yaml(std::string_view text, const std::string& file, Problems& problems,
                         const YamlLimits& limits = {});
 
-}  // namespace kith::app
+}  // namespace kith::config

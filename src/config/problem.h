@@ -8,7 +8,7 @@
 
 #include "base/json.h"
 
-namespace kith::app {
+namespace kith::config {
 
 // Counted from 1, as editors do. Line 0: the file as a whole.
 struct Place {
@@ -40,4 +40,4 @@ void sort_by_place(Problems& problems);
 std::string to_line(const Problem& problem);
 json::value to_json(const Problems& problems);
 
-}  // namespace kith::app
+}  // namespace kith::config

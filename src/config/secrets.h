@@ -16,12 +16,12 @@
 #include <string>
 #include <string_view>
 
-#include "app/problem.h"
+#include "config/problem.h"
 #include "base/result.h"
 #include "crypto/secret.h"
 #include "runtime/ports.h"
 
-namespace kith::app {
+namespace kith::config {
 
 // What loading a configuration asks of the machine; tests and fuzzers hand in their own.
 struct Surroundings {
@@ -59,4 +59,4 @@ Result<crypto::Secret> find_secret(SecretProvider& provider, std::string_view te
 // The text between the brackets when the whole value is a reference, else nullopt.
 std::optional<std::string_view> secret_reference(std::string_view value);
 
-}  // namespace kith::app
+}  // namespace kith::config

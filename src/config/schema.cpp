@@ -1,10 +1,10 @@
-#include "app/schema.h"
+#include "config/schema.h"
 
 #include <algorithm>
 
 #include "base/text.h"
 
-namespace kith::app {
+namespace kith::config {
 
 namespace {
 
@@ -180,4 +180,4 @@ void report_unsupported(Reader& reader, const std::string& doc) {
   reader.report(std::move(problem));
 }
 
-}  // namespace kith::app
+}  // namespace kith::config

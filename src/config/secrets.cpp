@@ -1,12 +1,12 @@
-#include "app/secrets.h"
+#include "config/secrets.h"
 
 #include <algorithm>
 #include <map>
 
-#include "app/yaml_tree.h"
+#include "config/yaml_tree.h"
 #include "base/text.h"
 
-namespace kith::app {
+namespace kith::config {
 
 namespace {
 
@@ -173,4 +173,4 @@ std::optional<std::string_view> secret_reference(std::string_view value) {
   return name;
 }
 
-}  // namespace kith::app
+}  // namespace kith::config

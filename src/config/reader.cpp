@@ -1,10 +1,10 @@
-#include "app/reader.h"
+#include "config/reader.h"
 
 #include <algorithm>
 
 #include "base/text.h"
 
-namespace kith::app {
+namespace kith::config {
 
 namespace {
 
@@ -226,4 +226,4 @@ std::string Reader::absolute(const std::string& path) const {
   return path.starts_with('/') ? path : around_.directory + "/" + path;
 }
 
-}  // namespace kith::app
+}  // namespace kith::config

@@ -1,4 +1,4 @@
-#include "app/yaml_tree.h"
+#include "config/yaml_tree.h"
 
 #include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/exceptions.h>
@@ -10,7 +10,7 @@
 
 #include "base/text.h"
 
-namespace kith::app {
+namespace kith::config {
 
 namespace {
 
@@ -219,4 +219,4 @@ YamlDocument parse_yaml(std::string_view text, const std::string& file, Problems
   return document;
 }
 
-}  // namespace kith::app
+}  // namespace kith::config

@@ -1,11 +1,11 @@
-#include "app/problem.h"
+#include "config/problem.h"
 
 #include <algorithm>
 #include <tuple>
 
 #include "base/text.h"
 
-namespace kith::app {
+namespace kith::config {
 
 bool has_errors(const Problems& problems) {
   return std::any_of(problems.begin(), problems.end(),
@@ -46,4 +46,4 @@ json::value to_json(const Problems& problems) {
   return out;
 }
 
-}  // namespace kith::app
+}  // namespace kith::config

@@ -2,10 +2,10 @@
 
 #include <boost/json/serialize.hpp>
 
-#include "app/schema.h"
+#include "config/schema.h"
 #include "base/text.h"
 
-namespace kith::app {
+namespace kith::config {
 
 namespace {
 
@@ -154,4 +154,4 @@ std::vector<std::string> all_keys(const Shape& root) {
   return out;
 }
 
-}  // namespace kith::app
+}  // namespace kith::config

@@ -5,8 +5,8 @@
 
 #include "base/json.h"
 
-namespace kith::app {
+namespace kith::config {
 
 std::string to_yaml(const json::value& value);
 
-}  // namespace kith::app
+}  // namespace kith::config

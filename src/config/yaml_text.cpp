@@ -1,11 +1,11 @@
-#include "app/yaml_text.h"
+#include "config/yaml_text.h"
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 
 #include "base/text.h"
 
-namespace kith::app {
+namespace kith::config {
 
 namespace {
 
@@ -62,4 +62,4 @@ std::string to_yaml(const json::value& value) {
   return out;
 }
 
-}  // namespace kith::app
+}  // namespace kith::config

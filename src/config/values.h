@@ -2,7 +2,7 @@
 #pragma once
 
 #include "app/config.h"
-#include "app/schema.h"
+#include "config/schema.h"
 
 namespace kith::app {
 

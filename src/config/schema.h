@@ -16,11 +16,11 @@
 #include <utility>
 #include <vector>
 
-#include "app/reader.h"
+#include "config/reader.h"
 #include "base/json.h"
 #include "base/text.h"
 
-namespace kith::app {
+namespace kith::config {
 
 struct Property;
 
@@ -367,4 +367,4 @@ std::string reference_table(const Shape& root);  // Markdown, one row for each k
 std::vector<std::string> all_keys(
     const Shape& root);  // "session.store.type", "clusters[].name", in table order
 
-}  // namespace kith::app
+}  // namespace kith::config
