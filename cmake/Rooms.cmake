@@ -75,6 +75,31 @@ function(kith_room name)
   endif()
 endfunction()
 
+# kith_mode(NAME [as kith_room...]): a room that sees the gateway, and no other mode.
+function(kith_mode name)
+  kith_room(mode_${name} PATH modes/${name} ${ARGN} ROOMS gateway)
+endfunction()
+
+# kith_mode_list(NAME mode...): the library kith_NAME, which defines app::mode_types() for a program with these modes.
+# One that is no target yet is the folder of that name in src/modes.
+function(kith_mode_list name)
+  set(text "#include \"gateway/keys.h\"\n")
+  set(calls "")
+  foreach(mode ${ARGN})
+    if(NOT TARGET kith_mode_${mode})
+      add_subdirectory(${CMAKE_SOURCE_DIR}/src/modes/${mode} ${CMAKE_BINARY_DIR}/src/modes/${mode})
+    endif()
+    string(APPEND text "namespace kith::modes::${mode} { gateway::ModeType mode_type(); }\n")
+    string(APPEND calls "modes::${mode}::mode_type(), ")
+  endforeach()
+  string(APPEND text "namespace kith::app { std::vector<gateway::ModeType> mode_types() { return {${calls}}; } }\n")
+  file(CONFIGURE OUTPUT ${name}.cpp CONTENT "${text}")
+  list(TRANSFORM ARGN PREPEND kith_mode_ OUTPUT_VARIABLE rooms)
+  add_library(kith_${name} OBJECT ${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp)
+  target_link_libraries(kith_${name} PUBLIC ${rooms} PRIVATE kith_flags)
+  set_target_properties(kith_${name} PROPERTIES KITH_MODES "${ARGN}")
+endfunction()
+
 # kith_test(NAME ROOMS room... [SOURCES file...] [LABEL unit|scenario|integration] [SHARDS n])
 # One GoogleTest program: one test of CTest, or n with a share of its cases each.
 function(kith_test name)

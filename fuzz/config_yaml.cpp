@@ -19,7 +19,7 @@ class NoFiles final : public kith::runtime::Files {
   static Error nothing() { return Error(kith::Code::not_found, "no files here"); }
 };
 
-class EchoSecrets final : public kith::app::SecretProvider {
+class EchoSecrets final : public kith::config::SecretProvider {
  public:
   kith::Result<kith::crypto::Secret> find(std::string_view name) override {
     return kith::crypto::Secret(name);
@@ -31,11 +31,11 @@ class EchoSecrets final : public kith::app::SecretProvider {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   NoFiles files;
   EchoSecrets secrets;
-  kith::app::Surroundings around{&files, [](const std::string& name) { return std::optional(name); },
-                                 [](const std::string&) { return false; }, "/"};
+  kith::config::Surroundings around{&files, [](const std::string& name) { return std::optional(name); },
+                                    [](const std::string&) { return false; }, "/"};
   std::string_view text(reinterpret_cast<const char*>(data), size);
   kith::app::Loaded loaded = kith::app::load_config(text, "fuzz.yaml", around, &secrets);
-  for (const auto& problem : loaded.problems) (void)kith::app::to_line(problem);
+  for (const auto& problem : loaded.problems) (void)kith::config::to_line(problem);
   if (loaded.ok()) (void)kith::app::show_config(loaded.config);
   return 0;
 }

@@ -1,6 +1,11 @@
-kith_room(app ROOMS gateway identity cluster redis platform admin PRIVATE_LIBS yaml-cpp ALONE version.cpp)
+kith_room(app ROOMS config gateway identity cluster redis platform admin ALONE version.cpp node.cpp cli/cli.cpp cli/cli_monitor.cpp)
 set_source_files_properties(version.cpp PROPERTIES COMPILE_DEFINITIONS KITH_VERSION="${PROJECT_VERSION}")
 
+# A mode is a folder in src/modes and a line here.
+kith_mode_list(modes
+  proxy
+)
+
 add_executable(kith main.cpp)
-target_link_libraries(kith PRIVATE kith_app kith_flags)
+target_link_libraries(kith PRIVATE kith_modes kith_app kith_flags)
 set_target_properties(kith PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "app/keys.h"
+
 namespace kith::app {
 namespace {
 
@@ -46,49 +48,16 @@ Result<void> check_doors(const http::HttpConfig& running, const http::HttpConfig
                Side::config);
 }
 
-void keep_routing(const http::RoutingConfig& running, http::RoutingConfig& next) {
-  next.enabled = running.enabled;
-  next.cluster = running.cluster;
-}
-
-// The store knows when sessions end, and its members do.
-void keep_store(const gateway::SessionConfig& running, gateway::SessionConfig& next) {
-  next.max_timeout = running.max_timeout;
-  next.idle_timeout = running.idle_timeout;
-  next.store = running.store;
-  next.local_capacity = running.local_capacity;
-  next.cluster = running.cluster;
-  next.cluster_capacity = running.cluster_capacity;
-  next.cluster_memory_mib = running.cluster_memory_mib;
-  next.redis_cache = running.redis_cache;
-}
-
-void take_keys(const std::vector<cluster::ClusterConfig>& fresh, std::vector<cluster::ClusterConfig>& next) {
-  for (cluster::ClusterConfig& entry : next) {
-    auto same_name = [&](const cluster::ClusterConfig& other) { return other.name == entry.name; };
-    const auto with = std::find_if(fresh.begin(), fresh.end(), same_name);
-    if (with == fresh.end()) continue;
-    entry.psks = with->psks;
-    entry.admission = with->admission;
+// Secrets are masked where configurations are shown, so those that wait for a restart are compared apart.
+void hold_secrets(const Config& running, Changes& changes) {
+  const config::Shape shape = config_codec().shape;
+  for (const auto& [path, digest] : running.secrets) {
+    if (!config::needs_restart(shape, path)) continue;
+    const auto [fresh, was_removed] = changes.next.secrets.try_emplace(path, digest);
+    if (was_removed || std::exchange(fresh->second, digest) == digest) continue;
+    const std::string name = path.substr(0, path.find('.')) + ", a secret";
+    if (changes.waiting.empty() || changes.waiting.back() != name) changes.waiting.push_back(name);
   }
-}
-
-// Secrets are masked where configurations are shown, so those that wait for a restart are looked at by
-// themselves.
-bool has_same_secrets(const redis::CacheConfig& one, const redis::CacheConfig& other) {
-  return one.endpoint.password == other.endpoint.password && one.redis.password == other.redis.password &&
-         one.redis.encryption.current == other.redis.encryption.current &&
-         one.redis.encryption.old == other.redis.encryption.old;
-}
-bool has_same_secrets(const cluster::ClusterConfig& one, const cluster::ClusterConfig& other) {
-  return one.journal.key == other.journal.key && one.journal.old_keys == other.journal.old_keys;
-}
-
-template <class Entry>
-void find_new_secrets(const std::string& name, const std::vector<Entry>& one, const std::vector<Entry>& other,
-                      std::vector<std::string>& out) {
-  for (size_t i = 0; i < std::min(one.size(), other.size()); ++i)
-    if (!has_same_secrets(one[i], other[i])) out.push_back(name + "[" + std::to_string(i) + "], a secret");
 }
 
 }  // namespace
@@ -97,21 +66,12 @@ Result<Changes> compare(const Config& running, const Config& fresh) {
   KITH_TRY_VOID(check_doors(running.gateway.http, fresh.gateway.http));
   Changes changes{fresh, {}, {}};
   Config& next = changes.next;
-  next.features = running.features;
-  next.clusters_enabled = running.clusters_enabled;
-  next.node = running.node;
-  next.control = running.control;
-  next.caches = running.caches;
-  next.clusters = running.clusters;
-  take_keys(fresh.clusters, next.clusters);
-  keep_routing(running.gateway.http.routing, next.gateway.http.routing);
-  keep_store(running.gateway.session, next.gateway.session);
+  hold_config(running, next);
 
   const json::value shown = show_config(next);
   find_differences(show_config(running), shown, "", changes.changed);
   find_differences(shown, show_config(fresh), "", changes.waiting);
-  find_new_secrets("clusters", next.clusters, fresh.clusters, changes.waiting);
-  find_new_secrets("caches", next.caches, fresh.caches, changes.waiting);
+  hold_secrets(running, changes);
   return changes;
 }
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "config/problem.h"
-#include "config/secrets.h"
 #include "cluster/config.h"
+#include "config/problem.h"
+#include "config/reader.h"
 #include "gateway/config.h"
 #include "platform/log_sink.h"
 #include "redis/config.h"
@@ -29,6 +29,7 @@ struct ControlConfig {
 
 struct Config {
   crypto::Secret text;  // that it was read from, secrets among it perhaps
+  config::SecretDigests secrets;
   std::string version;  // any text or number; only shown
   std::map<std::string, bool> features;
   bool clusters_enabled = false;  // features: {experimental.clusters: true}
@@ -42,14 +43,14 @@ struct Config {
 
 struct Loaded {
   Config config;      // to be used only when ok()
-  Problems problems;  // sorted by place; warnings too
-  bool ok() const { return !has_errors(problems); }
+  config::Problems problems;  // sorted by place; warnings too
+  bool ok() const { return !config::has_errors(problems); }
 };
 
 // Decodes and checks everything, and reads the files that the configuration names (certificates and keys).
 // `file` is the name shown in problems. secrets may be null.
-Loaded load_config(std::string_view text, const std::string& file, const Surroundings& around,
-                   SecretProvider* secrets);
+Loaded load_config(std::string_view text, const std::string& file, const config::Surroundings& around,
+                   config::SecretProvider* secrets);
 
 // The effective configuration, defaults included, secrets masked.
 json::value show_config(const Config& config);

@@ -5,6 +5,8 @@
 
 namespace kith::app {
 
+using namespace config;
+
 namespace {
 
 // What travels in the node's record.
@@ -21,7 +23,7 @@ Key<ControlConfig> socket_key() {
                "where; by default /run/kith/NAME.sock for a configuration /etc/kith/NAME.yaml, and NAME.sock "
                "beside any other",
                shape},
-      [shape](Reader& reader, const Node& node, ControlConfig& out) {
+      [shape](config::Reader& reader, const Node& node, ControlConfig& out) {
         read_scalar(reader, node, shape, [&](const std::string& value) -> Result<void> {
           if (value.empty() || value.ends_with('/')) return plain_mismatch();
           std::string path = reader.absolute(value);

@@ -68,9 +68,9 @@ runtime::Task<Result<Reloader::Taken>> Reloader::load(const std::string& why, bo
   auto loaded = co_await runtime::run_in_pool<Loaded>(ports_.loop, ports_.pool, read);
   if (!loaded) co_return Error(Code::limit, "too much work at hand");
   std::string errors;
-  for (const Problem& problem : loaded->problems) {
-    const std::string line = to_line(problem);
-    if (problem.severity == Severity::error) {
+  for (const config::Problem& problem : loaded->problems) {
+    const std::string line = config::to_line(problem);
+    if (problem.severity == config::Severity::error) {
       log_.error("the new configuration is not valid: " + line);
       errors += "\n" + line;
     } else if (with_file) {

@@ -6,8 +6,8 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "app/keys.h"
 #include "base/text.h"
+#include "http/keys.h"
 
 namespace kith::app {
 
@@ -15,12 +15,12 @@ namespace {
 
 constexpr size_t kMaxConfigBytes = 4 << 20;
 
-std::string env_or_empty(const Surroundings& around, const char* name) {
+std::string env_or_empty(const config::Surroundings& around, const char* name) {
   return around.env(name).value_or("");
 }
 
 // The value of whichever of the two is set; both is an error.
-Result<std::string> one_of_two(const Surroundings& around, const char* ours, const char* theirs,
+Result<std::string> one_of_two(const config::Surroundings& around, const char* ours, const char* theirs,
                                std::string_view what) {
   std::string a = env_or_empty(around, ours);
   std::string b = env_or_empty(around, theirs);
@@ -32,7 +32,7 @@ Result<std::string> one_of_two(const Surroundings& around, const char* ours, con
 }
 
 // In place of a provider that could not be opened, so that references do not claim that none was set.
-class BrokenProvider final : public SecretProvider {
+class BrokenProvider final : public config::SecretProvider {
  public:
   Result<crypto::Secret> find(std::string_view) override {
     return Error(Code::unavailable, "the secret provider cannot be used", Side::config);
@@ -46,7 +46,7 @@ std::string folder_of(const std::string& path) {
 }
 
 // What was given, or what the environment says.
-Result<std::string> provider_url(const SourceOptions& options, const Surroundings& around) {
+Result<std::string> provider_url(const SourceOptions& options, const config::Surroundings& around) {
   if (!options.secret_provider.empty()) return options.secret_provider;
   return one_of_two(around, "KITH_SECRET_PROVIDER", "MAVERICS_SECRET_PROVIDER", "secret providers");
 }
@@ -78,23 +78,23 @@ std::string stamp_of(const std::string& path) {
   return out;
 }
 
-void add_error(Problems& problems, std::string file, std::string message) {
-  problems.push_back({Severity::error, std::move(file), {}, "", std::move(message), "", "", ""});
+void add_error(config::Problems& problems, std::string file, std::string message) {
+  problems.push_back({config::Severity::error, std::move(file), {}, "", std::move(message), "", "", ""});
 }
 
-void apply_environment(Loaded& loaded, const SourceOptions& options, const Surroundings& around) {
+void apply_environment(Loaded& loaded, const SourceOptions& options, const config::Surroundings& around) {
   auto address = one_of_two(around, "KITH_HTTP_ADDRESS", "MAVERICS_HTTP_ADDRESS", "HTTP addresses");
   if (!address) {
     add_error(loaded.problems, "environment", address.error().message());
   } else if (!address->empty()) {
     // The same decoder as for the file, so the same values are good and bad.
-    Node value{Node::Kind::scalar, {}, *address, {}, {}};
-    Node document{Node::Kind::map, {}, "", {}, {Entry{"address", {}, value}}};
-    Problems problems;
-    Reader reader("environment", around, nullptr, problems);
-    object<http::HttpConfig>(http_keys()).read(reader, document, loaded.config.gateway.http);
+    config::Node value{config::Node::Kind::scalar, {}, *address, {}, {}};
+    config::Node document{config::Node::Kind::map, {}, "", {}, {config::Entry{"address", {}, value}}};
+    config::Problems problems;
+    config::Reader reader("environment", around, nullptr, problems);
+    object<http::HttpConfig>(http::http_keys()).read(reader, document, loaded.config.gateway.http);
     bool ours = !env_or_empty(around, "KITH_HTTP_ADDRESS").empty();
-    for (Problem& problem : problems) {
+    for (config::Problem& problem : problems) {
       problem.path = ours ? "KITH_HTTP_ADDRESS" : "MAVERICS_HTTP_ADDRESS";
       problem.place = {};
       loaded.problems.push_back(std::move(problem));
@@ -107,7 +107,7 @@ void apply_environment(Loaded& loaded, const SourceOptions& options, const Surro
 
 }  // namespace
 
-Result<std::string> choose_config(const SourceOptions& options, const Surroundings& around) {
+Result<std::string> choose_config(const SourceOptions& options, const config::Surroundings& around) {
   if (!options.config.empty()) return options.config;
   static constexpr const char* kFiles[] = {"KITH_CONFIG", "MAVERICS_CONFIG"};
   static constexpr const char* kRemote[] = {"MAVERICS_AWS_CONFIG", "MAVERICS_AZURE_CONFIG",
@@ -148,7 +148,8 @@ std::string default_socket(const std::string& config_file) {
   return (folder == "/" ? "" : folder) + "/" + name + ".sock";
 }
 
-Loaded load_from_sources(const SourceOptions& options, Surroundings around, const crypto::Secret* known) {
+Loaded load_from_sources(const SourceOptions& options, config::Surroundings around,
+                         const crypto::Secret* known) {
   Loaded loaded;
   auto file = choose_config(options, around);
   if (!file) {
@@ -167,13 +168,13 @@ Loaded load_from_sources(const SourceOptions& options, Surroundings around, cons
   }
   around.directory = folder_of(*file);
 
-  Problems of_provider;
-  std::unique_ptr<SecretProvider> secrets;
+  config::Problems of_provider;
+  std::unique_ptr<config::SecretProvider> secrets;
   auto url = provider_url(options, around);
   if (!url) {
     add_error(of_provider, "environment", url.error().message());
   } else if (!url->empty()) {
-    secrets = open_secret_provider(*url, around, of_provider);
+    secrets = config::open_secret_provider(*url, around, of_provider);
     if (!secrets) secrets = std::make_unique<BrokenProvider>();
   }
   loaded = load_config(*text, *file == "-" ? "stdin" : *file, around, secrets.get());
@@ -187,7 +188,7 @@ Loaded load_from_sources(const SourceOptions& options, Surroundings around, cons
 
 namespace {
 
-std::string stamp_secrets(const SourceOptions& options, const Surroundings& around) {
+std::string stamp_secrets(const SourceOptions& options, const config::Surroundings& around) {
   auto url = provider_url(options, around);
   if (!url) return "";
   size_t end = url->find("://");
@@ -201,7 +202,7 @@ std::string stamp_secrets(const SourceOptions& options, const Surroundings& arou
 
 }  // namespace
 
-std::string stamp_sources(const SourceOptions& options, const Surroundings& around,
+std::string stamp_sources(const SourceOptions& options, const config::Surroundings& around,
                           const std::vector<std::string>& files) {
   if (!around.stamp) return "";
   std::string out = stamp_secrets(options, around);
@@ -209,7 +210,7 @@ std::string stamp_sources(const SourceOptions& options, const Surroundings& arou
   return out;
 }
 
-Surroundings system_surroundings(runtime::Files& files) {
+config::Surroundings system_surroundings(runtime::Files& files) {
   return {&files,
           [](const std::string& name) -> std::optional<std::string> {
             const char* value = std::getenv(name.c_str());

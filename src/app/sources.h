@@ -20,7 +20,7 @@ inline constexpr const char* kDefaultConfig = "/etc/kith/kith.yaml";
 
 // The file to load. Fails when two are set in the environment, when a kind is not supported, or when
 // there is none at all.
-Result<std::string> choose_config(const SourceOptions& options, const Surroundings& around);
+Result<std::string> choose_config(const SourceOptions& options, const config::Surroundings& around);
 
 // Where the node that runs from this file can be asked, unless control.socket says another place; "" for
 // standard input. /etc is not for sockets.
@@ -29,11 +29,12 @@ std::string default_socket(const std::string& config_file);
 // Chooses, reads, decodes, checks, and applies what the environment overrides: KITH_HTTP_ADDRESS /
 // MAVERICS_HTTP_ADDRESS, MAVERICS_DEBUG_MODE, -verbose. `around.directory` is set to the file's folder.
 // text: of the configuration, when it is known; null: it is read.
-Loaded load_from_sources(const SourceOptions& options, Surroundings around, const crypto::Secret* text);
+Loaded load_from_sources(const SourceOptions& options, config::Surroundings around,
+                         const crypto::Secret* text);
 
 // Changes when the place where secrets come from does, or one of the files. Empty when there is nothing that
 // can change (env://, no files).
-std::string stamp_sources(const SourceOptions& options, const Surroundings& around,
+std::string stamp_sources(const SourceOptions& options, const config::Surroundings& around,
                           const std::vector<std::string>& files);
 
 // The configuration again, later, from where it came from; for reload. Both may be called from any thread,
@@ -49,6 +50,6 @@ struct ConfigSource {
 };
 
 // The machine as it is.
-Surroundings system_surroundings(runtime::Files& files);
+config::Surroundings system_surroundings(runtime::Files& files);
 
 }  // namespace kith::app

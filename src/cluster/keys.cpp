@@ -2,17 +2,15 @@
 
 #include <algorithm>
 
-#include "app/keys.h"
 #include "base/text.h"
+#include "cluster/keys.h"
 #include "lease/voters.h"
 
-namespace kith::app {
+namespace kith::cluster {
+
+using namespace config;
 
 namespace {
-
-using cluster::ClusterConfig;
-using cluster::FailoverConfig;
-using cluster::SrvConfig;
 
 json::value show_multiaddr(const Multiaddr& value) {
   return value.host.empty() ? json::value() : json::value(value.text());
@@ -65,7 +63,7 @@ Key<ClusterConfig> nodes_key() {
   where.property.required = true;
   auto codec = list(object<Member>({std::move(where)}), "a list of members");
   return {Property{"nodes", "members to begin with; the others are learned from them", codec.shape},
-          [codec](Reader& reader, const Node& node, ClusterConfig& out) {
+          [codec](config::Reader& reader, const Node& node, ClusterConfig& out) {
             std::vector<Member> nodes;
             codec.read(reader, node, nodes);
             out.seeds.clear();
@@ -138,7 +136,7 @@ Key<ClusterConfig> node_key_file() {
                    "the node's key, which no other node may have: made (mode 0600) when missing; without it "
                    "a new identity at each start",
                    shape},
-          [shape](Reader& reader, const Node& node, ClusterConfig& out) {
+          [shape](config::Reader& reader, const Node& node, ClusterConfig& out) {
             read_scalar(reader, node, shape, [&](const std::string& text) -> Result<void> {
               if (text.empty() || text.size() > 4096 || text.ends_with('/')) return plain_mismatch();
               out.node_key_file = reader.absolute(text);
@@ -197,8 +195,7 @@ Codec<NodeId> node_id() {
       [](const NodeId& id) { return json::value(id.hex()); });
 }
 
-Keys<cluster::AdmissionConfig> admission_keys() {
-  using cluster::AdmissionConfig;
+Keys<AdmissionConfig> admission_keys() {
   using Mode = AdmissionConfig::Mode;
   return {key("mode", &AdmissionConfig::mode, choice<Mode>({{"open", Mode::open}, {"pinned", Mode::pinned}}),
               "open: whoever has the pre-shared key; pinned: the listed nodes alone"),
@@ -209,11 +206,10 @@ Keys<cluster::AdmissionConfig> admission_keys() {
               "banned by all")};
 }
 
-Key<cluster::JournalConfig> journal_directory() {
-  using cluster::JournalConfig;
+Key<JournalConfig> journal_directory() {
   Shape shape{Shape::Kind::text, "the path of a folder"};
   return {Property{"directory", "a folder for the files of this cluster alone, made when missing", shape},
-          [shape](Reader& reader, const Node& node, JournalConfig& out) {
+          [shape](config::Reader& reader, const Node& node, JournalConfig& out) {
             read_scalar(reader, node, shape, [&](const std::string& text) -> Result<void> {
               if (text.empty() || text.size() > 4096) return plain_mismatch();
               out.directory = reader.absolute(text);
@@ -223,8 +219,7 @@ Key<cluster::JournalConfig> journal_directory() {
           [](const JournalConfig& value) { return if_worth_showing(json::value(value.directory)); }};
 }
 
-Keys<cluster::JournalConfig> journal_keys() {
-  using cluster::JournalConfig;
+Keys<JournalConfig> journal_keys() {
   Keys<JournalConfig> keys = {
       key("current", &JournalConfig::key, random_key(),
           "seals what is written: 64 hex digits, better a secret reference"),
@@ -269,7 +264,8 @@ Keys<ClusterConfig> cluster_keys() {
            "the key all members share: 64 hex digits, better a secret reference. Of a list the first is "
            "offered and "
            "all are accepted. Reloaded by SIGHUP and when the secrets change")
-           .required(),
+           .required()
+           .reloads(),
        group<ClusterConfig>("rotation", "how a new key takes the place of an old one",
                             of(&ClusterConfig::rotation, rotation_keys())),
        group<ClusterConfig>("nodeKey", "the node's identity", {node_key_file()})});
@@ -284,7 +280,8 @@ Keys<ClusterConfig> cluster_keys() {
       std::move(discovery),
       std::move(encryption),
       group<ClusterConfig>("admission", "who may be a member. Reloaded as the keys are",
-                           of(&ClusterConfig::admission, admission_keys())),
+                           of(&ClusterConfig::admission, admission_keys()))
+          .reloads(),
       group<ClusterConfig>(
           "journal",
           "what this node holds, on its disk: so that a full stop of the cluster loses nothing and "
@@ -301,4 +298,24 @@ Codec<std::vector<ClusterConfig>> clusters_codec() {
   return list(object<ClusterConfig>(cluster_keys()), "a list of clusters");
 }
 
-}  // namespace kith::app
+Codec<state::AckLevel> ack_level() {
+  using Ack = state::AckLevel;
+  return choice<Ack>({{"local", Ack::local},
+                      {"journal", Ack::journal},
+                      {"fsync", Ack::fsync},
+                      {"one", Ack::one},
+                      {"zone", Ack::zone},
+                      {"all", Ack::all}});
+}
+
+void hold_clusters(const std::vector<ClusterConfig>& running, std::vector<ClusterConfig>& next) {
+  const std::vector<ClusterConfig> fresh = std::exchange(next, running);
+  for (ClusterConfig& entry : next) {
+    const ClusterConfig* reloaded = find_cluster(fresh, entry.name);
+    if (reloaded == nullptr) continue;
+    entry.psks = reloaded->psks;
+    entry.admission = reloaded->admission;
+  }
+}
+
+}  // namespace kith::cluster

@@ -67,7 +67,8 @@ std::optional<Scalar> Reader::scalar(const Node& node, const std::string& expect
   }
   auto value = substitute(node);
   if (!value) return std::nullopt;
-  if (auto name = secret_reference(value->text)) return resolve(node, std::string(*name));
+  if (auto name = secret_reference(value->text)) value = resolve(node, std::string(*name));
+  if (value && secret) secret_digests_[path_] = crypto::sha256(as_bytes(value->text));
   return value;
 }
 

@@ -12,6 +12,7 @@
 
 #include "config/secrets.h"
 #include "config/yaml_tree.h"
+#include "crypto/hash.h"
 
 namespace kith::config {
 
@@ -22,6 +23,9 @@ struct Scalar {
   enum class From : uint8_t { file, environment, secret };
   From from = From::file;
 };
+
+// Secrets are masked where a configuration is shown, so a reload compares these instead. By path.
+using SecretDigests = std::map<std::string, crypto::Digest>;
 
 class Reader {
  public:
@@ -61,6 +65,7 @@ class Reader {
   bool has(const std::string& path) const { return places_.contains(path); }
   bool failed(const std::string& path) const;  // whether an error was reported at the path or below it
 
+  const SecretDigests& secret_digests() const { return secret_digests_; }
   const Surroundings& around() const { return around_; }
   std::string absolute(const std::string& path) const;  // relative ones start at the file's folder
 
@@ -83,6 +88,7 @@ class Reader {
   std::string path_;
   std::vector<Step> steps_;
   std::map<std::string, Place> places_;
+  SecretDigests secret_digests_;
   std::map<std::string, bool> unset_;  // variables already warned about
 };
 

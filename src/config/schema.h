@@ -45,6 +45,9 @@ struct Property {
   bool required = false;
   enum class Status : uint8_t { current, old_spelling, unsupported };
   Status status = Status::current;
+  // When a changed value takes effect. By default as the key above it does, and at the top on a reload.
+  enum class Change : uint8_t { as_parent, on_restart, on_reload };
+  Change change = Change::as_parent;
   std::optional<json::value> fallback;  // the default, when there is one to show
 };
 
@@ -78,7 +81,23 @@ struct Key {
   Property property;
   Shared<void(Reader&, const Node&, T&)> read;
   Shared<std::optional<json::value>(const T&)> show;  // nullopt: nothing to show
+  // Puts the running values of keys that need a restart into the next configuration. Null: there are none.
+  using Hold = std::function<void(const T& running, T& next)>;
+  Hold hold = nullptr;
 
+  // A reload keeps the running value and reports the key as waiting. members: what the key is read into.
+  // Marks count in groups and members (group, of), but not within the items of a list.
+  template <class... M>
+  Key needs_restart(M T::*... members) && {
+    property.change = Property::Change::on_restart;
+    hold = [members...](const T& running, T& next) { ((next.*members = running.*members), ...); };
+    return std::move(*this);
+  }
+  // Below a key that needs a restart: this one does not. The outer key's hold has to let it through.
+  Key reloads() && {
+    property.change = Property::Change::on_reload;
+    return std::move(*this);
+  }
   Key required() && {
     property.required = true;
     property.fallback.reset();
@@ -317,16 +336,24 @@ Key<T> key_with(std::string name, Shape shape, std::function<Result<void>(const 
           [show](const T& value) { return if_worth_showing(show(value)); }};
 }
 
+template <class T>
+void hold_keys(const Keys<T>& keys, const T& running, T& next) {
+  for (const Key<T>& key : keys)
+    if (key.hold) key.hold(running, next);
+}
+
 // Nested keys of the same struct: `lifetime: {maxTimeout: ...}` of a session.
 template <class T>
 Key<T> group(std::string name, std::string doc, Keys<T> keys) {
   auto codec = object<T>(keys);
   Property property{std::move(name), std::move(doc), codec.shape};
-  return {std::move(property), codec.read, [keys](const T& value) -> std::optional<json::value> {
+  return {std::move(property), codec.read,
+          [keys](const T& value) -> std::optional<json::value> {
             json::object shown = show_keys(keys, value);
             if (shown.empty()) return std::nullopt;
             return json::value(std::move(shown));
-          }};
+          },
+          [keys](const T& running, T& next) { hold_keys(keys, running, next); }};
 }
 
 // The keys of a member, seen as keys of the whole.
@@ -339,6 +366,10 @@ Keys<T> of(M T::*member, Keys<M> keys) {
                      read(reader, node, value.*member);
                    },
                    [member, show = std::move(inner.show)](const T& value) { return show(value.*member); }});
+    if (!inner.hold) continue;
+    out.back().hold = [member, hold = std::move(inner.hold)](const T& running, T& next) {
+      hold(running.*member, next.*member);
+    };
   }
   return out;
 }
@@ -364,6 +395,7 @@ Keys<T> operator+(Keys<T> a, Keys<T> b) {
 
 json::value json_schema(const Shape& root);      // JSON Schema, draft 2020-12
 std::string reference_table(const Shape& root);  // Markdown, one row for each key
+bool needs_restart(const Shape& root, std::string_view path);  // path: "caches[0].redis.password"
 std::vector<std::string> all_keys(
     const Shape& root);  // "session.store.type", "clusters[].name", in table order
 

@@ -154,4 +154,30 @@ std::vector<std::string> all_keys(const Shape& root) {
   return out;
 }
 
+namespace {
+
+const Property* find_property(const Shape& shape, std::string_view name) {
+  for (const Property& property : shape.properties)
+    if (property.name == name) return &property;
+  if (shape.kind == Shape::Kind::map) return nullptr;
+  for (const Shape& inner : shape.inner)
+    if (const Property* found = find_property(inner, name)) return found;
+  return nullptr;
+}
+
+}  // namespace
+
+bool needs_restart(const Shape& root, std::string_view path) {
+  bool needed = false;
+  const Shape* shape = &root;
+  for (std::string_view segment : split(path, '.')) {
+    const Property* property = find_property(*shape, segment.substr(0, segment.find('[')));
+    if (property == nullptr) break;
+    if (property->change != Property::Change::as_parent)
+      needed = property->change == Property::Change::on_restart;
+    shape = &property->shape;
+  }
+  return needed;
+}
+
 }  // namespace kith::config

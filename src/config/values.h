@@ -1,39 +1,16 @@
-// The tables of keys, one function for each part of the configuration. See schema.h for the words.
+// Values and keys that the tables of several rooms use. See schema.h for the words.
 #pragma once
 
-#include "app/config.h"
+#include "base/log.h"
+#include "base/net.h"
 #include "config/schema.h"
 
-namespace kith::app {
+namespace kith::config {
 
-Codec<Config> config_codec();
-
-// The parts, in the rooms' own structs.
-Keys<NodeConfig> node_keys();
-Keys<ControlConfig> control_keys();
-Keys<http::HttpConfig> http_keys();
-Codec<std::vector<http::TlsProfileConfig>> tls_codec();
-Keys<platform::LoggerConfig> logger_keys();
-Keys<gateway::SessionConfig> session_keys();
-Keys<gateway::SingleLogoutConfig> single_logout_keys();
-Keys<gateway::HealthConfig> health_keys();
-Codec<std::vector<cluster::ClusterConfig>> clusters_codec();
-Codec<std::vector<redis::CacheConfig>> caches_codec();
-Codec<std::vector<identity::ConnectorConfig>> connectors_codec();
-Codec<std::vector<gateway::AppConfig>> apps_codec();
-
-// Values that several tables use.
 Codec<std::string> name(std::string what, bool dots = true);  // letters, digits, '-', '_', '.'; at most 64
-Codec<std::string> url();                                     // absolute, http or https
-Codec<std::string> local_path();                              // "/status": canonical, no query
 Codec<crypto::Secret> secret(std::string what);
-Codec<state::AckLevel> ack_level();
 Codec<crypto::Secret> random_key();  // 32 bytes, as `kith keygen psk` makes them
 Codec<Level> level(std::vector<std::pair<std::string, Level>> words);
-Codec<gateway::Template> template_text();
-
-// What a table cannot say: references between keys. Reports through the reader's places.
-void check_config(const Config& config, Reader& reader);
 
 // `address: IP:PORT`, to listen on.
 template <class T>
@@ -138,4 +115,4 @@ Codec<T> one_of(Keys<T> keys, std::string expected) {
   return whole;
 }
 
-}  // namespace kith::app
+}  // namespace kith::config

@@ -1,6 +1,8 @@
 // `session:`, `singleLogout:`, `health:` and `apps:` of the configuration.
 #pragma once
 
+#include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -118,21 +120,27 @@ struct RateLimitConfig {  // apps[].rateLimits[]
   bool strict = false;
 };
 
-struct AppConfig {  // apps[] with type: proxy
-  std::string name;
-  std::vector<std::string> route_patterns;  // "/", "app.example.test", "app.example.test/x"
-  std::vector<ServerConfig> upstream;       // all http or all https
-  bool http2 = false;                       // upstreamProtocol
+struct UpstreamConfig {               // of an app that has servers behind it
+  std::vector<ServerConfig> servers;  // upstream: all http or all https
+  bool http2 = false;                 // upstreamProtocol
   LoadBalancing load_balancing = LoadBalancing::round_robin;
-  size_t max_requests = 0;  // under way at each server, from this node; 0 = any number
+  size_t max_requests = 0;  // in flight at each server, from this node; 0 = any number
   HealthCheckConfig health_check;
   bool preserve_host = false;
+  Duration timeout = 0s;      // until the response begins; 0 = 30 s, for a gRPC call 5 min
+  Duration keep_alive = 50s;  // keepAliveTimeout: of a connection between two requests
+  std::string tls;            // client profile for an https upstream
+};
+
+class ModeConfig;
+
+struct AppConfig {  // apps[]: what all types have in common
+  std::string name;
+  std::shared_ptr<const ModeConfig> mode;   // the type, and the keys that only it has
+  std::vector<std::string> route_patterns;  // "/", "app.example.test", "app.example.test/x"
   std::string strip_prefix;      // stripPrefix: of the path, which the application does not know
   bool ambiguous_paths = false;  // ambiguousPaths: with an encoded slash or parameters (http::path_readings)
   bool case_sensitive_paths = false;  // caseSensitivePaths
-  Duration timeout = 0s;              // until its answer begins; 0 = 30 s, for a gRPC call 5 min
-  Duration keep_alive = 50s;          // keepAliveTimeout: of a connection to it between two requests
-  std::string tls;                    // client profile for an https upstream
   std::vector<HeaderConfig> headers;
   std::vector<PolicyConfig> policies;
   std::vector<RateLimitConfig> rate_limits;
@@ -149,6 +157,8 @@ struct GatewayConfig {
   HealthConfig health;
   std::vector<identity::ConnectorConfig> connectors;
   std::vector<AppConfig> apps;
+  // Top-level blocks of modes, by key. Each is served as an app of that name.
+  std::map<std::string, AppConfig, std::less<>> blocks;
 };
 
 }  // namespace kith::gateway

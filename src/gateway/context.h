@@ -41,6 +41,8 @@ struct RequestContext {
   ClientFacts client;
 
   const App* app = nullptr;  // of the matched route
+  Mode* mode = nullptr;      // of that app, on this loop
+  UpstreamPool* pool = nullptr;  // once the request goes upstream
   OwnPlace own_place = OwnPlace::none;
   identity::Connector* connector = nullptr;  // of a callback
   SessionView session;

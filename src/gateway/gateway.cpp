@@ -8,6 +8,7 @@
 #include "gateway/context.h"
 #include "gateway/login/login.h"
 #include "gateway/login/logout.h"
+#include "gateway/mode.h"
 #include "gateway/policy/rate_limits.h"
 #include "gateway/session/session_manager.h"
 #include "gateway/session/session_phase.h"
@@ -84,6 +85,9 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
   upstream_ = std::make_unique<Upstream>(
       services_.ports, services_.client, *sessions_, services_.tls, services_.node_name,
       services_.under_way ? services_.under_way->streams_end() : std::stop_token(), log_);
+  for (const App& app : routes_->apps)
+    modes_.push_back(
+        app.mode->make({services_, *routes_, app, *sessions_, *login_, *logout_, *upstream_, scope_}));
 }
 
 Gateway::~Gateway() = default;
@@ -153,12 +157,12 @@ runtime::Task<void> Gateway::run_phases(RequestContext& context) {
     if (sessions_->has_former(context.session)) co_await sessions_->end_former(context.session);
     answer = endpoint_phase(context);
   }
-  if (!answer) answer = policy_phase(context);
+  if (!answer) answer = access_phase(context);
   if (!answer && !context.app->config.rate_limits.empty()) answer = co_await limits_phase(context);
   if (!answer) {
     if (auto cookie = sessions_->renewed_cookie(context.session))
       context.exchange.add_cookie(*std::move(cookie));
-    answer = upstream_->run(context);
+    answer = context.mode->serve(context);
   }
   co_await *std::move(answer);
 }
@@ -246,9 +250,8 @@ void Gateway::route_phase(RequestContext& context) {
   }
   if (auto app = routes_->router.find(host, path)) {
     context.app = &routes_->apps[*app];
-    // Before the request is forwarded, where it is: its body is read here all the same.
-    if (context.app->config.http2 && is_grpc(context.request()))
-      context.exchange.body().allow_silence(Upstream::kSilence);
+    context.mode = modes_[*app].get();
+    context.mode->routed(context);
     const std::string& logout_path = context.app->config.logout_path;
     if (path.size() == logout_path.size() && path_under(path, logout_path, context.app->config.letters()))
       context.own_place = OwnPlace::logout;
@@ -288,7 +291,7 @@ bool Gateway::is_clear(const RequestContext& context) const {
   });
 }
 
-Gateway::Answer Gateway::policy_phase(RequestContext& context) {
+Gateway::Answer Gateway::access_phase(RequestContext& context) {
   if (!context.app) {
     context.decision = "deny";
     context.reason = "no route";
@@ -299,6 +302,16 @@ Gateway::Answer Gateway::policy_phase(RequestContext& context) {
     context.reason = "ambiguous path";
     return answer_error(context, 400, "This address can be read in more than one way.");
   }
+  switch (context.mode->access(context)) {
+    case Access::policy: return policy_phase(context);
+    case Access::open: context.decision = "allow"; return std::nullopt;
+    case Access::deny: break;
+  }
+  context.decision = "deny";
+  return answer_error(context, 403, "You are not allowed to see this.");
+}
+
+Gateway::Answer Gateway::policy_phase(RequestContext& context) {
   Verdict verdict = context.app->policies.judge(context.request().target.path, context.claims(),
                                                 context.app->config.letters());
   if (verdict.policy != nullptr && verdict.policy->fail_closed && !services_.health.fresh())

@@ -3,7 +3,7 @@
 //
 //   health -> readiness -> standing (a standby forwards one hop, or answers 503) -> route ->
 //   session (behind? wait, pull, or forward one hop) -> endpoint (login callback,
-//   logout) or policy (authentication, authorization) -> rate limits -> upstream -> access log
+//   logout) or policy (authentication, authorization) -> rate limits -> the app's mode -> access log
 //
 // Order matters: health is answered before anything that could fail, and no header or cookie of a
 // client changes what is judged before the session phase.
@@ -101,6 +101,7 @@ class Gateway final : public http::Handler {
   Answer standing_phase(RequestContext& context);
   void route_phase(RequestContext& context);
   Answer endpoint_phase(RequestContext& context);
+  Answer access_phase(RequestContext& context);
   Answer policy_phase(RequestContext& context);
   runtime::Task<Answer> limits_phase(RequestContext& context);
   bool is_clear(const RequestContext& context) const;
@@ -122,6 +123,7 @@ class Gateway final : public http::Handler {
   std::unique_ptr<LogoutFlow> logout_;
   std::unique_ptr<RateLimits> limits_;
   std::unique_ptr<Upstream> upstream_;
+  std::vector<std::unique_ptr<Mode>> modes_;  // as routes_->apps
   Log log_;
   Log access_;
 };

@@ -2,17 +2,16 @@
 
 #include <algorithm>
 
-#include "app/keys.h"
 #include "base/text.h"
+#include "cluster/keys.h"
+#include "gateway/keys.h"
+#include "http/keys.h"
 
-namespace kith::app {
+namespace kith::gateway {
+
+using namespace config;
 
 namespace {
-
-using gateway::CookieConfig;
-using gateway::HealthConfig;
-using gateway::SessionConfig;
-using gateway::SingleLogoutConfig;
 
 // RFC 6265 section 4.1.1: a cookie's name is a token (RFC 9110 section 5.6.2).
 bool is_token(std::string_view text) {
@@ -74,13 +73,16 @@ Keys<CookieConfig> cookie_keys() {
 
 }  // namespace
 
+// The store knows when sessions end, and so do its members: both need a restart.
 Keys<SessionConfig> session_keys() {
   using Store = SessionConfig::Store;
   Keys<SessionConfig> lifetime = {
       key("maxTimeout", &SessionConfig::max_timeout, duration(1s),
-          "how long after the login a session ends in any case"),
+          "how long after the login a session ends in any case")
+          .needs_restart(&SessionConfig::max_timeout),
       key("idleTimeout", &SessionConfig::idle_timeout, duration(),
-          "how long without a request a session lives; 0 = off"),
+          "how long without a request a session lives; 0 = off")
+          .needs_restart(&SessionConfig::idle_timeout),
       unsupported<SessionConfig>("evalMaxLifetimeSE", "service extensions"),
       unsupported<SessionConfig>("evalIdleTimeoutSE", "service extensions"),
   };
@@ -88,25 +90,31 @@ Keys<SessionConfig> session_keys() {
       key("type", &SessionConfig::store,
           choice<Store>({{"local", Store::local}, {"cluster", Store::cluster}, {"redis", Store::redis}}),
           "where sessions are: in this node alone, on every node of a cluster, or in a Redis that nodes "
-          "share"),
+          "share")
+          .needs_restart(&SessionConfig::store),
       group<SessionConfig>("local", "the local store",
                            {key("capacity", &SessionConfig::local_capacity, number<size_t>(1, 10'000'000),
-                                "sessions; beyond, the one used longest ago is dropped")}),
+                                "sessions; beyond, the one used longest ago is dropped")
+                                .needs_restart(&SessionConfig::local_capacity)}),
       group<SessionConfig>(
           "cluster", "the replicated store",
-          {key("name", &SessionConfig::cluster, name("the name of a cluster"), "a defined cluster's name"),
-           key("ack", &SessionConfig::ack, ack_level(),
+          {key("name", &SessionConfig::cluster, name("the name of a cluster"), "a defined cluster's name")
+               .needs_restart(&SessionConfig::cluster),
+           key("ack", &SessionConfig::ack, cluster::ack_level(),
                "what has to hold a login before the browser is answered: this node, its journal, its disk, "
                "one other node, one in another zone or region, or all"),
            key("capacity", &SessionConfig::cluster_capacity, number<size_t>(1, 1'000'000'000),
                "sessions that this node lets there be, ended ones until they would have expired among them; "
-               "beyond, nobody can log in here"),
+               "beyond, nobody can log in here")
+               .needs_restart(&SessionConfig::cluster_capacity),
            key("maxMemoryMiB", &SessionConfig::cluster_memory_mib, number<size_t>(1, 1'000'000),
-               "likewise, the memory that they take here")}),
+               "likewise, the memory that they take here")
+               .needs_restart(&SessionConfig::cluster_memory_mib)}),
       group<SessionConfig>(
           "redis", "the store in Redis",
           {key("cache", &SessionConfig::redis_cache, name("the name of a cache"),
-               "a cache of the type redis, which says where Redis is and how values are encrypted")}),
+               "a cache of the type redis, which says where Redis is and how values are encrypted")
+               .needs_restart(&SessionConfig::redis_cache)}),
   };
   return {
       group<SessionConfig>("cookie", "the session cookie", of(&SessionConfig::cookie, cookie_keys())),
@@ -126,13 +134,14 @@ Keys<SessionConfig> session_keys() {
 
 Keys<SingleLogoutConfig> single_logout_keys() {
   return {
-      key("logoutURL", &SingleLogoutConfig::logout_url, url(),
+      key("logoutURL", &SingleLogoutConfig::logout_url, http::url(),
           "URL of this gateway at which logging out begins"),
-      group<SingleLogoutConfig>("postLogout", "after the last provider",
-                                {key("redirectURL", &SingleLogoutConfig::post_logout_redirect_url, url(),
-                                     "where the browser goes then; without it a plain page says so"),
-                                 unsupported<SingleLogoutConfig>("postLogoutSE", "service extensions")}),
-      key("postLogoutRedirectURL", &SingleLogoutConfig::post_logout_redirect_url, url(),
+      group<SingleLogoutConfig>(
+          "postLogout", "after the last provider",
+          {key("redirectURL", &SingleLogoutConfig::post_logout_redirect_url, http::url(),
+               "where the browser goes then; without it a plain page says so"),
+           unsupported<SingleLogoutConfig>("postLogoutSE", "service extensions")}),
+      key("postLogoutRedirectURL", &SingleLogoutConfig::post_logout_redirect_url, http::url(),
           "postLogout.redirectURL")
           .old_spelling(),
       unsupported<SingleLogoutConfig>("postLogoutSE", "service extensions"),
@@ -141,7 +150,7 @@ Keys<SingleLogoutConfig> single_logout_keys() {
 
 Keys<HealthConfig> health_keys() {
   return {
-      key("location", &HealthConfig::location, local_path(), "path at which the status is served"),
+      key("location", &HealthConfig::location, http::local_path(), "path at which the status is served"),
       group<HealthConfig>(
           "heartbeat", "a log line that says this node is alive",
           {inverted("disabled", &HealthConfig::heartbeat, "no heartbeat"),
@@ -151,4 +160,4 @@ Keys<HealthConfig> health_keys() {
   };
 }
 
-}  // namespace kith::app
+}  // namespace kith::gateway

@@ -7,23 +7,20 @@ namespace kith::gateway {
 
 namespace {
 
-const Servers* find_servers(const Routes* routes, const std::string& app) {
+const ModeFactory* find_factory(const Routes* routes, const AppConfig& app) {
   if (routes == nullptr) return nullptr;
   for (const App& one : routes->apps)
-    if (one.config.name == app) return one.servers.get();
+    if (one.config.name == app.name && one.config.mode->type() == app.mode->type()) return one.mode.get();
   return nullptr;
 }
 
-Result<App> make_app(const AppConfig& config, const Place& here, const Servers* former,
-                     http::NameSet& injected) {
+Result<App> make_app(const ModeSetup& setup, http::NameSet& injected) {
+  const AppConfig& config = setup.app;
   auto policies = PolicySet::compile(config.policies);
   if (!policies) return std::move(policies).error().within("app " + config.name);
-  if (config.upstream.empty() || config.upstream.size() > Servers::kMax)
-    return Error(Code::invalid, "app " + config.name + ": it needs an upstream, and takes up to 64",
-                 Side::config);
-  App app{.config = config,
-          .policies = std::move(*policies),
-          .servers = std::make_unique<Servers>(config, here, former)};
+  auto mode = config.mode->build(setup);
+  if (!mode) return std::move(mode).error().within("app " + config.name);
+  App app{.config = config, .policies = std::move(*policies), .mode = std::move(*mode)};
   for (const HeaderConfig& header : config.headers) {
     if (!is_injectable(header.name)) {
       return Error(Code::invalid,
@@ -60,10 +57,16 @@ Result<std::shared_ptr<const Routes>> make_routes(GatewayConfig config, const Pl
                                                 .logout_path = {}});
   const GatewayConfig& from = routes->config;
   routes->cookies = CookieJar(from.session.cookie);
-  for (const AppConfig& app_config : from.apps) {
-    KITH_TRY(App app, make_app(app_config, here, find_servers(former, app_config.name), routes->injected));
+  std::vector<const AppConfig*> apps;
+  apps.reserve(from.apps.size() + from.blocks.size());
+  for (const AppConfig& app : from.apps) apps.push_back(&app);
+  for (const auto& [key, block] : from.blocks) apps.push_back(&block);
+  for (const AppConfig* each : apps) {
+    const AppConfig& app_config = *each;
+    KITH_TRY(App app, make_app({from, app_config, here, find_factory(former, app_config)}, routes->injected));
+    if (!app.mode) continue;
     routes->apps.push_back(std::move(app));
-    for (const std::string& pattern : app_config.route_patterns) {
+    for (const std::string& pattern : app_config.mode->route_patterns(app_config)) {
       auto added = routes->router.add(pattern, routes->apps.size() - 1);
       if (!added) return std::move(added).error().within("app " + app_config.name);
     }

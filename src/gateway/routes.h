@@ -7,6 +7,7 @@
 
 #include "gateway/client_address.h"
 #include "gateway/config.h"
+#include "gateway/mode_config.h"
 #include "gateway/policy/policy.h"
 #include "gateway/router.h"
 #include "gateway/session/cookies.h"
@@ -17,12 +18,12 @@ namespace kith::gateway {
 struct App {
   AppConfig config;
   PolicySet policies;
-  std::unique_ptr<Servers> servers;  // of config.upstream; what is known of them changes
+  std::shared_ptr<ModeFactory> mode;
 };
 
 struct Routes {
   GatewayConfig config;
-  std::vector<App> apps;
+  std::vector<App> apps;  // those that get requests, top-level blocks among them
   Router router;  // host + path -> index into apps
   TrustedProxies trusted_proxies;
   http::NameSet injected;  // names that some app injects: never taken from a client

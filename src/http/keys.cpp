@@ -1,21 +1,16 @@
-// `http:`, `tls:` and `logger:`.
+// `http:` and `tls:`.
 
 #include <algorithm>
 #include <map>
 
-#include "app/keys.h"
 #include "base/text.h"
-#include "platform/time_layout.h"
+#include "http/keys.h"
 
-namespace kith::app {
+namespace kith::http {
+
+using namespace config;
 
 namespace {
-
-using http::HostConfig;
-using http::HttpConfig;
-using http::RoutingConfig;
-using http::ServerOptions;
-using http::TlsProfileConfig;
 
 constexpr size_t kMaxPemBytes = 1 << 20;
 
@@ -41,11 +36,13 @@ Keys<RoutingConfig> routing_keys() {
   return {
       key("enabled", &RoutingConfig::enabled, flag(),
           "forward a request to the node that holds the user's newest state; without it this node waits and "
-          "pulls only"),
+          "pulls only")
+          .needs_restart(&RoutingConfig::enabled),
       fixed_word<RoutingConfig>("type", "cluster", "the only way of routing there is"),
       group<RoutingConfig>(
           "cluster", "the cluster that requests are forwarded in",
-          {key("name", &RoutingConfig::cluster, name("the name of a cluster"), "a defined cluster's name")}),
+          {key("name", &RoutingConfig::cluster, name("the name of a cluster"), "a defined cluster's name")
+               .needs_restart(&RoutingConfig::cluster)}),
       key("prefer", &RoutingConfig::prefer,
           choice<Prefer>({{"pull", Prefer::pull}, {"forward", Prefer::forward}}),
           "what a node that is behind does first: pull the session, or forward the request"),
@@ -74,10 +71,9 @@ Keys<ServerOptions> server_keys() {
 
 Keys<ServerOptions> limit_keys() {
   return {
-      key("headBytes", &ServerOptions::max_head_bytes, number<size_t>(1024, http::kMaxHeadBytes),
+      key("headBytes", &ServerOptions::max_head_bytes, number<size_t>(1024, kMaxHeadBytes),
           "request line and headers, in bytes"),
-      key("headers", &ServerOptions::max_headers, number<size_t>(10, http::kMaxHeaders),
-          "headers of a request"),
+      key("headers", &ServerOptions::max_headers, number<size_t>(10, kMaxHeaders), "headers of a request"),
       key("bodyBytes", &ServerOptions::max_body_bytes, number<uint64_t>(0, uint64_t{1} << 50),
           "the body of a request, in bytes; a larger one is answered with 413. 0 = any number"),
       key("connections", &ServerOptions::max_connections, number<size_t>(1, 1'000'000),
@@ -139,7 +135,7 @@ Key<TlsProfileConfig> pem_key(std::string name, bool secret, std::string doc,
   Shape shape{Shape::Kind::text, "a PEM file that can be read"};
   shape.secret = secret;
   return {Property{std::move(name), std::move(doc), shape},
-          [shape, put](Reader& reader, const Node& node, TlsProfileConfig& out) {
+          [shape, put](config::Reader& reader, const Node& node, TlsProfileConfig& out) {
             auto text = reader.scalar(node, shape.expected);
             if (!text) return;
             if (text->text.find("-----BEGIN ") != std::string::npos) return put(out, std::move(text->text));
@@ -194,7 +190,7 @@ Key<TlsProfileConfig> suites_key() {
   auto codec = list(suite(), "a list of cipher suites");
   return {Property{"enabledCiphers", "suites for TLS 1.2, if not our own list; TLS 1.3 has its fixed ones",
                    codec.shape},
-          [codec](Reader& reader, const Node& node, TlsProfileConfig& out) {
+          [codec](config::Reader& reader, const Node& node, TlsProfileConfig& out) {
             std::vector<std::string> names;
             codec.read(reader, node, names);
             out.profile.ciphers.clear();
@@ -221,7 +217,7 @@ Key<TlsProfileConfig> client_cas_key() {
   Shape shape{Shape::Kind::list, "a list of PEM files", {}, 0, 0, {}, {one.shape}};
   return {
       Property{"clientCAFiles", "authorities of client certificates", shape},
-      [one, shape](Reader& reader, const Node& node, TlsProfileConfig& out) {
+      [one, shape](config::Reader& reader, const Node& node, TlsProfileConfig& out) {
         read_items(reader, node, shape, [&](const Node& item) { one.read(reader, item, out); });
       },
       [](const TlsProfileConfig& value) { return if_worth_showing(show_pem(value.profile.client_ca_pem)); }};
@@ -274,6 +270,30 @@ Keys<TlsProfileConfig> tls_profile_keys() {
 
 }  // namespace
 
+Codec<std::string> url() {
+  return leaf<std::string>(
+      {Shape::Kind::text, "an absolute URL such as https://apps.example.test/path"},
+      [](const std::string& value) -> Result<std::string> {
+        if (value.find("{{") != std::string::npos) {
+          return Error(Code::invalid, "templates are not supported here", Side::config);
+        }
+        if (!parse_url(value)) return plain_mismatch();
+        return value;
+      },
+      [](const std::string& value) { return json::value(value); });
+}
+
+Codec<std::string> local_path() {
+  return leaf<std::string>(
+      {Shape::Kind::text, "a path such as /status, without query and percent signs where none are needed"},
+      [](const std::string& value) -> Result<std::string> {
+        auto target = parse_target(value);
+        if (!target || target->has_query || target->path != value) return plain_mismatch();
+        return value;
+      },
+      [](const std::string& value) { return json::value(value); });
+}
+
 Keys<HttpConfig> http_keys() {
   return Keys<HttpConfig>{
              address_key(&HttpConfig::host, &HttpConfig::port, "0.0.0.0:9443, [::1]:9443 or :9443",
@@ -321,7 +341,8 @@ Codec<std::vector<TlsProfileConfig>> tls_codec() {
   Shape shape{Shape::Kind::map, "a map of TLS profiles by name", {}, 0, 0, {}, {profile.shape}};
   auto name_codec = name("the name of a TLS profile");
   return {shape,
-          [profile, shape, name_codec](Reader& reader, const Node& node, std::vector<TlsProfileConfig>& out) {
+          [profile, shape, name_codec](config::Reader& reader, const Node& node,
+                                       std::vector<TlsProfileConfig>& out) {
             read_map(reader, node, shape, [&](const std::string& key, const Node& value) {
               TlsProfileConfig& one = out.emplace_back();
               one.name = key;
@@ -335,34 +356,4 @@ Codec<std::vector<TlsProfileConfig>> tls_codec() {
           }};
 }
 
-Keys<platform::LoggerConfig> logger_keys() {
-  using platform::LoggerConfig;
-  auto time_format = leaf<std::string>(
-      {Shape::Kind::text, "a layout's name such as RFC3339Nano, or a layout such as 2006-01-02 15:04:05"},
-      [](const std::string& value) -> Result<std::string> {
-        if (value.size() > 100 || !platform::time_layout(value)) return plain_mismatch();
-        return value;
-      },
-      [](const std::string& value) { return json::value(value); });
-  return {
-      key("level", &LoggerConfig::level,
-          level({{"debug", Level::debug},
-                 {"info", Level::info},
-                 {"warn", Level::warn},
-                 {"error", Level::error}}),
-          "the least level that is written; -verbose and MAVERICS_DEBUG_MODE=true mean debug"),
-      key("jsonOutput", &LoggerConfig::json_output, flag(), "JSON lines instead of key=value"),
-      key("logSessionID", &LoggerConfig::log_session_id, flag(),
-          "keep the field session_ref, a keyed hash that tells sessions apart and is not the session's id"),
-      key("timeFormat", &LoggerConfig::time_format, time_format,
-          "how times are written (UTC): ANSIC, UnixDate, RubyDate, RFC822, RFC822Z, RFC850, RFC1123, "
-          "RFC1123Z, "
-          "RFC3339, RFC3339Milli, RFC3339Nano, Kitchen, Stamp, StampMilli, StampMicro, StampNano, DateTime, "
-          "DateOnly, TimeOnly, in any case, or a layout as Go writes them"),
-      group<LoggerConfig>("fieldOrdering", "the order of fields in a line",
-                          {key("enabled", &LoggerConfig::field_ordering, flag(),
-                               "the documented order, further fields by name; else as they were written")}),
-  };
-}
-
-}  // namespace kith::app
+}  // namespace kith::http

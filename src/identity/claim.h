@@ -8,6 +8,8 @@
 
 namespace kith::identity {
 
+inline constexpr size_t kMaxClaimValues = 4096;  // per claim (groups)
+
 // One text, or a list. Numbers and booleans are their JSON text; objects too.
 struct Claim {
   std::vector<std::string> values;  // exactly one unless `list`

@@ -2,19 +2,16 @@
 
 #include <algorithm>
 
-#include "app/keys.h"
 #include "base/text.h"
 #include "crypto/password.h"
-#include "gateway/session/session_body.h"
+#include "http/keys.h"
+#include "identity/keys.h"
 
-namespace kith::app {
+namespace kith::identity {
+
+using namespace config;
 
 namespace {
-
-using identity::ConnectorConfig;
-using identity::LocalConnectorConfig;
-using identity::LocalUser;
-using identity::OidcConnectorConfig;
 
 Codec<std::string> scopes() {
   return leaf<std::string>(
@@ -53,7 +50,7 @@ Key<OidcConnectorConfig> extra_params_key() {
   auto base = key("oauthExtraParams", &OidcConnectorConfig::extra_params, codec,
                   "further parameters of the authorization request");
   auto read = base.read;
-  base.read = [read](Reader& reader, const Node& node, OidcConnectorConfig& out) {
+  base.read = [read](config::Reader& reader, const Node& node, OidcConnectorConfig& out) {
     read(reader, node, out);
     for (const Entry& entry : node.entries) {
       if (std::find(std::begin(kOurs), std::end(kOurs), entry.key) == std::end(kOurs)) continue;
@@ -70,14 +67,15 @@ Key<OidcConnectorConfig> extra_params_key() {
 // The old forms hold one URL where the new ones hold a list.
 Key<OidcConnectorConfig> old_url_key(std::string name, std::vector<std::string> OidcConnectorConfig::*member,
                                      std::string doc) {
-  auto codec = url();
-  Key<OidcConnectorConfig> out{Property{std::move(name), std::move(doc), codec.shape},
-                               [member, codec](Reader& reader, const Node& node, OidcConnectorConfig& value) {
-                                 std::string one;
-                                 codec.read(reader, node, one);
-                                 if (!one.empty()) value.*member = {one};
-                               },
-                               [](const OidcConnectorConfig&) { return std::nullopt; }};
+  auto codec = http::url();
+  Key<OidcConnectorConfig> out{
+      Property{std::move(name), std::move(doc), codec.shape},
+      [member, codec](config::Reader& reader, const Node& node, OidcConnectorConfig& value) {
+        std::string one;
+        codec.read(reader, node, one);
+        if (!one.empty()) value.*member = {one};
+      },
+      [](const OidcConnectorConfig&) { return std::nullopt; }};
   return std::move(out).old_spelling();
 }
 
@@ -87,7 +85,7 @@ Keys<OidcConnectorConfig> oidc_keys() {
           "what policies and templates call it")
           .required(),
       fixed_word<OidcConnectorConfig>("type", "oidc", "an OpenID Connect provider").required(),
-      key("oidcWellKnownURL", &OidcConnectorConfig::well_known_url, url(),
+      key("oidcWellKnownURL", &OidcConnectorConfig::well_known_url, http::url(),
           "the provider's discovery document")
           .required(),
       key("oauthClientID", &OidcConnectorConfig::client_id, text("a client id", 500),
@@ -97,12 +95,13 @@ Keys<OidcConnectorConfig> oidc_keys() {
           "our secret at the provider, better a secret reference; without it a public client"),
       group<OidcConnectorConfig>(
           "oauthLoginRedirect", "where logins come back",
-          {key("urls", &OidcConnectorConfig::login_redirect_urls, list(url(), "a list of URLs"),
+          {key("urls", &OidcConnectorConfig::login_redirect_urls, list(http::url(), "a list of URLs"),
                "URLs of this gateway, as registered at the provider; the one of the "
                "request's host is used, else the first")}),
-      group<OidcConnectorConfig>("oauthLogoutRedirect", "where logouts come back",
-                                 {key("urls", &OidcConnectorConfig::logout_redirect_urls,
-                                      list(url(), "a list of URLs"), "URLs of this gateway, as registered")}),
+      group<OidcConnectorConfig>(
+          "oauthLogoutRedirect", "where logouts come back",
+          {key("urls", &OidcConnectorConfig::logout_redirect_urls, list(http::url(), "a list of URLs"),
+               "URLs of this gateway, as registered")}),
       key("scopes", &OidcConnectorConfig::scopes, scopes(), "what is asked of the provider"),
       key("disablePKCE", &OidcConnectorConfig::disable_pkce, flag(), "for providers that cannot do PKCE"),
       group<OidcConnectorConfig>("offlineAccess", "refresh tokens",
@@ -135,20 +134,20 @@ Codec<std::string> password_hash() {
 }
 
 // One text, or a list of them, which stays a list even with one item: rules tell the two apart.
-Codec<identity::Claim> claim_value() {
+Codec<Claim> claim_value() {
   auto one = text("a text", 1000);
   auto many = list(one, "a text or a list of texts", true);
   return {many.shape,
-          [one, many](Reader& reader, const Node& node, identity::Claim& out) {
+          [one, many](config::Reader& reader, const Node& node, Claim& out) {
             bool is_list = node.kind == Node::Kind::list;
-            if (is_list ? node.items.size() > gateway::kMaxClaimValues : node.kind != Node::Kind::scalar) {
+            if (is_list ? node.items.size() > kMaxClaimValues : node.kind != Node::Kind::scalar) {
               return reader.mismatch(node, many.shape.expected, is_list ? "more than 4096 of them" : "");
             }
             if (!is_list) return one.read(reader, node, out.values.emplace_back());
             out.list = true;
             many.read(reader, node, out.values);
           },
-          [one, many](const identity::Claim& value) {
+          [one, many](const Claim& value) {
             return value.list || value.values.empty() ? many.show(value.values) : one.show(value.values[0]);
           }};
 }
@@ -158,8 +157,7 @@ Keys<LocalConnectorConfig> local_keys() {
       key("username", &LocalUser::username, text("a user name", 200), "what the user types").required(),
       key("passwordHash", &LocalUser::password_hash, password_hash(), "made by `kith hash-password`")
           .required(),
-      key("claims", &LocalUser::claims,
-          map_of<identity::Claim, std::less<>>(claim_value(), "a map of claims"),
+      key("claims", &LocalUser::claims, map_of<Claim, std::less<>>(claim_value(), "a map of claims"),
           "further claims: email, name, groups ...; a text each, or a list of texts"),
   };
   return {
@@ -170,7 +168,7 @@ Keys<LocalConnectorConfig> local_keys() {
                                        "users in this file, for demonstrations and emergencies")
           .required(),
       key("enabled", &LocalConnectorConfig::enabled, flag(), "must be true, or nobody can log in here"),
-      key("loginPath", &LocalConnectorConfig::login_path, local_path(), "path of the login page"),
+      key("loginPath", &LocalConnectorConfig::login_path, http::local_path(), "path of the login page"),
       key("users", &LocalConnectorConfig::users, list(object<LocalUser>(std::move(user)), "a list of users"),
           "who may log in"),
   };
@@ -180,7 +178,7 @@ template <class T>
 Codec<ConnectorConfig> as_connector(Keys<T> keys) {
   auto inner = object<T>(std::move(keys));
   return {inner.shape,
-          [inner](Reader& reader, const Node& node, ConnectorConfig& out) {
+          [inner](config::Reader& reader, const Node& node, ConnectorConfig& out) {
             inner.read(reader, node, out.template emplace<T>());
           },
           [inner](const ConnectorConfig& value) { return inner.show(std::get<T>(value)); }};
@@ -196,4 +194,4 @@ Codec<std::vector<ConnectorConfig>> connectors_codec() {
       "a list of connectors");
 }
 
-}  // namespace kith::app
+}  // namespace kith::identity

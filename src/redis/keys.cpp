@@ -1,18 +1,16 @@
 // `caches:`.
 
-#include "app/keys.h"
+#include "cluster/keys.h"
 #include "base/net.h"
 #include "base/text.h"
+#include "redis/keys.h"
 
-namespace kith::app {
+namespace kith::redis {
+
+using namespace config;
 
 namespace {
 
-using redis::CacheConfig;
-using redis::EndpointConfig;
-using redis::RedisAddress;
-using redis::RedisConfig;
-using redis::RedisEncryption;
 using Type = CacheConfig::Type;
 
 Keys<EndpointConfig> endpoint_keys() {
@@ -35,7 +33,7 @@ Key<CacheConfig> endpoint_key() {
   auto base =
       group<CacheConfig>("endpoint", "serve the cache over the Redis protocol on this node, to applications",
                          of(&CacheConfig::endpoint, endpoint_keys()));
-  base.read = [read = base.read](Reader& reader, const Node& node, CacheConfig& out) {
+  base.read = [read = base.read](config::Reader& reader, const Node& node, CacheConfig& out) {
     out.has_endpoint = true;
     read(reader, node, out);
   };
@@ -50,7 +48,7 @@ Codec<CacheConfig> cluster_cache() {
   Keys<CacheConfig> in_cluster = {
       key("name", &CacheConfig::cluster, name("the name of a cluster"), "a defined cluster's name")
           .required(),
-      key("ack", &CacheConfig::ack, ack_level(),
+      key("ack", &CacheConfig::ack, cluster::ack_level(),
           "what has to hold a write before it is answered; see session.store.cluster.ack"),
       key("maxMemoryMiB", &CacheConfig::max_memory_mib, number<size_t>(1, 1 << 20),
           "memory on each node; the caches of one cluster share the sum of theirs. Beyond, what was not read "
@@ -136,4 +134,4 @@ Codec<std::vector<CacheConfig>> caches_codec() {
   return list(std::move(kinds), "a list of caches");
 }
 
-}  // namespace kith::app
+}  // namespace kith::redis

@@ -58,12 +58,12 @@ class Commands {
   int run(const Options& options) {
     Loaded loaded = load(options);
     if (!loaded.ok()) {
-      for (const Problem& problem : loaded.problems) shell_.err << to_line(problem) << '\n';
+      for (const config::Problem& problem : loaded.problems) shell_.err << config::to_line(problem) << '\n';
       return kFailed;
     }
     auto sink = platform::make_log_sink(loaded.config.logger);
     Log log(sink, "config");
-    for (const Problem& problem : loaded.problems) {
+    for (const config::Problem& problem : loaded.problems) {
       log.warn(problem.path.empty() ? problem.message : problem.path + ": " + problem.message,
                {{"file", problem.file}, {"line", problem.place.line}, {"column", problem.place.column}});
     }
@@ -81,14 +81,14 @@ class Commands {
   int validate(const Options& options) {
     Loaded loaded = load(options);
     if (options.format == "json") {
-      json::object out{{"valid", loaded.ok()}, {"problems", to_json(loaded.problems)}};
+      json::object out{{"valid", loaded.ok()}, {"problems", config::to_json(loaded.problems)}};
       shell_.out << json::serialize(out) << '\n';
       return loaded.ok() ? kDone : kFailed;
     }
     size_t errors = 0;
-    for (const Problem& problem : loaded.problems) {
-      shell_.out << to_line(problem) << '\n';
-      if (problem.severity == Severity::error) ++errors;
+    for (const config::Problem& problem : loaded.problems) {
+      shell_.out << config::to_line(problem) << '\n';
+      if (problem.severity == config::Severity::error) ++errors;
     }
     if (errors == 0) {
       shell_.out << "configuration is valid\n";
@@ -100,19 +100,19 @@ class Commands {
 
   int show(const Options& options) {
     Loaded loaded = load(options);
-    for (const Problem& problem : loaded.problems) shell_.err << to_line(problem) << '\n';
+    for (const config::Problem& problem : loaded.problems) shell_.err << config::to_line(problem) << '\n';
     if (!loaded.ok()) return kFailed;
     json::value shown = show_config(loaded.config);
-    shell_.out << (options.show_format == "json" ? json::serialize(shown) + "\n" : to_yaml(shown));
+    shell_.out << (options.show_format == "json" ? json::serialize(shown) + "\n" : config::to_yaml(shown));
     return kDone;
   }
 
   int schema(const Options& options) {
-    Shape shape = config_codec().shape;
+    config::Shape shape = config_codec().shape;
     if (options.schema_format == "markdown") {
-      shell_.out << reference_table(shape);
+      shell_.out << config::reference_table(shape);
     } else {
-      shell_.out << json::serialize(json_schema(shape)) << '\n';
+      shell_.out << json::serialize(config::json_schema(shape)) << '\n';
     }
     return kDone;
   }

@@ -27,7 +27,7 @@ struct Shell {
   std::function<std::string()> read_password;  // a line of it; from a terminal without echo
   runtime::Files& files;
   runtime::Entropy& entropy;
-  Surroundings around;
+  config::Surroundings around;
   AskNode ask_node;
   ListenToNode listen_to_node;
 };

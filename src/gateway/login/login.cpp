@@ -3,32 +3,12 @@
 #include "base/html.h"
 #include "base/text.h"
 #include "gateway/login/return_target.h"
+#include "http/read_body.h"
 #include "runtime/within.h"
 
 namespace kith::gateway {
 
 namespace {
-
-// The body of a form post, as far as it is one and not too large.
-runtime::Task<Result<std::string>> read_form(http::Exchange& exchange, size_t max) {
-  const http::RequestHead& head = exchange.request();
-  std::string_view type = head.headers.get("Content-Type");
-  if (!iequals(trim(type.substr(0, type.find(';'))), "application/x-www-form-urlencoded")) {
-    co_return Error(Code::invalid, "not a form", Side::client);
-  }
-  Error too_large(Code::limit, "form too large", Side::client);
-  if (head.content_length.value_or(0) > max) co_return too_large;
-  std::string text;
-  std::array<uint8_t, 4096> buffer;
-  while (head.has_body()) {
-    auto got = co_await exchange.body().read(buffer);
-    if (!got) co_return std::move(got).error();
-    if (*got == 0) break;
-    if (text.size() + *got > max) co_return too_large;
-    text += as_text(ByteView(buffer).first(*got));
-  }
-  co_return text;
-}
 
 int status_of(const Error& error) {
   switch (error.code()) {
@@ -97,7 +77,7 @@ runtime::Task<Result<identity::Callback>> LoginFlow::read_callback(RequestContex
   const http::RequestHead& request = context.request();
   std::string text = request.target.query;
   if (request.method == "POST") {
-    KITH_CO_TRY(text, co_await read_form(context.exchange, kMaxFormBytes));
+    KITH_CO_TRY(text, co_await http::read_form(context.exchange, kMaxFormBytes));
   } else if (request.method != "GET") {
     co_return Error(Code::invalid, "method not served here", Side::client);
   }

@@ -15,7 +15,7 @@ using store::kMaxSessionBody;
 inline constexpr size_t kMaxIdentities = 8;
 static_assert(2 * kMaxIdentities <= store::kMaxScopes);
 inline constexpr size_t kMaxClaims = 512;        // per identity
-inline constexpr size_t kMaxClaimValues = 4096;  // per claim (groups)
+using identity::kMaxClaimValues;
 
 using Identities = std::vector<identity::Identity>;
 

@@ -26,8 +26,9 @@ class HealthChecks {
   runtime::Task<void> close() { return scope_.close(); }
 
  private:
-  runtime::Task<void> watch(const App& app, size_t index);
-  runtime::Task<Result<void>> check(const App& app, const Server& server);
+  void start(UpstreamPool& pool);
+  runtime::Task<void> watch(UpstreamPool& pool, size_t index);
+  runtime::Task<Result<void>> check(const UpstreamPool& pool, const Server& server);
 
   runtime::Loop& loop_;
   http::Client& client_;

@@ -31,10 +31,11 @@ Server::Server(const http::Url& at)
   while (prefix.ends_with('/')) prefix.pop_back();
 }
 
-Servers::Servers(const AppConfig& app, const Place& here, const Servers* former)
-    : method_(app.load_balancing), max_requests_(app.max_requests == 0 ? SIZE_MAX : app.max_requests) {
-  KITH_CHECK(!app.upstream.empty() && app.upstream.size() <= kMax);
-  for (const ServerConfig& one : app.upstream) {
+Servers::Servers(const UpstreamConfig& config, const Place& here, const Servers* former)
+    : method_(config.load_balancing),
+      max_requests_(config.max_requests == 0 ? SIZE_MAX : config.max_requests) {
+  KITH_CHECK(!config.servers.empty() && config.servers.size() <= kMax);
+  for (const ServerConfig& one : config.servers) {
     KITH_CHECK(one.weight > 0);
     servers_.emplace_back(one.url);
     traits_.push_back({.seed = key_of(one.url.text()),

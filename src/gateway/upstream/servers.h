@@ -45,7 +45,7 @@ class Servers {
   // Those of the app: at least one, at most kMax. former: the same application's before the configuration
   // changed; what is known of a server that stays is then known here, and what one of the two finds out holds
   // for both.
-  explicit Servers(const AppConfig& app, const Place& here = {}, const Servers* former = nullptr);
+  explicit Servers(const UpstreamConfig& config, const Place& here = {}, const Servers* former = nullptr);
 
   size_t size() const { return servers_.size(); }
   const Server& operator[](size_t index) const { return servers_[index]; }
@@ -128,6 +128,18 @@ class Servers {
   bool spread_ = false;    // they differ in distance
   std::vector<std::shared_ptr<State>> states_;
   std::atomic<uint32_t> turn_{0};
+};
+
+// The servers of one app with their configuration: what a mode sends requests to.
+struct UpstreamPool {
+  UpstreamPool(std::string app, UpstreamConfig upstream, const Place& here, const UpstreamPool* former)
+      : name(std::move(app)),
+        config(std::move(upstream)),
+        servers(config, here, former != nullptr ? &former->servers : nullptr) {}
+
+  const std::string name;  // of the app, for the log
+  const UpstreamConfig config;
+  Servers servers;
 };
 
 }  // namespace kith::gateway

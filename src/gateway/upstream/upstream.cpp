@@ -56,6 +56,7 @@ bool is_grpc(const http::RequestHead& request) {
 Result<http::ClientRequest> Upstream::make_request(RequestContext& context, const Server& server) const {
   const http::RequestHead& from = context.request();
   const AppConfig& app = context.app->config;
+  const UpstreamConfig& upstream = context.pool->config;
   http::ClientRequest request;
   request.url.scheme = server.url.scheme;
   request.url.host = server.url.host;
@@ -63,12 +64,12 @@ Result<http::ClientRequest> Upstream::make_request(RequestContext& context, cons
   request.url.target = from.target;
   if (!server.prefix.empty() || !app.strip_prefix.empty())
     request.url.target.path = mount_of(context).inner_path(from.target.path);
-  request.host_header = app.preserve_host ? from.host : server.host;
-  if (!app.tls.empty()) {
-    auto profile = tls_ ? tls_->find(app.tls) : TlsContexts::const_iterator();
+  request.host_header = upstream.preserve_host ? from.host : server.host;
+  if (!upstream.tls.empty()) {
+    auto profile = tls_ ? tls_->find(upstream.tls) : TlsContexts::const_iterator();
     // Never in its place the system's authorities: the profile may have been there to trust fewer.
     if (!tls_ || profile == tls_->end())
-      return Error(Code::internal, "no TLS profile " + app.tls, Side::config);
+      return Error(Code::internal, "no TLS profile " + upstream.tls, Side::config);
     request.tls = profile->second->get();
   }
   request.head.method = from.method;
@@ -85,19 +86,20 @@ Result<http::ClientRequest> Upstream::make_request(RequestContext& context, cons
   inject_headers(request.head.headers, app.headers, context.claims());
   if (from.has_body()) request.body = &context.body;
   request.stop = context.client_gone.get_token();
-  request.http2 = app.http2;
-  if (app.timeout != Duration::zero()) {
-    request.head_timeout = app.timeout;
-  } else if (app.http2 && is_grpc(from)) {
+  request.http2 = upstream.http2;
+  if (upstream.timeout != Duration::zero()) {
+    request.head_timeout = upstream.timeout;
+  } else if (upstream.http2 && is_grpc(from)) {
     request.head_timeout = kSilence;
   }
   request.body_timeout = kSilence;
-  request.keep_alive = app.keep_alive;
-  if (app.http2) request.head.takes_trailers = from.headers.has_token("TE", "trailers");
+  request.keep_alive = upstream.keep_alive;
+  if (upstream.http2) request.head.takes_trailers = from.headers.has_token("TE", "trailers");
   return request;
 }
 
-runtime::Task<void> Upstream::run(RequestContext& context) {
+runtime::Task<void> Upstream::run(RequestContext& context, UpstreamPool& pool) {
+  context.pool = &pool;
   context.client_gone = std::stop_source();
   context.exchange.when_gone([&context] {
     std::stop_source gone = context.client_gone;  // the request may end within the call
@@ -105,7 +107,7 @@ runtime::Task<void> Upstream::run(RequestContext& context) {
   });
   // A connection of HTTP/1.1 takes no answer while its client sends.
   const bool both_ways = context.request().http2 || !context.forwarded_by().empty();
-  return both_ways && context.app->config.http2 ? run_both_ways(context) : serve(context, nullptr);
+  return both_ways && context.pool->config.http2 ? run_both_ways(context) : serve(context, nullptr);
 }
 
 runtime::Task<void> Upstream::run_both_ways(RequestContext& context) {
@@ -156,7 +158,7 @@ runtime::Task<void> Upstream::serve(RequestContext& context, runtime::Scope* upl
 
 runtime::Task<Result<Upstream::Response>> Upstream::ask(RequestContext& context, runtime::Scope* uploads,
                                                         std::optional<Servers::Use>& use) {
-  Servers& servers = *context.app->servers;
+  Servers& servers = context.pool->servers;
   uint64_t key = 0;
   if (servers.needs_key()) {
     const Identities& who = context.session.identities();
@@ -208,7 +210,7 @@ void Upstream::note_failure(const RequestContext& context, Servers::Use& use, co
 }
 
 void Upstream::let_rest(const RequestContext& context, Servers::Use& use, Servers::Failure failure) {
-  if (context.app->servers->size() == 1) return;
+  if (context.pool->servers.size() == 1) return;
   const Duration rest = use.failed(failure, ports_.loop.now());
   if (rest > Duration::zero())
     log_.warn("upstream rests", {{"app", context.app->config.name},
@@ -257,7 +259,7 @@ runtime::Task<void> Upstream::relay(RequestContext& context, http::ClientRespons
   http::ResponseHead head;
   head.status = response.head().status;
   head.headers = client_headers(response.head().headers, context.routes.cookies, mount_of(context),
-                                context.app->config.http2);
+                                context.pool->config.http2);
   head.content_length = response.head().content_length;
   const bool endless = is_event_source(context.request(), response.head());
   if (endless && streams_end_.stop_requested() && !is_all_here(response)) {

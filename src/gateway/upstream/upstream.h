@@ -34,8 +34,8 @@ class Upstream {
         streams_end_(std::move(streams_end)),
         log_(std::move(log)) {}
 
-  // Answers the request from context.app's upstream.
-  runtime::Task<void> run(RequestContext& context);
+  // Answers the request from one of the pool's servers.
+  runtime::Task<void> run(RequestContext& context, UpstreamPool& pool);
 
  private:
   // Both sides of a stream of HTTP/2 may go on at the same time. uploads: for what the client still sends.

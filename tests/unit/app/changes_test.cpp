@@ -48,7 +48,7 @@ TEST_F(Compare, WhatRequestsReadChangesAtOnce) {
   EXPECT_EQ(changes.changed, (Keys{"http.accessLog.disabled", "http.limits.headers", "logger.level",
                                    "apps[0].upstream[0]", "version"}));
   EXPECT_EQ(changes.waiting, Keys());
-  EXPECT_EQ(changes.next.gateway.apps[0].upstream[0].url.host, "10.0.0.2");
+  EXPECT_EQ(first_upstream(changes.next).servers[0].url.host, "10.0.0.2");
   EXPECT_EQ(changes.next.gateway.http.server.max_headers, 50u);
   EXPECT_EQ(changes.next.logger.level, Level::debug);
 }

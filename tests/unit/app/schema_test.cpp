@@ -13,6 +13,8 @@
 namespace kith::app {
 namespace {
 
+using namespace config;
+
 const json::object& at(const json::object& schema, const char* name) {
   return schema.at("properties").as_object().at(name).as_object();
 }

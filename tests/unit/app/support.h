@@ -5,8 +5,11 @@
 #include <string>
 
 #include "app/config.h"
+#include "modes/proxy/config.h"
 
 namespace kith::app {
+
+using namespace config;
 
 class FakeFiles final : public runtime::Files {
  public:
@@ -68,5 +71,9 @@ inline std::string lines(const Problems& problems) {
 
 // A file of tests/config, as text.
 std::string fixture(const std::string& name);
+
+inline const gateway::UpstreamConfig& first_upstream(const Config& config) {
+  return gateway::find_mode<modes::proxy::ProxyConfig>(config.gateway.apps.at(0))->upstream;
+}
 
 }  // namespace kith::app

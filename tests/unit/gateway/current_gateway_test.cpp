@@ -26,7 +26,7 @@ struct SlowClient final : http::Client {
 std::unique_ptr<Gateway> make_gateway(World& world, http::Client& client, const std::string& upstream,
                                       std::weak_ptr<const Routes>& routes, UnderWay* under_way = nullptr) {
   GatewayConfig config = test_config();
-  for (AppConfig& app : config.apps) app.upstream = {{.url = *http::parse_url(upstream)}};
+  for (AppConfig& app : config.apps) upstream_of(app).servers = {{.url = *http::parse_url(upstream)}};
   auto made = *make_routes(std::move(config));
   routes = made;
   return std::make_unique<Gateway>(Services{.ports = world.ports,

@@ -36,7 +36,7 @@ GatewayConfig test_config() {
   AppConfig app;
   app.name = "main";
   app.route_patterns = {"/"};
-  app.upstream = {{.url = *http::parse_url("http://10.0.0.9:8000/base")}};
+  upstream_of(app).servers = {{.url = *http::parse_url("http://10.0.0.9:8000/base")}};
   app.headers = {{.name = "X-User", .value = claim("corp.email")},
                  {.name = "X-Groups", .value = claim("corp.groups")}};
   PolicyConfig open;

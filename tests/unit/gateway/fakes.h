@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "gateway/gateway.h"
+#include "modes/proxy/config.h"
 #include "runtime/sync.h"
 
 namespace kith::gateway::testing {
@@ -431,6 +432,11 @@ class KeptLog final : public LogSink {
 Template claim(std::string name);
 Template literal(std::string text);
 identity::Identity person(std::string connector, std::string subject);
+
+inline UpstreamConfig& upstream_of(AppConfig& app) {
+  return edit_mode<modes::proxy::ProxyConfig>(app).upstream;
+}
+inline Servers& servers_of(const App& app) { return app.mode->pools().front()->servers; }
 
 // One app at / of app.test: /public is open, everything else needs the connector "corp".
 GatewayConfig test_config();

@@ -136,7 +136,7 @@ TEST(Requests, WithABodyAreStreamedOn) {
 
 TEST(Requests, KeepTheHostWhenConfigured) {
   GatewayConfig config = test_config();
-  config.apps[0].preserve_host = true;
+  upstream_of(config.apps[0]).preserve_host = true;
   World world(config);
   world.get("/public");
   EXPECT_EQ(world.client.last().host_header, "app.test");
@@ -145,7 +145,7 @@ TEST(Requests, KeepTheHostWhenConfigured) {
 TEST(Requests, LeaveThePrefixBehindAndRedirectsBringItBack) {
   GatewayConfig config = test_config();
   config.apps[0].strip_prefix = "/public/";
-  config.apps[0].timeout = 90s;
+  upstream_of(config.apps[0]).timeout = 90s;
   World world(config);
   world.client.answer.status = 302;
   world.client.answer.headers.add("Location", "http://10.0.0.9:8000/base/login?next=/");
@@ -415,7 +415,7 @@ TEST(Streams, OfOthersGoOn) {
 
 TEST(Upstreams, WithAnUnknownTlsProfileAreNotAsked) {
   GatewayConfig config = test_config();
-  config.apps[0].tls = "nowhere";
+  upstream_of(config.apps[0]).tls = "nowhere";
   World world(config);
   EXPECT_EQ(world.get("/public").answer.status, 502);
   EXPECT_TRUE(world.client.sent.empty());

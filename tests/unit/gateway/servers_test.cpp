@@ -23,13 +23,13 @@ std::vector<ServerConfig> urls(size_t count) {
   return out;
 }
 
-AppConfig app(std::vector<ServerConfig> servers, LoadBalancing method = LoadBalancing::round_robin) {
-  AppConfig config;
-  config.upstream = std::move(servers);
+UpstreamConfig app(std::vector<ServerConfig> servers, LoadBalancing method = LoadBalancing::round_robin) {
+  UpstreamConfig config;
+  config.servers = std::move(servers);
   config.load_balancing = method;
   return config;
 }
-AppConfig weighted(std::initializer_list<uint32_t> weights, LoadBalancing method) {
+UpstreamConfig weighted(std::initializer_list<uint32_t> weights, LoadBalancing method) {
   std::vector<ServerConfig> servers = urls(weights.size());
   for (size_t i = 0; i < servers.size(); ++i) servers[i].weight = weights.begin()[i];
   return app(std::move(servers), method);
@@ -195,7 +195,7 @@ TEST(Servers, OfTheOwnZoneComeFirstThenOfTheRegionWhileTheyAreWell) {
   places[2].region = places[3].region = "eu";
   places[2].zone = "eu-2";
   places[3].zone = "eu-1";
-  const AppConfig config = app(places);
+  const UpstreamConfig config = app(places);
   Servers servers(config, {.region = "", .zone = "eu-1"});
   EXPECT_EQ(spread(servers, 30), (std::map<size_t, int>{{0, 10}, {1, 10}, {3, 10}}));
   Servers regional(config, {.region = "eu", .zone = "eu-3"});
@@ -211,9 +211,9 @@ TEST(Servers, OfTheOwnZoneComeFirstThenOfTheRegionWhileTheyAreWell) {
 }
 
 TEST(Servers, GetNoMoreRequestsAtATimeThanTheyMay) {
-  AppConfig config = app(urls(3));
+  UpstreamConfig config = app(urls(3));
   config.max_requests = 2;
-  config.upstream[2].zone = "eu-2";
+  config.servers[2].zone = "eu-2";
   Servers servers(config, {.region = "", .zone = "eu-2"});
   std::deque<Servers::Use> uses;
   std::vector<size_t> chosen;
@@ -229,7 +229,7 @@ TEST(Servers, GetNoMoreRequestsAtATimeThanTheyMay) {
   EXPECT_EQ(servers.choose(0, kNow, 0), std::nullopt) << "one that rests is no help";
   uses.pop_front();
   EXPECT_EQ(servers.choose(0, kNow, 0), 2u);
-  config.upstream.resize(1);
+  config.servers.resize(1);
   Servers one(config);
   Servers::Use a(one, 0, kNow);
   EXPECT_EQ(one.choose(0, kNow, 0), 0u);
@@ -240,7 +240,7 @@ TEST(Servers, GetNoMoreRequestsAtATimeThanTheyMay) {
 TEST(Servers, ThatStayAreKnownAfterANewConfiguration) {
   Servers former(app(urls(2)));
   fail(former, 1, kNow);
-  AppConfig config = app(urls(3));
+  UpstreamConfig config = app(urls(3));
   config.load_balancing = LoadBalancing::least_requests;
   Servers next(config, {}, &former);
   EXPECT_TRUE(next.is_well(0, kNow));
@@ -258,7 +258,7 @@ TEST(Servers, ThatStayAreKnownAfterANewConfiguration) {
 struct Several : ::testing::Test {
   static GatewayConfig config() {
     GatewayConfig config = test_config();
-    config.apps[0].upstream = urls(3);
+    upstream_of(config.apps[0]).servers = urls(3);
     return config;
   }
   FakeExchange ask(const std::string& method = "GET", const std::string& body = "") {
@@ -300,7 +300,7 @@ TEST_F(Several, ARequestThatMayHaveBeenActedOnIsNotMadeAgain) {
 }
 
 TEST_F(Several, WhoeverSaysForASecondThatItIsAwayRests) {
-  Servers& servers = *world.routes->apps[0].servers;
+  Servers& servers = servers_of(world.routes->apps[0]);
   const auto well = [&] {
     return servers.is_well(0, world.loop.now()) + servers.is_well(2, world.loop.now());
   };
@@ -329,9 +329,9 @@ TEST_F(Several, WhoHasWaitedInVainIsNotAskedToWaitAgain) {
 
 TEST_F(Several, WhatIsMoreThanTheyMayHaveIsAnsweredAtOnce) {
   GatewayConfig config = Several::config();
-  config.apps[0].max_requests = 1;
+  upstream_of(config.apps[0]).max_requests = 1;
   World busy(config);
-  Servers& servers = *busy.routes->apps[0].servers;
+  Servers& servers = servers_of(busy.routes->apps[0]);
   Servers::Use a(servers, 0, kNow), b(servers, 1, kNow);
   EXPECT_EQ(busy.get("/public").answer.status, 200);
   EXPECT_EQ(busy.get("/public").answer.status, 200) << "the one before has ended";
@@ -345,7 +345,7 @@ TEST_F(Several, WhatIsMoreThanTheyMayHaveIsAnsweredAtOnce) {
 
 TEST_F(Several, UsersStayAtOneServerWhenThatIsWanted) {
   GatewayConfig config = Several::config();
-  config.apps[0].load_balancing = LoadBalancing::hash;
+  upstream_of(config.apps[0]).load_balancing = LoadBalancing::hash;
   World sticky(config);
   sticky.log_in();
   sticky.client.sent.clear();
@@ -358,9 +358,9 @@ TEST_F(Several, UsersStayAtOneServerWhenThatIsWanted) {
 
 TEST_F(Several, HealthChecksFindOutBeforeARequestDoes) {
   GatewayConfig config = Several::config();
-  config.apps[0].health_check = {.enabled = true, .path = "/well", .interval = 10s};
+  upstream_of(config.apps[0]).health_check = {.enabled = true, .path = "/well", .interval = 10s};
   auto routes = *make_routes(config);
-  const Servers& servers = *routes->apps[0].servers;
+  const Servers& servers = servers_of(routes->apps[0]);
   HealthChecks checks(world.loop, world.client, routes, nullptr, Log());
   fail("10.0.0.2", Code::refused);
   checks.start();
@@ -381,12 +381,12 @@ TEST_F(Several, HealthChecksFindOutBeforeARequestDoes) {
   EXPECT_EQ(end.running(), 0u);
 
   // Nobody looks any more, so nobody is sick.
-  config.apps[0].health_check.enabled = false;
+  upstream_of(config.apps[0]).health_check.enabled = false;
   auto next = *make_routes(config, {}, routes.get());
-  EXPECT_FALSE(next->apps[0].servers->is_well(0, world.loop.now()));
+  EXPECT_FALSE(servers_of(next->apps[0]).is_well(0, world.loop.now()));
   HealthChecks none(world.loop, world.client, next, nullptr, Log());
   none.start();
-  EXPECT_TRUE(next->apps[0].servers->is_well(0, world.loop.now()));
+  EXPECT_TRUE(servers_of(next->apps[0]).is_well(0, world.loop.now()));
   runtime::Scope end_of_none;
   end_of_none.spawn(none.close());
 }

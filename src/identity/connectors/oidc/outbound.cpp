@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "http/read_body.h"
+
 namespace kith::identity::oidc {
 namespace {
 
@@ -35,19 +37,6 @@ http::ClientRequest make_request(const Call& call, Duration timeout) {
   return request;
 }
 
-runtime::Task<Result<std::string>> read_all(http::ClientResponse& response, size_t max_bytes) {
-  std::string text;
-  Bytes buffer(16 << 10);
-  for (;;) {
-    Result<size_t> size = co_await response.body().read(buffer);
-    if (!size) co_return std::move(size).error();
-    if (*size == 0) co_return text;
-    if (*size > max_bytes - text.size())
-      co_return Error(Code::limit, "the answer is too large", Side::upstream);
-    text.append(as_text(ByteView(buffer).first(*size)));
-  }
-}
-
 }  // namespace
 
 runtime::Task<Result<Answer>> exchange(runtime::Loop& loop, http::Client& client, Call call,
@@ -65,7 +54,7 @@ runtime::Task<Result<Answer>> exchange(runtime::Loop& loop, http::Client& client
     late = true;
     response->abort();
   });
-  Result<std::string> body = co_await read_all(*response, call.max_bytes);
+  Result<std::string> body = co_await http::read_body((*response).body(), call.max_bytes, Side::upstream);
   timer.reset();
   if (!body) {
     response->abort();

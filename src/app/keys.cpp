@@ -1,0 +1,137 @@
+#include "app/keys.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "cluster/keys.h"
+#include "http/keys.h"
+#include "identity/keys.h"
+#include "platform/keys.h"
+#include "redis/keys.h"
+
+namespace kith::app {
+
+using namespace config;
+
+namespace {
+
+constexpr const char* kClustersFeature = "experimental.clusters";
+
+// On: true or "enabled", in any case, as a YAML boolean or a text. Everything else is off.
+Key<Config> features_key() {
+  Shape shape{Shape::Kind::map, "a map of feature flags", {}, 0, 0, {}, {any_scalar().shape}};
+  return {Property{"features",
+                   "flags by name; on with true or enabled. Known: " + std::string(kClustersFeature), shape},
+          [shape](config::Reader& reader, const Node& node, Config& out) {
+            read_map(reader, node, shape, [&](const std::string& feature, const Node& value) {
+              auto text = reader.scalar(value, "true or false");
+              if (!text) return;
+              bool on = iequals(text->text, "true") || iequals(text->text, "enabled");
+              out.features[feature] = on;
+              std::string path = "features." + feature;
+              if (feature != kClustersFeature) {
+                bool near = nearest(feature, {kClustersFeature}).has_value();
+                reader.warn_at(path,
+                               "unknown feature, ignored" +
+                                   (near ? ", did you mean \"" + std::string(kClustersFeature) + "\"?" : ""));
+              } else if (!on && !iequals(text->text, "false") && !iequals(text->text, "disabled") &&
+                         !text->text.empty()) {
+                reader.warn_at(path, "only true and enabled switch a feature on: it is off");
+              }
+            });
+            auto clusters = out.features.find(kClustersFeature);
+            out.clusters_enabled = clusters != out.features.end() && clusters->second;
+          },
+          [](const Config& value) -> std::optional<json::value> {
+            json::object shown;
+            for (const auto& [feature, on] : value.features) shown[feature] = on;
+            return json::value(std::move(shown));
+          }};
+}
+
+// Without the feature what is about clusters is not even looked at.
+Key<Config> clusters_key() {
+  auto base = key("clusters", &Config::clusters, cluster::clusters_codec(),
+                  "meshes this node belongs to; ignored without features: {experimental.clusters: true}")
+                  .needs_restart(&Config::clusters);
+  base.hold = [](const Config& running, Config& next) {
+    cluster::hold_clusters(running.clusters, next.clusters);
+  };
+  base.read = [read = base.read](config::Reader& reader, const Node& node, Config& out) {
+    if (out.clusters_enabled) read(reader, node, out);
+  };
+  return base;
+}
+
+Keys<Config> top_keys() {
+  using gateway::GatewayConfig;
+  const std::vector<gateway::ModeType> modes = mode_types();
+  auto in_gateway = [](Keys<GatewayConfig> keys) { return of(&Config::gateway, std::move(keys)); };
+  auto section = [&](std::string name, std::string doc, Keys<GatewayConfig> keys) {
+    return in_gateway({group<GatewayConfig>(std::move(name), std::move(doc), std::move(keys))});
+  };
+  Keys<Config> keys = {
+      key("version", &Config::version, any_scalar(),
+          "of this configuration; any text, shown in the heartbeat as config_version"),
+      features_key().needs_restart(&Config::features,
+                                   &Config::clusters_enabled),  // before the others: it decides what is read
+      group<Config>("node", "who this node is, to people", of(&Config::node, node_keys()))
+          .needs_restart(&Config::node),
+      group<Config>("control", "how `kith members` and its like reach the running node",
+                    of(&Config::control, control_keys()))
+          .needs_restart(&Config::control),
+  };
+  keys = std::move(keys) + section("http", "the HTTP server", of(&GatewayConfig::http, http::http_keys()));
+  keys = std::move(keys) +
+         in_gateway({key("tls", &GatewayConfig::tls, http::tls_codec(), "TLS profiles by name")});
+  keys = std::move(keys) +
+         section("health", "status and heartbeat", of(&GatewayConfig::health, gateway::health_keys()));
+  keys = std::move(keys) + Keys<Config>{group<Config>("logger", "the log, on standard output",
+                                                      of(&Config::logger, platform::logger_keys()))};
+  keys = std::move(keys) +
+         section("session", "sessions of users", of(&GatewayConfig::session, gateway::session_keys()));
+  keys = std::move(keys) + section("singleLogout", "logging out everywhere",
+                                   of(&GatewayConfig::single_logout, gateway::single_logout_keys()));
+  keys = std::move(keys) +
+         Keys<Config>{
+             clusters_key(),
+             key("caches", &Config::caches, redis::caches_codec(),
+                 "caches that nodes share; those of the type cluster are ignored without the feature "
+                 "experimental.clusters")
+                 .needs_restart(&Config::caches),
+         };
+  keys = std::move(keys) + in_gateway({key("connectors", &GatewayConfig::connectors,
+                                           identity::connectors_codec(), "who proves who users are"),
+                                       key("apps", &GatewayConfig::apps, gateway::apps_codec(modes),
+                                           "what is behind this gateway")});
+  for (const gateway::ModeType& mode : modes) keys = std::move(keys) + in_gateway(mode.blocks);
+  Keys<Config> missing = {
+      unsupported<Config>("telemetry", "export of metrics and traces"),
+      unsupported<Config>("apis", "endpoints of service extensions"),
+      unsupported<Config>("oidcProvider", "the OpenID provider"),
+      unsupported<Config>("samlProvider", "the SAML provider"),
+      unsupported<Config>("ldapProvider", "the LDAP provider"),
+      unsupported<Config>("mcpProvider", "the AI gateway"),
+      unsupported<Config>("serviceExtensions", "service extensions"),
+      unsupported<Config>("orchestratorGroups", "the old spelling of clusters"),
+      unsupported<Config>("appgateways", "the old form of apps with the type proxy"),
+      unsupported<Config>("authProviders", "the old form of connectors"),
+      unsupported<Config>("attrproviders", "attribute providers"),
+      unsupported<Config>("include", "including other files"),
+  };
+  std::erase_if(missing, [&keys](const Key<Config>& one) {
+    auto same_name = [&one](const Key<Config>& other) { return other.property.name == one.property.name; };
+    return std::any_of(keys.begin(), keys.end(), same_name);
+  });
+  return std::move(keys) + std::move(missing);
+}
+
+}  // namespace
+
+Codec<Config> config_codec() {
+  return object<Config>(top_keys(), "a map with the keys of the configuration");
+}
+
+void hold_config(const Config& running, Config& next) { hold_keys(top_keys(), running, next); }
+
+}  // namespace kith::app

@@ -1,0 +1,24 @@
+// The table of the top-level keys, made of the tables that the rooms and the modes export.
+#pragma once
+
+#include <vector>
+
+#include "app/config.h"
+#include "gateway/keys.h"
+
+namespace kith::app {
+
+// The modes of this program. The build generates it from the list in CMakeLists.txt.
+std::vector<gateway::ModeType> mode_types();
+
+config::Codec<Config> config_codec();
+// Puts into `next` the running values of all keys that need a restart.
+void hold_config(const Config& running, Config& next);
+
+config::Keys<NodeConfig> node_keys();
+config::Keys<ControlConfig> control_keys();
+
+// What a table cannot say: references between keys. Reports through the reader's places.
+void check_config(const Config& config, config::Reader& reader);
+
+}  // namespace kith::app

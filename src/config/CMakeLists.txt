@@ -1,0 +1,1 @@
+kith_room(config ROOMS base crypto runtime PRIVATE_LIBS yaml-cpp)

@@ -1,0 +1,141 @@
+// Checks between the keys of `apps[].policies`, and of templates.
+
+#include <algorithm>
+#include <map>
+
+#include "cluster/keys.h"
+#include "config/checks.h"
+#include "gateway/keys.h"
+#include "identity/connectors.h"
+#include "identity/keys.h"
+
+namespace kith::gateway {
+
+using namespace config;
+
+namespace {
+
+class PolicyChecker {
+ public:
+  explicit PolicyChecker(const Checks& checks)
+      : checks_(checks), gateway_(checks.gateway), reader_(checks.reader) {}
+
+  void check_policies(const std::string& path, const AppConfig& app) {
+    if (app.policies.empty() && app.mode->needs_policies() && !reader_.failed(path + ".policies")) {
+      reader_.warn_at(path, "there are no policies, so every request is denied");
+    }
+    std::map<std::string, size_t> locations;
+    for (size_t p = 0; p < app.policies.size(); ++p) {
+      std::string policy = item(path + ".policies", p);
+      if (is_good(reader_, policy + ".location")) {
+        std::string location = app.policies[p].location;
+        if (auto prefix = clean_prefix(location))
+          location = app.case_sensitive_paths ? *prefix : lower(*prefix);
+        auto [first, fresh] = locations.emplace(location, p);
+        if (!fresh) {
+          reader_.error_at(policy + ".location",
+                           "the location is taken by " + item(path + ".policies", first->second));
+        }
+      }
+      warn_open_end(policy + ".location", app.policies[p].location);
+      check_policy(policy, app.policies[p]);
+    }
+  }
+
+  // Elsewhere "~ ^/admin" would be for what is below /admin too.
+  void warn_open_end(const std::string& path, const std::string& location) {
+    bool prefix = location.starts_with("~ ^") || location.starts_with("~ (?i)^");
+    if (!prefix || location.ends_with("$") || location.ends_with(".*")) return;
+    reader_.warn_at(path, "the expression is over the whole path; for longer paths too it has to end in .*");
+  }
+
+  void check_template(const std::string& path, const Template& value) {
+    for (const auto& part : value.parts) {
+      if (!part.is_claim) continue;
+      std::string connector = part.text.substr(0, part.text.find('.'));
+      if (connector == "se") {
+        reader_.error_at(path, "\"{{ se.NAME }}\" is not supported by this version of kith");
+      } else {
+        identity::check_reference(reader_, gateway_.connectors, path, connector);
+      }
+    }
+  }
+
+  // A promise that cannot be kept is not to be made.
+  void check_fails_closed(const std::string& path) {
+    if (gateway_.session.store == SessionConfig::Store::redis) return;  // it is asked each time
+    if (gateway_.session.store == SessionConfig::Store::local)
+      return reader_.error_at(path, "sessions are kept on this node alone: there is no cluster to hear of");
+    const auto* one = cluster::find_cluster(checks_.clusters, gateway_.session.cluster);
+    if (one == nullptr) return;
+    if (one->failover.mode == cluster::FailoverConfig::Mode::single_node)
+      reader_.error_at(
+          path, "with the mode single_node of the cluster \"" + one->name + "\" no majority is heard of");
+    else if (one->failover.quorum < 2)
+      reader_.error_at(path, "a node that is cut off alone would take itself for the cluster \"" + one->name +
+                                 "\": set failover.quorum to more than half of its nodes");
+  }
+
+  void check_policy(const std::string& path, const PolicyConfig& policy) {
+    for (size_t i = 0; i < policy.idps.size(); ++i) {
+      const std::string& idp = policy.idps[i];
+      if (idp.empty()) continue;
+      identity::check_reference(reader_, gateway_.connectors, item(path + ".authentication.idps", i), idp);
+    }
+    if (policy.idps.empty() && !policy.allow_unauthenticated) {
+      reader_.warn_at(path,
+                      "neither authentication.idps nor allowUnauthenticated is given, so nobody gets in");
+    }
+    if (!policy.allow_all && policy.rules.empty()) {
+      reader_.warn_at(path, "neither authorization.allowAll nor rules are given, so every request is denied");
+    }
+    if (policy.fail_closed) check_fails_closed(path + ".failClosed");
+    if (policy.allow_all && !policy.rules.empty()) {
+      reader_.warn_at(path + ".authorization.allowAll", "with allowAll the rules never matter");
+    }
+    for (size_t r = 0; r < policy.rules.size(); ++r) {
+      std::string rule = item(path + ".authorization.rules", r);
+      for (const Condition& condition : policy.rules[r].conditions) {
+        check_template(rule, condition.left);
+        check_template(rule, condition.right);
+        if (!reader_.failed(rule)) check_has_claim(rule, condition);
+      }
+    }
+  }
+
+  // Without one the answer is the same for everybody: most likely the braces were forgotten.
+  void check_has_claim(const std::string& path, const Condition& condition) {
+    const auto connectors = names_of(gateway_.connectors, identity::connector_name);
+    std::string meant;
+    for (const auto* operand : {&condition.left, &condition.right}) {
+      for (const auto& part : operand->parts) {
+        if (part.is_claim) return;
+        std::string_view text = part.text;
+        bool named = std::any_of(connectors.begin(), connectors.end(), [&](std::string_view name) {
+          return text.starts_with(name) && text.size() > name.size() + 1 && text[name.size()] == '.';
+        });
+        if (named) meant = "{{ " + part.text + " }}";
+      }
+    }
+    reader_.error_at(
+        path, "compares two fixed texts: expected a claim such as \"{{ connector.claim }}\" in one of them",
+        meant);
+  }
+
+ private:
+  const Checks& checks_;
+  const GatewayConfig& gateway_;
+  config::Reader& reader_;
+};
+
+}  // namespace
+
+void check_policies(const Checks& checks, const std::string& path, const AppConfig& app) {
+  PolicyChecker(checks).check_policies(path, app);
+}
+
+void check_template(const Checks& checks, const std::string& path, const Template& value) {
+  PolicyChecker(checks).check_template(path, value);
+}
+
+}  // namespace kith::gateway

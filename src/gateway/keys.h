@@ -1,0 +1,109 @@
+// The keys and checks of the request path, and what a mode builds its own from.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "config/values.h"
+#include "gateway/config.h"
+#include "gateway/mode_config.h"
+
+namespace kith::gateway {
+
+// What a mode adds to the configuration. `modes/NAME/keys.cpp` defines `ModeType mode_type()` in its
+// namespace.
+struct ModeType {
+  std::vector<std::pair<std::string, config::Codec<AppConfig>>> apps;  // by `type`, see app_type
+  config::Keys<GatewayConfig> blocks;                                  // top-level keys, see block_key
+};
+
+config::Keys<SessionConfig> session_keys();
+config::Keys<SingleLogoutConfig> single_logout_keys();
+config::Keys<HealthConfig> health_keys();
+config::Codec<std::vector<AppConfig>> apps_codec(const std::vector<ModeType>& modes);
+
+// The parts that an app type puts together.
+config::Keys<AppConfig> app_keys(std::string type, std::string doc);  // name, type
+config::Keys<AppConfig> route_keys();                                 // routePatterns
+config::Keys<AppConfig> path_keys();                                  // stripPrefix, ambiguousPaths ...
+config::Keys<AppConfig> access_keys();                                // headers, policies, rateLimits ...
+config::Keys<UpstreamConfig> upstream_keys();                         // upstream, healthCheck, tls ...
+config::Keys<PolicyConfig> policy_keys();
+config::Codec<Template> template_text();
+bool is_host_with_port(std::string_view text);
+bool is_canonical_path(std::string_view path);
+
+// The keys of a mode's own struct M, as keys of the app.
+template <class M>
+config::Keys<AppConfig> mode_keys(config::Keys<M> keys) {
+  config::Keys<AppConfig> out;
+  for (config::Key<M>& key : keys) {
+    out.push_back({std::move(key.property),
+                   [read = std::move(key.read)](config::Reader& reader, const config::Node& node,
+                                                AppConfig& app) { read(reader, node, edit_mode<M>(app)); },
+                   [show = std::move(key.show)](const AppConfig& app) {
+                     const M* mode = find_mode<M>(app);
+                     return mode != nullptr ? show(*mode) : std::nullopt;
+                   }});
+    if (!key.hold) continue;
+    out.back().hold = [hold = std::move(key.hold)](const AppConfig& running, AppConfig& next) {
+      const M* mode = find_mode<M>(running);
+      hold(mode != nullptr ? *mode : M(), edit_mode<M>(next));
+    };
+  }
+  return out;
+}
+
+// An entry of ModeType::apps. The app has an M even when none of the mode's own keys is given.
+template <class M>
+std::pair<std::string, config::Codec<AppConfig>> app_type(config::Keys<AppConfig> keys) {
+  config::Codec<AppConfig> codec = config::object<AppConfig>(std::move(keys));
+  codec.read = [read = codec.read](config::Reader& reader, const config::Node& node, AppConfig& app) {
+    edit_mode<M>(app);
+    read(reader, node, app);
+  };
+  return {std::string(M().type()), std::move(codec)};
+}
+
+// An entry of ModeType::blocks: the top-level key M::type(), which is read into GatewayConfig::blocks.
+template <class M>
+config::Key<GatewayConfig> block_key(std::string doc, config::Keys<AppConfig> keys) {
+  const auto type = app_type<M>(keys);
+  return {config::Property{type.first, std::move(doc), type.second.shape},
+          [type](config::Reader& reader, const config::Node& node, GatewayConfig& out) {
+            AppConfig& block = out.blocks[type.first];
+            block.name = type.first;
+            type.second.read(reader, node, block);
+          },
+          [type](const GatewayConfig& value) -> std::optional<json::value> {
+            const auto block = value.blocks.find(type.first);
+            if (block == value.blocks.end()) return std::nullopt;
+            return type.second.show(block->second);
+          },
+          [name = type.first, keys](const GatewayConfig& running, GatewayConfig& next) {
+            if (running.blocks.contains(name) && next.blocks.contains(name))
+              config::hold_keys(keys, running.blocks.at(name), next.blocks.at(name));
+          }};
+}
+
+// What checks see of the whole configuration.
+struct Checks {
+  config::Reader& reader;
+  const GatewayConfig& gateway;
+  const std::vector<cluster::ClusterConfig>& clusters;
+  std::vector<std::string_view> caches;  // names
+  bool has_locality = false;             // node.region or node.zone is given
+};
+
+// Everything of the request path, the modes' own checks included.
+void check(const Checks& checks);
+// path: of the app.
+void check_policies(const Checks& checks, const std::string& path, const AppConfig& app);
+void check_upstream(const Checks& checks, const std::string& path, const UpstreamConfig& upstream);
+// path: of the template.
+void check_template(const Checks& checks, const std::string& path, const Template& value);
+
+}  // namespace kith::gateway

@@ -1,0 +1,173 @@
+// `apps[].policies`, and templates.
+
+#include "base/text.h"
+#include "gateway/keys.h"
+#include "gateway/policy/pattern.h"
+#include "http/chars.h"
+
+namespace kith::gateway {
+
+using namespace config;
+
+namespace {
+
+constexpr size_t kMaxRegex = 1000;
+
+Result<Template> parse_template(const std::string& text) {
+  Template out;
+  std::string_view rest = text;
+  auto literal = [&](std::string_view piece) {
+    if (!piece.empty()) out.parts.push_back({false, std::string(piece)});
+  };
+  for (char c : text) {
+    if (static_cast<uint8_t>(c) < 0x20 || c == 0x7f) {
+      return Error(Code::invalid, "with control characters", Side::config);
+    }
+  }
+  for (;;) {
+    size_t begin = rest.find("{{");
+    if (begin == std::string_view::npos) break;
+    size_t end = rest.find("}}", begin);
+    if (end == std::string_view::npos) return Error(Code::invalid, "\"{{\" without \"}}\"", Side::config);
+    std::string_view claim = trim(rest.substr(begin + 2, end - begin - 2));
+    size_t dot = claim.find('.');
+    if (dot == std::string_view::npos || dot == 0 || dot + 1 == claim.size()) {
+      return Error(Code::invalid, "a template is \"{{ connector.claim }}\"", Side::config);
+    }
+    literal(rest.substr(0, begin));
+    out.parts.push_back({true, std::string(claim)});
+    rest.remove_prefix(end + 2);
+  }
+  literal(rest);
+  return out;
+}
+
+// What no canonical path has would never match, and leave the paths that were meant to another policy.
+Result<void> check_spelling(std::string_view expression) {
+  namespace chars = http::chars;
+  bool is_excluded = false;  // within "[^...]"
+  for (size_t at = 0; at < expression.size(); ++at) {
+    is_excluded = is_excluded ? expression[at] != ']' : expression.substr(at).starts_with("[^");
+    if (is_excluded) continue;
+    if (!chars::is(expression[at], chars::kVisible))
+      return Error(Code::invalid, "blanks and what is not ASCII are percent-encoded in a path", Side::config);
+    const int byte = chars::percent_byte(expression, at);
+    if (byte >= 0 && byte != '/' && chars::is(static_cast<char>(byte), chars::kPathRaw))
+      return Error(Code::invalid, std::string(expression.substr(at, 3)) + " stands decoded in a path",
+                   Side::config);
+  }
+  return {};
+}
+
+// A prefix, or "~ " and a regular expression.
+Codec<std::string> location() {
+  return leaf<std::string>(
+      {Shape::Kind::text, "a path such as /admin, or \"~ \" and a regular expression"},
+      [](const std::string& value) -> Result<std::string> {
+        if (!value.starts_with("~")) {
+          if (!is_canonical_path(value)) return plain_mismatch();
+          return value;
+        }
+        if (!value.starts_with("~ ") || value.size() == 2) return plain_mismatch();
+        if (value.size() > kMaxRegex) return Error(Code::limit, "longer than 1000 bytes", Side::config);
+        const std::string_view expression = trim(std::string_view(value).substr(2));
+        KITH_TRY_VOID(Pattern::compile(expression));
+        KITH_TRY_VOID(check_spelling(expression));
+        return value;
+      },
+      [](const std::string& value) { return json::value(value); });
+}
+
+// One operator with its two operands.
+Key<Condition> operator_key(std::string name, Condition::Op op, std::string doc) {
+  auto operands = list(template_text(), "a list of two texts");
+  return {Property{std::move(name), std::move(doc), operands.shape},
+          [operands, op](config::Reader& reader, const Node& node, Condition& out) {
+            if (node.kind != Node::Kind::list || node.items.size() != 2) {
+              return reader.mismatch(node, "a list of two texts",
+                                     std::to_string(node.items.size()) + " given");
+            }
+            std::vector<Template> both;
+            operands.read(reader, node, both);
+            out = {op, std::move(both[0]), std::move(both[1])};
+          },
+          [operands, op](const Condition& value) -> std::optional<json::value> {
+            if (value.op != op) return std::nullopt;
+            return operands.show({value.left, value.right});
+          }};
+}
+
+Key<Rule> join_key(std::string name, Rule::Join join, std::string doc) {
+  using Op = Condition::Op;
+  auto conditions = list(
+      one_of<Condition>(
+          {operator_key("equals", Op::equals, "both are the same; a list: one of its values is the other"),
+           operator_key("notEquals", Op::not_equals, "they differ; a list: none of its values is the other"),
+           operator_key("contains", Op::contains, "the list has the value, whole; the text has the piece"),
+           operator_key("notContains", Op::not_contains,
+                        "the list has not the value; the text has not the piece")},
+          "one of equals, notEquals, contains and notContains"),
+      "a list of operators");
+  return {Property{std::move(name), std::move(doc), conditions.shape},
+          [conditions, join](config::Reader& reader, const Node& node, Rule& out) {
+            // An empty "and" would be true.
+            if (node.kind == Node::Kind::null || (node.kind == Node::Kind::list && node.items.empty())) {
+              return reader.mismatch(node, "at least one operator");
+            }
+            out.join = join;
+            conditions.read(reader, node, out.conditions);
+          },
+          [conditions, join](const Rule& value) -> std::optional<json::value> {
+            if (value.join != join) return std::nullopt;
+            return conditions.show(value.conditions);
+          }};
+}
+
+}  // namespace
+
+Codec<Template> template_text() {
+  return leaf<Template>({Shape::Kind::text, "a text, with claims as \"{{ connector.claim }}\""},
+                        parse_template, [](const Template& value) {
+                          std::string out;
+                          for (const auto& part : value.parts) {
+                            out += part.is_claim ? "{{ " + part.text + " }}" : part.text;
+                          }
+                          return json::value(out);
+                        });
+}
+
+Keys<PolicyConfig> policy_keys() {
+  using Join = Rule::Join;
+  auto rule = one_of<Rule>({join_key("and", Join::all, "all operators have to hold"),
+                            join_key("or", Join::any, "one operator has to hold")},
+                           "one of and, or");
+  return {
+      key("location", &PolicyConfig::location, location(),
+          "paths it is for: a prefix, on segment borders, or \"~ \" and a regular expression over the whole "
+          "path (over its end, when it cannot begin with a slash). The first regular expression that "
+          "matches decides, then the longest prefix")
+          .required(),
+      key("failClosed", &PolicyConfig::fail_closed, flag(),
+          "answer 503 while this node has not heard from a majority of the cluster for failover.freshness: "
+          "it may not "
+          "know of a logout"),
+      group<PolicyConfig>(
+          "authentication", "who has to log in",
+          {key("idps", &PolicyConfig::idps,
+               list(name("the name of a connector", false), "a list of connectors' names"),
+               "connectors that may have proved who the user is; the first is used to log in"),
+           key("allowUnauthenticated", &PolicyConfig::allow_unauthenticated, flag(), "let everybody in"),
+           unsupported<PolicyConfig>("isAuthenticatedSE", "service extensions"),
+           unsupported<PolicyConfig>("authenticateSE", "service extensions")}),
+      group<PolicyConfig>("authorization", "who is let through; without allowAll and rules nobody is",
+                          {key("allowAll", &PolicyConfig::allow_all, flag(), "everybody who got this far"),
+                           key("rulesAggregationMethod", &PolicyConfig::aggregation,
+                               choice<Join>({{"and", Join::all}, {"or", Join::any}}),
+                               "whether all rules have to hold, or one"),
+                           key("rules", &PolicyConfig::rules, list(std::move(rule), "a list of rules"),
+                               "what has to be true of the user"),
+                           unsupported<PolicyConfig>("isAuthorizedSE", "service extensions")}),
+  };
+}
+
+}  // namespace kith::gateway

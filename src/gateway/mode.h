@@ -1,0 +1,42 @@
+// The part of a mode that serves requests. mode_config.h has the other two.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "gateway/context.h"
+#include "gateway/gateway.h"
+#include "gateway/mode_config.h"
+
+namespace kith::gateway {
+
+enum class Access : uint8_t {
+  deny,    // the zero value: 403
+  open,    // the mode authenticates the request itself; context.session is loaded all the same
+  policy,  // the app's policies decide, and begin a login where one is needed
+};
+
+// What a mode may use. All of it belongs to the mode's loop and outlives the mode; this struct does not.
+struct ModeServices {
+  const Services& node;  // ports, HTTP client, session store, connectors, cookie keys, log
+  const Routes& routes;
+  const App& app;
+  SessionManager& sessions;
+  LoginFlow& login;
+  LogoutFlow& logout;
+  Upstream& upstream;
+  runtime::Scope& scope;  // for work beside requests; stopped and awaited after the last of them
+};
+
+class Mode {
+ public:
+  virtual ~Mode() = default;
+  // As soon as the route is known. The request may still be forwarded to another node.
+  virtual void routed(RequestContext& /*context*/) {}
+  // After the route and the session are known, before policies and rate limits.
+  virtual Access access(const RequestContext& context) const = 0;
+  // After policies and rate limits: sends the response.
+  virtual runtime::Task<void> serve(RequestContext& context) = 0;
+};
+
+}  // namespace kith::gateway

@@ -1,0 +1,73 @@
+// A mode is a kind of app: the proxy, a provider, a gateway for another protocol. It has three lifetimes:
+//
+//   ModeConfig   what the configuration says; immutable (this file)
+//   ModeFactory  one for each app, node and reload; shared by the worker loops (this file)
+//   Mode         one for each app, worker loop and reload; serves requests (mode.h)
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "gateway/config.h"
+
+namespace kith::gateway {
+
+struct Checks;
+struct ModeServices;
+struct Place;
+struct UpstreamPool;
+class Mode;
+
+class ModeFactory {
+ public:
+  virtual ~ModeFactory() = default;
+  // For one worker loop. The factory outlives the mode.
+  virtual std::unique_ptr<Mode> make(const ModeServices& services) = 0;
+  // The servers that the node's health checks look after.
+  virtual std::vector<UpstreamPool*> pools() { return {}; }
+};
+
+// Valid during ModeConfig::build alone.
+struct ModeSetup {
+  const GatewayConfig& gateway;
+  const AppConfig& app;
+  const Place& here;
+  // Of the app of the same name and type before the reload, or null. What outlives a reload is taken from it.
+  const ModeFactory* former;
+};
+
+class ModeConfig {
+ public:
+  virtual ~ModeConfig() = default;
+  // The app's `type`, or the key of the top-level block.
+  virtual std::string_view type() const = 0;
+  // Reports what the table of keys cannot. path: of the app.
+  virtual void check(const Checks& checks, const std::string& path, const AppConfig& app) const = 0;
+  // Whether an app without policies denies everything, which is worth a warning.
+  virtual bool needs_policies() const { return true; }
+  // The requests that the app gets. A mode with endpoints of its own derives them from its keys.
+  virtual std::vector<std::string> route_patterns(const AppConfig& app) const { return app.route_patterns; }
+  // At the start and, on a pool thread, for each reload. A failure (side config) leaves the node as it was.
+  // Null: the app gets no requests, since it only describes a client to another mode.
+  virtual Result<std::shared_ptr<ModeFactory>> build(const ModeSetup& setup) const = 0;
+};
+
+// Null when the app is of another type.
+template <class M>
+const M* find_mode(const AppConfig& app) {
+  return dynamic_cast<const M*>(app.mode.get());
+}
+
+// Copy on write: copies of the app keep what they had.
+template <class M>
+M& edit_mode(AppConfig& app) {
+  const M* present = find_mode<M>(app);
+  auto copy = present != nullptr ? std::make_shared<M>(*present) : std::make_shared<M>();
+  app.mode = copy;
+  return *copy;
+}
+
+}  // namespace kith::gateway

@@ -1,0 +1,21 @@
+// `connectors:` of the configuration: its keys and checks.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "config/values.h"
+#include "http/config.h"
+#include "identity/config.h"
+
+namespace kith::identity {
+
+config::Codec<std::vector<ConnectorConfig>> connectors_codec();
+
+void check(config::Reader& reader, const std::vector<ConnectorConfig>& connectors,
+           const std::vector<http::TlsProfileConfig>& profiles);
+// The key at `path` has to name a connector.
+void check_reference(config::Reader& reader, const std::vector<ConnectorConfig>& connectors,
+                     const std::string& path, const std::string& name);
+
+}  // namespace kith::identity

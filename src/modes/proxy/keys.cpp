@@ -1,0 +1,21 @@
+// The keys and checks of the proxy.
+
+#include "gateway/keys.h"
+
+#include "modes/proxy/config.h"
+
+namespace kith::modes::proxy {
+
+gateway::ModeType mode_type() {
+  auto keys = gateway::app_keys("proxy", "an application behind this gateway") + gateway::route_keys() +
+              gateway::mode_keys(config::of(&ProxyConfig::upstream, gateway::upstream_keys())) +
+              gateway::path_keys() + gateway::access_keys();
+  return {.apps = {gateway::app_type<ProxyConfig>(std::move(keys))}};
+}
+
+void ProxyConfig::check(const gateway::Checks& checks, const std::string& path,
+                        const gateway::AppConfig& /*app*/) const {
+  gateway::check_upstream(checks, path, upstream);
+}
+
+}  // namespace kith::modes::proxy

@@ -1,0 +1,55 @@
+// The reverse proxy: a request that its policy allows goes to one of the app's servers.
+
+#include "gateway/mode.h"
+#include "gateway/upstream/upstream.h"
+#include "modes/proxy/config.h"
+
+namespace kith::modes::proxy {
+
+namespace {
+
+class Proxy final : public gateway::Mode {
+ public:
+  Proxy(gateway::Upstream& upstream, gateway::UpstreamPool& pool) : upstream_(upstream), pool_(pool) {}
+
+  // The body of a gRPC call is read on this node even when the request is forwarded.
+  void routed(gateway::RequestContext& context) override {
+    if (pool_.config.http2 && gateway::is_grpc(context.request()))
+      context.exchange.body().allow_silence(gateway::Upstream::kSilence);
+  }
+  gateway::Access access(const gateway::RequestContext& /*context*/) const override {
+    return gateway::Access::policy;
+  }
+  runtime::Task<void> serve(gateway::RequestContext& context) override {
+    return upstream_.run(context, pool_);
+  }
+
+ private:
+  gateway::Upstream& upstream_;
+  gateway::UpstreamPool& pool_;
+};
+
+class ProxyFactory final : public gateway::ModeFactory {
+ public:
+  ProxyFactory(const gateway::ModeSetup& setup, const gateway::UpstreamConfig& upstream)
+      : pool_(setup.app.name, upstream, setup.here,
+              setup.former != nullptr ? &static_cast<const ProxyFactory*>(setup.former)->pool_ : nullptr) {}
+
+  std::unique_ptr<gateway::Mode> make(const gateway::ModeServices& services) override {
+    return std::make_unique<Proxy>(services.upstream, pool_);
+  }
+  std::vector<gateway::UpstreamPool*> pools() override { return {&pool_}; }
+
+ private:
+  gateway::UpstreamPool pool_;
+};
+
+}  // namespace
+
+Result<std::shared_ptr<gateway::ModeFactory>> ProxyConfig::build(const gateway::ModeSetup& setup) const {
+  if (upstream.servers.empty() || upstream.servers.size() > gateway::Servers::kMax)
+    return Error(Code::invalid, "it needs an upstream, and takes up to 64", Side::config);
+  return std::shared_ptr<gateway::ModeFactory>(std::make_shared<ProxyFactory>(setup, upstream));
+}
+
+}  // namespace kith::modes::proxy
