@@ -21,7 +21,9 @@ constexpr const char* kClustersFeature = "experimental.clusters";
 Key<Config> features_key() {
   Shape shape{Shape::Kind::map, "a map of feature flags", {}, 0, 0, {}, {any_scalar().shape}};
   return {Property{"features",
-                   "flags by name; on with true or enabled. Known: " + std::string(kClustersFeature), shape},
+                   "Feature flags by name. true or enabled switches one on. Known flags: " +
+                       std::string(kClustersFeature),
+                   shape},
           [shape](config::Reader& reader, const Node& node, Config& out) {
             read_map(reader, node, shape, [&](const std::string& feature, const Node& value) {
               auto text = reader.scalar(value, "true or false");
@@ -52,7 +54,8 @@ Key<Config> features_key() {
 // Without the feature what is about clusters is not even looked at.
 Key<Config> clusters_key() {
   auto base = key("clusters", &Config::clusters, cluster::clusters_codec(),
-                  "meshes this node belongs to; ignored without features: {experimental.clusters: true}")
+                  "The clusters that this node joins. They are ignored without features: "
+                  "{experimental.clusters: true}.")
                   .needs_restart(&Config::clusters);
   base.hold = [](const Config& running, Config& next) {
     cluster::hold_clusters(running.clusters, next.clusters);
@@ -72,38 +75,40 @@ Keys<Config> top_keys() {
   };
   Keys<Config> keys = {
       key("version", &Config::version, any_scalar(),
-          "of this configuration; any text, shown in the heartbeat as config_version"),
+          "Your own version label for this file. The heartbeat logs it as config_version."),
       features_key().needs_restart(&Config::features,
                                    &Config::clusters_enabled),  // before the others: it decides what is read
-      group<Config>("node", "who this node is, to people", of(&Config::node, node_keys()))
+      group<Config>("node", "The name and location of this node.", of(&Config::node, node_keys()))
           .needs_restart(&Config::node),
-      group<Config>("control", "how `kith members` and its like reach the running node",
+      group<Config>("control",
+                    "The Unix socket through which commands such as `kith members` reach the running node.",
                     of(&Config::control, control_keys()))
           .needs_restart(&Config::control),
   };
-  keys = std::move(keys) + section("http", "the HTTP server", of(&GatewayConfig::http, http::http_keys()));
+  keys = std::move(keys) + section("http", "The HTTP listener.", of(&GatewayConfig::http, http::http_keys()));
   keys = std::move(keys) +
-         in_gateway({key("tls", &GatewayConfig::tls, http::tls_codec(), "TLS profiles by name")});
-  keys = std::move(keys) +
-         section("health", "status and heartbeat", of(&GatewayConfig::health, gateway::health_keys()));
-  keys = std::move(keys) + Keys<Config>{group<Config>("logger", "the log, on standard output",
+         in_gateway({key("tls", &GatewayConfig::tls, http::tls_codec(),
+                         "TLS profiles by name. Listeners, upstreams and connectors refer to them.")});
+  keys = std::move(keys) + section("health", "The health endpoint and the heartbeat.",
+                                   of(&GatewayConfig::health, gateway::health_keys()));
+  keys = std::move(keys) + Keys<Config>{group<Config>("logger", "The log, which goes to standard output.",
                                                       of(&Config::logger, platform::logger_keys()))};
-  keys = std::move(keys) +
-         section("session", "sessions of users", of(&GatewayConfig::session, gateway::session_keys()));
-  keys = std::move(keys) + section("singleLogout", "logging out everywhere",
+  keys = std::move(keys) + section("session", "The session cookie, session lifetimes and the session store.",
+                                   of(&GatewayConfig::session, gateway::session_keys()));
+  keys = std::move(keys) + section("singleLogout", "Single logout from Kith and the identity providers.",
                                    of(&GatewayConfig::single_logout, gateway::single_logout_keys()));
+  keys = std::move(keys) + Keys<Config>{
+                               clusters_key(),
+                               key("caches", &Config::caches, redis::caches_codec(),
+                                   "Caches that nodes share. Those of type cluster are ignored without the "
+                                   "feature experimental.clusters.")
+                                   .needs_restart(&Config::caches),
+                           };
   keys = std::move(keys) +
-         Keys<Config>{
-             clusters_key(),
-             key("caches", &Config::caches, redis::caches_codec(),
-                 "caches that nodes share; those of the type cluster are ignored without the feature "
-                 "experimental.clusters")
-                 .needs_restart(&Config::caches),
-         };
-  keys = std::move(keys) + in_gateway({key("connectors", &GatewayConfig::connectors,
-                                           identity::connectors_codec(), "who proves who users are"),
-                                       key("apps", &GatewayConfig::apps, gateway::apps_codec(modes),
-                                           "what is behind this gateway")});
+         in_gateway({key("connectors", &GatewayConfig::connectors, identity::connectors_codec(),
+                         "The identity providers that authenticate users."),
+                     key("apps", &GatewayConfig::apps, gateway::apps_codec(modes),
+                         "The applications that this gateway serves.")});
   for (const gateway::ModeType& mode : modes) keys = std::move(keys) + in_gateway(mode.blocks);
   Keys<Config> missing = {
       unsupported<Config>("telemetry", "export of metrics and traces"),

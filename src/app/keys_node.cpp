@@ -20,8 +20,8 @@ Key<ControlConfig> socket_key() {
               "the path of a Unix socket, at most " + std::to_string(kMaxSocketPath) + " bytes"};
   return {
       Property{"socket",
-               "where; by default /run/kith/NAME.sock for a configuration /etc/kith/NAME.yaml, and NAME.sock "
-               "beside any other",
+               "The socket's path. The default is /run/kith/NAME.sock for /etc/kith/NAME.yaml, and NAME.sock "
+               "beside any other configuration file.",
                shape},
       [shape](config::Reader& reader, const Node& node, ControlConfig& out) {
         read_scalar(reader, node, shape, [&](const std::string& value) -> Result<void> {
@@ -40,15 +40,17 @@ Key<ControlConfig> socket_key() {
 
 Keys<NodeConfig> node_keys() {
   return {key("name", &NodeConfig::name, label("a name of at most 64 bytes"),
-              "what people call the node; by default KITH_NODE_NAME, else the machine's name"),
+              "The node's name in logs and command output. The default is KITH_NODE_NAME, or else the host "
+              "name."),
           key("region", &NodeConfig::region, label("a region of at most 64 bytes"),
-              "where it runs, shown to people"),
+              "The region in which the node runs."),
           key("zone", &NodeConfig::zone, label("a zone of at most 64 bytes"),
-              "what fails together there: the voters for the leader are chosen across zones")};
+              "The node's availability zone. Voters for the leader are chosen across zones.")};
 }
 
 Keys<ControlConfig> control_keys() {
-  return {inverted("disabled", &ControlConfig::enabled, "no socket: the commands cannot reach the node"),
+  return {inverted("disabled", &ControlConfig::enabled,
+                   "Opens no control socket, so commands cannot reach the node."),
           socket_key()};
 }
 

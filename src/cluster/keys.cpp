@@ -57,12 +57,12 @@ struct Member {
 // static.nodes[].endpoints.membership is a list of addresses for us.
 Key<ClusterConfig> nodes_key() {
   Keys<Member> endpoints = {key("membership", &Member::membership, peer_multiaddr(),
-                                "a member's membership address; one's own is ignored")
+                                "The seed's membership address. A node ignores its own.")
                                 .required()};
-  auto where = group<Member>("endpoints", "the member's addresses", std::move(endpoints));
+  auto where = group<Member>("endpoints", "The seed's addresses.", std::move(endpoints));
   where.property.required = true;
   auto codec = list(object<Member>({std::move(where)}), "a list of members");
-  return {Property{"nodes", "members to begin with; the others are learned from them", codec.shape},
+  return {Property{"nodes", "The seed nodes. A node learns of the other members from them.", codec.shape},
           [codec](config::Reader& reader, const Node& node, ClusterConfig& out) {
             std::vector<Member> nodes;
             codec.read(reader, node, nodes);
@@ -107,18 +107,20 @@ Key<SrvConfig> dns_address() {
         return json::value((v6 ? "[" + value.dns_host + "]" : value.dns_host) + ":" +
                            std::to_string(value.dns_port));
       },
-      "the DNS server to ask; without it those of /etc/resolv.conf. The port is 53 unless it is said");
+      "The DNS server to query. The default is the servers of /etc/resolv.conf, and port 53.");
 }
 
 Key<ClusterConfig> srv_key() {
   Keys<SrvConfig> keys = {
       dns_address(),
       key("pollInterval", &SrvConfig::poll_interval, duration(1s, 24h),
-          "the time between two questions; a node that knows no other asks every 5 seconds at least"),
+          "The time between DNS queries. A node that knows no other member queries at least every 5 "
+          "seconds."),
       key("names", &SrvConfig::names, list(service_name(), "a list of names", true),
-          "names of SRV records whose targets and ports are membership addresses; absolute, at most 16"),
+          "Up to 16 absolute names of SRV records. Their targets and ports are membership addresses."),
   };
-  return group<ClusterConfig>("srvDNS", "for the method srvdns", of(&ClusterConfig::srv, std::move(keys)));
+  return group<ClusterConfig>("srvDNS", "Settings for the method srvdns.",
+                              of(&ClusterConfig::srv, std::move(keys)));
 }
 
 // As the method is written. Its keys are those of srvDNS.
@@ -133,8 +135,8 @@ Key<ClusterConfig> srv_key_as_method() {
 Key<ClusterConfig> node_key_file() {
   Shape shape{Shape::Kind::text, "the path of a file"};
   return {Property{"file",
-                   "the node's key, which no other node may have: made (mode 0600) when missing; without it "
-                   "a new identity at each start",
+                   "The node's private key, which no other node may share. A missing file is created with "
+                   "mode 0600. Without this key the node gets a new identity at each start.",
                    shape},
           [shape](config::Reader& reader, const Node& node, ClusterConfig& out) {
             read_scalar(reader, node, shape, [&](const std::string& text) -> Result<void> {
@@ -156,31 +158,30 @@ Keys<FailoverConfig> failover_keys() {
           choice<Mode>({{"single_node", Mode::single_node},
                         {"active_passive", Mode::active_passive},
                         {"active_active", Mode::active_active}}),
-          "active_active: every node serves. active_passive: the leader serves, the others stand by: they "
-          "forward with http.routing, and /status says 503. single_node: no leader is sought"),
-      optional_key(
-          "minority", &FailoverConfig::minority,
-          choice<Minority>({{"serve", Minority::serve}, {"standby", Minority::standby}}),
-          "what nodes do that cannot reach a majority; by default serve, and standby with active_passive"),
+          "With active_active every node serves. With active_passive only the leader serves; standby nodes "
+          "forward requests (http.routing) and report 503 at /status. With single_node no leader is "
+          "elected."),
+      optional_key("minority", &FailoverConfig::minority,
+                   choice<Minority>({{"serve", Minority::serve}, {"standby", Minority::standby}}),
+                   "What a node does when it cannot reach a majority. The default is serve, or standby with "
+                   "active_passive."),
       key("lease", &FailoverConfig::lease, duration(500ms, 60s),
-          "how long a leader leads without being confirmed; after a crash it takes this long until another "
-          "leads"),
-      optional_key(
-          "freshness", &FailoverConfig::freshness, duration(1s, 10min),
-          "how long after its last word of a majority a node still serves what has failClosed; above the "
-          "lease"),
+          "The duration of the leader's lease. After the leader crashes, failover takes this long."),
+      optional_key("freshness", &FailoverConfig::freshness, duration(1s, 10min),
+                   "How long after its last contact with a majority a node still serves failClosed policies. "
+                   "It must be longer than the lease."),
       key("quorum", &FailoverConfig::quorum, number<size_t>(1, lease::kMaxVoters),
-          "nodes that must agree to a leader, at least: above half of the nodes there are to be, so that "
-          "nodes that start apart do not each elect their own"),
+          "The fewest votes that elect a leader. Set it above half of the planned nodes, so that nodes that "
+          "start in a partition do not each elect their own."),
   };
 }
 
 Keys<mesh::RotationConfig> rotation_keys() {
   return {key("grace", &mesh::RotationConfig::grace, duration(),
-              "how long a key that psk does not name any more is accepted after the last member offered it"),
+              "How long a key that was removed from psk is still accepted after the last member offered it."),
           key("patience", &mesh::RotationConfig::patience, duration(),
-              "after this long a new key is offered although some member does not hold it, which cuts that "
-              "member off; 0s: wait for every member")};
+              "After this long a new key is offered even if a member lacks it, which disconnects that "
+              "member. 0s waits for every member.")};
 }
 
 Codec<NodeId> node_id() {
@@ -198,17 +199,18 @@ Codec<NodeId> node_id() {
 Keys<AdmissionConfig> admission_keys() {
   using Mode = AdmissionConfig::Mode;
   return {key("mode", &AdmissionConfig::mode, choice<Mode>({{"open", Mode::open}, {"pinned", Mode::pinned}}),
-              "open: whoever has the pre-shared key; pinned: the listed nodes alone"),
+              "open admits every node that has the pre-shared key. pinned admits only the listed nodes."),
           key("nodes", &AdmissionConfig::nodes, list(node_id(), "a list of node ids"),
-              "the nodes that may come in, by the fingerprint of their node key; for the mode pinned"),
+              "The nodes that the mode pinned admits, by node id (the fingerprint of the node key)."),
           key("banned", &AdmissionConfig::banned, list(node_id(), "a list of node ids"),
-              "nodes that may not, at most 32. In a pinned cluster, whom more than half of the listed ban is "
-              "banned by all")};
+              "Up to 32 nodes to refuse. In a pinned cluster, a ban by more than half of the listed nodes "
+              "holds on all of them.")};
 }
 
 Key<JournalConfig> journal_directory() {
   Shape shape{Shape::Kind::text, "the path of a folder"};
-  return {Property{"directory", "a folder for the files of this cluster alone, made when missing", shape},
+  return {Property{"directory",
+                   "A directory used only by this cluster's journal. It is created if it is missing.", shape},
           [shape](config::Reader& reader, const Node& node, JournalConfig& out) {
             read_scalar(reader, node, shape, [&](const std::string& text) -> Result<void> {
               if (text.empty() || text.size() > 4096) return plain_mismatch();
@@ -222,72 +224,76 @@ Key<JournalConfig> journal_directory() {
 Keys<JournalConfig> journal_keys() {
   Keys<JournalConfig> keys = {
       key("current", &JournalConfig::key, random_key(),
-          "seals what is written: 64 hex digits, better a secret reference"),
+          "The key that encrypts the journal: 64 hex digits, preferably as a secret reference."),
       key("old", &JournalConfig::old_keys, list(random_key(), "a list of such keys"),
-          "open what was written before; a start with a former key writes the files anew at once"),
+          "Earlier keys, used only to decrypt. A node that needs one at startup rewrites its files with the "
+          "current key."),
   };
   return {journal_directory(),
-          group<JournalConfig>("keys", "keys of the files, AES-256-GCM; not the pre-shared key",
+          group<JournalConfig>("keys", "The journal's AES-256-GCM keys. Do not reuse the pre-shared key.",
                                std::move(keys))};
 }
 
 Keys<ClusterConfig> cluster_keys() {
   Keys<ClusterConfig> advertise = {
       optional_key("membership", &ClusterConfig::advertise_membership, peer_multiaddr(),
-                   "what others dial, when it differs from addresses.membership"),
+                   "The address that other nodes dial, if it differs from addresses.membership."),
       optional_key("data", &ClusterConfig::advertise_data, peer_multiaddr(),
-                   "what others dial, when it differs from addresses.data"),
+                   "The address that other nodes dial, if it differs from addresses.data."),
   };
   Keys<ClusterConfig> addresses = {
       key("membership", &ClusterConfig::membership, bind_multiaddr(),
-          "where membership listens, customarily 9450")
+          "The listen address for membership gossip, usually on port 9450.")
           .required(),
       key("data", &ClusterConfig::data, bind_multiaddr(),
-          "where sessions and forwarded requests arrive, customarily 9451")
+          "The listen address for replication and forwarded requests, usually on port 9451.")
           .required(),
-      group<ClusterConfig>("advertise", "behind address translation or a proxy", std::move(advertise)),
+      group<ClusterConfig>("advertise", "The addresses to advertise when the node is behind NAT or a proxy.",
+                           std::move(advertise)),
   };
   auto discovery =
-      group<ClusterConfig>("discovery", "how members find each other",
+      group<ClusterConfig>("discovery", "How members find each other.",
                            {key("method", &ClusterConfig::discovery,
                                 choice<ClusterConfig::Discovery>({{"static", ClusterConfig::Discovery::fixed},
                                                                   {"srvdns", ClusterConfig::Discovery::srv}}),
-                                "how the first members are found")
+                                "How the seed nodes are found: from a static list or from DNS SRV records.")
                                 .required(),
-                            group<ClusterConfig>("static", "for the method static", {nodes_key()}), srv_key(),
-                            srv_key_as_method()});
+                            group<ClusterConfig>("static", "Settings for the method static.", {nodes_key()}),
+                            srv_key(), srv_key_as_method()});
   discovery.property.required = true;
   auto encryption = group<ClusterConfig>(
-      "encryption", "keys of the mesh",
+      "encryption", "The keys that protect traffic between nodes.",
       {key("psk", &ClusterConfig::psks,
            list(random_key(), random_key().shape.expected + ", or a list of such keys", true),
-           "the key all members share: 64 hex digits, better a secret reference. Of a list the first is "
-           "offered and "
-           "all are accepted. Reloaded by SIGHUP and when the secrets change")
+           "The pre-shared key of all members: 64 hex digits, preferably as a secret reference. Of a list, "
+           "the first key is offered and all are accepted. It is reloaded on SIGHUP and when the secrets "
+           "change.")
            .required()
            .reloads(),
-       group<ClusterConfig>("rotation", "how a new key takes the place of an old one",
+       group<ClusterConfig>("rotation", "How a new pre-shared key replaces the old one.",
                             of(&ClusterConfig::rotation, rotation_keys())),
-       group<ClusterConfig>("nodeKey", "the node's identity", {node_key_file()})});
+       group<ClusterConfig>("nodeKey", "The node's identity.", {node_key_file()})});
   encryption.property.required = true;
-  auto where = group<ClusterConfig>("addresses", "addresses of this node", std::move(addresses));
+  auto where =
+      group<ClusterConfig>("addresses", "This node's addresses in the cluster.", std::move(addresses));
   where.property.required = true;
   return {
-      key("name", &ClusterConfig::name, name("a name for the cluster"), "what sessions and routing call it")
+      key("name", &ClusterConfig::name, name("a name for the cluster"),
+          "The name by which the session store, caches and routing refer to the cluster.")
           .required(),
-      key("disabled", &ClusterConfig::disabled, flag(), "keep the configuration, do not start the cluster"),
+      key("disabled", &ClusterConfig::disabled, flag(),
+          "Keeps the configuration but does not start the cluster."),
       std::move(where),
       std::move(discovery),
       std::move(encryption),
-      group<ClusterConfig>("admission", "who may be a member. Reloaded as the keys are",
+      group<ClusterConfig>("admission", "Which nodes may join. It is reloaded together with the keys.",
                            of(&ClusterConfig::admission, admission_keys()))
           .reloads(),
-      group<ClusterConfig>(
-          "journal",
-          "what this node holds, on its disk: so that a full stop of the cluster loses nothing and "
-          "a node that restarts asks for what it missed alone",
-          of(&ClusterConfig::journal, journal_keys())),
-      group<ClusterConfig>("failover", "one leader, and what is served without it",
+      group<ClusterConfig>("journal",
+                           "An encrypted copy of the node's state on disk. With it the state survives a stop "
+                           "of the whole cluster, and a restarted node fetches only what it missed.",
+                           of(&ClusterConfig::journal, journal_keys())),
+      group<ClusterConfig>("failover", "Leader election, and what nodes serve without a leader.",
                            of(&ClusterConfig::failover, failover_keys())),
   };
 }

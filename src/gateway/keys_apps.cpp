@@ -55,18 +55,19 @@ Keys<RateLimitConfig> rate_limit_keys() {
   using Of = RateLimitConfig::Of;
   return {
       key("requests", &RateLimitConfig::requests, number<uint64_t>(1, 1'000'000'000),
-          "so many in a window; those beyond are answered with 429")
+          "The requests allowed in each window. Further requests get 429.")
           .required(),
-      key("window", &RateLimitConfig::window, duration(1s, 24h), "how long a window is"),
+      key("window", &RateLimitConfig::window, duration(1s, 24h), "The length of a window."),
       key("per", &RateLimitConfig::of,
           choice<Of>({{"client", Of::client}, {"user", Of::user}, {"app", Of::all}}),
-          "who has so many: each client address (of IPv6, each network of 64 bits), each user who is logged "
-          "in, or all together"),
+          "What the limit counts by: the client address (for IPv6, its /64), the logged-in user, or the "
+          "whole application."),
       key("location", &RateLimitConfig::location, http::local_path(),
-          "paths it is for: a prefix, on segment borders"),
+          "The path prefix that the limit applies to. It matches whole segments."),
       key("strict", &RateLimitConfig::strict, flag(),
-          "let one node of the cluster count for all, so that none goes beyond, and none when that node does "
-          "not answer. Otherwise each node decides at once, by what it has heard of the others' counts"),
+          "Lets one node count for the whole cluster, so that the limit is never exceeded. Requests are "
+          "refused when that node does not respond. Otherwise each node decides locally, from the counts "
+          "that it has received."),
   };
 }
 
@@ -98,7 +99,9 @@ bool is_canonical_path(std::string_view path) {
 
 Keys<AppConfig> app_keys(std::string type, std::string doc) {
   return {
-      key("name", &AppConfig::name, text("a name for the application", 100), "what logs call it").required(),
+      key("name", &AppConfig::name, text("a name for the application", 100),
+          "The application's name in logs.")
+          .required(),
       fixed_word<AppConfig>("type", std::move(type), std::move(doc)).required(),
   };
 }
@@ -106,8 +109,8 @@ Keys<AppConfig> app_keys(std::string type, std::string doc) {
 Keys<AppConfig> route_keys() {
   return {
       key("routePatterns", &AppConfig::route_patterns, list(route_pattern(), "a list of patterns"),
-          "requests it gets: a path prefix, a host (maybe with a port), or both; the most specific pattern "
-          "wins")
+          "The requests that the application receives: a path prefix, a host with an optional port, or both. "
+          "The most specific pattern wins.")
           .required(),
   };
 }
@@ -115,38 +118,39 @@ Keys<AppConfig> route_keys() {
 Keys<AppConfig> path_keys() {
   return {
       key("stripPrefix", &AppConfig::strip_prefix, http::local_path(),
-          "the beginning of the path that the application does not know: /shop/cart is /cart there. It is "
-          "put back where the application redirects to a path of its own"),
+          "A path prefix to remove before proxying: with /shop, the upstream sees /shop/cart as /cart. It is "
+          "added again to the upstream's redirects to its own paths."),
       key("ambiguousPaths", &AppConfig::ambiguous_paths, flag(),
-          "take paths with an encoded slash (%2F) or parameters (;), which servers read differently: 400 is "
-          "answered only when another reading would come to another app or policy"),
+          "Accepts paths with an encoded slash (%2F) or parameters (;), which servers interpret differently. "
+          "Such a path gets 400 only if another interpretation would match another app or policy."),
       key("caseSensitivePaths", &AppConfig::case_sensitive_paths, flag(),
-          "the application never takes /ADMIN for /admin. Without this a path has to pass the policy and "
-          "the limits that it meets when case is ignored, too"),
+          "Declares that the application never treats /ADMIN as /admin. Without it, a path must also pass "
+          "the policy and rate limits that it matches when case is ignored."),
   };
 }
 
 Keys<AppConfig> access_keys() {
   Keys<HeaderConfig> header = {
       key("name", &HeaderConfig::name, header_name(),
-          "what is sent; copies from the client are always removed")
+          "The header's name. A header of this name from the client is always removed.")
           .required(),
-      key("value", &HeaderConfig::value, template_text(), "text, with claims as \"{{ connector.claim }}\"")
+      key("value", &HeaderConfig::value, template_text(),
+          "The header's value, in which \"{{ connector.claim }}\" stands for a claim.")
           .required(),
       unsupported<HeaderConfig>("createHeaderSE", "service extensions"),
   };
   return {
       key("headers", &AppConfig::headers, list(object<HeaderConfig>(std::move(header)), "a list of headers"),
-          "headers set for the application"),
+          "Request headers to send to the application, usually the user's identity."),
       key("policies", &AppConfig::policies, list(object<PolicyConfig>(policy_keys()), "a list of policies"),
-          "who may do what; where none fits, everything is denied"),
+          "Authentication and authorization by path. A request that matches no policy is denied."),
       key("rateLimits", &AppConfig::rate_limits,
           list(object<RateLimitConfig>(rate_limit_keys()), "a list of limits"),
-          "how many requests the application gets in a while, from all nodes of the cluster together"),
+          "Rate limits, counted across all nodes of the cluster."),
       key("unauthorizedPage", &AppConfig::unauthorized_page, http::url(),
-          "where a denied browser is sent; without it 403 is answered"),
+          "The URL to which a denied browser is redirected. Without it the response is 403."),
       key("logoutPath", &AppConfig::logout_path, http::local_path(),
-          "a path of the application that logs out here too"),
+          "A path of the application that also ends the user's session in Kith."),
       unsupported<AppConfig>("errorPage", "error pages"),
       unsupported<AppConfig>("attrProviders", "attribute providers"),
       unsupported<AppConfig>("loadAttrsSE", "service extensions"),

@@ -101,11 +101,16 @@ Key<Rule> join_key(std::string name, Rule::Join join, std::string doc) {
   using Op = Condition::Op;
   auto conditions = list(
       one_of<Condition>(
-          {operator_key("equals", Op::equals, "both are the same; a list: one of its values is the other"),
-           operator_key("notEquals", Op::not_equals, "they differ; a list: none of its values is the other"),
-           operator_key("contains", Op::contains, "the list has the value, whole; the text has the piece"),
+          {operator_key(
+               "equals", Op::equals,
+               "True if both operands are equal, or if one value of a list equals the other operand."),
+           operator_key("notEquals", Op::not_equals,
+                        "True if the operands differ, or if no value of a list equals the other operand."),
+           operator_key("contains", Op::contains,
+                        "True if a list has the value as an element, or a text has it as a substring."),
            operator_key("notContains", Op::not_contains,
-                        "the list has not the value; the text has not the piece")},
+                        "True if a list does not have the value as an element, or a text does not have it as "
+                        "a substring.")},
           "one of equals, notEquals, contains and notContains"),
       "a list of operators");
   return {Property{std::move(name), std::move(doc), conditions.shape},
@@ -138,35 +143,35 @@ Codec<Template> template_text() {
 
 Keys<PolicyConfig> policy_keys() {
   using Join = Rule::Join;
-  auto rule = one_of<Rule>({join_key("and", Join::all, "all operators have to hold"),
-                            join_key("or", Join::any, "one operator has to hold")},
+  auto rule = one_of<Rule>({join_key("and", Join::all, "All conditions must be true."),
+                            join_key("or", Join::any, "At least one condition must be true.")},
                            "one of and, or");
   return {
       key("location", &PolicyConfig::location, location(),
-          "paths it is for: a prefix, on segment borders, or \"~ \" and a regular expression over the whole "
-          "path (over its end, when it cannot begin with a slash). The first regular expression that "
-          "matches decides, then the longest prefix")
+          "The paths that the policy applies to: a prefix of whole segments, or \"~ \" and a regular "
+          "expression. The expression must match the whole path, or its end if it cannot begin with a slash. "
+          "The first matching expression wins, then the longest prefix.")
           .required(),
       key("failClosed", &PolicyConfig::fail_closed, flag(),
-          "answer 503 while this node has not heard from a majority of the cluster for failover.freshness: "
-          "it may not "
-          "know of a logout"),
+          "Responds with 503 when this node has had no contact with a majority of the cluster for "
+          "failover.freshness, because it may have missed a logout."),
+      group<PolicyConfig>("authentication", "How users authenticate.",
+                          {key("idps", &PolicyConfig::idps,
+                               list(name("the name of a connector", false), "a list of connectors' names"),
+                               "The connectors whose users are accepted. The first one is used to log in."),
+                           key("allowUnauthenticated", &PolicyConfig::allow_unauthenticated, flag(),
+                               "Allows requests without a login."),
+                           unsupported<PolicyConfig>("isAuthenticatedSE", "service extensions"),
+                           unsupported<PolicyConfig>("authenticateSE", "service extensions")}),
       group<PolicyConfig>(
-          "authentication", "who has to log in",
-          {key("idps", &PolicyConfig::idps,
-               list(name("the name of a connector", false), "a list of connectors' names"),
-               "connectors that may have proved who the user is; the first is used to log in"),
-           key("allowUnauthenticated", &PolicyConfig::allow_unauthenticated, flag(), "let everybody in"),
-           unsupported<PolicyConfig>("isAuthenticatedSE", "service extensions"),
-           unsupported<PolicyConfig>("authenticateSE", "service extensions")}),
-      group<PolicyConfig>("authorization", "who is let through; without allowAll and rules nobody is",
-                          {key("allowAll", &PolicyConfig::allow_all, flag(), "everybody who got this far"),
-                           key("rulesAggregationMethod", &PolicyConfig::aggregation,
-                               choice<Join>({{"and", Join::all}, {"or", Join::any}}),
-                               "whether all rules have to hold, or one"),
-                           key("rules", &PolicyConfig::rules, list(std::move(rule), "a list of rules"),
-                               "what has to be true of the user"),
-                           unsupported<PolicyConfig>("isAuthorizedSE", "service extensions")}),
+          "authorization", "Which users are allowed. Without allowAll or rules, nobody is.",
+          {key("allowAll", &PolicyConfig::allow_all, flag(), "Allows everybody who passed authentication."),
+           key("rulesAggregationMethod", &PolicyConfig::aggregation,
+               choice<Join>({{"and", Join::all}, {"or", Join::any}}),
+               "Whether all rules must be true (and) or at least one (or)."),
+           key("rules", &PolicyConfig::rules, list(std::move(rule), "a list of rules"),
+               "Conditions on the user's claims."),
+           unsupported<PolicyConfig>("isAuthorizedSE", "service extensions")}),
   };
 }
 

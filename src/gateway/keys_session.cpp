@@ -53,21 +53,22 @@ Codec<std::string> cookie_domain() {
 
 Keys<CookieConfig> cookie_keys() {
   using SameSite = CookieConfig::SameSite;
-  auto name =
-      key("name", &CookieConfig::name, cookie_name(),
-          "name of the session cookie; by default __Host-kith_session, and kith_session with a domain "
-          "or without Secure");
+  auto name = key("name", &CookieConfig::name, cookie_name(),
+                  "The cookie's name. The default is __Host-kith_session, or kith_session with a domain or "
+                  "without Secure.");
   name.show = [](const CookieConfig& value) { return json::value(value.effective_name()); };
   return {
       std::move(name),
       key("domain", &CookieConfig::domain, cookie_domain(),
-          "send the cookie to all hosts of this domain; by default to the one host only"),
+          "Sends the cookie to all hosts of this domain. By default it goes only to the host that set it."),
       key("disableHTTPOnly", &CookieConfig::disable_http_only, flag(),
-          "let scripts of pages read the cookie"),
-      key("disableSecure", &CookieConfig::disable_secure, flag(), "send the cookie over plain HTTP too"),
+          "Omits HttpOnly, so that scripts can read the cookie."),
+      key("disableSecure", &CookieConfig::disable_secure, flag(),
+          "Omits Secure, so that browsers also send the cookie over plain HTTP."),
       key("sameSite", &CookieConfig::same_site,
           choice<SameSite>({{"Lax", SameSite::lax}, {"Strict", SameSite::strict}, {"None", SameSite::none}}),
-          "whether other sites' requests carry the cookie; None needs Secure"),
+          "The SameSite attribute, which says whether cross-site requests carry the cookie. None requires "
+          "Secure."),
   };
 }
 
@@ -78,10 +79,10 @@ Keys<SessionConfig> session_keys() {
   using Store = SessionConfig::Store;
   Keys<SessionConfig> lifetime = {
       key("maxTimeout", &SessionConfig::max_timeout, duration(1s),
-          "how long after the login a session ends in any case")
+          "The absolute lifetime of a session, counted from the login.")
           .needs_restart(&SessionConfig::max_timeout),
       key("idleTimeout", &SessionConfig::idle_timeout, duration(),
-          "how long without a request a session lives; 0 = off")
+          "How long a session lives without a request. 0 disables the idle timeout.")
           .needs_restart(&SessionConfig::idle_timeout),
       unsupported<SessionConfig>("evalMaxLifetimeSE", "service extensions"),
       unsupported<SessionConfig>("evalIdleTimeoutSE", "service extensions"),
@@ -89,37 +90,38 @@ Keys<SessionConfig> session_keys() {
   Keys<SessionConfig> store = {
       key("type", &SessionConfig::store,
           choice<Store>({{"local", Store::local}, {"cluster", Store::cluster}, {"redis", Store::redis}}),
-          "where sessions are: in this node alone, on every node of a cluster, or in a Redis that nodes "
-          "share")
+          "Where sessions are kept: on this node only, on every node of a cluster, or in a shared Redis.")
           .needs_restart(&SessionConfig::store),
-      group<SessionConfig>("local", "the local store",
-                           {key("capacity", &SessionConfig::local_capacity, number<size_t>(1, 10'000'000),
-                                "sessions; beyond, the one used longest ago is dropped")
-                                .needs_restart(&SessionConfig::local_capacity)}),
       group<SessionConfig>(
-          "cluster", "the replicated store",
-          {key("name", &SessionConfig::cluster, name("the name of a cluster"), "a defined cluster's name")
+          "local", "Settings for the type local.",
+          {key("capacity", &SessionConfig::local_capacity, number<size_t>(1, 10'000'000),
+               "The maximum number of sessions. Beyond it the least recently used session is evicted.")
+               .needs_restart(&SessionConfig::local_capacity)}),
+      group<SessionConfig>(
+          "cluster", "Settings for the type cluster.",
+          {key("name", &SessionConfig::cluster, name("the name of a cluster"),
+               "The name of an entry in clusters.")
                .needs_restart(&SessionConfig::cluster),
            key("ack", &SessionConfig::ack, cluster::ack_level(),
-               "what has to hold a login before the browser is answered: this node, its journal, its disk, "
-               "one other node, one in another zone or region, or all"),
+               "What must hold a login before the browser gets its response: this node's memory, its "
+               "journal, its disk (fsync), one other node, a node in another zone or region, or all nodes."),
            key("capacity", &SessionConfig::cluster_capacity, number<size_t>(1, 1'000'000'000),
-               "sessions that this node lets there be, ended ones until they would have expired among them; "
-               "beyond, nobody can log in here")
+               "The maximum number of sessions on this node. Ended sessions count until they would have "
+               "expired. At the limit the node refuses new logins.")
                .needs_restart(&SessionConfig::cluster_capacity),
            key("maxMemoryMiB", &SessionConfig::cluster_memory_mib, number<size_t>(1, 1'000'000),
-               "likewise, the memory that they take here")
+               "The maximum memory for sessions on this node. At the limit the node refuses new logins.")
                .needs_restart(&SessionConfig::cluster_memory_mib)}),
       group<SessionConfig>(
-          "redis", "the store in Redis",
+          "redis", "Settings for the type redis.",
           {key("cache", &SessionConfig::redis_cache, name("the name of a cache"),
-               "a cache of the type redis, which says where Redis is and how values are encrypted")
+               "The name of a cache of type redis, which gives the Redis addresses and the encryption keys.")
                .needs_restart(&SessionConfig::redis_cache)}),
   };
   return {
-      group<SessionConfig>("cookie", "the session cookie", of(&SessionConfig::cookie, cookie_keys())),
-      group<SessionConfig>("lifetime", "when sessions end", std::move(lifetime)),
-      group<SessionConfig>("store", "where sessions are kept", std::move(store)),
+      group<SessionConfig>("cookie", "The session cookie.", of(&SessionConfig::cookie, cookie_keys())),
+      group<SessionConfig>("lifetime", "When sessions expire.", std::move(lifetime)),
+      group<SessionConfig>("store", "The session store.", std::move(store)),
       key("maxLifetimeSeconds", &SessionConfig::max_timeout, seconds(315'360'000),
           "lifetime.maxTimeout in seconds")
           .old_spelling(),
@@ -135,11 +137,11 @@ Keys<SessionConfig> session_keys() {
 Keys<SingleLogoutConfig> single_logout_keys() {
   return {
       key("logoutURL", &SingleLogoutConfig::logout_url, http::url(),
-          "URL of this gateway at which logging out begins"),
+          "The URL on this gateway that starts a logout."),
       group<SingleLogoutConfig>(
-          "postLogout", "after the last provider",
+          "postLogout", "What happens after the logout at the last provider.",
           {key("redirectURL", &SingleLogoutConfig::post_logout_redirect_url, http::url(),
-               "where the browser goes then; without it a plain page says so"),
+               "The URL to which the browser is redirected. Without it a plain page confirms the logout."),
            unsupported<SingleLogoutConfig>("postLogoutSE", "service extensions")}),
       key("postLogoutRedirectURL", &SingleLogoutConfig::post_logout_redirect_url, http::url(),
           "postLogout.redirectURL")
@@ -150,13 +152,13 @@ Keys<SingleLogoutConfig> single_logout_keys() {
 
 Keys<HealthConfig> health_keys() {
   return {
-      key("location", &HealthConfig::location, http::local_path(), "path at which the status is served"),
+      key("location", &HealthConfig::location, http::local_path(), "The path of the health endpoint."),
       group<HealthConfig>(
-          "heartbeat", "a log line that says this node is alive",
-          {inverted("disabled", &HealthConfig::heartbeat, "no heartbeat"),
-           key("interval", &HealthConfig::heartbeat_interval, duration(1s), "time between two lines"),
+          "heartbeat", "A periodic log line that shows that the node is alive.",
+          {inverted("disabled", &HealthConfig::heartbeat, "Turns the heartbeat off."),
+           key("interval", &HealthConfig::heartbeat_interval, duration(1s), "The time between heartbeats."),
            key("logLevel", &HealthConfig::heartbeat_level,
-               level({{"info", Level::info}, {"debug", Level::debug}}), "the level of the line")}),
+               level({{"info", Level::info}, {"debug", Level::debug}}), "The log level of the heartbeat.")}),
   };
 }
 

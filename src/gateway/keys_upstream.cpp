@@ -28,12 +28,14 @@ Codec<http::Url> upstream() {
 
 Codec<ServerConfig> server() {
   Keys<ServerConfig> keys = {
-      key("url", &ServerConfig::url, upstream(), "where it is").required(),
+      key("url", &ServerConfig::url, upstream(), "The server's URL.").required(),
       key("weight", &ServerConfig::weight, number<uint32_t>(1, 1000),
-          "its share of the requests: one with 2 gets twice as many as one with 1"),
+          "The server's share of requests. Weight 2 gets twice as many as weight 1."),
       key("region", &ServerConfig::region, text("a region of at most 64 bytes", 64),
-          "where it runs. A node asks well servers of its own zone first (node.zone), then of its region"),
-      key("zone", &ServerConfig::zone, text("a zone of at most 64 bytes", 64), "likewise"),
+          "The server's region. A node prefers healthy servers in its own zone (node.zone), then in its "
+          "region."),
+      key("zone", &ServerConfig::zone, text("a zone of at most 64 bytes", 64),
+          "The server's zone. A node prefers healthy servers in its own zone."),
   };
   return object_or_value(std::move(keys), &ServerConfig::url, upstream());
 }
@@ -52,47 +54,49 @@ Codec<std::string> host_text() {
 
 Keys<UpstreamConfig> upstream_keys() {
   Keys<HealthCheckConfig> health_check = {
-      key("enabled", &HealthCheckConfig::enabled, flag(), "ask each server regularly whether it is well"),
+      key("enabled", &HealthCheckConfig::enabled, flag(), "Probes each server at regular intervals."),
       key("path", &HealthCheckConfig::path, http::local_path(),
-          "what is asked for, below the server's own path; an answer from 200 to 399 is a good one"),
-      key("host", &HealthCheckConfig::host, host_text(), "the Host header, if not the server's own"),
-      key("interval", &HealthCheckConfig::interval, duration(100ms, 1h), "time between two checks"),
-      key("timeout", &HealthCheckConfig::timeout, duration(10ms, 10s), "how long an answer may take"),
+          "The path to request, below the path of the server's URL. A status from 200 to 399 passes."),
+      key("host", &HealthCheckConfig::host, host_text(),
+          "The Host header of the probe. The default is the server's own host."),
+      key("interval", &HealthCheckConfig::interval, duration(100ms, 1h), "The time between probes."),
+      key("timeout", &HealthCheckConfig::timeout, duration(10ms, 10s), "How long to wait for the response."),
       key("healthyThreshold", &HealthCheckConfig::healthy_threshold, number<size_t>(1, 100),
-          "good answers in a row before a server gets requests again"),
+          "The consecutive passed probes that make a server healthy again."),
       key("unhealthyThreshold", &HealthCheckConfig::unhealthy_threshold, number<size_t>(1, 100),
-          "bad answers in a row before it gets none"),
+          "The consecutive failed probes that make a server unhealthy."),
   };
   return {
       key("upstream", &UpstreamConfig::servers,
           list(server(), "the URL of a server such as http://10.0.0.5:8080, or a list of them", true),
-          "where the application is: one server, or up to 64 that do the same. Each is a URL, or a map with "
-          "more about it")
+          "The upstream server, or a list of up to 64 equivalent servers. Each is a URL, or a map with url, "
+          "weight, region and zone.")
           .required(),
       key("upstreamProtocol", &UpstreamConfig::http2, choice<bool>({{"http1", false}, {"http2", true}}),
-          "how its servers are spoken to. http2 is for gRPC, among others: over TLS where the URL is https, "
-          "without it from the first byte on (h2c)"),
+          "The protocol to the upstream. gRPC needs http2, which uses TLS for an https URL and h2c with "
+          "prior knowledge otherwise."),
       key("loadBalancing", &UpstreamConfig::load_balancing,
           choice<LoadBalancing>({{"roundRobin", LoadBalancing::round_robin},
                                  {"leastRequests", LoadBalancing::least_requests},
                                  {"hash", LoadBalancing::hash}}),
-          "which of several servers gets a request: each in turn, the one with the fewest under way, or for "
-          "each user always the same"),
+          "How a server is chosen: in turn, by the fewest requests in flight, or by a hash that keeps each "
+          "user on one server."),
       key("maxRequests", &UpstreamConfig::max_requests, number<size_t>(0, 1'000'000),
-          "requests that a node has under way at each server at a time; beyond that another is asked, or 503 "
-          "is answered at once. 0 = any number"),
-      group<UpstreamConfig>("healthCheck", "finding out which servers are well before a request does",
+          "The maximum requests in flight from one node to each server. Beyond it another server is chosen, "
+          "or the client gets 503 at once. 0 means no limit."),
+      group<UpstreamConfig>("healthCheck", "Active health checks of the upstream servers.",
                             of(&UpstreamConfig::health_check, health_check)),
       key("preserveHost", &UpstreamConfig::preserve_host, flag(),
-          "send the client's Host instead of the upstream's"),
+          "Sends the client's Host header instead of the upstream's host."),
       key("timeout", &UpstreamConfig::timeout, duration(0s, 1h),
-          "how long the application may take to begin an answer; then 504 is answered. 0s: 30s, and "
-          "5m for gRPC"),
+          "How long to wait for the upstream's response headers before responding with 504. 0s means 30s, or "
+          "5m for gRPC."),
       key("keepAliveTimeout", &UpstreamConfig::keep_alive, duration(0s, 50s),
-          "how long a connection of HTTP/1.1 to the application is used again after an answer: less than the "
-          "application keeps it. One that says less (Keep-Alive) is heeded. 0s: one for each request"),
+          "How long an idle HTTP/1.1 connection to the upstream is reused. Set it below the upstream's own "
+          "idle timeout. A shorter Keep-Alive timeout from the upstream is honored. 0s opens a connection "
+          "for each request."),
       key("tls", &UpstreamConfig::tls, name("the name of a TLS profile"),
-          "TLS profile for an https upstream"),
+          "The TLS profile for an https upstream: trusted CAs, and a client certificate for mTLS."),
   };
 }
 

@@ -35,66 +35,71 @@ Keys<RoutingConfig> routing_keys() {
   using Lost = RoutingConfig::Lost;
   return {
       key("enabled", &RoutingConfig::enabled, flag(),
-          "forward a request to the node that holds the user's newest state; without it this node waits and "
-          "pulls only")
+          "Allows forwarding a request to the node that holds the newest version of its session. Without it "
+          "a node only waits and pulls.")
           .needs_restart(&RoutingConfig::enabled),
-      fixed_word<RoutingConfig>("type", "cluster", "the only way of routing there is"),
-      group<RoutingConfig>(
-          "cluster", "the cluster that requests are forwarded in",
-          {key("name", &RoutingConfig::cluster, name("the name of a cluster"), "a defined cluster's name")
-               .needs_restart(&RoutingConfig::cluster)}),
+      fixed_word<RoutingConfig>("type", "cluster", "The only routing type."),
+      group<RoutingConfig>("cluster", "The cluster in which requests are forwarded.",
+                           {key("name", &RoutingConfig::cluster, name("the name of a cluster"),
+                                "The name of an entry in clusters.")
+                                .needs_restart(&RoutingConfig::cluster)}),
       key("prefer", &RoutingConfig::prefer,
           choice<Prefer>({{"pull", Prefer::pull}, {"forward", Prefer::forward}}),
-          "what a node that is behind does first: pull the session, or forward the request"),
-      key("wait", &RoutingConfig::wait, duration(0s, 10s), "how long a write on its way is waited for first"),
+          "What a node that is behind tries first: pulling the session or forwarding the request."),
+      key("wait", &RoutingConfig::wait, duration(0s, 10s),
+          "How long a node first waits for replication to deliver the session."),
       key("timeout", &RoutingConfig::timeout, duration(1ms, 60s),
-          "how long another node may take to answer a pull, or to take over a request"),
+          "How long another node may take to respond to a pull or to accept a forwarded request."),
       key("onLost", &RoutingConfig::lost,
           choice<Lost>({{"reauth", Lost::reauth}, {"stale", Lost::stale}, {"fail", Lost::fail}}),
-          "when the newest state is nowhere to be had: log in again, use the older state, or answer 503"),
+          "What happens when no node has the newest version of a session: a new login (reauth), use of the "
+          "older version (stale), or 503 (fail)."),
   };
 }
 
 Keys<ServerOptions> server_keys() {
   return {
       key("readTimeoutSeconds", &ServerOptions::read_timeout, seconds(),
-          "how long a request may be waited for, with its body; 0 = no limit. One that comes at "
-          "limits.bodyBytesPerSecond may take longer"),
+          "The time allowed to read a request with its body. A body that arrives at "
+          "limits.bodyBytesPerSecond or faster may take longer. 0 means no limit."),
       key("readHeaderTimeoutSeconds", &ServerOptions::read_header_timeout, seconds(),
-          "a request's head; 0 = readTimeoutSeconds"),
+          "The time allowed to read the request line and headers. 0 means readTimeoutSeconds."),
       key("writeTimeoutSeconds", &ServerOptions::write_timeout, seconds(),
-          "a write of response bytes without progress; 0 = no limit"),
+          "How long writing a response may make no progress. 0 means no limit."),
       key("idleTimeoutSeconds", &ServerOptions::idle_timeout, seconds(),
-          "an idle connection between requests"),
+          "How long a keep-alive connection may be idle between requests."),
   };
 }
 
 Keys<ServerOptions> limit_keys() {
   return {
       key("headBytes", &ServerOptions::max_head_bytes, number<size_t>(1024, kMaxHeadBytes),
-          "request line and headers, in bytes"),
-      key("headers", &ServerOptions::max_headers, number<size_t>(10, kMaxHeaders), "headers of a request"),
+          "The maximum size of the request line and headers, in bytes."),
+      key("headers", &ServerOptions::max_headers, number<size_t>(10, kMaxHeaders),
+          "The maximum number of request headers."),
       key("bodyBytes", &ServerOptions::max_body_bytes, number<uint64_t>(0, uint64_t{1} << 50),
-          "the body of a request, in bytes; a larger one is answered with 413. 0 = any number"),
+          "The maximum size of a request body, in bytes. A larger body gets 413. 0 means no limit."),
       key("connections", &ServerOptions::max_connections, number<size_t>(1, 1'000'000),
-          "open connections, shared out among the workers (one for each core). Beyond it those that have "
-          "waited longest for a request make room; when there are none new ones are closed"),
+          "The maximum open connections, divided among the workers (one per core). At the limit, the "
+          "connections that have waited longest for a request are closed to make room. If there are none, "
+          "new connections are closed."),
       key("connectionsPerClient", &ServerOptions::max_connections_per_client, number<size_t>(0, 1'000'000),
-          "open connections from one address (IPv6: from one network of 64 bits) but for trustedProxies; "
-          "further ones are closed. 0 = any number"),
+          "The maximum open connections from one client address (for IPv6, its /64). Further ones are "
+          "closed. trustedProxies are exempt. 0 means no limit."),
       key("memoryMiB", &ServerOptions::max_memory_mib, number<size_t>(0, 1 << 24),
-          "memory of the process. Beyond it requests with a body of more than 16 KiB, or of unknown length, "
-          "are answered with 503. 0 = any amount"),
+          "When the process uses more memory than this, requests with a body over 16 KiB or of unknown "
+          "length get 503. 0 means no limit."),
       key("bodyBytesPerSecond", &ServerOptions::min_body_rate, number<size_t>(0, 1'000'000'000),
-          "the least rate of a request's body that takes longer than readTimeoutSeconds; 0 = none may"),
+          "The minimum rate of a request body that takes longer than readTimeoutSeconds. With 0, no body may "
+          "take longer."),
   };
 }
 
 Keys<ServerOptions> http2_keys() {
   return {
-      inverted("disabled", &ServerOptions::http2, "speak HTTP/1.1 only"),
+      inverted("disabled", &ServerOptions::http2, "Serves HTTP/1.1 only."),
       key("maxConcurrentStreams", &ServerOptions::max_streams, number<size_t>(1, 1000),
-          "requests at a time on one connection"),
+          "The maximum concurrent requests on one connection."),
   };
 }
 
@@ -121,10 +126,11 @@ Codec<std::string> server_name() {
 
 Keys<HostConfig> host_keys() {
   return {
-      key("name", &HostConfig::name, served_name(), "the name that clients ask for"),
-      key("tls", &HostConfig::tls, name("the name of a TLS profile"), "what they are served with").required(),
+      key("name", &HostConfig::name, served_name(), "The server name (SNI) that selects this entry."),
+      key("tls", &HostConfig::tls, name("the name of a TLS profile"), "The TLS profile for this name.")
+          .required(),
       key("default", &HostConfig::is_default, flag(),
-          "for clients that ask for a name that is not listed, or for none, too"),
+          "Also uses this entry for clients that send an unlisted server name, or none."),
   };
 }
 
@@ -188,21 +194,23 @@ Codec<std::string> suite() {
 // The profile holds the suites joined by ':', the file holds a list.
 Key<TlsProfileConfig> suites_key() {
   auto codec = list(suite(), "a list of cipher suites");
-  return {Property{"enabledCiphers", "suites for TLS 1.2, if not our own list; TLS 1.3 has its fixed ones",
-                   codec.shape},
-          [codec](config::Reader& reader, const Node& node, TlsProfileConfig& out) {
-            std::vector<std::string> names;
-            codec.read(reader, node, names);
-            out.profile.ciphers.clear();
-            for (const std::string& one : names)
-              out.profile.ciphers += (out.profile.ciphers.empty() ? "" : ":") + one;
-          },
-          [](const TlsProfileConfig& value) -> std::optional<json::value> {
-            if (value.profile.ciphers.empty()) return std::nullopt;
-            json::array out;
-            for (std::string_view one : split(value.profile.ciphers, ':')) out.push_back(json::value(one));
-            return json::value(std::move(out));
-          }};
+  return {
+      Property{"enabledCiphers",
+               "The cipher suites for TLS 1.2, in place of the built-in list. Those of TLS 1.3 are fixed.",
+               codec.shape},
+      [codec](config::Reader& reader, const Node& node, TlsProfileConfig& out) {
+        std::vector<std::string> names;
+        codec.read(reader, node, names);
+        out.profile.ciphers.clear();
+        for (const std::string& one : names)
+          out.profile.ciphers += (out.profile.ciphers.empty() ? "" : ":") + one;
+      },
+      [](const TlsProfileConfig& value) -> std::optional<json::value> {
+        if (value.profile.ciphers.empty()) return std::nullopt;
+        json::array out;
+        for (std::string_view one : split(value.profile.ciphers, ':')) out.push_back(json::value(one));
+        return json::value(std::move(out));
+      }};
 }
 
 Key<TlsProfileConfig> client_cas_key() {
@@ -216,7 +224,7 @@ Key<TlsProfileConfig> client_cas_key() {
       [](const TlsProfileConfig&) { return json::value(); }};
   Shape shape{Shape::Kind::list, "a list of PEM files", {}, 0, 0, {}, {one.shape}};
   return {
-      Property{"clientCAFiles", "authorities of client certificates", shape},
+      Property{"clientCAFiles", "The CAs that are trusted to issue client certificates (mTLS).", shape},
       [one, shape](config::Reader& reader, const Node& node, TlsProfileConfig& out) {
         read_items(reader, node, shape, [&](const Node& item) { one.read(reader, item, out); });
       },
@@ -232,28 +240,28 @@ Keys<crypto::TlsProfile> profile_keys() {
                               {"RequireAnyClientCert", ClientAuth::require_any},
                               {"VerifyClientCertIfGiven", ClientAuth::verify_if_given},
                               {"RequireAndVerifyClientCert", ClientAuth::require_and_verify}}),
-          "whether clients have to show a certificate"),
+          "Whether clients must present a certificate (mTLS)."),
       key("minVersion", &crypto::TlsProfile::min_version, choice<int>({{"1.2", 12}, {"1.3", 13}}),
-          "the oldest TLS version that is spoken; older ones are refused"),
+          "The minimum TLS version."),
       key("serverName", &crypto::TlsProfile::server_name, server_name(),
-          "to servers: the name that their certificates have to bear and that they are asked for (SNI), "
-          "where it is not the host of the URL, as with servers given by address"),
+          "For outgoing connections, the name to send as SNI and to verify in the server's certificate. The "
+          "default is the host of the URL; set it for servers given by IP address."),
       key("systemCAs", &crypto::TlsProfile::system_cas, flag(),
-          "to servers: believe the system's authorities; false leaves those of caFile alone to be believed"),
+          "For outgoing connections, trusts the system's CAs. With false, only those of caFile are trusted."),
       key("ocspStapling", &crypto::TlsProfile::ocsp_stapling, flag(),
-          "show clients with the certificate that its authority has not revoked it: the node asks the OCSP "
-          "responder that the certificate names"),
+          "Staples an OCSP response to the certificate. The node fetches it from the responder that the "
+          "certificate names."),
   };
 }
 
 Keys<TlsProfileConfig> tls_profile_keys() {
   Keys<TlsProfileConfig> files = {
       pem_key(
-          "certFile", false, "certificate chain, leaf first: a path, or a secret that holds the PEM",
+          "certFile", false, "The certificate chain, leaf first: a path, or a secret that holds the PEM.",
           [](TlsProfileConfig& out, std::string pem) { out.profile.certificate_pem = std::move(pem); },
           [](const TlsProfileConfig& value) { return show_pem(value.profile.certificate_pem); }),
       pem_key(
-          "keyFile", true, "private key: a path, or a secret that holds the PEM",
+          "keyFile", true, "The private key: a path, or a secret that holds the PEM.",
           [](TlsProfileConfig& out, std::string pem) {
             out.profile.private_key_pem = crypto::Secret(std::string_view(pem));
           },
@@ -261,7 +269,7 @@ Keys<TlsProfileConfig> tls_profile_keys() {
             return value.profile.private_key_pem.empty() ? json::value() : json::value(kMasked);
           }),
       pem_key(
-          "caFile", false, "authorities to believe, added to the system's",
+          "caFile", false, "CAs to trust in addition to the system's.",
           [](TlsProfileConfig& out, std::string pem) { out.profile.ca_pem = std::move(pem); },
           [](const TlsProfileConfig& value) { return show_pem(value.profile.ca_pem); }),
       client_cas_key(), suites_key()};
@@ -297,43 +305,48 @@ Codec<std::string> local_path() {
 Keys<HttpConfig> http_keys() {
   return Keys<HttpConfig>{
              address_key(&HttpConfig::host, &HttpConfig::port, "0.0.0.0:9443, [::1]:9443 or :9443",
-                         "where HTTP is served; no host means all addresses. KITH_HTTP_ADDRESS wins over it"),
+                         "The listen address. Without a host, Kith listens on all addresses. "
+                         "KITH_HTTP_ADDRESS overrides it."),
              key("tls", &HttpConfig::tls, name("the name of a TLS profile"),
-                 "TLS profile to serve with, which needs certFile and keyFile; without it plain HTTP"),
+                 "The listener's TLS profile, which needs certFile and keyFile. Without it the listener "
+                 "serves plain HTTP."),
              key("hosts", &HttpConfig::hosts, list(object<HostConfig>(host_keys()), "a list of hosts"),
-                 "TLS profiles by the name that a client asks for (SNI), in place of tls. Without a default, "
-                 "other names are refused")} +
+                 "TLS profiles by server name (SNI), in place of tls. Without a default entry, other names "
+                 "are refused.")} +
          of(&HttpConfig::server, server_keys()) +
          Keys<HttpConfig>{
              key("endpointTimeoutSeconds", &HttpConfig::endpoint_timeout, seconds(),
-                 "an endpoint that kith itself answers"),
+                 "The timeout of endpoints that Kith serves itself."),
              group<HttpConfig>(
-                 "accessLog", "one line for each request",
-                 {inverted("disabled", &HttpConfig::access_log, "no access log"),
+                 "accessLog", "The access log, with one line per request.",
+                 {inverted("disabled", &HttpConfig::access_log, "Turns the access log off."),
                   key("level", &HttpConfig::access_log_level,
                       level({{"debug", Level::debug}, {"info", Level::info}, {"error", Level::error}}),
-                      "the level of its lines")}),
+                      "The log level of access log lines.")}),
              key("trustedProxies", &HttpConfig::trusted_proxies, list(network(), "a list of networks"),
-                 "proxies whose X-Forwarded-* or Forwarded headers are believed; by default nobody's are"),
+                 "The proxies whose X-Forwarded-* or Forwarded headers are trusted. By default none are."),
              key("forwardedHost", &HttpConfig::forwarded_host, flag(),
-                 "believe trustedProxies about the host and port as well (X-Forwarded-Host and "
-                 "X-Forwarded-Port, or Forwarded). Only for proxies that set them: most pass on what a "
-                 "client sends, and applications make links of it"),
+                 "Also takes the host and port from trustedProxies (X-Forwarded-Host and X-Forwarded-Port, "
+                 "or Forwarded). Enable it only if the proxy sets them: most pass on what the client sent, "
+                 "and applications build links from it."),
              key("proxyProtocol", &HttpConfig::proxy_protocol, flag(),
-                 "connections from trustedProxies begin with the PROXY protocol, version 1 or 2: for "
-                 "balancers that pass bytes and no requests"),
-             group<HttpConfig>("http2", "HTTP/2 to clients that offer it: with TLS, or by beginning with it",
+                 "Expects the PROXY protocol, version 1 or 2, on connections from trustedProxies. It is "
+                 "meant for layer 4 load balancers."),
+             group<HttpConfig>("http2",
+                               "HTTP/2 for clients, negotiated by ALPN or as h2c with prior knowledge.",
                                of(&HttpConfig::server, http2_keys())),
-             group<HttpConfig>("limits", "sizes and counts beyond which requests are refused",
+             group<HttpConfig>("limits", "Limits on requests, connections and memory.",
                                of(&HttpConfig::server, limit_keys())),
+             group<HttpConfig>("drain", "Graceful shutdown on SIGTERM.",
+                               {key("delay", &HttpConfig::drain_delay, duration(0s, 5min),
+                                    "How long the node keeps accepting requests after the health endpoint "
+                                    "starts to report draining."),
+                                key("timeout", &HttpConfig::drain_timeout, duration(0s, 1h),
+                                    "How long requests in flight may take to finish after the delay.")}),
              group<HttpConfig>(
-                 "drain", "how the node stops on SIGTERM",
-                 {key("delay", &HttpConfig::drain_delay, duration(0s, 5min),
-                      "how long requests are still taken while the status already says draining"),
-                  key("timeout", &HttpConfig::drain_timeout, duration(0s, 1h),
-                      "how long the requests in flight may take after that")}),
-             group<HttpConfig>("routing", "what happens when this node is behind the user's last write",
-                               of(&HttpConfig::routing, routing_keys()))};
+                 "routing",
+                 "What a node does when it has not yet received the latest write to a request's session.",
+                 of(&HttpConfig::routing, routing_keys()))};
 }
 
 Codec<std::vector<TlsProfileConfig>> tls_codec() {

@@ -48,7 +48,7 @@ Key<OidcConnectorConfig> extra_params_key() {
       "client_secret", "response_mode", "request",        "request_uri"};
   auto codec = map_of(text("a text", 1000), "a map of parameters");
   auto base = key("oauthExtraParams", &OidcConnectorConfig::extra_params, codec,
-                  "further parameters of the authorization request");
+                  "Extra parameters for the authorization request.");
   auto read = base.read;
   base.read = [read](config::Reader& reader, const Node& node, OidcConnectorConfig& out) {
     read(reader, node, out);
@@ -82,37 +82,39 @@ Key<OidcConnectorConfig> old_url_key(std::string name, std::vector<std::string> 
 Keys<OidcConnectorConfig> oidc_keys() {
   return {
       key("name", &OidcConnectorConfig::name, name("a name for the connector", false),
-          "what policies and templates call it")
+          "The name by which policies and templates refer to the connector.")
           .required(),
-      fixed_word<OidcConnectorConfig>("type", "oidc", "an OpenID Connect provider").required(),
+      fixed_word<OidcConnectorConfig>("type", "oidc", "An OpenID Connect (OIDC) provider.").required(),
       key("oidcWellKnownURL", &OidcConnectorConfig::well_known_url, http::url(),
-          "the provider's discovery document")
+          "The URL of the provider's discovery document.")
           .required(),
       key("oauthClientID", &OidcConnectorConfig::client_id, text("a client id", 500),
-          "our name at the provider")
+          "The client id that is registered at the provider.")
           .required(),
       key("oauthClientSecret", &OidcConnectorConfig::client_secret, secret("a client secret"),
-          "our secret at the provider, better a secret reference; without it a public client"),
+          "The client secret, preferably as a secret reference. Without it Kith is a public client."),
       group<OidcConnectorConfig>(
-          "oauthLoginRedirect", "where logins come back",
+          "oauthLoginRedirect", "The redirect URIs for login.",
           {key("urls", &OidcConnectorConfig::login_redirect_urls, list(http::url(), "a list of URLs"),
-               "URLs of this gateway, as registered at the provider; the one of the "
-               "request's host is used, else the first")}),
+               "Callback URLs on this gateway, as registered at the provider. Kith uses the one on the "
+               "request's host, or else the first.")}),
       group<OidcConnectorConfig>(
-          "oauthLogoutRedirect", "where logouts come back",
+          "oauthLogoutRedirect", "The post-logout redirect URIs.",
           {key("urls", &OidcConnectorConfig::logout_redirect_urls, list(http::url(), "a list of URLs"),
-               "URLs of this gateway, as registered")}),
-      key("scopes", &OidcConnectorConfig::scopes, scopes(), "what is asked of the provider"),
-      key("disablePKCE", &OidcConnectorConfig::disable_pkce, flag(), "for providers that cannot do PKCE"),
-      group<OidcConnectorConfig>("offlineAccess", "refresh tokens",
+               "URLs on this gateway, as registered at the provider.")}),
+      key("scopes", &OidcConnectorConfig::scopes, scopes(), "The scopes to request."),
+      key("disablePKCE", &OidcConnectorConfig::disable_pkce, flag(),
+          "Turns PKCE off, for providers that do not support it."),
+      group<OidcConnectorConfig>("offlineAccess", "Refresh tokens.",
                                  {key("enabled", &OidcConnectorConfig::offline_access, flag(),
                                       "has no effect in this version: nothing uses refresh tokens yet")}),
       extra_params_key(),
       key("idTokenSigningAlgs", &OidcConnectorConfig::signing_algorithms,
           list(signing_algorithm(), "a list of signature algorithms"),
-          "what ID tokens may be signed with; without it RS, PS and ES 256, 384 and 512, and EdDSA"),
+          "The accepted signature algorithms of ID tokens. The default is RS, PS and ES with 256, 384 or "
+          "512, and EdDSA."),
       key("tls", &OidcConnectorConfig::tls, name("the name of a TLS profile"),
-          "TLS profile for calls to the provider; without it the system's authorities"),
+          "The TLS profile for requests to the provider. Without it the system's CAs are trusted."),
       old_url_key("oauthRedirectURL", &OidcConnectorConfig::login_redirect_urls,
                   "oauthLoginRedirect.urls with one URL"),
       old_url_key("oidcLogoutCallbackURL", &OidcConnectorConfig::logout_redirect_urls,
@@ -154,23 +156,25 @@ Codec<Claim> claim_value() {
 
 Keys<LocalConnectorConfig> local_keys() {
   Keys<LocalUser> user = {
-      key("username", &LocalUser::username, text("a user name", 200), "what the user types").required(),
-      key("passwordHash", &LocalUser::password_hash, password_hash(), "made by `kith hash-password`")
+      key("username", &LocalUser::username, text("a user name", 200), "The name with which the user logs in.")
+          .required(),
+      key("passwordHash", &LocalUser::password_hash, password_hash(), "The output of `kith hash-password`.")
           .required(),
       key("claims", &LocalUser::claims, map_of<Claim, std::less<>>(claim_value(), "a map of claims"),
-          "further claims: email, name, groups ...; a text each, or a list of texts"),
+          "The user's claims, such as email, name and groups. Each is a text or a list of texts."),
   };
   return {
       key("name", &LocalConnectorConfig::name, name("a name for the connector", false),
-          "what policies and templates call it")
+          "The name by which policies and templates refer to the connector.")
           .required(),
-      fixed_word<LocalConnectorConfig>("type", "local",
-                                       "users in this file, for demonstrations and emergencies")
+      fixed_word<LocalConnectorConfig>(
+          "type", "local", "Users that are listed in this file, for demonstrations and break-glass access.")
           .required(),
-      key("enabled", &LocalConnectorConfig::enabled, flag(), "must be true, or nobody can log in here"),
-      key("loginPath", &LocalConnectorConfig::login_path, http::local_path(), "path of the login page"),
+      key("enabled", &LocalConnectorConfig::enabled, flag(),
+          "Nobody can log in through this connector unless this is true."),
+      key("loginPath", &LocalConnectorConfig::login_path, http::local_path(), "The path of the login page."),
       key("users", &LocalConnectorConfig::users, list(object<LocalUser>(std::move(user)), "a list of users"),
-          "who may log in"),
+          "The users who may log in."),
   };
 }
 

@@ -20,18 +20,18 @@ Keys<LoggerConfig> logger_keys() {
                  {"info", Level::info},
                  {"warn", Level::warn},
                  {"error", Level::error}}),
-          "the least level that is written; -verbose and MAVERICS_DEBUG_MODE=true mean debug"),
-      key("jsonOutput", &LoggerConfig::json_output, flag(), "JSON lines instead of key=value"),
+          "The lowest level that is logged. -verbose and MAVERICS_DEBUG_MODE=true select debug."),
+      key("jsonOutput", &LoggerConfig::json_output, flag(), "Writes JSON lines instead of key=value."),
       key("logSessionID", &LoggerConfig::log_session_id, flag(),
-          "keep the field session_ref, a keyed hash that tells sessions apart and is not the session's id"),
+          "Logs the field session_ref, a keyed hash that identifies a session without revealing its id."),
       key("timeFormat", &LoggerConfig::time_format, time_format,
-          "how times are written (UTC): ANSIC, UnixDate, RubyDate, RFC822, RFC822Z, RFC850, RFC1123, "
-          "RFC1123Z, "
-          "RFC3339, RFC3339Milli, RFC3339Nano, Kitchen, Stamp, StampMilli, StampMicro, StampNano, DateTime, "
-          "DateOnly, TimeOnly, in any case, or a layout as Go writes them"),
-      group<LoggerConfig>("fieldOrdering", "the order of fields in a line",
+          "The format of timestamps, which are in UTC. It is a Go time layout or one of these names, in any "
+          "case: ANSIC, UnixDate, RubyDate, RFC822, RFC822Z, RFC850, RFC1123, RFC1123Z, RFC3339, "
+          "RFC3339Milli, RFC3339Nano, Kitchen, Stamp, StampMilli, StampMicro, StampNano, DateTime, DateOnly, "
+          "TimeOnly."),
+      group<LoggerConfig>("fieldOrdering", "The order of fields in a log line.",
                           {key("enabled", &LoggerConfig::field_ordering, flag(),
-                               "the documented order, further fields by name; else as they were written")}),
+                               "Writes the standard fields in a fixed order and sorts the others by name.")}),
   };
 }
 

@@ -16,22 +16,24 @@ using Type = CacheConfig::Type;
 Keys<EndpointConfig> endpoint_keys() {
   return {
       address_key(&EndpointConfig::host, &EndpointConfig::port, "127.0.0.1:6379 or [::1]:6379",
-                  "where it listens; beyond this machine only with a password")
+                  "The listen address. An address other than loopback requires a password.")
           .required(),
       key("username", &EndpointConfig::username, name("the name of a user"),
-          "who may log in, with AUTH or HELLO"),
+          "The user name that clients give with AUTH or HELLO."),
       key("password", &EndpointConfig::password, secret("a password, better a secret reference"),
-          "the user's; without one everybody who reaches the address is let in"),
+          "The password that clients must give. Without it, every client that reaches the address has "
+          "access."),
       key("tls", &EndpointConfig::tls, name("the name of a TLS profile"),
-          "TLS profile to serve with, which needs certFile and keyFile; without it plain TCP"),
+          "The listener's TLS profile, which needs certFile and keyFile. Without it the listener serves "
+          "plain TCP."),
       key("maxConnections", &EndpointConfig::max_connections, number<size_t>(1, 1'000'000),
-          "connections at a time; beyond, new ones are closed"),
+          "The maximum open connections. Further ones are closed."),
   };
 }
 
 Key<CacheConfig> endpoint_key() {
   auto base =
-      group<CacheConfig>("endpoint", "serve the cache over the Redis protocol on this node, to applications",
+      group<CacheConfig>("endpoint", "Serves the cache to applications over the Redis protocol on this node.",
                          of(&CacheConfig::endpoint, endpoint_keys()));
   base.read = [read = base.read](config::Reader& reader, const Node& node, CacheConfig& out) {
     out.has_endpoint = true;
@@ -46,20 +48,22 @@ Key<CacheConfig> endpoint_key() {
 
 Codec<CacheConfig> cluster_cache() {
   Keys<CacheConfig> in_cluster = {
-      key("name", &CacheConfig::cluster, name("the name of a cluster"), "a defined cluster's name")
+      key("name", &CacheConfig::cluster, name("the name of a cluster"), "The name of an entry in clusters.")
           .required(),
       key("ack", &CacheConfig::ack, cluster::ack_level(),
-          "what has to hold a write before it is answered; see session.store.cluster.ack"),
+          "What must hold a write before it is acknowledged. See session.store.cluster.ack."),
       key("maxMemoryMiB", &CacheConfig::max_memory_mib, number<size_t>(1, 1 << 20),
-          "memory on each node; the caches of one cluster share the sum of theirs. Beyond, what was not read "
-          "for longest is dropped"),
+          "The memory limit on each node. The caches of one cluster share the sum of their limits. Beyond "
+          "it, the least recently read entries are evicted."),
   };
-  auto where = group<CacheConfig>("cluster", "the cluster whose members share it", std::move(in_cluster));
+  auto where = group<CacheConfig>("cluster", "The cluster that replicates the cache.", std::move(in_cluster));
   where.property.required = true;
   return object<CacheConfig>({
-      key("name", &CacheConfig::name, name("a name for the cache"), "what its users call it").required(),
+      key("name", &CacheConfig::name, name("a name for the cache"),
+          "The name by which other settings and commands refer to the cache.")
+          .required(),
       key("type", &CacheConfig::type, choice<Type>({{"cluster", Type::cluster}}),
-          "where it is: on every node of a cluster")
+          "The cache is replicated to every node of a cluster.")
           .required(),
       std::move(where),
       endpoint_key(),
@@ -80,49 +84,56 @@ Codec<RedisAddress> redis_address() {
 
 Key<CacheConfig> encryption_key() {
   Keys<RedisEncryption> keys = {
-      key("current", &RedisEncryption::current, random_key(), "encrypts, and decrypts"),
+      key("current", &RedisEncryption::current, random_key(), "The key that encrypts and decrypts."),
       key("old", &RedisEncryption::old, list(random_key(), "a list of such keys"),
-          "decrypt only: what the current key was before, and on the way to a new one what it will be"),
+          "Keys that only decrypt: the previous key and, during a rotation, the next one."),
   };
   Keys<RedisEncryption> encryption = {
-      key("disabled", &RedisEncryption::disabled, flag(), "put values into Redis as they are"),
-      group<RedisEncryption>("keys", "the keys; all nodes have the same", std::move(keys)),
+      key("disabled", &RedisEncryption::disabled, flag(), "Stores values in Redis unencrypted."),
+      group<RedisEncryption>("keys", "The encryption keys, which must be the same on all nodes.",
+                             std::move(keys)),
   };
-  return group<CacheConfig>("encryption", "of values, before they leave this node: AES-256-GCM",
+  return group<CacheConfig>("encryption",
+                            "Encryption of values with AES-256-GCM before they leave this node.",
                             of(&CacheConfig::redis, of(&RedisConfig::encryption, std::move(encryption))));
 }
 
 Codec<CacheConfig> redis_cache() {
   Keys<RedisConfig> server = {
       key("addresses", &RedisConfig::addresses, list(redis_address(), "a list of addresses"),
-          "the server; of a Redis Cluster all nodes; of a primary with replicas all of them")
+          "The Redis server. For a Redis Cluster, or a primary with replicas, list every server.")
           .required(),
       key("username", &RedisConfig::username, text("a user name", 1000),
-          "who we are to Redis; without it the default user"),
-      key("password", &RedisConfig::password, secret("a password, better a secret reference"), "the user's"),
+          "The Redis ACL user. Without it Kith uses the default user."),
+      key("password", &RedisConfig::password, secret("a password, better a secret reference"),
+          "The password of the Redis user."),
   };
   auto where = group<CacheConfig>(
-      "redis", "where Redis is, and who we are there",
+      "redis", "The connection to Redis.",
       of(&CacheConfig::redis, std::move(server)) +
           Keys<CacheConfig>{key("tls", &CacheConfig::redis_tls, name("the name of a TLS profile"),
-                                "TLS profile for the connections; without it plain TCP"),
+                                "The TLS profile for connections to Redis. Without it they use plain TCP."),
                             key("keyPrefix", &CacheConfig::redis_prefix, name("a word"),
-                                "what all names in Redis begin with: clusters that share one have different "
-                                "words, the nodes of a cluster the same")});
+                                "The prefix of all keys in Redis. Nodes that share sessions need the same "
+                                "prefix, and separate deployments need different ones.")});
   where.property.required = true;
   return object<CacheConfig>({
-      key("name", &CacheConfig::name, name("a name for the cache"), "what its users call it").required(),
-      key("type", &CacheConfig::type, choice<Type>({{"redis", Type::redis}}), "where it is: in a Redis")
+      key("name", &CacheConfig::name, name("a name for the cache"),
+          "The name by which other settings and commands refer to the cache.")
+          .required(),
+      key("type", &CacheConfig::type, choice<Type>({{"redis", Type::redis}}),
+          "The cache is kept in an external Redis.")
           .required(),
       std::move(where),
       encryption_key(),
-      group<CacheConfig>("hashing", "of keys",
-                         {group<CacheConfig>(
-                             "keys", "keys as Redis sees them",
-                             of(&CacheConfig::redis, Keys<RedisConfig>{inverted(
-                                                         "disabled", &RedisConfig::hash_keys,
-                                                         "show them to Redis as they are, for debugging; the "
-                                                         "keys of sessions are hashes anyway")}))}),
+      group<CacheConfig>(
+          "hashing", "Hashing before data is sent to Redis.",
+          {group<CacheConfig>(
+              "keys", "Hashing of cache keys.",
+              of(&CacheConfig::redis,
+                 Keys<RedisConfig>{inverted(
+                     "disabled", &RedisConfig::hash_keys,
+                     "Sends keys to Redis unhashed, for debugging. Session keys are always hashes.")}))}),
   });
 }
 

@@ -183,18 +183,18 @@ class Commands {
 
 // The options that say which configuration: of the program, so that they may stand before a command too.
 // The help of a command shows only its own, hence the footer.
-constexpr const char* kConfigHelp = "the configuration file; - is standard input";
-constexpr const char* kSecretsHelp = "where secrets come from: secretfile:///path, env:// or credentials://";
-constexpr const char* kVerboseHelp = "log at the level debug";
+constexpr const char* kConfigHelp = "The configuration file, or - for standard input";
+constexpr const char* kSecretsHelp = "The secret provider: secretfile:///path, env:// or credentials://";
+constexpr const char* kVerboseHelp = "Log at debug level";
 
 std::string config_footer() {
-  return std::string("Which configuration (before or after the command):\n  -c,--config FILE            ") +
+  return std::string("Configuration options (before or after the command):\n  -c,--config FILE            ") +
          kConfigHelp + "\n  --secretProvider URL        " + kSecretsHelp +
          "\n  -v,--verbose                " + kVerboseHelp;
 }
 
 void add_format(CLI::App& sub, std::string& value, const std::vector<std::string>& words) {
-  sub.add_option("-o,--output,--format", value, "the form of the output")
+  sub.add_option("-o,--output,--format", value, "The output format")
       ->check(CLI::IsMember(words))
       ->capture_default_str();
 }
@@ -204,37 +204,37 @@ using Declare =
 
 void add_socket_option(CLI::App& sub, NodeOptions& options) {
   sub.footer(config_footer());
-  sub.add_option("--socket", options.socket,
-                 "the node's control socket; by default as the configuration says");
+  sub.add_option("--socket", options.socket, "The node's control socket (default: from the configuration)");
 }
 
 void add_node_options(CLI::App& sub, NodeOptions& options) {
   add_socket_option(sub, options);
-  sub.add_option("--timeout", options.timeout_seconds, "seconds to wait")->check(CLI::Range(1, 3600));
+  sub.add_option("--timeout", options.timeout_seconds, "The timeout in seconds")->check(CLI::Range(1, 3600));
 }
 
 // What a running node is asked about sessions.
 void declare_session_commands(CLI::App& app, const Declare& command, NodeOptions& options,
                               NodeCommands& node) {
-  CLI::App* sessions = app.add_subcommand("sessions", "who is logged in, and ending it");
+  CLI::App* sessions = app.add_subcommand("sessions", "List, inspect and revoke sessions");
   sessions->fallthrough();
   sessions->require_subcommand(1);
   CLI::App* list =
-      command(*sessions, "list", "the sessions that are live", [&] { return node.list_sessions(); });
-  list->add_option("--limit", options.limit, "show at most so many")
+      command(*sessions, "list", "List the active sessions", [&] { return node.list_sessions(); });
+  list->add_option("--limit", options.limit, "The maximum number of sessions to list")
       ->check(CLI::Range(1, 10'000))
       ->capture_default_str();
-  CLI::App* show = command(*sessions, "show", "one session, and why it has ended if it has",
+  CLI::App* show = command(*sessions, "show", "Show one session and, if it has ended, the reason",
                            [&] { return node.show_session(); });
-  show->add_option("session", options.session, "its reference, as logs and lists show it")->required();
-  CLI::App* revoke = command(*sessions, "revoke",
-                             "end one session, all of a user or a connector, or all there are, on every node",
-                             [&] { return node.revoke_sessions(); });
-  revoke->add_option("session", options.session, "its reference, as logs and lists show it");
-  revoke->add_flag("--everybody", options.everybody, "all sessions that were made before now");
+  show->add_option("session", options.session, "The session reference, as shown in logs and lists")
+      ->required();
+  CLI::App* revoke =
+      command(*sessions, "revoke", "Revoke one session, those of a user or connector, or all, on every node",
+              [&] { return node.revoke_sessions(); });
+  revoke->add_option("session", options.session, "The session reference, as shown in logs and lists");
+  revoke->add_flag("--everybody", options.everybody, "Revoke all sessions created until now");
   for (CLI::App* sub : {list, revoke}) {
-    sub->add_option("--user", options.user, "of this subject, preferred_username or email");
-    sub->add_option("--connector", options.connector, "logged in by this connector");
+    sub->add_option("--user", options.user, "Select by subject, preferred_username or email");
+    sub->add_option("--connector", options.connector, "Select by the connector that authenticated the user");
   }
   for (CLI::App* sub : {list, show, revoke}) {
     add_format(*sub, options.format, {"text", "json"});
@@ -244,19 +244,20 @@ void declare_session_commands(CLI::App& app, const Declare& command, NodeOptions
 
 // What a running node is asked about caches.
 void declare_cache_commands(CLI::App& app, const Declare& command, NodeOptions& options, NodeCommands& node) {
-  CLI::App* cache = app.add_subcommand("cache", "what is in the node's caches, and removing it");
+  CLI::App* cache = app.add_subcommand("cache", "Inspect caches and delete entries");
   cache->fallthrough();
   cache->require_subcommand(1);
-  CLI::App* stats = command(*cache, "stats", "how full they are", [&] { return node.show_caches(); });
-  CLI::App* get = command(*cache, "get", "one value", [&] { return node.get_from_cache(); });
-  CLI::App* del = command(*cache, "del", "remove one key", [&] { return node.remove_from_cache(); });
-  CLI::App* flush = command(*cache, "flush", "remove everything", [&] { return node.flush_cache(); });
+  CLI::App* stats =
+      command(*cache, "stats", "Show the size and usage of each cache", [&] { return node.show_caches(); });
+  CLI::App* get = command(*cache, "get", "Print the value of a key", [&] { return node.get_from_cache(); });
+  CLI::App* del = command(*cache, "del", "Delete a key", [&] { return node.remove_from_cache(); });
+  CLI::App* flush = command(*cache, "flush", "Delete all keys", [&] { return node.flush_cache(); });
   for (CLI::App* sub : {get, del, flush})
-    sub->add_option("cache", options.cache, "the cache's name in the configuration")->required();
-  for (CLI::App* sub : {get, del}) sub->add_option("key", options.key, "the key")->required();
+    sub->add_option("cache", options.cache, "The cache's name in the configuration")->required();
+  for (CLI::App* sub : {get, del}) sub->add_option("key", options.key, "The key")->required();
   for (CLI::App* sub : {get, del, flush})
     sub->add_option("--database", options.database,
-                    "of a cache of the type cluster: 0 unless said; flush takes all")
+                    "The database of a cluster cache (default: 0, or all for flush)")
         ->check(CLI::Range(0, redis::kDatabases - 1));
   for (CLI::App* sub : {stats, get, del, flush}) {
     add_format(*sub, options.format, {"text", "json"});
@@ -266,42 +267,43 @@ void declare_cache_commands(CLI::App& app, const Declare& command, NodeOptions& 
 
 // What a running node is asked.
 void declare_node_commands(CLI::App& app, const Declare& command, NodeOptions& options, NodeCommands& node) {
-  CLI::App* members = command(app, "members", "who is in the node's clusters, who is not and why",
-                              [&] { return node.members(); });
+  CLI::App* members =
+      command(app, "members", "List the cluster members, and the nodes that are absent and why",
+              [&] { return node.members(); });
   add_format(*members, options.format, {"text", "json"});
   CLI::App* leave =
-      command(app, "leave", "stop the running node in order, as SIGTERM does", [&] { return node.leave(); });
-  CLI::App* reload = command(app, "reload", "take over the configuration as it is now, without a restart",
-                             [&] { return node.reload(); });
-  CLI::App* restart =
-      command(app, "restart",
-              "start the running node anew, with a new version or what a reload does not take "
-              "over, without refusing a connection",
-              [&] { return node.restart(); });
-  CLI::App* forget = command(app, "forget", "stop dialling and remembering a node that is gone",
+      command(app, "leave", "Drain and stop the running node, as SIGTERM does", [&] { return node.leave(); });
+  CLI::App* reload =
+      command(app, "reload", "Reload the configuration without a restart", [&] { return node.reload(); });
+  CLI::App* restart = command(app, "restart",
+                              "Restart the running node without refusing connections, to upgrade it or to "
+                              "apply settings that need a restart",
+                              [&] { return node.restart(); });
+  CLI::App* forget = command(app, "forget", "Forget a node that is gone for good and stop dialing it",
                              [&] { return node.forget(); });
-  forget->add_option("node", options.node, "its id, the beginning of it, or its name")->required();
-  CLI::App* health = command(app, "health", "whether the running node is up: status 0 if it is",
-                             [&] { return node.health(); });
+  forget->add_option("node", options.node, "The node's id, a prefix of its id, or its name")->required();
+  CLI::App* health =
+      command(app, "health", "Exit with status 0 if the running node is up", [&] { return node.health(); });
   for (CLI::App* sub : {members, leave, reload, restart, forget, health}) add_node_options(*sub, options);
 }
 
 void declare_monitor(CLI::App& app, const Declare& command, NodeOptions& options, NodeCommands& node) {
-  CLI::App* monitor = command(app, "monitor", "what happens in the node's clusters, as it happens",
-                              [&] { return node.monitor(); });
+  CLI::App* monitor =
+      command(app, "monitor", "Stream the events of the node's clusters", [&] { return node.monitor(); });
   add_format(*monitor, options.format, {"text", "json"});
   add_socket_option(*monitor, options);
-  monitor->add_option("--kind", options.kinds, "only events of this kind, as session.ended or session")
+  monitor
+      ->add_option("--kind", options.kinds, "Show only events of this kind, such as session.ended or session")
       ->delimiter(',');
-  monitor->add_option("--level", options.level, "only events of this level or above")
+  monitor->add_option("--level", options.level, "Show only events of this level or above")
       ->check(CLI::IsMember({"info", "warn", "error"}))
       ->capture_default_str();
-  monitor->add_option("--since", options.since, "also what happened in the last time, as 10m or 2h")
+  monitor->add_option("--since", options.since, "Also show past events of this period, such as 10m or 2h")
       ->check([](const std::string& text) {
         const auto length = parse_duration(text);
         return length ? std::string() : length.error().message();
       });
-  monitor->add_flag("--no-follow", options.no_follow, "end after what has happened");
+  monitor->add_flag("--no-follow", options.no_follow, "Exit after the past events");
 }
 
 // Declares the commands; the chosen one is left in `chosen`.
@@ -319,34 +321,35 @@ void declare(CLI::App& app, Options& options, Commands& commands, NodeCommands& 
     sub->callback([&chosen, body = std::move(body)] { chosen = body; });
     return sub;
   };
-  CLI::App* run = command(app, "run", "run a node; also what kith does without a command",
-                          [&] { return commands.run(options); });
-  auto* validate = command(app, "validate", "check a configuration and show every problem",
+  CLI::App* run =
+      command(app, "run", "Run a node (the default command)", [&] { return commands.run(options); });
+  auto* validate = command(app, "validate", "Check a configuration and report every problem",
                            [&] { return commands.validate(options); });
   add_format(*validate, options.format, {"text", "json"});
 
-  CLI::App* config = app.add_subcommand("config", "look at configurations");
+  CLI::App* config = app.add_subcommand("config", "Print the configuration or its schema");
   config->fallthrough();
   config->require_subcommand(1);
   auto* schema =
-      command(*config, "schema", "the schema of the configuration", [&] { return commands.schema(options); });
+      command(*config, "schema", "Print the configuration schema", [&] { return commands.schema(options); });
   add_format(*schema, options.schema_format, {"json", "markdown"});
-  auto* show = command(*config, "show", "the effective configuration, secrets masked",
+  auto* show = command(*config, "show", "Print the effective configuration with secrets masked",
                        [&] { return commands.show(options); });
   add_format(*show, options.show_format, {"yaml", "json"});
   for (CLI::App* sub : {run, validate, show}) sub->footer(config_footer());
 
-  CLI::App* keygen = app.add_subcommand("keygen", "make keys");
+  CLI::App* keygen = app.add_subcommand("keygen", "Generate keys");
   keygen->fallthrough();
   keygen->require_subcommand(1);
-  auto* psk = command(*keygen, "psk", "a key for the members of a cluster, 64 hex digits",
+  auto* psk = command(*keygen, "psk", "Generate a cluster's pre-shared key (64 hex digits)",
                       [&] { return commands.keygen_psk(options); });
   auto* node =
-      command(*keygen, "node", "the key of a node, PEM", [&] { return commands.keygen_node(options); });
+      command(*keygen, "node", "Generate a node key (PEM)", [&] { return commands.keygen_node(options); });
   for (CLI::App* sub : {psk, node}) {
-    sub->add_option("--out", options.out_file, "a file to make, mode 0600; else standard output");
+    sub->add_option("--out", options.out_file,
+                    "The file to create with mode 0600 (default: standard output)");
   }
-  command(app, "hash-password", "hash a password from standard input for a connector of the type local",
+  command(app, "hash-password", "Hash a password from standard input for a local connector",
           [&] { return commands.hash_password(); });
   declare_node_commands(app, command, options.node, node_commands);
   declare_session_commands(app, command, options.node, node_commands);
@@ -396,7 +399,7 @@ int run_cli(const std::vector<std::string>& arguments, Shell& shell, const RunNo
   try {
     CLI::App app("kith: a clustered identity gateway", "kith");
     declare(app, options, commands, node_commands, chosen);
-    app.add_subcommand("version", "print the version")->callback([&] {
+    app.add_subcommand("version", "Print the version")->callback([&] {
       chosen = [&] {
         shell.out << "kith " << version() << '\n';
         return kDone;

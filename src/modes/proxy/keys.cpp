@@ -7,7 +7,8 @@
 namespace kith::modes::proxy {
 
 gateway::ModeType mode_type() {
-  auto keys = gateway::app_keys("proxy", "an application behind this gateway") + gateway::route_keys() +
+  auto keys = gateway::app_keys("proxy", "Kith acts as a reverse proxy for the application.") +
+              gateway::route_keys() +
               gateway::mode_keys(config::of(&ProxyConfig::upstream, gateway::upstream_keys())) +
               gateway::path_keys() + gateway::access_keys();
   return {.apps = {gateway::app_type<ProxyConfig>(std::move(keys))}};
