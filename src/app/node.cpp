@@ -16,6 +16,7 @@
 #include "app/memory_watch.h"
 #include "app/node_control.h"
 #include "app/node_redis.h"
+#include "app/node_stores.h"
 #include "app/reload.h"
 #include "app/tls_profiles.h"
 #include "app/version.h"
@@ -144,6 +145,7 @@ class Node final : public gateway::HealthSource {
   cluster::Cluster* routing_cluster_ = nullptr;            // null: nothing is forwarded
   identity::AttemptLimiter attempts_{counters_};
   std::shared_ptr<const state::CookieKeys> cookie_keys_;
+  std::shared_ptr<const state::Stores> stores_;
   TlsProfiles tls_;
   std::vector<std::unique_ptr<redis::PubSub>> channels_;  // of each cluster
   std::vector<std::unique_ptr<redis::Endpoint>> endpoints_;
@@ -310,6 +312,7 @@ Result<void> Node::build() {
     log.warn("there are more clients and users than rate limits can count: new ones are not limited");
   });
   KITH_TRY(cookie_keys_, build_sessions());
+  stores_ = build_stores(config_, clusters_, redis_, runtime_.control_ports().entropy);
   KITH_TRY_VOID(build_workers());
   if (control_) {
     auto connectors = [this] {
@@ -348,12 +351,13 @@ Result<void> Node::build() {
 }
 
 Result<void> Node::build_workers() {
-  KITH_TRY(routes_, gateway::make_routes(config_.gateway, place()));
+  KITH_TRY(routes_, gateway::make_routes(config_.gateway, place(), nullptr, stores_));
   const Serving serving{routes_, std::make_shared<const gateway::TlsContexts>(tls_.clients())};
   const auto setup =
       std::make_shared<const WorkerSetup>(WorkerSetup{.node_name = name_,
                                                       .workers = runtime_.worker_count(),
                                                       .sessions = sessions(),
+                                                      .stores = *stores_,
                                                       .session_cluster = session_cluster_,
                                                       .routing_cluster = routing_cluster_,
                                                       .cookie_keys = cookie_keys_,
@@ -550,7 +554,7 @@ runtime::Task<Result<void>> Node::serve_anew(const Config& next) {
   using Made = Result<std::shared_ptr<const gateway::Routes>>;
   KITH_CO_TRY(TlsProfiles::Renewal profiles, tls_.renew(next.gateway));
   std::function<Made()> make = [config = next.gateway, here = place(), former = routes_] {
-    return gateway::make_routes(config, here, former.get());
+    return gateway::make_routes(config, here, former.get(), former->stores);
   };
   runtime::Ports& ports = runtime_.control_ports();
   auto made = co_await runtime::run_in_pool<Made>(ports.loop, ports.pool, make);

@@ -6,7 +6,6 @@ Result<NodeRedis> build_redis(const Config& config, platform::Runtime& runtime,
                               const identity::TlsContexts& tls, const Log& log) {
   NodeRedis redis;
   std::vector<runtime::Ports*> loops{&runtime.control_ports()};
-  const std::vector<runtime::Ports*> control = loops;
   for (size_t i = 0; i < runtime.worker_count(); ++i) loops.push_back(&runtime.worker_ports(i));
   const gateway::SessionConfig& session = config.gateway.session;
   const bool sessions_here = session.store == gateway::SessionConfig::Store::redis;
@@ -17,7 +16,11 @@ Result<NodeRedis> build_redis(const Config& config, platform::Runtime& runtime,
     server.key_prefix = entry.redis_prefix + ":" + entry.name + ":";
     server.session_prefix = entry.redis_prefix + "-session";
     KITH_TRY(redis.caches[entry.name],
-             redis::make_redis_cache(control, server, log.named("cache " + entry.name)));
+             redis::make_redis_cache(loops, server, log.named("cache " + entry.name)));
+    redis::RedisConfig once = server;
+    once.key_prefix = entry.redis_prefix + "-once:" + entry.name + ":";
+    KITH_TRY(redis.values[entry.name],
+             redis::make_redis_cas_store(loops, std::move(once), log.named("cache " + entry.name)));
     if (!sessions_here || entry.name != session.redis_cache) continue;
     redis.cookie_keys = redis::session_cookie_keys(server.encryption);
     KITH_TRY(redis.sessions, redis::make_redis_sessions(loops, std::move(server), session.idle_timeout,

@@ -9,12 +9,14 @@
 #include "identity/connectors.h"
 #include "platform/runtime.h"
 #include "redis/client/redis_cache.h"
+#include "redis/client/redis_cas_store.h"
 #include "redis/client/redis_sessions.h"
 
 namespace kith::app {
 
 struct NodeRedis {
-  std::map<std::string, std::unique_ptr<redis::RedisCache>> caches;  // by name; for the control loop
+  std::map<std::string, std::unique_ptr<redis::RedisCache>> caches;  // by name; for all loops
+  std::map<std::string, std::unique_ptr<state::CasStore>> values;    // of each: codes, ids and flights
   std::unique_ptr<redis::RedisSessions> sessions;  // for all loops; null: they are elsewhere
   state::CookieKeys::List cookie_keys;             // that go with the sessions
 };

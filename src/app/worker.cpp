@@ -52,6 +52,7 @@ Result<std::unique_ptr<gateway::Gateway>> Worker::make_gateway(const Serving& se
           .ports = ports_,
           .client = *client_,
           .store = setup.sessions,
+          .stores = setup.stores,
           .forwarder = routing != nullptr ? &routing->forwarder() : nullptr,
           .forwards_beyond_store = routing != nullptr && routing != cluster,
           .connectors = std::move(connectors),

@@ -20,6 +20,7 @@ struct WorkerSetup {
   std::string node_name;
   size_t workers;
   state::SessionStore& sessions;
+  const state::Stores& stores;
   cluster::Cluster* session_cluster;  // null: sessions are elsewhere
   cluster::Cluster* routing_cluster;  // null: nothing is forwarded
   std::shared_ptr<const state::CookieKeys> cookie_keys;

@@ -30,6 +30,7 @@
 #include "runtime/sync.h"
 #include "state/cookie_keys.h"
 #include "state/session_store.h"
+#include "state/stores.h"
 
 namespace kith::gateway {
 
@@ -43,11 +44,12 @@ class RateLimits;
 
 using TlsContexts = identity::TlsContexts;  // client contexts, by profile
 
-// What a Gateway uses. References outlive it; all but store, forwarder and health belong to its loop.
+// What a Gateway uses. References outlive it; all but the stores, forwarder and health belong to its loop.
 struct Services {
   runtime::Ports& ports;
   http::Client& client;                     // of this loop
   state::SessionStore& store;               // called from any loop
+  const state::Stores& stores;              // likewise: caches, codes, seen ids, single flight
   cluster::Forwarder* forwarder = nullptr;  // null: standalone, nothing is ever forwarded
   // The forwarder is of another cluster than the store, and may reach nodes whose sessions are not here.
   bool forwards_beyond_store = false;

@@ -13,6 +13,10 @@
 #include "base/result.h"
 #include "gateway/config.h"
 
+namespace kith::state {
+class Stores;
+}
+
 namespace kith::gateway {
 
 struct Checks;
@@ -35,6 +39,7 @@ struct ModeSetup {
   const GatewayConfig& gateway;
   const AppConfig& app;
   const Place& here;
+  const state::Stores& stores;  // these outlive the factory and its modes
   // Of the app of the same name and type before the reload, or null. What outlives a reload is taken from it.
   const ModeFactory* former;
 };

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "gateway/upstream/headers.h"
+#include "state/stores.h"
 
 namespace kith::gateway {
 
@@ -46,8 +47,11 @@ Result<App> make_app(const ModeSetup& setup, http::NameSet& injected) {
 }  // namespace
 
 Result<std::shared_ptr<const Routes>> make_routes(GatewayConfig config, const Place& here,
-                                                  const Routes* former) {
+                                                  const Routes* former,
+                                                  std::shared_ptr<const state::Stores> stores) {
+  if (!stores) stores = state::make_placeholder_stores();
   auto routes = std::make_shared<Routes>(Routes{.config = std::move(config),
+                                                .stores = std::move(stores),
                                                 .apps = {},
                                                 .router = {},
                                                 .trusted_proxies = {},
@@ -63,7 +67,8 @@ Result<std::shared_ptr<const Routes>> make_routes(GatewayConfig config, const Pl
   for (const auto& [key, block] : from.blocks) apps.push_back(&block);
   for (const AppConfig* each : apps) {
     const AppConfig& app_config = *each;
-    KITH_TRY(App app, make_app({from, app_config, here, find_factory(former, app_config)}, routes->injected));
+    KITH_TRY(App app, make_app({from, app_config, here, *routes->stores, find_factory(former, app_config)},
+                               routes->injected));
     if (!app.mode) continue;
     routes->apps.push_back(std::move(app));
     for (const std::string& pattern : app_config.mode->route_patterns(app_config)) {

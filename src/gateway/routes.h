@@ -23,6 +23,7 @@ struct App {
 
 struct Routes {
   GatewayConfig config;
+  std::shared_ptr<const state::Stores> stores;  // that the modes were built with
   std::vector<App> apps;  // those that get requests, top-level blocks among them
   Router router;  // host + path -> index into apps
   TrustedProxies trusted_proxies;
@@ -34,8 +35,9 @@ struct Routes {
 
 // Fails (side config) on a bad route pattern, regular expression, trusted proxy, header name or URL.
 // here: where this node runs. former: what was served before; what is known of servers that stay is taken
-// over.
+// over. stores: null for routes that no node serves.
 Result<std::shared_ptr<const Routes>> make_routes(GatewayConfig config, const Place& here = {},
-                                                  const Routes* former = nullptr);
+                                                  const Routes* former = nullptr,
+                                                  std::shared_ptr<const state::Stores> stores = nullptr);
 
 }  // namespace kith::gateway

@@ -18,8 +18,8 @@ constexpr size_t kText = (kSigned + kMacSize) / 3 * 4;
 static_assert((kSigned + kMacSize) % 3 == 0 && kText == 92);
 constexpr int64_t kMaxExpiry = int64_t{1} << 46;
 
-Bytes mac(const crypto::Secret& key, ByteView content) {
-  crypto::Digest digest = crypto::hmac_sha256(key.reveal(), {as_bytes(kMacLabel), content});
+Bytes mac(const crypto::Secret& key, ByteView content, std::string_view kind) {
+  crypto::Digest digest = crypto::hmac_sha256(key.reveal(), {as_bytes(kMacLabel), content, as_bytes(kind)});
   return Bytes(digest.begin(), digest.begin() + kMacSize);
 }
 
@@ -27,19 +27,19 @@ Bytes mac(const crypto::Secret& key, ByteView content) {
 
 RecordId OnceCode::id() const { return RecordId{.bytes = crypto::sha256({as_bytes(kIdLabel), random})}; }
 
-std::string OnceCode::text(const std::vector<crypto::Secret>& keys) const {
+std::string OnceCode::text(const std::vector<crypto::Secret>& keys, std::string_view kind) const {
   Bytes bytes;
   Writer writer(bytes);
   writer.u8(kVersion);
   for (size_t i = 0; i < kGroupSize; ++i) writer.id(i < group.size() ? group[i] : Fingerprint{});
   writer.raw(random);
   writer.u64(static_cast<uint64_t>(unix_ms(expires)));
-  append(bytes, mac(keys.front(), bytes));
+  append(bytes, mac(keys.front(), bytes, kind));
   return base64url(bytes);
 }
 
 Result<OnceCode> OnceCode::parse(std::string_view text, const std::vector<crypto::Secret>& keys, WallTime now,
-                                 std::chrono::milliseconds expired_for) {
+                                 std::chrono::milliseconds expired_for, std::string_view kind) {
   const Error no_code(Code::invalid, "not a code of this cluster", Side::client);
   if (text.size() != kText) return no_code;
   auto bytes = unbase64url(text);
@@ -47,7 +47,7 @@ Result<OnceCode> OnceCode::parse(std::string_view text, const std::vector<crypto
   ByteView content = ByteView(*bytes).first(kSigned);
   bool genuine = false;
   for (const crypto::Secret& key : keys)
-    genuine |= crypto::equal_constant_time(mac(key, content), ByteView(*bytes).subspan(kSigned));
+    genuine |= crypto::equal_constant_time(mac(key, content, kind), ByteView(*bytes).subspan(kSigned));
   if (!genuine || content[0] != kVersion) return no_code;
 
   Reader in(content.subspan(1));

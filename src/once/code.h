@@ -17,6 +17,8 @@
 
 namespace kith::once {
 
+inline constexpr std::chrono::milliseconds kExpiredFor = std::chrono::seconds(60);
+
 struct OnceCode {
   std::vector<Fingerprint> group;  // as Core::mint names it, in its order; one or kGroupSize
   std::array<uint8_t, 20> random{};
@@ -25,12 +27,14 @@ struct OnceCode {
   bool operator==(const OnceCode&) const = default;
   RecordId id() const;
 
-  // keys: MAC keys, at least one; the first signs, all verify.
-  std::string text(const std::vector<crypto::Secret>& keys) const;
+  // keys: MAC keys, at least one; the first signs, all verify. kind: what the code is for; the MAC covers it,
+  // so that the code parses as no other kind.
+  std::string text(const std::vector<crypto::Secret>& keys, std::string_view kind = {}) const;
   // Fails with invalid for what no key of ours signed, with timeout when by this clock it expired so long
   // ago (expired_for) that nodes have dropped the record. In between the group answers: it may be a retry.
   static Result<OnceCode> parse(std::string_view text, const std::vector<crypto::Secret>& keys, WallTime now,
-                                std::chrono::milliseconds expired_for = std::chrono::seconds(60));
+                                std::chrono::milliseconds expired_for = kExpiredFor,
+                                std::string_view kind = {});
 };
 
 }  // namespace kith::once

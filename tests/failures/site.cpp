@@ -139,6 +139,7 @@ http::Handler* SiteNode::open_gateway() {
           .ports = *ports,
           .client = *application_,
           .store = cluster->sessions(),
+          .stores = *routes_->stores,
           .forwarder = &cluster->forwarder(),
           .connectors = std::move(connectors),
           .node_name = name,

@@ -1,6 +1,4 @@
-// "Has anybody seen this id?": for what others made and that must count once in the whole cluster, such as
-// SAML assertions, logout tokens and client assertions (jti). Ask after the signature was verified. It costs
-// a question to another node and a write on all: too much for what comes with every request.
+// state::SeenIds in a cluster. A claim costs a call to another node and a write on all.
 //
 // Problem: a code names the three nodes that decide about it (single_use.h). A stranger's id names nobody,
 // and nodes that do not see the same members would ask different ones.
@@ -20,28 +18,21 @@
 #include <string>
 
 #include "cluster/services/replicated_cache.h"
+#include "state/seen_ids.h"
 #include "state/session_store.h"
 
 namespace kith::cluster {
 
-enum class Claim : uint8_t {
-  unavailable,  // not decided, or not heard of: it may count as seen from now on
-  seen,
-  first,  // the only one that lets anybody in
-};
+using state::Claim;
 
-class SeenIds {
+class SeenIds final : public state::SeenIds {
  public:
-  static constexpr auto kLongest = std::chrono::hours(24);  // beyond, nothing is claimed: unavailable
-
   // max: how many ended and live sessions there may be before no id is taken any more. Everything outlives
   // this.
   SeenIds(ReplicatedCache& homes, state::SessionStore& sessions, size_t max);
 
-  // From any worker loop; completes there. kind and issuer keep apart what may have the same id. until: when
-  // what bears the id expires; up to a minute after that it may still be claimed, for clocks that differ.
   runtime::Task<Claim> claim(runtime::Loop& here, std::string kind, std::string issuer, std::string id,
-                             WallTime until, MonoTime deadline);
+                             WallTime until, MonoTime deadline) override;
 
  private:
   runtime::Task<Claim> claim_there(state::SessionKey key, WallTime until, MonoTime deadline);

@@ -1,5 +1,4 @@
-// One at a time in the whole cluster for a named piece of work, and the others get what came of it. Made for
-// the refresh of a session's token at its provider, which takes each refresh token once.
+// state::SingleFlight in a cluster.
 //
 // Problem: requests of one user are at several nodes at once, each finds the token too old, and all would
 // refresh it. Idea: the name's home gives the turn to one (replicated_cache.h). Who has it, and what came of
@@ -23,6 +22,7 @@
 #include "base/node.h"
 #include "base/result.h"
 #include "runtime/ports.h"
+#include "state/single_flight.h"
 #include "store/cache_table.h"
 
 namespace kith::cluster {
@@ -63,31 +63,14 @@ struct FlightQuestion {
   static std::optional<FlightQuestion> decode(ByteView bytes);
 };
 
-class SingleFlight {
+class SingleFlight final : public state::SingleFlight {
  public:
-  static constexpr std::chrono::milliseconds kMaxHold = 60s;
-  static constexpr std::chrono::milliseconds kRemembered = 60s;  // what came of a turn
-  static constexpr size_t kMaxResult = 4 << 10;
-
   explicit SingleFlight(Cluster& cluster);
 
-  struct Turn {
-    bool ours = false;    // do the work now, and call end(); else somebody has, and this came of it
-    uint64_t number = 0;  // of the turn
-    Bytes result{};
-  };
-  // Waits until it is this caller's turn, or one whose number is above `known` was finished. known: the
-  // number beside what the caller wants to renew; 0 when there is none, and what was done in the last minute
-  // will do. hold: the turn's time, at most kMaxHold, which begins before the caller hears of it: a second or
-  // two more than the work may take. Fails with invalid (name above 1 KiB), timeout, or unavailable (this
-  // node has left). From any worker loop; completes there.
   runtime::Task<Result<Turn>> join(runtime::Loop& here, std::string name, uint64_t known, Duration hold,
-                                   MonoTime deadline);
-  // With what the others get: where it was written rather than what it is. Without it the work was not done,
-  // and the next one has a turn. Fails with conflict when another turn has begun since; with timeout when
-  // that could not be found out.
+                                   MonoTime deadline) override;
   runtime::Task<Result<void>> end(runtime::Loop& here, std::string name, uint64_t number,
-                                  std::optional<Bytes> result, MonoTime deadline);
+                                  std::optional<Bytes> result, MonoTime deadline) override;
 
  private:
   runtime::Task<Result<Turn>> join_there(FlightQuestion question, MonoTime deadline);

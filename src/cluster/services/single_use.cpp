@@ -46,13 +46,14 @@ runtime::Task<Result<SingleUse::Minted>> SingleUse::mint_there(NewCode what, Mon
   pump();
   const bool acknowledged = co_await told.wait();
   counters_.unacknowledged += acknowledged ? 0 : 1;
-  co_return Minted{code.text(*keys_->current()), id, acknowledged};
+  co_return Minted{code.text(*keys_->current(), what.kind), id, acknowledged};
 }
 
 // What no key of ours signed ends here, on the worker.
 runtime::Task<SingleUse::Redemption> SingleUse::redeem(runtime::Loop& here, std::string code,
-                                                       once::ProofHash proof, MonoTime deadline) {
-  auto parsed = once::OnceCode::parse(code, *keys_->current(), here.wall_now());
+                                                       once::ProofHash proof, MonoTime deadline,
+                                                       std::string_view kind) {
+  auto parsed = once::OnceCode::parse(code, *keys_->current(), here.wall_now(), once::kExpiredFor, kind);
   if (!parsed) {
     const bool expired = parsed.error().code() == Code::timeout;
     co_return Redemption{.outcome = expired ? Outcome::expired : Outcome::unknown};
@@ -67,14 +68,12 @@ runtime::Task<SingleUse::Redemption> SingleUse::redeem_there(once::OnceCode code
   if (stopped_) co_return out;
   auto request = core_.redeem({out.id, std::move(code.group), proof, code.expires}, deadline, now());
   if (!request) co_return out;  // too many are on their way
-  runtime::OneShot<once::Redeemed> told;
+  runtime::OneShot<Redemption> told;
   redeeming_.emplace(*request, &told);
   pump();
-  once::Redeemed end = co_await told.wait();
-  out.outcome = outcome_of(end.outcome);
-  out.may_act = end.outcome == once::Outcome::won && !end.again;
-  out.payload = std::move(end.payload);
-  co_return out;
+  Redemption end = co_await told.wait();
+  end.id = out.id;
+  co_return end;
 }
 
 // ---------------------------------------------------------------- driving the core
@@ -101,7 +100,7 @@ void SingleUse::stop() {
   stopped_ = true;
   timer_.reset();
   for (auto& [id, told] : std::exchange(minting_, {})) told->set(false);
-  for (auto& [request, told] : std::exchange(redeeming_, {})) told->set({.outcome = once::Outcome::late});
+  for (auto& [request, told] : std::exchange(redeeming_, {})) told->set({.outcome = Outcome::unavailable});
 }
 
 // Whoever is told may ask again from inside: nothing is held across that.
@@ -124,24 +123,18 @@ void SingleUse::on_event(const once::Minted& minted) {
 
 void SingleUse::on_event(once::Redeemed& redeemed) {
   auto waiting = redeeming_.extract(redeemed.request);
-  if (waiting) waiting.mapped()->set(std::move(redeemed));
+  const bool by_other_client = std::exchange(is_reused_by_other_, false);
+  if (!waiting) return;
+  waiting.mapped()->set({.outcome = outcome_of(redeemed.outcome),
+                         .may_act = redeemed.outcome == once::Outcome::won && !redeemed.again,
+                         .by_other_client = by_other_client,
+                         .payload = std::move(redeemed.payload)});
 }
 
 void SingleUse::on_event(const once::Reused& reused) {
   if (reused.first != reused.second) ++counters_.reused;
+  is_reused_by_other_ = reused.first != reused.second;
   if (on_reuse_) on_reuse_(reused);
-}
-
-std::string_view to_string(SingleUse::Outcome outcome) {
-  switch (outcome) {
-    case Outcome::unknown: return "unknown";
-    case Outcome::expired: return "expired";
-    case Outcome::used: return "used";
-    case Outcome::wrong_proof: return "wrong_proof";
-    case Outcome::unavailable: return "unavailable";
-    case Outcome::won: return "won";
-  }
-  return "unknown";
 }
 
 }  // namespace kith::cluster

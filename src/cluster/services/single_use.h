@@ -1,10 +1,5 @@
-// Codes that one client in the whole cluster can redeem, for the modes: authorization codes, one-time
-// credentials, and every nonce or request id that we make ourselves and want back once. The rules are
-// once/core.h, this drives it.
-//
-// Calls come from any worker loop; the tasks run on, and complete on, the loop that is passed in. How to use
-// it, from the code to the answer of a repeated request: docs/concepts/once.md. What others made, and has to
-// count once too: seen_ids.h.
+// state::SingleUse in a cluster: never two winners, whatever dies, hangs or is cut off. The rules are
+// once/core.h; this drives it on the control loop.
 #pragma once
 
 #include <functional>
@@ -19,10 +14,11 @@
 #include "runtime/ports.h"
 #include "runtime/sync.h"
 #include "state/cookie_keys.h"
+#include "state/single_use.h"
 
 namespace kith::cluster {
 
-class SingleUse {
+class SingleUse final : public state::SingleUse {
  public:
   using Send = std::function<void(const Replica& to, uint8_t type, ByteView payload)>;
   // A code was presented by another client than the one that won it, or by that one after ten seconds (first
@@ -35,39 +31,9 @@ class SingleUse {
   SingleUse(Replica self, std::shared_ptr<const state::CookieKeys> keys, uint64_t seed, runtime::Loop& loop,
             runtime::Entropy& entropy, Send send);
 
-  struct NewCode {
-    Bytes payload;                            // what the redeemer gets; at most once::kMaxPayload
-    Duration lifetime{0};                     // at most a day
-    std::optional<once::ProofHash> required;  // the only client that may redeem it (once::proof_of)
-  };
-  struct Minted {
-    std::string code;          // 92 characters, for a URL as they are
-    once::RecordId id;         // names it in events, and in what is given for it; gives nothing away
-    bool acknowledged = true;  // false: it dies with this node, and elsewhere may be unknown
-  };
-  // Fails with invalid (size, lifetime), limit (no room) or unavailable (this node stops).
-  runtime::Task<Result<Minted>> mint(runtime::Loop& here, NewCode code, MonoTime deadline);
-
-  // Everything but the last denies.
-  enum class Outcome : uint8_t {
-    unknown,      // no code of this cluster, or nobody is left who knew it
-    expired,      // and nobody had redeemed it
-    used,         // by another client, or by this one too long ago
-    wrong_proof,  // it is for another client; nothing was used up
-    unavailable,  // too few of those who decide can be reached now; the client may try again, anywhere
-    won,
-  };
-  struct Redemption {
-    Outcome outcome = Outcome::unknown;
-    // Won, and no other redemption is told this, ever: what follows from the code is to be made now. Won
-    // without it: the same client comes again, and has been given something, or may yet be.
-    bool may_act = false;
-    once::RecordId id{};
-    Bytes payload{};  // won: the code's
-  };
-  // proof: of what the client has and a thief of the code has not.
+  runtime::Task<Result<Minted>> mint(runtime::Loop& here, NewCode code, MonoTime deadline) override;
   runtime::Task<Redemption> redeem(runtime::Loop& here, std::string code, once::ProofHash proof,
-                                   MonoTime deadline);
+                                   MonoTime deadline, std::string_view kind = {}) override;
 
   // Set before the first code is minted.
   void on_reuse(OnReuse listener) { on_reuse_ = std::move(listener); }
@@ -103,11 +69,10 @@ class SingleUse {
   once::Core core_;
   runtime::Timer timer_;
   std::map<once::RecordId, runtime::OneShot<bool>*> minting_;
-  std::map<uint64_t, runtime::OneShot<once::Redeemed>*> redeeming_;
+  std::map<uint64_t, runtime::OneShot<Redemption>*> redeeming_;
+  bool is_reused_by_other_ = false;  // of the Reused that comes before a Redeemed
   Counters counters_;
   bool stopped_ = false;
 };
-
-std::string_view to_string(SingleUse::Outcome outcome);
 
 }  // namespace kith::cluster

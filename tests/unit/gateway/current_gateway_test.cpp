@@ -32,6 +32,7 @@ std::unique_ptr<Gateway> make_gateway(World& world, http::Client& client, const 
   return std::make_unique<Gateway>(Services{.ports = world.ports,
                                             .client = client,
                                             .store = world.store,
+                                            .stores = *world.stores,
                                             .connectors = {},
                                             .node_name = "a",
                                             .cookie_keys = world.cookie_keys,

@@ -80,7 +80,7 @@ void Browser::keep_cookies(const FakeExchange& exchange) {
 }
 
 World::World(GatewayConfig config, bool forwards_beyond_store) {
-  auto made = make_routes(std::move(config));
+  auto made = make_routes(std::move(config), {}, nullptr, stores);
   KITH_CHECK(made.has_value());
   routes = *made;
   std::vector<std::unique_ptr<identity::Connector>> connectors;
@@ -91,6 +91,7 @@ World::World(GatewayConfig config, bool forwards_beyond_store) {
       Services{.ports = ports,
                .client = client,
                .store = store,
+               .stores = *stores,
                .forwarder = &forwarder,
                .forwards_beyond_store = forwards_beyond_store,
                .connectors = std::move(connectors),

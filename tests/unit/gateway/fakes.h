@@ -459,6 +459,7 @@ class World : public Browser {
   runtime::Ports ports{loop, none, none, entropy, none, none};
   FakeClient client;
   FakeStore store;
+  std::shared_ptr<const state::Stores> stores = state::make_local_stores(entropy);
   FakeForwarder forwarder;
   FakeHealth health;
   Counters counters;

@@ -1,0 +1,42 @@
+#include "app/node_stores.h"
+
+#include "cluster/cluster.h"
+#include "cluster/services/cluster_cache.h"
+
+namespace kith::app {
+namespace {
+
+constexpr std::string_view kMainCacheSpace("\0main", 5);  // no cache that is configured has such a name
+
+state::Store cluster_store(cluster::Cluster& cluster, std::string space, state::AckLevel ack,
+                           state::Stores& owner) {
+  return {owner.own(cluster::make_cluster_cache(cluster.cache(), std::move(space), ack)),
+          cluster.single_use(), cluster.seen_ids(), cluster.single_flight()};
+}
+
+}  // namespace
+
+std::shared_ptr<const state::Stores> build_stores(const Config& config,
+                                                  std::span<const std::unique_ptr<cluster::Cluster>> clusters,
+                                                  const NodeRedis& redis, runtime::Entropy& entropy) {
+  using Sessions = gateway::SessionConfig::Store;
+  const gateway::SessionConfig& session = config.gateway.session;
+  auto stores = std::make_shared<state::Stores>();
+  for (const auto& [name, cache] : redis.caches) {
+    state::CasStore& values = *redis.values.at(name);
+    stores->add_over(name, *cache, values, entropy);
+    if (session.store == Sessions::redis && session.redis_cache == name)
+      stores->add_over("", *cache, values, entropy);
+  }
+  for (const auto& cluster : clusters) {
+    for (const redis::CacheConfig& entry : config.caches)
+      if (entry.type == redis::CacheConfig::Type::cluster && entry.cluster == cluster->name())
+        stores->add(entry.name, cluster_store(*cluster, entry.name, entry.ack, *stores));
+    if (session.store == Sessions::cluster && session.cluster == cluster->name())
+      stores->add("", cluster_store(*cluster, std::string(kMainCacheSpace), state::AckLevel::local, *stores));
+  }
+  if (session.store == Sessions::local) stores->add_local("", entropy);
+  return stores;
+}
+
+}  // namespace kith::app

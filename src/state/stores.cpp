@@ -1,0 +1,57 @@
+#include "state/stores.h"
+
+#include <random>
+
+#include "base/text.h"
+#include "state/cas_store.h"
+#include "state/local_cache.h"
+
+namespace kith::state {
+namespace {
+
+// Each on its own, so that a flood of one kind leaves room for the others. Taken only as it is used.
+constexpr size_t kLocalCacheBytes = 64 << 20, kLocalCasBytes = 64 << 20;
+
+class DeviceEntropy final : public runtime::Entropy {
+ public:
+  void fill(MutableByteView out) override {
+    std::random_device device;
+    for (uint8_t& byte : out) byte = static_cast<uint8_t>(device());
+  }
+};
+
+}  // namespace
+
+Result<const Store*> Stores::find(std::string_view name) const {
+  if (has_every_name_) return &main();
+  const auto found = stores_.find(name);
+  if (found == stores_.end())
+    return Error(Code::not_found, "this node has no cache named '" + printable(name) + "'", Side::config);
+  return &found->second;
+}
+
+void Stores::add_local(std::string name, runtime::Entropy& entropy) {
+  const auto values = [this]() -> CasStore& { return own(make_local_cas_store(kLocalCasBytes)); };
+  add(std::move(name), {own(make_local_cache(kLocalCacheBytes)), own(make_single_use(values(), entropy)),
+                        own(make_seen_ids(values(), entropy)), own(make_single_flight(values(), entropy))});
+}
+
+void Stores::add_over(std::string name, Cache& cache, CasStore& values, runtime::Entropy& entropy) {
+  add(std::move(name), {cache, own(make_single_use(values, entropy)), own(make_seen_ids(values, entropy)),
+                        own(make_single_flight(values, entropy))});
+}
+
+std::shared_ptr<const Stores> make_local_stores(runtime::Entropy& entropy) {
+  auto stores = std::make_shared<Stores>();
+  stores->add_local("", entropy);
+  return stores;
+}
+
+std::shared_ptr<const Stores> make_placeholder_stores() {
+  auto stores = std::make_shared<Stores>();
+  stores->add_local("", stores->own(std::make_unique<DeviceEntropy>()));
+  stores->has_every_name_ = true;
+  return stores;
+}
+
+}  // namespace kith::state

@@ -1,0 +1,60 @@
+// What modes and connectors keep between requests, by the name of a `caches:` entry. Whether that is the
+// cluster, Redis or this node alone is the configuration's business; the interfaces are the same.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "state/cache.h"
+#include "state/seen_ids.h"
+#include "state/single_flight.h"
+#include "state/single_use.h"
+
+namespace kith::state {
+
+class CasStore;
+
+struct Store {
+  Cache& cache;  // may evict
+  SingleUse& single_use;
+  SeenIds& seen_ids;
+  SingleFlight& single_flight;
+};
+
+// Filled when the node starts. After that it does not change, also not by a reload, and any thread reads it.
+class Stores {
+ public:
+  // Where the sessions are: their cluster, their Redis, or this node.
+  const Store& main() const { return stores_.at(""); }
+  // "" is main(). Fails (side config) when the node has no cache of that name.
+  Result<const Store*> find(std::string_view name) const;
+
+  // What the store refers to outlives this, or is given to own().
+  void add(std::string name, const Store& store) { stores_.emplace(std::move(name), store); }
+  // In the memory of this node alone. entropy: for any thread; outlives this.
+  void add_local(std::string name, runtime::Entropy& entropy);
+  // Codes, ids and flights in `values`, which outlives this or is given to own().
+  void add_over(std::string name, Cache& cache, CasStore& values, runtime::Entropy& entropy);
+  template <class T>
+  T& own(std::unique_ptr<T> part) {
+    T& owned = *part;
+    parts_.emplace_back(std::move(part));
+    return owned;
+  }
+
+ private:
+  friend std::shared_ptr<const Stores> make_placeholder_stores();
+
+  std::vector<std::shared_ptr<void>> parts_;
+  std::map<std::string, Store, std::less<>> stores_;
+  bool has_every_name_ = false;
+};
+
+// With main() alone, in memory.
+std::shared_ptr<const Stores> make_local_stores(runtime::Entropy& entropy);
+// For routes that no node serves, such as those that a command only inspects: every name is one local store.
+std::shared_ptr<const Stores> make_placeholder_stores();
+
+}  // namespace kith::state
