@@ -1,17 +1,15 @@
-"""The gateway: CPU per request, handshakes, latency and memory, beside NGINX, HAProxy, and Apache with OpenID Connect
+"""Gateway: CPU, latency and memory, compared with NGINX, HAProxy and Apache
 
-Each proxy has one core of its own, alone; the origin and the load are on the other. kith does its whole job: somebody
-is logged in, so that each request has its session looked up, its position compared, a policy, headers with the user's
-claims, and a line in the access log. NGINX and HAProxy pass on what comes and write no log. The peer of a row is the
-better of the two. The reply is 1 KiB, with 64 connections that are kept, unless the row says otherwise; medians of the
-rounds. CPU is the scheduler's account of all threads of a proxy.
+Each proxy has one core; the upstream and the load generator share the other. Kith does its whole job for a logged-in
+user: session lookup, position check, policy, identity headers and access log. NGINX and HAProxy only proxy and do not
+log; a row's peer is the better of the two. Responses are 1 KiB over 64 keep-alive connections unless the row says
+otherwise. Figures are medians of the rounds, and CPU is the scheduler's account of all threads.
 
-tls: TLS 1.3 in front, ECDSA P-256, counted once the connections are made. handshake: one connection after the other,
-each with a full handshake (X25519) and a request; kith gives a ticket, which the client does not use.
-p99: of all requests sent at a fixed rate, which is 70 % of the most that the slower of kith and the peer manages; wrk
-finds that, h2load sends. idle connection: what a proxy has grown by 2,000 connections over which one request went.
-apache: mod_auth_openidc with its sessions in Redis does the same job as kith, for the same user of the same provider;
-the CPU of both servers counts.
+- tls: TLS 1.3 with ECDSA P-256, on established connections.
+- handshake: sequential connections, each with a full X25519 handshake and one request. Kith also issues a ticket.
+- p99: h2load sends at 70 % of the highest rate that wrk finds for the slower of the two proxies.
+- idle connection: the growth of the process over 2,000 connections that carried one request each.
+- apache: mod_auth_openidc with sessions in Redis does the same job as Kith. The CPU of both servers counts.
 """
 import concurrent.futures
 import http.client

@@ -1,14 +1,15 @@
-"""Membership: who knows of a crash, a hang and a join when, and what it costs, beside memberlist
+"""Membership: failure detection and its cost, compared with memberlist
 
-3, 10 and 50 nodes as processes on one loopback, ours in turns with HashiCorp's memberlist (Debian's package, LAN
-defaults, AES key, a small program that prints its events). Both sides write what they see to their logs with the wall
-clock; times count from just before the signal. crash: kill -9 of one node after the other, until the first and the
-last survivor knows; it is started again, and join is the time from its first line until the last of the others has it.
-p99 of fewer than a hundred rounds is the worst of them. hang: SIGSTOP until the last one knows. pause: SIGSTOP for 1,
-2 and 5 s and SIGCONT; a false death is a healthy node that somebody declared gone because of a pause of 1 s; back is
-the time from SIGCONT until everybody has the node as a member. steady: 10 s without events, once the
-traffic of the start has ended; CPU is the scheduler's account of all threads of the nodes, bytes are what goes through
-the loopback of a network namespace of its own, IP headers included, for each node and second.
+3, 10 and 50 nodes run as processes on loopback, in turns with HashiCorp's memberlist (Debian's package, LAN defaults,
+AES key). Times come from both sides' logs and count from just before the signal. With fewer than 100 rounds, p99 is the
+worst round.
+
+- crash: kill -9, until the first and the last survivor know.
+- join: from the restarted node's first log line until the last member has it.
+- hang: SIGSTOP, until the last member knows.
+- pause: SIGSTOP for 1, 2 and 5 s. A false death is a node declared gone for a pause of 1 s; back is the time from SIGCONT
+  until it is a member everywhere.
+- steady: 10 quiet seconds, per node. Bytes are counted in a network namespace and include IP headers.
 """
 import ctypes
 import json

@@ -1,24 +1,21 @@
-"""Replicated state: writes, reads, memory, joining and restarting, and the Redis protocol, beside Redis
+"""Replicated state: writes, reads, memory and restarts, compared with Redis
 
-Nodes of kith as processes on one loopback: its clusters, links, TLS and journals, driven without a gateway; and
-Redis 7, a primary with replicas, TLS among them, both in the same run. A session is a key of 32 bytes and a body of
-512 random ones that lives for 8 hours; in Redis SET with a time to live. CPU is the scheduler's account of all threads
-of a process. Medians of at least three rounds.
+Kith nodes run as processes on loopback, with TLS links and journals but no gateway. Redis 7 runs as a primary with
+replicas over TLS. A session has a 32-byte key, 512 random bytes and a TTL of 8 hours. Figures are medians of at least
+three rounds, and CPU is the scheduler's account of all threads.
 
-originate, apply: three nodes, 256 creations at a time at one of them, each acknowledged by another; sessions for each
-second of CPU, of the node where they are made and of the others. Redis: SET of the same, 16 in a pipeline, at a primary
-with two replicas. overhead: what a node that joined has allocated beyond what it had of an empty cluster, without key
-and body; Redis: used_memory likewise, of the primary, without the buffers of replication. join: from the start of a
-process to ready, with all sessions; Redis: a replica, without a disk. restart: a node alone with a journal, from the
-start of its process to ready; Redis from an RDB file. readable everywhere: five nodes, 4,000 writes a second at each,
-every fiftieth a revocation, from the call until the last of the others reads it; Redis: SET (DEL) and WAIT 1 with one
-replica, at the same rate at the primary, from when it was due until WAIT is answered. redis protocol: redis-benchmark
-with 50 connections on a core of its own; CPU for each request, of one kith alone with an endpoint and of one Redis.
-read: one of a million sessions at random, looked up in the node's own memory as the gateway does; Redis: GET of one of a
-million short keys, 16 in a pipeline.
+- originate, apply: sessions per CPU second at the writing node and at the other two, with 256 writes in flight at
+  `ack: one`. Redis: SET in pipelines of 16, with two replicas.
+- overhead: memory per session beyond key and body. Redis: used_memory without replication buffers.
+- join: from process start to ready. Redis: a diskless replica.
+- restart: a lone node with a journal, from process start to ready. Redis: from an RDB file.
+- readable everywhere: five nodes with 4,000 writes a second each, every fiftieth a revocation, until the last node
+  reads it. Redis: SET or DEL and WAIT 1 with one replica, at the same rate, counted from when the write was due.
+- redis protocol: CPU per request of a lone node, under redis-benchmark with 50 connections on another core.
+- read: a random lookup among a million sessions in memory. Redis: GET in pipelines of 16.
 
-The second picture: the same at 10,000 to 1,000,000 sessions, and with 2 to 10 nodes, where Redis has a replica for each
-other node and waits for all of them.
+The second chart varies the sessions from 10,000 to 1,000,000 and the nodes from 2 to 10. There Redis has a replica for
+each other node and waits for all.
 """
 import os
 import re

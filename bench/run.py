@@ -117,7 +117,7 @@ def document(name, about, rows, grows):
     """Replaces NAME's part of docs/benchmarks.md, or adds it."""
     title, _, text = about.strip().partition("\n")
     lines = [f"<!-- {name} -->", f"## {title}", "", text.strip(), "",
-             f"Measured on {rows[0]['date']}: {rows[0]['machine']}. Again: `./dev bench {name}`.", "",
+             f"Measured on {rows[0]['date']}: {rows[0]['machine']}. Command: `./dev bench {name}`.", "",
              f"![{title}](../bench/results/{name}.svg)", "",
              *([f"![How it grows](../bench/results/{name}-growth.svg)", ""] if grows else []),
              "| | unit | kith | peer | | ratio | goal | reached |", "|---|---|---:|---:|---|---:|---:|---|"]
