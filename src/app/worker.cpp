@@ -34,9 +34,14 @@ Result<std::unique_ptr<Worker>> Worker::make(runtime::Ports& ports, std::shared_
 Result<std::unique_ptr<gateway::Gateway>> Worker::make_gateway(const Serving& serving) {
   const WorkerSetup& setup = *setup_;
   std::vector<std::unique_ptr<identity::Connector>> connectors;
+  const identity::ConnectorServices services{.ports = ports_,
+                                             .client = *client_,
+                                             .tls = *serving.tls,
+                                             .attempts = setup.attempts,
+                                             .stores = &setup.stores,
+                                             .log = setup.log.named("identity")};
   for (const identity::ConnectorConfig& entry : serving.routes->config.connectors) {
-    KITH_TRY(auto connector, identity::make_connector(entry, ports_, *client_, *serving.tls, setup.attempts,
-                                                      setup.log.named("identity")));
+    KITH_TRY(auto connector, identity::make_connector(*entry, services));
     connectors.push_back(std::move(connector));
   }
   cluster::Cluster* cluster = setup.session_cluster;

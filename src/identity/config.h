@@ -1,46 +1,37 @@
-// `connectors:` of the configuration.
+// `connectors:` of the configuration: what all types of connector have in common. A type is a folder in
+// connectors/ and a line in keys.cpp; see connector_type.h.
 #pragma once
 
-#include <map>
+#include <memory>
 #include <string>
-#include <variant>
-#include <vector>
 
+#include "base/result.h"
 #include "base/time.h"
-#include "crypto/secret.h"
-#include "identity/claim.h"
 
 namespace kith::identity {
 
-struct OidcConnectorConfig {  // type: oidc
+class Connector;
+struct ConnectorChecks;
+struct ConnectorServices;
+
+struct ConnectorSettings {
+  virtual ~ConnectorSettings() = default;
+
+  // Reports, at the key that is wrong, what the table of keys cannot. path: of the connector.
+  virtual void check_keys(const ConnectorChecks& checks, const std::string& path) const = 0;
+  // Whether a connector can be made of this, without any IO. Code::invalid, side config.
+  virtual Result<void> check() const = 0;
+  // For one worker loop, after check().
+  virtual Result<std::unique_ptr<Connector>> make(const ConnectorServices& services) const = 0;
+  // For how long after its issue a bearer token is accepted at most, which a revocation has to outlast.
+  // Zero: the connector accepts none.
+  virtual Duration bearer_max_age() const { return Duration(0); }
+
   std::string name;
-  std::string well_known_url;                     // oidcWellKnownURL
-  std::string client_id;                          // oauthClientID
-  crypto::Secret client_secret;                   // oauthClientSecret; empty = public client
-  std::vector<std::string> login_redirect_urls;   // oauthLoginRedirect.urls[] (or oauthRedirectURL)
-  std::vector<std::string> logout_redirect_urls;  // oauthLogoutRedirect.urls[] (or oidcLogoutCallbackURL)
-  std::string scopes = "openid profile email";
-  bool disable_pkce = false;                        // disablePKCE
-  bool offline_access = false;                      // offlineAccess.enabled
-  std::map<std::string, std::string> extra_params;  // oauthExtraParams
-  std::string tls;                                  // client profile name, "" = system authorities
-  // idTokenSigningAlgs: what ID tokens may be signed with; empty = RS, PS, ES 256/384/512 and EdDSA
-  std::vector<std::string> signing_algorithms;
+  std::string type;  // in lower case
 };
 
-struct LocalUser {
-  std::string username;
-  std::string password_hash;            // crypto/password.h form
-  ClaimMap claims;  // further attributes: email, name, groups ...
-};
-
-struct LocalConnectorConfig {  // type: local, built in, for demos and emergencies
-  std::string name;
-  bool enabled = false;                     // off by default: must be switched on by `enabled: true`
-  std::string login_path = "/.kith/login";  // loginPath
-  std::vector<LocalUser> users;
-};
-
-using ConnectorConfig = std::variant<OidcConnectorConfig, LocalConnectorConfig>;
+// Null for an item whose type could not be read, which no valid configuration has.
+using ConnectorConfig = std::shared_ptr<const ConnectorSettings>;
 
 }  // namespace kith::identity

@@ -20,6 +20,16 @@
 
 namespace kith::identity {
 
+// What a provider gave beside the ID token. No part of the claims: only `{{ corp.access_token }}` shows any
+// of it.
+struct ProviderTokens {
+  std::string access_token;   // "" = not kept
+  std::string refresh_token;  // "" = the identity is never refreshed
+  WallTime refresh_at{};      // with a refresh token: from when a request refreshes it
+  WallTime expires{};         // of the access token; zero = the provider did not say
+  uint64_t flight = 0;        // the fencing number of the refresh that brought them; 0 = the login
+};
+
 struct Identity {
   std::string connector;  // name of the connector that proved it
   std::string issuer;
@@ -29,6 +39,7 @@ struct Identity {
   ClaimMap claims;
   std::string id_token;  // kept for the logout hint; "" when there is none
   std::string acr;
+  ProviderTokens tokens{};
 };
 
 // What a connector wants back at the callback: nonce, verifier, redirect URI ... It travels sealed.
@@ -37,6 +48,12 @@ using Private = std::map<std::string, std::string>;
 struct LoginStart {
   std::string redirect;  // absolute URL, or a local path for a built-in page
   Private remember;
+};
+
+// Where a browser is sent: by a redirect, or with a form by a page that posts it there.
+struct Navigation {
+  std::string url;
+  std::vector<std::pair<std::string, std::string>> form{};
 };
 
 // The callback as the gateway received it; parameters are already strictly decoded, no duplicates.
@@ -53,6 +70,9 @@ struct Page {
 };
 
 using LoginResult = std::variant<Identity, Page>;
+
+class BearerVerifier;  // tokens.h
+class Refresher;
 
 class Connector {
  public:
@@ -77,8 +97,12 @@ class Connector {
 
   // Where to send the browser so that the provider's session ends too; nullopt when there is no such
   // place. `state` comes back to a logout callback.
-  virtual runtime::Task<std::optional<std::string>> start_logout(const Identity& identity, std::string state,
-                                                                 std::string origin) = 0;
+  virtual runtime::Task<std::optional<Navigation>> start_logout(const Identity& identity, std::string state,
+                                                                std::string origin) = 0;
+
+  // Parts of the connector that not every one has; null without.
+  virtual Refresher* refresher() { return nullptr; }
+  virtual BearerVerifier* bearer_verifier() { return nullptr; }
 };
 
 }  // namespace kith::identity

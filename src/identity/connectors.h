@@ -11,21 +11,34 @@
 #include "identity/config.h"
 #include "identity/connector.h"
 
+namespace kith::state {
+class Stores;
+}
+
 namespace kith::identity {
 
 // Client TLS contexts by profile name (`tls:` of the configuration).
 using TlsContexts = std::map<std::string, std::shared_ptr<const crypto::TlsSlot>, std::less<>>;
 
+// What a connector may use. All of it outlives the connector, but for `tls`, which is valid while it is made.
+struct ConnectorServices {
+  runtime::Ports& ports;  // of the connector's loop
+  http::Client& client;   // likewise
+  const TlsContexts& tls;
+  AttemptLimiter& attempts;               // one for the process
+  const state::Stores* stores = nullptr;  // to refuse a replayed assertion; null only in unit tests
+  Log log = {};
+};
+
+// "" for a connector that could not be read.
 const std::string& connector_name(const ConnectorConfig& config);
 
 // Everything that is wrong with one connector's configuration, without any IO; what make_connector
 // refuses, this refuses. Code::invalid, side config.
-Result<void> check_connector(const ConnectorConfig& config);
+Result<void> check_connector(const ConnectorSettings& settings);
 
-// One connector for one loop. Ports, client and attempts outlive it; no call may be under way when it
-// goes. attempts is one per process and is shared by the connectors of all loops.
-Result<std::unique_ptr<Connector>> make_connector(const ConnectorConfig& config, runtime::Ports& ports,
-                                                  http::Client& client, const TlsContexts& tls,
-                                                  AttemptLimiter& attempts, Log log);
+// One connector for one loop. No call may be in flight when it is destroyed.
+Result<std::unique_ptr<Connector>> make_connector(const ConnectorSettings& settings,
+                                                  const ConnectorServices& services);
 
 }  // namespace kith::identity

@@ -14,6 +14,11 @@ runtime::Task<Result<SessionLookup>> SessionStore::look(runtime::Loop&, SessionK
   co_return get(key, now);
 }
 
+runtime::Task<Result<WallTime>> SessionStore::look_marked(runtime::Loop& here, std::vector<store::Key> scopes,
+                                                          MonoTime) {
+  co_return marked_at(scopes, here.wall_now());
+}
+
 runtime::Task<Result<void>> SessionStore::visit(runtime::Loop& here, Seen seen) {
   size_t count = 0;
   for (size_t part = 0; part < kParts; ++part) {

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 
 #include "base/node.h"
 #include "base/result.h"
@@ -73,6 +74,9 @@ class SessionStore {
   // here (yet): store/marks.h. keep_until: when the last of them expires, or later.
   virtual runtime::Task<Result<SessionWrite>> mark(runtime::Loop& here, store::Key scope, WallTime keep_until,
                                                    AckLevel level, MonoTime deadline) = 0;
+  // When the last mark was set that still holds on one of the scopes or on everybody; zero: there is none.
+  // For credentials that are no sessions and say themselves when they were issued. Never waits.
+  virtual WallTime marked_at(std::span<const store::Key>, WallTime /*now*/) { return {}; }
   // Notes activity; cheap, returns at once, replicated only when it moved by a quantum.
   virtual void touch(const SessionKey& key, WallTime now) = 0;
 
@@ -87,6 +91,9 @@ class SessionStore {
   // What is so at `now`. Fails with unavailable when the store does not answer: then nobody can tell.
   virtual runtime::Task<Result<SessionLookup>> look(runtime::Loop& here, SessionKey key, WallTime now,
                                                     MonoTime deadline);
+  // marked_at(), of any store. Fails as look().
+  virtual runtime::Task<Result<WallTime>> look_marked(runtime::Loop& here, std::vector<store::Key> scopes,
+                                                      MonoTime deadline);
   // Past all that is held, ended ones too, until seen() says that it is enough; other work of the loop goes
   // on meanwhile. Fails as look().
   enum class Walk { on, enough };

@@ -33,6 +33,12 @@ bool SessionTable::is_marked(const SessionEntry& entry, WallTime now) const {
   return marks_.latest(entry.record->scopes, now) >= entry.created_by.hlc;
 }
 
+WallTime SessionTable::marked_at(std::span<const Key> scopes, WallTime now) const {
+  const uint64_t stamp = marks_.latest(scopes, now);
+  // mark() stamps ahead.
+  return stamp == 0 ? WallTime() : from_unix_ms(replication::hlc_ms(stamp)) - replication::kMaxAhead;
+}
+
 bool SessionTable::is_revoked(const Key& key, WallTime now) const {
   const Shard& home = shard(key);
   std::lock_guard lock(home.mutex);

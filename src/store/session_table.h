@@ -71,6 +71,8 @@ class SessionTable final : public replication::Source {
   SessionView get(const Key& key, WallTime now) const;
   // By a revocation or a mark, and not by its age.
   bool is_revoked(const Key& key, WallTime now) const;
+  // When the last mark on one of the scopes or on everybody was set, by its writer's clock; zero: never.
+  WallTime marked_at(std::span<const Key> scopes, WallTime now) const;
 
   // The writes of this node: applied here, and returned as the op for replication::Core::append, to be
   // called before anything else is asked of the core; so call these on the core's thread. (A touch

@@ -71,8 +71,8 @@ class Provider final : public identity::Connector {
     identity.claims["email"] = {.values = {callback.params["as"]}, .list = false};
     co_return identity::LoginResult(identity);
   }
-  Task<std::optional<std::string>> start_logout(const identity::Identity&, std::string,
-                                                std::string) override {
+  Task<std::optional<identity::Navigation>> start_logout(const identity::Identity&, std::string,
+                                                         std::string) override {
     co_return std::nullopt;
   }
 

@@ -15,9 +15,10 @@ constexpr size_t kMaxVisited = 16;
 constexpr size_t kMaxName = 256;
 
 // Holds what it passes by reference for as long as it runs, which may be longer than the request.
-runtime::Task<Result<std::optional<std::string>>> ask_provider(identity::Connector& connector,
-                                                               identity::Identity identity, std::string state,
-                                                               std::string origin) {
+runtime::Task<Result<std::optional<identity::Navigation>>> ask_provider(identity::Connector& connector,
+                                                                        identity::Identity identity,
+                                                                        std::string state,
+                                                                        std::string origin) {
   auto asking = connector.start_logout(identity, std::move(state), std::move(origin));
   co_return co_await std::move(asking);
 }
@@ -107,7 +108,7 @@ runtime::Task<void> LogoutFlow::advance(RequestContext& context, Progress progre
       if (!ended) co_return;
       cookies.push_back(routes_.cookies.expire_session());
     }
-    co_await answer_redirect(context, 303, std::move(*url), std::move(cookies));
+    co_await answer_redirect(context, 303, std::move(url->url), std::move(cookies));
     co_return;
   }
   bool ended = co_await end_session(context);
@@ -115,9 +116,8 @@ runtime::Task<void> LogoutFlow::advance(RequestContext& context, Progress progre
   co_await finish(context);
 }
 
-runtime::Task<std::optional<std::string>> LogoutFlow::provider_url(RequestContext& context,
-                                                                   const identity::Identity& identity,
-                                                                   std::string state) {
+runtime::Task<std::optional<identity::Navigation>> LogoutFlow::provider_url(
+    RequestContext& context, const identity::Identity& identity, std::string state) {
   for (const auto& connector : connectors_) {
     if (connector->name() != identity.connector) continue;
     auto asking = ask_provider(*connector, identity, std::move(state), context.client.origin());

@@ -39,9 +39,9 @@ class LogoutFlow {
   runtime::Task<void> advance(RequestContext& context, Progress progress);
   runtime::Task<bool> end_session(RequestContext& context);
   runtime::Task<void> finish(RequestContext& context);
-  runtime::Task<std::optional<std::string>> provider_url(RequestContext& context,
-                                                         const identity::Identity& identity,
-                                                         std::string state);
+  runtime::Task<std::optional<identity::Navigation>> provider_url(RequestContext& context,
+                                                                  const identity::Identity& identity,
+                                                                  std::string state);
 
   const Routes& routes_;
   runtime::Ports& ports_;

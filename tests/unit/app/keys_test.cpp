@@ -7,6 +7,8 @@
 #include <set>
 
 #include "app/keys.h"
+#include "identity/connectors/local/config.h"
+#include "identity/connectors/oidc/config.h"
 #include "support.h"
 
 namespace kith::app {
@@ -100,10 +102,10 @@ struct Row {
 const cluster::ClusterConfig& first_cluster(const Config& c) { return c.clusters.at(0); }
 const redis::CacheConfig& first_cache(const Config& c) { return c.caches.at(0); }
 const identity::OidcConnectorConfig& first_oidc(const Config& c) {
-  return std::get<identity::OidcConnectorConfig>(c.gateway.connectors.at(0));
+  return dynamic_cast<const identity::OidcConnectorConfig&>(*c.gateway.connectors.at(0));
 }
 const identity::LocalConnectorConfig& first_local(const Config& c) {
-  return std::get<identity::LocalConnectorConfig>(c.gateway.connectors.at(0));
+  return dynamic_cast<const identity::LocalConnectorConfig&>(*c.gateway.connectors.at(0));
 }
 const gateway::AppConfig& first_app(const Config& c) { return c.gateway.apps.at(0); }
 const gateway::PolicyConfig& first_policy(const Config& c) { return first_app(c).policies.at(0); }

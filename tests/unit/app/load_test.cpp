@@ -5,6 +5,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "config/yaml_text.h"
+#include "identity/connectors/oidc/config.h"
 #include "support.h"
 
 namespace kith::app {
@@ -192,7 +193,9 @@ TEST(Load, the_effective_configuration_loads_again_to_the_same) {
   loaded.config.gateway.tls.clear();
   loaded.config.gateway.http.tls.clear();
   loaded.config.gateway.connectors.erase(loaded.config.gateway.connectors.begin());
-  std::get<identity::OidcConnectorConfig>(loaded.config.gateway.connectors[0]).client_secret = {};
+  auto provider = dynamic_cast<const identity::OidcConnectorConfig&>(*loaded.config.gateway.connectors[0]);
+  provider.client_secret = {};
+  loaded.config.gateway.connectors[0] = std::make_shared<identity::OidcConnectorConfig>(provider);
   json::value shown = show_config(loaded.config);
   Loaded again = world.load(to_yaml(shown));
   ASSERT_TRUE(again.ok()) << lines(again.problems) << to_yaml(shown);

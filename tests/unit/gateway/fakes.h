@@ -320,10 +320,10 @@ class FakeConnector final : public identity::Connector {
     if (page) co_return identity::LoginResult(*page);
     co_return identity::LoginResult(identity);
   }
-  runtime::Task<std::optional<std::string>> start_logout(const identity::Identity& of, std::string state,
-                                                         std::string) override {
+  runtime::Task<std::optional<identity::Navigation>> start_logout(const identity::Identity& of,
+                                                                  std::string state, std::string) override {
     if (!logs_out) co_return std::nullopt;
-    co_return "https://idp.test/" + of.connector + "/end?state=" + state;
+    co_return identity::Navigation{"https://idp.test/" + of.connector + "/end?state=" + state};
   }
 
   identity::Identity identity;

@@ -5,6 +5,7 @@
 #include "crypto/password.h"
 #include "fakes.h"
 #include "identity/connectors.h"
+#include "identity/connectors/local/config.h"
 #include "identity/pages.h"
 
 namespace kith::identity {
@@ -40,8 +41,7 @@ class LocalConnectorTest : public ::testing::Test {
   LocalConnectorTest() { make({}); }
   void make(AttemptLimits limits) {
     attempts.emplace(counters, limits);
-    Result<std::unique_ptr<Connector>> made =
-        make_connector(config(), world.ports, client, {}, *attempts, {});
+    Result<std::unique_ptr<Connector>> made = make_connector(config(), {world.ports, client, {}, *attempts});
     ASSERT_TRUE(made) << made.error().message();
     connector = std::move(*made);
   }
@@ -173,10 +173,10 @@ TEST_F(LocalConnectorTest, ABusyPoolIsSaidSo) {
 }
 
 TEST_F(LocalConnectorTest, HasNoSessionElsewhereToEnd) {
-  Outcome<std::optional<std::string>> outcome;
+  Outcome<std::optional<Navigation>> outcome;
   Identity identity;
   outcome.start(scope, connector->start_logout(identity, "st", "https://a.example"));
-  EXPECT_EQ(outcome.value(), std::nullopt);
+  EXPECT_FALSE(outcome.value());
 }
 
 TEST(LocalConnectorConfigCheck, NamesWhatIsWrong) {

@@ -4,6 +4,7 @@
 
 #include "fakes.h"
 #include "identity/connectors.h"
+#include "identity/connectors/oidc/config.h"
 #include "identity/oidc/metadata.h"
 #include "signer.h"
 
@@ -46,8 +47,7 @@ class OidcConnectorTest : public ::testing::Test {
   }
 
   void make(OidcConnectorConfig with) {
-    Result<std::unique_ptr<Connector>> made =
-        make_connector(ConnectorConfig(std::move(with)), world.ports, client, {}, attempts, {});
+    Result<std::unique_ptr<Connector>> made = make_connector(with, {world.ports, client, {}, attempts});
     ASSERT_TRUE(made) << made.error().message();
     connector = std::move(*made);
   }
@@ -323,9 +323,9 @@ TEST_F(OidcConnectorTest, LogoutEndsTheProvidersSessionWhenItCan) {
   Identity identity;
   identity.id_token = "a.b.c";
   auto logout = [&] {
-    Outcome<std::optional<std::string>> outcome;
+    Outcome<std::optional<Navigation>> outcome;
     outcome.start(scope, connector->start_logout(identity, "st", "https://a.example"));
-    return outcome.value();
+    return outcome.value() ? std::optional(outcome.value()->url) : std::nullopt;
   };
   EXPECT_EQ(*logout(),
             "https://idp.example/end?id_token_hint=a.b.c&client_id=me"
@@ -361,7 +361,7 @@ TEST(OidcConnectorConfigCheck, AnUnknownTlsProfileIsRefused) {
   AttemptLimiter attempts{counters};
   OidcConnectorConfig with = config();
   with.tls = "missing";
-  Result<std::unique_ptr<Connector>> made = make_connector(with, world.ports, client, {}, attempts, {});
+  Result<std::unique_ptr<Connector>> made = make_connector(with, {world.ports, client, {}, attempts});
   ASSERT_FALSE(made);
   EXPECT_THAT(made.error().message(), HasSubstr("no TLS profile 'missing'"));
 }

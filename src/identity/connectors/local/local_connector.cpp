@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "crypto/hash.h"
 #include "crypto/password.h"
+#include "identity/connectors.h"
 #include "identity/pages.h"
 #include "runtime/sync.h"
 
@@ -108,8 +109,8 @@ runtime::Task<Result<LoginResult>> LocalConnector::check_password(std::string st
   co_return LoginResult(identity_of(*user));
 }
 
-runtime::Task<std::optional<std::string>> LocalConnector::start_logout(const Identity&, std::string,
-                                                                       std::string) {
+runtime::Task<std::optional<Navigation>> LocalConnector::start_logout(const Identity&, std::string,
+                                                                      std::string) {
   co_return std::nullopt;
 }
 
@@ -143,3 +144,14 @@ Identity LocalConnector::identity_of(const LocalUser& user) const {
 }
 
 }  // namespace kith::identity::local
+
+namespace kith::identity {
+
+Result<void> LocalConnectorConfig::check() const { return local::check(*this); }
+
+Result<std::unique_ptr<Connector>> LocalConnectorConfig::make(const ConnectorServices& services) const {
+  return std::unique_ptr<Connector>(
+      std::make_unique<local::LocalConnector>(*this, services.ports, services.attempts, services.log));
+}
+
+}  // namespace kith::identity

@@ -8,8 +8,8 @@
 
 #include "base/log.h"
 #include "identity/attempt_limiter.h"
-#include "identity/config.h"
 #include "identity/connector.h"
+#include "identity/connectors/local/config.h"
 
 namespace kith::identity::local {
 
@@ -28,8 +28,8 @@ class LocalConnector final : public Connector {
   std::vector<Place> logout_callbacks() const override { return {}; }
   runtime::Task<Result<LoginStart>> start_login(std::string state, std::string origin) override;
   runtime::Task<Result<LoginResult>> finish_login(Callback callback, Private remembered) override;
-  runtime::Task<std::optional<std::string>> start_logout(const Identity& identity, std::string state,
-                                                         std::string origin) override;
+  runtime::Task<std::optional<Navigation>> start_logout(const Identity& identity, std::string state,
+                                                        std::string origin) override;
 
  private:
   runtime::Task<Result<LoginResult>> check_password(std::string state, std::string username,

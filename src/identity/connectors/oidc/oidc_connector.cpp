@@ -1,6 +1,7 @@
 #include "identity/connectors/oidc/oidc_connector.h"
 
 #include "base/text.h"
+#include "identity/connectors.h"
 #include "identity/oidc/flow.h"
 
 namespace kith::identity::oidc {
@@ -160,8 +161,8 @@ runtime::Task<Result<LoginResult>> OidcConnector::finish_login(Callback callback
   co_return LoginResult(std::move(identity));
 }
 
-runtime::Task<std::optional<std::string>> OidcConnector::start_logout(const Identity& identity,
-                                                                      std::string state, std::string origin) {
+runtime::Task<std::optional<Navigation>> OidcConnector::start_logout(const Identity& identity,
+                                                                     std::string state, std::string origin) {
   LogoutRequest request;
   request.client_id = config_.client_id;
   request.id_token = identity.id_token;  // taken before the first suspension
@@ -173,7 +174,9 @@ runtime::Task<std::optional<std::string>> OidcConnector::start_logout(const Iden
               {{"connector", config_.name}, {"error", metadata.error().message()}});
     co_return std::nullopt;
   }
-  co_return logout_url(**metadata, request);
+  std::optional<std::string> url = logout_url(**metadata, request);
+  if (!url) co_return std::nullopt;
+  co_return Navigation{std::move(*url)};
 }
 
 runtime::Task<Result<Metadata>> OidcConnector::fetch_metadata() {
@@ -238,3 +241,20 @@ runtime::Task<Result<json::object>> OidcConnector::userinfo(MetadataPtr metadata
 }
 
 }  // namespace kith::identity::oidc
+
+namespace kith::identity {
+
+Result<void> OidcConnectorConfig::check() const { return oidc::check(*this); }
+
+Result<std::unique_ptr<Connector>> OidcConnectorConfig::make(const ConnectorServices& services) const {
+  std::shared_ptr<const crypto::TlsSlot> slot;
+  if (!tls.empty()) {
+    auto it = services.tls.find(tls);
+    if (it == services.tls.end()) return Error(Code::invalid, "no TLS profile '" + tls + "'", Side::config);
+    slot = it->second;
+  }
+  return std::unique_ptr<Connector>(std::make_unique<oidc::OidcConnector>(
+      *this, services.ports, services.client, std::move(slot), services.log));
+}
+
+}  // namespace kith::identity

@@ -6,14 +6,14 @@
 #pragma once
 
 #include "base/log.h"
-#include "identity/config.h"
+#include "identity/cached.h"
 #include "identity/connector.h"
-#include "identity/connectors/oidc/cached.h"
-#include "identity/connectors/oidc/outbound.h"
+#include "identity/connectors/oidc/config.h"
 #include "identity/jose/token.h"
 #include "identity/oidc/id_token.h"
 #include "identity/oidc/metadata.h"
 #include "identity/oidc/token_response.h"
+#include "identity/outbound.h"
 
 namespace kith::identity::oidc {
 
@@ -31,8 +31,8 @@ class OidcConnector final : public Connector {
   std::vector<Place> logout_callbacks() const override;
   runtime::Task<Result<LoginStart>> start_login(std::string state, std::string origin) override;
   runtime::Task<Result<LoginResult>> finish_login(Callback callback, Private remembered) override;
-  runtime::Task<std::optional<std::string>> start_logout(const Identity& identity, std::string state,
-                                                         std::string origin) override;
+  runtime::Task<std::optional<Navigation>> start_logout(const Identity& identity, std::string state,
+                                                        std::string origin) override;
 
  private:
   using MetadataPtr = std::shared_ptr<const Metadata>;

@@ -7,7 +7,7 @@
 #include "http/client/client.h"
 #include "runtime/ports.h"
 
-namespace kith::identity::oidc {
+namespace kith::identity {
 
 inline constexpr Duration kCallTimeout = 10s;
 
@@ -30,4 +30,4 @@ struct Call {
 runtime::Task<Result<Answer>> exchange(runtime::Loop& loop, http::Client& client, Call call,
                                        Duration timeout = kCallTimeout);
 
-}  // namespace kith::identity::oidc
+}  // namespace kith::identity

@@ -1,10 +1,10 @@
-#include "identity/connectors/oidc/outbound.h"
+#include "identity/outbound.h"
 
 #include <algorithm>
 
 #include "http/read_body.h"
 
-namespace kith::identity::oidc {
+namespace kith::identity {
 namespace {
 
 class TextBody final : public http::BodyReader {
@@ -69,4 +69,4 @@ runtime::Task<Result<Answer>> exchange(runtime::Loop& loop, http::Client& client
   co_return answer;
 }
 
-}  // namespace kith::identity::oidc
+}  // namespace kith::identity

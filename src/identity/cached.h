@@ -13,7 +13,7 @@
 #include "base/text.h"
 #include "runtime/sync.h"
 
-namespace kith::identity::oidc {
+namespace kith::identity {
 
 struct CacheTimes {
   Duration refresh = 1h;
@@ -91,4 +91,4 @@ class Cached {
   runtime::Event done_;
 };
 
-}  // namespace kith::identity::oidc
+}  // namespace kith::identity

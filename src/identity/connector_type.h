@@ -1,0 +1,58 @@
+// What a type of connector is built from. The folder connectors/NAME holds
+//
+//   config.h   a struct derived from ConnectorSettings
+//   keys.cpp   its keys and checks, and `std::vector<ConnectorType> connector_types()` in the folder's
+//   namespace
+//   ...        a Connector
+//
+// and keys.cpp of this room lists it.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "config/values.h"
+#include "http/config.h"
+#include "identity/config.h"
+
+namespace kith::identity {
+
+using ConnectorType = std::pair<std::string, config::Codec<ConnectorConfig>>;  // by `type`
+
+struct ConnectorChecks {
+  config::Reader& reader;
+  const std::vector<ConnectorConfig>& connectors;
+  const std::vector<http::TlsProfileConfig>& profiles;
+};
+
+// The keys `name` and `type`, which come first in each table.
+template <class Settings>
+config::Keys<Settings> connector_keys(const std::string& type, std::string doc) {
+  std::string Settings::*const name = &ConnectorSettings::name;
+  return {config::key("name", name, config::name("a name for the connector", false),
+                      "The name by which policies and templates refer to the connector.")
+              .required(),
+          config::fixed_word<Settings>("type", type, std::move(doc)).required()};
+}
+
+// The keys are read over a copy of `defaults`.
+template <class Settings>
+ConnectorType connector_type(const std::string& type, const config::Codec<Settings>& codec,
+                             Settings defaults = {}) {
+  defaults.type = type;
+  return {
+      type,
+      {codec.shape,
+       [read = codec.read, defaults](config::Reader& reader, const config::Node& node, ConnectorConfig& out) {
+         auto settings = std::make_shared<Settings>(defaults);
+         read(reader, node, *settings);
+         out = std::move(settings);
+       },
+       [show = codec.show](const ConnectorConfig& value) {
+         return show(dynamic_cast<const Settings&>(*value));
+       }}};
+}
+
+}  // namespace kith::identity

@@ -1,0 +1,96 @@
+// The keys and checks of `type: local`.
+
+#include <set>
+
+#include "config/checks.h"
+#include "crypto/password.h"
+#include "http/keys.h"
+#include "identity/connector_type.h"
+#include "identity/connectors/local/config.h"
+
+namespace kith::identity {
+
+using namespace config;
+
+namespace {
+
+Codec<std::string> password_hash() {
+  Shape shape{Shape::Kind::text, "a password hash, as `kith hash-password` makes it"};
+  shape.secret = true;
+  return leaf<std::string>(
+      shape,
+      [](const std::string& value) -> Result<std::string> {
+        if (!crypto::check_password_hash(value)) return plain_mismatch();
+        return value;
+      },
+      [](const std::string&) { return json::value(kMasked); });
+}
+
+// One text, or a list of them, which stays a list even with one item: rules tell the two apart.
+Codec<Claim> claim_value() {
+  auto one = text("a text", 1000);
+  auto many = list(one, "a text or a list of texts", true);
+  return {many.shape,
+          [one, many](config::Reader& reader, const Node& node, Claim& out) {
+            bool is_list = node.kind == Node::Kind::list;
+            if (is_list ? node.items.size() > kMaxClaimValues : node.kind != Node::Kind::scalar) {
+              return reader.mismatch(node, many.shape.expected, is_list ? "more than 4096 of them" : "");
+            }
+            if (!is_list) return one.read(reader, node, out.values.emplace_back());
+            out.list = true;
+            many.read(reader, node, out.values);
+          },
+          [one, many](const Claim& value) {
+            return value.list || value.values.empty() ? many.show(value.values) : one.show(value.values[0]);
+          }};
+}
+
+Keys<LocalConnectorConfig> local_keys() {
+  Keys<LocalUser> user = {
+      key("username", &LocalUser::username, text("a user name", 200), "The name with which the user logs in.")
+          .required(),
+      key("passwordHash", &LocalUser::password_hash, password_hash(), "The output of `kith hash-password`.")
+          .required(),
+      key("claims", &LocalUser::claims, map_of<Claim, std::less<>>(claim_value(), "a map of claims"),
+          "The user's claims, such as email, name and groups. Each is a text or a list of texts."),
+  };
+  return connector_keys<LocalConnectorConfig>(
+             "local", "Users listed in this file, for demonstrations and emergencies.") +
+         Keys<LocalConnectorConfig>{
+             key("enabled", &LocalConnectorConfig::enabled, flag(),
+                 "Nobody can log in through this connector unless this is true."),
+             key("loginPath", &LocalConnectorConfig::login_path, http::local_path(),
+                 "The path of the login page."),
+             key("users", &LocalConnectorConfig::users,
+                 list(object<LocalUser>(std::move(user)), "a list of users"), "The users who may log in."),
+         };
+}
+
+}  // namespace
+
+void LocalConnectorConfig::check_keys(const ConnectorChecks& checks, const std::string& path) const {
+  config::Reader& reader = checks.reader;
+  if (!enabled && !reader.failed(path + ".enabled"))
+    reader.error_at(path + ".enabled", "a connector of the type local has to be switched on: enabled: true");
+  std::set<std::string> seen;
+  for (size_t i = 0; i < users.size(); ++i) {
+    const std::string& user = users[i].username;
+    if (!user.empty() && !seen.insert(user).second) {
+      reader.error_at(item(path + ".users", i) + ".username",
+                      "the user \"" + printable(user, 80) + "\" is given twice");
+    }
+  }
+  for (size_t i = 0; checks.connectors[i].get() != this; ++i) {
+    const auto* earlier = dynamic_cast<const LocalConnectorConfig*>(checks.connectors[i].get());
+    if (earlier == nullptr || earlier->login_path != login_path) continue;
+    reader.error_at(path + ".loginPath", "the path " + login_path + " is taken by " + item("connectors", i));
+    break;
+  }
+}
+
+namespace local {
+
+std::vector<ConnectorType> connector_types() { return {connector_type("local", object(local_keys()))}; }
+
+}  // namespace local
+}  // namespace kith::identity
