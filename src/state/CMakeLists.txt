@@ -1,1 +1,1 @@
-kith_room(state ROOMS base crypto runtime once store)
+kith_room(state ROOMS base crypto runtime once store rows)

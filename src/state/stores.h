@@ -15,6 +15,7 @@
 namespace kith::state {
 
 class CasStore;
+class Rows;
 
 struct Store {
   Cache& cache;  // may evict
@@ -30,6 +31,8 @@ class Stores {
   const Store& main() const { return stores_.at(""); }
   // "" is main(). Fails (side config) when the node has no cache of that name.
   Result<const Store*> find(std::string_view name) const;
+  // Administrative state (state/rows.h). Null when the node keeps none.
+  Rows* rows() const { return rows_; }
 
   // What the store refers to outlives this, or is given to own().
   void add(std::string name, const Store& store) { stores_.emplace(std::move(name), store); }
@@ -37,6 +40,7 @@ class Stores {
   void add_local(std::string name, runtime::Entropy& entropy);
   // Codes, ids and flights in `values`, which outlives this or is given to own().
   void add_over(std::string name, Cache& cache, CasStore& values, runtime::Entropy& entropy);
+  void set_rows(Rows* rows) { rows_ = rows; }  // they outlive this
   template <class T>
   T& own(std::unique_ptr<T> part) {
     T& owned = *part;
@@ -49,6 +53,7 @@ class Stores {
 
   std::vector<std::shared_ptr<void>> parts_;
   std::map<std::string, Store, std::less<>> stores_;
+  Rows* rows_ = nullptr;
   bool has_every_name_ = false;
 };
 

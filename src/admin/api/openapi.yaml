@@ -1,0 +1,1575 @@
+# The admin API. The program embeds this file, serves it as JSON, and validates request bodies against its schemas.
+openapi: 3.1.0
+info:
+  title: Kith admin API
+  version: "1"
+  description: >-
+    Manages the rows that all nodes of a cluster share, and the node itself. `x-role` is the least role that an
+    operation needs; the master key has the role admin. Request bodies may repeat read-only fields, which are
+    ignored, and null stands for a field that is left out. Any other unknown field is refused with 400.
+servers:
+  - url: /admin/api/v1
+security:
+  - bearer: []
+  - apiKey: []
+  - session: []
+paths:
+  /auth/me:
+    get:
+      operationId: getCaller
+      summary: Who the caller is.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Caller"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /auth/methods:
+    get:
+      operationId: getLoginMethods
+      summary: How one can sign in. Needs no credentials.
+      x-role: none
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {master_key: {type: boolean}, connector: {type: [string, "null"]}}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /auth/login:
+    get:
+      operationId: login
+      summary: Signs in through `admin.connector`, then redirects to the dashboard.
+      x-role: none
+      responses:
+        "302":
+          description: Redirect
+        default: {$ref: "#/components/responses/Error"}
+  /openapi.json:
+    get:
+      operationId: getOpenApi
+      summary: This document.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /cluster/status:
+    get:
+      operationId: getClusterStatus
+      summary: The cluster that holds the rows.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/ClusterStatus"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /cluster/nodes:
+    get:
+      operationId: listNodes
+      summary: Its nodes, online and offline. Empty without a cluster.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Node"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /storage:
+    get:
+      operationId: getStorage
+      summary: This node's database, and the count and digest of each kind of row.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Storage"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /auth-keys:
+    get:
+      operationId: listAuthKeys
+      summary: Lists auth keys, newest first.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Search"
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Offset"
+        - {name: active, in: query, schema: {type: boolean}}
+      responses:
+        "200":
+          description: OK
+          headers: {X-Total-Count: {$ref: "#/components/headers/Total"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/AuthKey"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    post:
+      operationId: createAuthKey
+      summary: Creates an auth key.
+      x-role: operator
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/AuthKey"}}}
+      responses:
+        "201":
+          description: Created
+          content: {application/json: {schema: {$ref: "#/components/schemas/AuthKey"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /auth-keys/{id}:
+    get:
+      operationId: getAuthKey
+      summary: Returns an auth key.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/AuthKey"}}}
+        default: {$ref: "#/components/responses/Error"}
+    put:
+      operationId: putAuthKey
+      summary: Changes the fields of an auth key that the body names; null resets a field.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/AuthKey"}}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/AuthKey"}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: deleteAuthKey
+      summary: Deletes an auth key.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Deleted"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /auth-keys/{id}/deactivate:
+    post:
+      operationId: deactivateAuthKey
+      summary: Deactivates an auth key for good.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/AuthKey"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /models:
+    get:
+      operationId: listModels
+      summary: Lists models.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Search"
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Offset"
+      responses:
+        "200":
+          description: OK
+          headers: {X-Total-Count: {$ref: "#/components/headers/Total"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Model"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /models/{id}:
+    get:
+      operationId: getModel
+      summary: Returns a model's metadata.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Model"}}}
+        default: {$ref: "#/components/responses/Error"}
+    put:
+      operationId: putModel
+      summary: Creates or replaces a model's metadata.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Model"}}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Model"}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: deleteModel
+      summary: Deletes a model's metadata.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Deleted"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /models/categories:
+    get:
+      operationId: listModelCategories
+      summary: The categories, and how many models each has.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: array, items: {type: object}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /aliases:
+    get:
+      operationId: listAliases
+      summary: Lists aliases.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Search"
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Offset"
+      responses:
+        "200":
+          description: OK
+          headers: {X-Total-Count: {$ref: "#/components/headers/Total"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Alias"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /aliases/{id}:
+    get:
+      operationId: getAlias
+      summary: Returns an alias.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Alias"}}}
+        default: {$ref: "#/components/responses/Error"}
+    put:
+      operationId: putAlias
+      summary: Creates or replaces an alias.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Alias"}}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Alias"}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: deleteAlias
+      summary: Deletes an alias.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Deleted"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /combos:
+    get:
+      operationId: listCombos
+      summary: Lists combos.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Search"
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Offset"
+      responses:
+        "200":
+          description: OK
+          headers: {X-Total-Count: {$ref: "#/components/headers/Total"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Combo"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    post:
+      operationId: createCombo
+      summary: Creates a combo.
+      x-role: operator
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Combo"}}}
+      responses:
+        "201":
+          description: Created
+          content: {application/json: {schema: {$ref: "#/components/schemas/Combo"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /combos/{id}:
+    get:
+      operationId: getCombo
+      summary: Returns a combo.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Combo"}}}
+        default: {$ref: "#/components/responses/Error"}
+    put:
+      operationId: putCombo
+      summary: Creates or replaces a combo.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Combo"}}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Combo"}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: deleteCombo
+      summary: Deletes a combo.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Deleted"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /combos/{id}/validate:
+    post:
+      operationId: validateCombo
+      summary: Returns a combo with its errors and warnings.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Combo"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /model-overrides:
+    get:
+      operationId: listModelOverrides
+      summary: Lists access overrides.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Search"
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Offset"
+      responses:
+        "200":
+          description: OK
+          headers: {X-Total-Count: {$ref: "#/components/headers/Total"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/ModelOverride"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /model-overrides/{id}:
+    get:
+      operationId: getModelOverride
+      summary: Returns an access override.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/ModelOverride"}}}
+        default: {$ref: "#/components/responses/Error"}
+    put:
+      operationId: putModelOverride
+      summary: Creates or replaces an access override.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/ModelOverride"}}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/ModelOverride"}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: deleteModelOverride
+      summary: Deletes an access override.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Deleted"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /guardrails:
+    get:
+      operationId: listGuardrails
+      summary: Lists guardrails.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Search"
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Offset"
+      responses:
+        "200":
+          description: OK
+          headers: {X-Total-Count: {$ref: "#/components/headers/Total"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Guardrail"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /guardrails/{id}:
+    get:
+      operationId: getGuardrail
+      summary: Returns a guardrail.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Guardrail"}}}
+        default: {$ref: "#/components/responses/Error"}
+    put:
+      operationId: putGuardrail
+      summary: Creates or replaces a guardrail.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Guardrail"}}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Guardrail"}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: deleteGuardrail
+      summary: Deletes a guardrail.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Deleted"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /guardrails/types:
+    get:
+      operationId: listGuardrailTypes
+      summary: The types, each with `label`, `defaults` and the `schema` of its config.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: array, items: {type: object}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /workflows:
+    get:
+      operationId: listWorkflows
+      summary: Lists workflow versions, newest first.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Search"
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Offset"
+        - {name: active, in: query, schema: {type: boolean}}
+      responses:
+        "200":
+          description: OK
+          headers: {X-Total-Count: {$ref: "#/components/headers/Total"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Workflow"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    post:
+      operationId: createWorkflow
+      summary: Creates a workflow version.
+      x-role: operator
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Workflow"}}}
+      responses:
+        "201":
+          description: Created
+          content: {application/json: {schema: {$ref: "#/components/schemas/Workflow"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /workflows/{id}:
+    get:
+      operationId: getWorkflow
+      summary: Returns a workflow version.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Workflow"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /workflows/{id}/deactivate:
+    post:
+      operationId: deactivateWorkflow
+      summary: Deactivates a workflow version for good.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Workflow"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /workflows/guardrails:
+    get:
+      operationId: listWorkflowGuardrails
+      summary: The names that a workflow can refer to.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: array, items: {type: string}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /model-pricing:
+    get:
+      operationId: listPrices
+      summary: Lists prices.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Search"
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Offset"
+      responses:
+        "200":
+          description: OK
+          headers: {X-Total-Count: {$ref: "#/components/headers/Total"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Price"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /model-pricing/{id}:
+    get:
+      operationId: getPrice
+      summary: Returns a price.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Price"}}}
+        default: {$ref: "#/components/responses/Error"}
+    put:
+      operationId: putPrice
+      summary: Creates or replaces a price.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Price"}}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Price"}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: deletePrice
+      summary: Deletes a price.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Deleted"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /providers:
+    get:
+      operationId: listProviders
+      summary: Lists providers.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Search"
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Offset"
+      responses:
+        "200":
+          description: OK
+          headers: {X-Total-Count: {$ref: "#/components/headers/Total"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Provider"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    post:
+      operationId: createProvider
+      summary: Creates a provider.
+      x-role: admin
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Provider"}}}
+      responses:
+        "201":
+          description: Created
+          content: {application/json: {schema: {$ref: "#/components/schemas/Provider"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /providers/{id}:
+    get:
+      operationId: getProvider
+      summary: Returns a provider.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Provider"}}}
+        default: {$ref: "#/components/responses/Error"}
+    put:
+      operationId: putProvider
+      summary: Creates or replaces a provider.
+      x-role: admin
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Provider"}}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Provider"}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: deleteProvider
+      summary: Deletes a provider.
+      x-role: admin
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Deleted"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /providers/overrides:
+    get:
+      operationId: listProviderOverrides
+      summary: The same as `GET /providers`.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Search"
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Offset"
+      responses:
+        "200":
+          description: OK
+          headers: {X-Total-Count: {$ref: "#/components/headers/Total"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Provider"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /providers/reseal:
+    post:
+      operationId: resealProviders
+      summary: Seals every API key again, with the current key.
+      x-role: admin
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Imported"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /pools:
+    get:
+      operationId: listPools
+      summary: Lists pools.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Search"
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Offset"
+      responses:
+        "200":
+          description: OK
+          headers: {X-Total-Count: {$ref: "#/components/headers/Total"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Pool"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /pools/{id}:
+    get:
+      operationId: getPool
+      summary: Returns a pool.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Pool"}}}
+        default: {$ref: "#/components/responses/Error"}
+    put:
+      operationId: putPool
+      summary: Creates or replaces a pool.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Pool"}}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Pool"}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: deletePool
+      summary: Deletes a pool.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Deleted"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /budgets:
+    get:
+      operationId: listBudgets
+      summary: Lists budgets.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Search"
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Offset"
+      responses:
+        "200":
+          description: OK
+          headers: {X-Total-Count: {$ref: "#/components/headers/Total"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Budget"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /budgets/{id}:
+    get:
+      operationId: getBudget
+      summary: Returns a budget.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Budget"}}}
+        default: {$ref: "#/components/responses/Error"}
+    put:
+      operationId: putBudget
+      summary: Creates or replaces a budget.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Budget"}}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Budget"}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: deleteBudget
+      summary: Deletes a budget.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Deleted"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /export:
+    get:
+      operationId: exportRows
+      summary: All rows, tombstones included, one on each line.
+      x-role: admin
+      parameters:
+        - {name: kind, in: query, description: "Only rows of this kind.", schema: {type: string}}
+      responses:
+        "200":
+          description: OK
+          content: {application/x-ndjson: {schema: {$ref: "#/components/schemas/ExportedRow"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /import:
+    post:
+      operationId: importRows
+      summary: Merges up to 64 MiB of an export. A bad line refuses the whole request.
+      x-role: admin
+      parameters:
+        - $ref: "#/components/parameters/Overwrite"
+      requestBody:
+        required: true
+        content: {application/x-ndjson: {schema: {$ref: "#/components/schemas/ExportedRow"}}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Imported"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /backups:
+    get:
+      operationId: listBackups
+      summary: The backups on this node's disk.
+      x-role: admin
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Backup"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    post:
+      operationId: createBackup
+      summary: Copies the database to this node's disk.
+      x-role: admin
+      responses:
+        "201":
+          description: Created
+          content: {application/json: {schema: {$ref: "#/components/schemas/Backup"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /backups/{id}:
+    delete:
+      operationId: deleteBackup
+      summary: Deletes a backup.
+      x-role: admin
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /backups/{id}/restore:
+    post:
+      operationId: restoreBackup
+      summary: Imports the rows of a backup with `overwrite=true`.
+      x-role: admin
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Imported"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /model-pricing/export:
+    get:
+      operationId: exportPrices
+      summary: As `/export`, for prices.
+      x-role: admin
+      responses:
+        "200":
+          description: OK
+          content: {application/x-ndjson: {schema: {$ref: "#/components/schemas/ExportedRow"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /model-pricing/import:
+    post:
+      operationId: importPrices
+      summary: As `/import` with `overwrite=true`, for prices.
+      x-role: admin
+      requestBody:
+        required: true
+        content: {application/x-ndjson: {schema: {$ref: "#/components/schemas/ExportedRow"}}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Imported"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /model-pricing/backups:
+    get:
+      operationId: listPriceBackups
+      summary: The same as `GET /backups`.
+      x-role: admin
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Backup"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /model-pricing/backups/{id}/restore:
+    post:
+      operationId: restorePrices
+      summary: Restores only the prices of a backup.
+      x-role: admin
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Imported"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /audit/log:
+    get:
+      operationId: getAuditLog
+      summary: The changes made on all reachable nodes, newest first.
+      x-role: viewer
+      parameters:
+        - {name: search, in: query, description: "Part of the actor, action or target.", schema: {type: string}}
+        - {name: limit, in: query, description: "25 by default, at most 100.", schema: {type: integer}}
+        - {name: before, in: query, description: "The `next` of the previous page.", schema: {type: string}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/AuditPage"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /members:
+    get:
+      operationId: getMembers
+      summary: What `kith members -o json` prints.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /health:
+    get:
+      operationId: getHealth
+      summary: The node's `status`.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /departed/{id}:
+    delete:
+      operationId: forgetNode
+      summary: Forgets a node that is gone, by its mesh id or name.
+      x-role: admin
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /sessions:
+    get:
+      operationId: listSessions
+      summary: What `kith sessions list -o json` prints.
+      x-role: viewer
+      parameters:
+        - {name: user, in: query, schema: {type: string}}
+        - {name: connector, in: query, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: endSessions
+      summary: Ends the sessions of a user, of a connector, or of everybody.
+      x-role: operator
+      parameters:
+        - {name: user, in: query, schema: {type: string}}
+        - {name: connector, in: query, schema: {type: string}}
+        - {name: everybody, in: query, schema: {type: boolean}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /sessions/{id}:
+    get:
+      operationId: getSession
+      summary: One session, by its reference.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: endSession
+      summary: Ends one session.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /caches:
+    get:
+      operationId: listCaches
+      summary: What `kith cache stats -o json` prints.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /caches/{id}:
+    get:
+      operationId: getCacheValue
+      summary: One value of a cache.
+      x-role: admin
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - {name: key, in: query, schema: {type: string}}
+        - {name: database, in: query, schema: {type: integer}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: deleteCacheValue
+      summary: Removes one key, or everything.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - {name: key, in: query, schema: {type: string}}
+        - {name: everything, in: query, schema: {type: boolean}}
+        - {name: database, in: query, schema: {type: integer}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /events:
+    get:
+      operationId: followEvents
+      summary: Cluster events, one on each line. Empty lines keep the connection alive.
+      x-role: viewer
+      parameters:
+        - {name: kind, in: query, schema: {type: string}}
+        - {name: level, in: query, schema: {type: string}}
+        - {name: since, in: query, description: "A duration such as 10m.", schema: {type: string}}
+        - {name: follow, in: query, schema: {type: boolean}}
+      responses:
+        "200":
+          description: OK
+          content: {application/x-ndjson: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /reload:
+    post:
+      operationId: reload
+      summary: Reloads this node's configuration.
+      x-role: admin
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /restart:
+    post:
+      operationId: restart
+      summary: Restarts this node without refusing a connection.
+      x-role: admin
+      responses:
+        "202":
+          description: Accepted
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /leave:
+    post:
+      operationId: leave
+      summary: Drains and stops this node.
+      x-role: admin
+      responses:
+        "202":
+          description: Accepted
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+components:
+  securitySchemes:
+    bearer: {type: http, scheme: bearer, description: The master key.}
+    apiKey: {type: apiKey, in: header, name: X-API-Key, description: The master key.}
+    session:
+      type: apiKey
+      in: cookie
+      name: __Host-kith_session
+      description: A user of `admin.connector`. Requests other than GET also need the header `X-Requested-With`.
+  headers:
+    Total: {description: How many rows match., schema: {type: integer}}
+  parameters:
+    Id:
+      name: id
+      in: path
+      required: true
+      description: The `id`, percent-encoded. That of a budget is its user path, a slash and its period.
+      schema: {type: string}
+    Search: {name: search, in: query, description: "Part of the id, name or description.", schema: {type: string}}
+    Limit: {name: limit, in: query, description: By default all rows are returned., schema: {type: integer}}
+    Offset: {name: offset, in: query, schema: {type: integer}}
+    Overwrite:
+      name: overwrite
+      in: query
+      description: >-
+        Writes each live row as a new edit, so that it replaces later edits and deletions. An auth key that was
+        deleted or deactivated stays so.
+      schema: {type: boolean}
+  responses:
+    Error:
+      description: >-
+        400 bad request, 401 no credentials, 403 role too low, 404 not found, 409 conflict, 413 too large,
+        503 still catching up, 507 the disk is full.
+      content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}
+  schemas:
+    Error:
+      type: object
+      required: [error]
+      properties:
+        error:
+          type: object
+          required: [type, message]
+          properties:
+            type: {type: string}
+            message: {type: string}
+            param: {type: [string, "null"], description: The field that is wrong.}
+            code: {type: [string, "null"]}
+    Confirmed: {type: boolean, readOnly: true, description: After a write. Whether every member has it on disk.}
+    WaitingFor:
+      type: array
+      readOnly: true
+      description: After a write. The members that have not confirmed it.
+      items: {type: string}
+    Deleted:
+      type: object
+      properties:
+        id: {type: string}
+        deleted: {type: boolean}
+        confirmed: {$ref: "#/components/schemas/Confirmed"}
+        waiting_for: {$ref: "#/components/schemas/WaitingFor"}
+    Names: {type: array, maxItems: 10000, items: {type: string, minLength: 1, maxLength: 512}}
+    Caller:
+      type: object
+      required: [name, role, method]
+      properties:
+        name: {type: string}
+        role: {type: string, enum: [admin, operator, viewer]}
+        method: {type: string, enum: [master_key, session, socket]}
+    ClusterStatus:
+      type: object
+      description: Without a cluster there is no field but `enabled`.
+      required: [enabled]
+      properties:
+        enabled: {type: boolean}
+        node_id: {type: string}
+        node_name: {type: string}
+        region: {type: string}
+        zone: {type: string}
+        advertise_url: {type: string}
+        heartbeat_interval_seconds: {type: integer}
+        leader: {type: [string, "null"], description: The leader's node_id.}
+        is_leader: {type: boolean}
+        failover_mode: {type: string, enum: [single_node, active_passive, active_active]}
+        node_count: {type: integer, description: Nodes that are online.}
+        offline_count: {type: integer}
+        status: {type: string, enum: [healthy, degraded, syncing]}
+        reason: {type: [string, "null"], description: Why it is degraded.}
+    Node:
+      type: object
+      required: [node_id, node_name, region, zone, advertise_url, sync_address, status, leader, last_heartbeat]
+      properties:
+        node_id: {type: string}
+        node_name: {type: string}
+        region: {type: string}
+        zone: {type: string}
+        advertise_url: {type: string}
+        sync_address: {type: string}
+        status: {type: string, enum: [online, offline]}
+        leader: {type: boolean}
+        last_heartbeat: {type: string, format: date-time}
+        self: {type: boolean}
+        mesh_id: {type: string}
+        state: {type: string, description: "joining, ready or draining; why it went if it is offline."}
+        version: {type: string}
+        rtt_ms: {type: [number, "null"]}
+        rows_lag_ms:
+          type: [integer, "null"]
+          description: How long its rows have differed from this node's; 0 if equal, null if it keeps none.
+        requests:
+          type: [integer, "null"]
+          description: Requests that it had served since its start, at its last heartbeat.
+    Storage:
+      type: object
+      properties:
+        type: {type: string}
+        path: {type: string}
+        ready: {type: boolean}
+        error: {type: [string, "null"], description: Why the last write to the disk failed.}
+        unsaved_rows: {type: integer}
+        kinds:
+          type: object
+          additionalProperties:
+            type: object
+            properties: {count: {type: integer}, tombstones: {type: integer}, digest: {type: string}}
+    AuthKey:
+      type: object
+      required: [name]
+      properties:
+        name: {type: string, minLength: 1, maxLength: 256}
+        description: {type: string, default: ""}
+        user_path: {type: [string, "null"], format: user-path, default: null}
+        tenant_id: {type: string, maxLength: 256, default: default}
+        allowed_providers: {$ref: "#/components/schemas/Names"}
+        allowed_models: {$ref: "#/components/schemas/Names"}
+        denied_models: {$ref: "#/components/schemas/Names"}
+        provider_pool_id: {type: [string, "null"], maxLength: 512, default: null}
+        rate_limits:
+          type: object
+          description: 0 means no limit.
+          properties:
+            requests_per_minute: {type: integer, minimum: 0}
+            requests_per_day: {type: integer, minimum: 0}
+            tokens_per_minute: {type: integer, minimum: 0}
+            tokens_per_day: {type: integer, minimum: 0}
+        enabled: {type: boolean, default: true}
+        expires_at: {type: [string, "null"], format: date-time, default: null}
+        value: {type: string, readOnly: true, description: The key itself. Only the response to POST has it.}
+        redacted_value: {type: string, readOnly: true}
+        active: {type: boolean, readOnly: true, description: "Enabled, not expired and not deactivated."}
+        deactivated_at: {type: [string, "null"], readOnly: true}
+        id: {type: string, readOnly: true}
+        created_at: {type: string, format: date-time, readOnly: true}
+        updated_at: {type: string, format: date-time, readOnly: true}
+        confirmed: {$ref: "#/components/schemas/Confirmed"}
+        waiting_for: {$ref: "#/components/schemas/WaitingFor"}
+    PriceTier:
+      type: object
+      required: [up_to_mtok]
+      properties:
+        up_to_mtok: {type: number, minimum: 0}
+        input_per_mtok: {type: number, minimum: 0}
+        output_per_mtok: {type: number, minimum: 0}
+    Pricing:
+      type: object
+      properties:
+        currency: {type: string, minLength: 3, maxLength: 3, description: An ISO 4217 code. USD unless given.}
+        input_per_mtok: {type: number, minimum: 0}
+        output_per_mtok: {type: number, minimum: 0}
+        cached_input_per_mtok: {type: number, minimum: 0}
+        cache_write_per_mtok: {type: number, minimum: 0}
+        reasoning_output_per_mtok: {type: number, minimum: 0}
+        batch_input_per_mtok: {type: number, minimum: 0}
+        batch_output_per_mtok: {type: number, minimum: 0}
+        audio_input_per_mtok: {type: number, minimum: 0}
+        audio_output_per_mtok: {type: number, minimum: 0}
+        per_image: {type: number, minimum: 0}
+        input_per_image: {type: number, minimum: 0}
+        per_second_input: {type: number, minimum: 0}
+        per_second_output: {type: number, minimum: 0}
+        per_character_input: {type: number, minimum: 0}
+        per_request: {type: number, minimum: 0}
+        per_page: {type: number, minimum: 0}
+        tiers: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/PriceTier"}}
+    Model:
+      type: object
+      properties:
+        selector: {type: string, readOnly: true, description: "`provider/model` or `model`."}
+        provider_name: {type: string, readOnly: true}
+        model: {type: string, readOnly: true}
+        display_name: {type: string, maxLength: 256}
+        description: {type: string}
+        owned_by: {type: string, maxLength: 256}
+        family: {type: string, maxLength: 256}
+        release_date: {type: string, maxLength: 64}
+        deprecation_date: {type: string, maxLength: 64}
+        categories:
+          type: array
+          items: {type: string, enum: [text_generation, embedding, rerank, image, audio, video, utility]}
+        tags: {$ref: "#/components/schemas/Names"}
+        modes: {$ref: "#/components/schemas/Names"}
+        aliases: {$ref: "#/components/schemas/Names"}
+        modalities: {type: object, additionalProperties: {$ref: "#/components/schemas/Names"}}
+        capabilities: {type: object, additionalProperties: {type: boolean}}
+        context_window: {type: integer, minimum: 0}
+        max_output_tokens: {type: integer, minimum: 0}
+        rankings: {type: object}
+        pricing: {$ref: "#/components/schemas/Pricing"}
+        enabled: {type: boolean, default: true}
+        id: {type: string, readOnly: true}
+        created_at: {type: string, format: date-time, readOnly: true}
+        updated_at: {type: string, format: date-time, readOnly: true}
+        confirmed: {$ref: "#/components/schemas/Confirmed"}
+        waiting_for: {$ref: "#/components/schemas/WaitingFor"}
+    Alias:
+      type: object
+      required: [target_model]
+      properties:
+        name: {type: string, readOnly: true}
+        target_model: {type: string, minLength: 1, maxLength: 512}
+        target_provider: {type: string, maxLength: 128, default: ""}
+        description: {type: string, default: ""}
+        enabled: {type: boolean, default: true}
+        resolved_model: {type: string, readOnly: true}
+        provider_type: {type: [string, "null"], readOnly: true}
+        id: {type: string, readOnly: true}
+        created_at: {type: string, format: date-time, readOnly: true}
+        updated_at: {type: string, format: date-time, readOnly: true}
+        confirmed: {$ref: "#/components/schemas/Confirmed"}
+        waiting_for: {$ref: "#/components/schemas/WaitingFor"}
+    Combo:
+      type: object
+      required: [name, models]
+      properties:
+        name: {type: string, format: name, description: It is also the id.}
+        description: {type: string, maxLength: 2048, default: ""}
+        models: {type: array, minItems: 1, maxItems: 20, items: {type: string, minLength: 1, maxLength: 512}}
+        enabled: {type: boolean, default: true}
+        source: {type: string, readOnly: true}
+        readonly: {type: boolean, readOnly: true}
+        primary: {type: string, readOnly: true}
+        fallbacks: {type: array, readOnly: true, items: {type: string}}
+        valid: {type: boolean, readOnly: true}
+        errors: {type: array, readOnly: true, items: {type: string}}
+        warnings: {type: array, readOnly: true, items: {type: string}}
+        id: {type: string, readOnly: true}
+        created_at: {type: string, format: date-time, readOnly: true}
+        updated_at: {type: string, format: date-time, readOnly: true}
+        confirmed: {$ref: "#/components/schemas/Confirmed"}
+        waiting_for: {$ref: "#/components/schemas/WaitingFor"}
+    ModelOverride:
+      type: object
+      properties:
+        selector: {type: string, readOnly: true, description: "`/`, `provider/`, `provider/model` or `model`."}
+        provider_name: {type: string, readOnly: true}
+        model: {type: string, readOnly: true}
+        enabled: {type: boolean, default: true}
+        user_paths:
+          type: array
+          description: Who may use the models. An enabled override needs at least one.
+          maxItems: 10000
+          items: {type: string, format: user-path}
+          default: []
+        id: {type: string, readOnly: true}
+        created_at: {type: string, format: date-time, readOnly: true}
+        updated_at: {type: string, format: date-time, readOnly: true}
+        confirmed: {$ref: "#/components/schemas/Confirmed"}
+        waiting_for: {$ref: "#/components/schemas/WaitingFor"}
+    Guardrail:
+      type: object
+      required: [type]
+      properties:
+        name: {type: string, readOnly: true}
+        type: {type: string, enum: [system_prompt, regex_block, pii_redact, length_limit, llm_based_altering]}
+        direction: {type: string, enum: [input, output, both], default: input}
+        description: {type: string, default: ""}
+        user_path: {type: [string, "null"], format: user-path, default: null}
+        order: {type: integer, default: 0}
+        on_error: {type: string, enum: [block, allow], default: block}
+        config: {type: object, description: See the schema `Guardrail_TYPE`., default: {}}
+        id: {type: string, readOnly: true}
+        created_at: {type: string, format: date-time, readOnly: true}
+        updated_at: {type: string, format: date-time, readOnly: true}
+        confirmed: {$ref: "#/components/schemas/Confirmed"}
+        waiting_for: {$ref: "#/components/schemas/WaitingFor"}
+    Roles: {type: array, items: {type: string, enum: [system, developer, user, assistant, tool]}}
+    Guardrail_system_prompt:
+      title: System prompt
+      type: object
+      required: [content]
+      properties:
+        mode: {type: string, enum: [inject, override, decorator], default: inject}
+        content: {type: string, minLength: 1}
+    Guardrail_regex_block:
+      title: Regular expressions
+      type: object
+      required: [patterns]
+      properties:
+        patterns: {type: array, minItems: 1, maxItems: 256, items: {type: string, format: regex, maxLength: 4096}}
+        action: {type: string, enum: [block, sanitize], default: block}
+        replacement: {type: string, default: "[REDACTED]"}
+        roles: {$ref: "#/components/schemas/Roles"}
+    Guardrail_pii_redact:
+      title: Redact personal data
+      type: object
+      properties:
+        kinds:
+          type: array
+          items: {type: string, enum: [email, phone, ssn, credit_card]}
+          default: [email, phone, ssn, credit_card]
+        roles: {$ref: "#/components/schemas/Roles"}
+    Guardrail_length_limit:
+      title: Length limit
+      type: object
+      properties:
+        max_chars: {type: integer, minimum: 0}
+        max_estimated_tokens: {type: integer, minimum: 0}
+    Guardrail_llm_based_altering:
+      title: Rewrite with a model
+      type: object
+      required: [model]
+      properties:
+        model: {type: string, minLength: 1, maxLength: 512}
+        provider: {type: string, maxLength: 128}
+        prompt: {type: string}
+        roles: {$ref: "#/components/schemas/Roles"}
+        skip_content_prefix: {type: string}
+        max_tokens: {type: integer, minimum: 1, default: 4096}
+    Workflow:
+      type: object
+      required: [workflow_payload]
+      properties:
+        name: {type: string, maxLength: 256, default: ""}
+        description: {type: string, default: ""}
+        scope_provider_name: {type: string, maxLength: 128}
+        scope_model: {type: string, maxLength: 512, description: Needs scope_provider_name.}
+        scope_user_path: {type: string, format: user-path}
+        scope:
+          type: object
+          description: Another place for the three fields of the scope.
+          properties:
+            scope_provider_name: {type: string, maxLength: 128}
+            scope_model: {type: string, maxLength: 512}
+            scope_user_path: {type: string, format: user-path}
+        workflow_payload:
+          type: object
+          properties:
+            schema_version: {type: integer, minimum: 1, maximum: 1, default: 1}
+            features:
+              type: object
+              default: {}
+              properties:
+                cache: {type: boolean, default: false}
+                audit: {type: boolean, default: false}
+                usage: {type: boolean, default: false}
+                guardrails: {type: boolean, default: false}
+                budget: {type: boolean, default: true}
+                fallback: {type: boolean, default: true}
+            guardrails:
+              type: array
+              maxItems: 256
+              default: []
+              items:
+                type: object
+                required: [ref]
+                properties: {ref: {type: string, minLength: 1, maxLength: 512}, step: {type: integer, default: 0}}
+        scope_key: {type: string, readOnly: true}
+        version: {type: integer, readOnly: true}
+        workflow_hash: {type: string, readOnly: true}
+        active: {type: boolean, readOnly: true, description: The newest of its scope and not deactivated.}
+        managed_default: {type: boolean, readOnly: true}
+        id: {type: string, readOnly: true}
+        created_at: {type: string, format: date-time, readOnly: true}
+        updated_at: {type: string, format: date-time, readOnly: true}
+        confirmed: {$ref: "#/components/schemas/Confirmed"}
+        waiting_for: {$ref: "#/components/schemas/WaitingFor"}
+    Price:
+      type: object
+      description: Overrides fields of the model's own `pricing`.
+      properties:
+        selector: {type: string, readOnly: true, description: "`provider/model` or `model`."}
+        provider_name: {type: string, readOnly: true}
+        model: {type: string, readOnly: true}
+        currency: {type: string, minLength: 3, maxLength: 3, description: An ISO 4217 code. USD unless given.}
+        input_per_mtok: {type: number, minimum: 0}
+        output_per_mtok: {type: number, minimum: 0}
+        cached_input_per_mtok: {type: number, minimum: 0}
+        cache_write_per_mtok: {type: number, minimum: 0}
+        reasoning_output_per_mtok: {type: number, minimum: 0}
+        batch_input_per_mtok: {type: number, minimum: 0}
+        batch_output_per_mtok: {type: number, minimum: 0}
+        audio_input_per_mtok: {type: number, minimum: 0}
+        audio_output_per_mtok: {type: number, minimum: 0}
+        per_image: {type: number, minimum: 0}
+        input_per_image: {type: number, minimum: 0}
+        per_second_input: {type: number, minimum: 0}
+        per_second_output: {type: number, minimum: 0}
+        per_character_input: {type: number, minimum: 0}
+        per_request: {type: number, minimum: 0}
+        per_page: {type: number, minimum: 0}
+        tiers: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/PriceTier"}}
+        base_pricing: {type: object, readOnly: true}
+        effective_pricing: {type: object, readOnly: true}
+        overridden_fields: {type: array, readOnly: true, items: {type: string}}
+        id: {type: string, readOnly: true}
+        created_at: {type: string, format: date-time, readOnly: true}
+        updated_at: {type: string, format: date-time, readOnly: true}
+        confirmed: {$ref: "#/components/schemas/Confirmed"}
+        waiting_for: {$ref: "#/components/schemas/WaitingFor"}
+    Provider:
+      type: object
+      required: [name, type]
+      properties:
+        name: {type: string, format: name, description: It is also the id.}
+        type:
+          type: string
+          enum: [openai, anthropic, gemini, groq, deepseek, openrouter, xai, zai, minimax, azure, oracle, ollama,
+                 vllm, jina]
+        api_key:
+          type: string
+          writeOnly: true
+          maxLength: 16384
+          description: Stored sealed and never returned. A PUT without it keeps the key; an empty one removes it.
+        base_url: {type: string, format: uri, description: "Required for azure, oracle and jina."}
+        api_version: {type: string, maxLength: 64}
+        models: {$ref: "#/components/schemas/Names"}
+        resilience: {type: object}
+        description: {type: string}
+        enabled: {type: boolean, default: true}
+        credential: {type: string, readOnly: true, enum: [none, sealed, unreadable]}
+        id: {type: string, readOnly: true}
+        created_at: {type: string, format: date-time, readOnly: true}
+        updated_at: {type: string, format: date-time, readOnly: true}
+        confirmed: {$ref: "#/components/schemas/Confirmed"}
+        waiting_for: {$ref: "#/components/schemas/WaitingFor"}
+    Pool:
+      type: object
+      required: [members]
+      properties:
+        name: {type: string, readOnly: true}
+        members: {type: array, minItems: 1, maxItems: 256, items: {type: string, format: name}}
+        strategy: {type: string, enum: [round_robin, least_loaded, weighted, random, adaptive], default: round_robin}
+        weights: {type: object, description: By member., additionalProperties: {type: number, minimum: 0}}
+        health_aware: {type: boolean, default: true}
+        description: {type: string}
+        id: {type: string, readOnly: true}
+        created_at: {type: string, format: date-time, readOnly: true}
+        updated_at: {type: string, format: date-time, readOnly: true}
+        confirmed: {$ref: "#/components/schemas/Confirmed"}
+        waiting_for: {$ref: "#/components/schemas/WaitingFor"}
+    Budget:
+      type: object
+      required: [amount]
+      properties:
+        user_path: {type: string, readOnly: true}
+        period: {type: string, readOnly: true, description: "hourly, daily, weekly, monthly or a number of seconds."}
+        period_seconds: {type: integer, readOnly: true}
+        source: {type: string, readOnly: true}
+        amount: {type: number, minimum: 0}
+        tenant_id: {type: string, maxLength: 256, default: default}
+        description: {type: string}
+        id: {type: string, readOnly: true}
+        created_at: {type: string, format: date-time, readOnly: true}
+        updated_at: {type: string, format: date-time, readOnly: true}
+        confirmed: {$ref: "#/components/schemas/Confirmed"}
+        waiting_for: {$ref: "#/components/schemas/WaitingFor"}
+    ExportedRow:
+      type: object
+      required: [kind, id, state, generation, updated_ms, counter, created_ms]
+      properties:
+        kind: {type: string}
+        id: {type: string, minLength: 1, maxLength: 512}
+        state: {type: string, enum: [live, deactivated, deleted]}
+        generation: {type: integer, minimum: 0, maximum: 1000000000}
+        updated_ms: {type: integer, minimum: 0, maximum: 32503680000000}
+        counter: {type: integer, minimum: 0, maximum: 65535}
+        created_ms: {type: integer, minimum: 0, maximum: 32503680000000}
+        body: {type: object}
+    Imported:
+      type: object
+      properties:
+        written: {type: integer}
+        unchanged: {type: integer}
+        confirmed: {$ref: "#/components/schemas/Confirmed"}
+        waiting_for: {$ref: "#/components/schemas/WaitingFor"}
+    Backup:
+      type: object
+      properties:
+        name: {type: string}
+        path: {type: string}
+        bytes: {type: integer}
+    AuditPage:
+      type: object
+      required: [entries, next, missing_nodes]
+      properties:
+        entries:
+          type: array
+          items:
+            type: object
+            properties:
+              id: {type: string}
+              timestamp: {type: string, format: date-time}
+              node_id: {type: string}
+              actor: {type: string}
+              client_ip: {type: string}
+              action: {type: string, description: "Such as auth_key.created or DELETE /sessions."}
+              target: {type: string}
+        next: {type: [string, "null"]}
+        missing_nodes: {type: array, description: Members whose entries could not be read., items: {type: string}}

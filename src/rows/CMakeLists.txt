@@ -1,0 +1,1 @@
+kith_room(rows ROOMS base crypto)
