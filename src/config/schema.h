@@ -52,7 +52,7 @@ struct Property {
 };
 
 // A function that never changes, so copies share it: a table holds tables, and copying one must not
-// copy the tree of functions below it.
+// copy the tree of functions below it. There are thousands, and std::function takes long to compile.
 template <class Signature>
 class Shared;
 template <class R, class... A>
@@ -60,11 +60,22 @@ class Shared<R(A...)> {
  public:
   template <class F>
   requires(!std::is_same_v<std::remove_cvref_t<F>, Shared>) Shared(F&& body)
-      : body_(std::make_shared<const std::function<R(A...)>>(std::forward<F>(body))) {}
-  R operator()(A... arguments) const { return (*body_)(std::forward<A>(arguments)...); }
+      : body_(static_cast<void*>(new std::decay_t<F>(static_cast<F&&>(body))), &destroy<std::decay_t<F>>),
+        call_(&call<std::decay_t<F>>) {}
+  R operator()(A... arguments) const { return call_(body_.get(), static_cast<A&&>(arguments)...); }
 
  private:
-  std::shared_ptr<const std::function<R(A...)>> body_;
+  template <class F>
+  static void destroy(void* body) {
+    delete static_cast<F*>(body);
+  }
+  template <class F>
+  static R call(void* body, A... arguments) {
+    return (*static_cast<F*>(body))(static_cast<A&&>(arguments)...);
+  }
+
+  std::shared_ptr<void> body_;
+  R (*call_)(void*, A...);
 };
 
 // How a T is written.
