@@ -4,6 +4,7 @@
 
 #include "app/keys.h"
 #include "base/text.h"
+#include "config/typing.h"
 
 namespace kith::app {
 
@@ -42,6 +43,9 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
     loaded.problems.push_back(
         {config::Severity::error, file, {1, 1}, "", "the configuration is empty", "", "", ""});
   } else if (document.complete) {
+    // As in Compose files: a place for anchors that nothing else reads.
+    std::erase_if(document.root.entries,
+                  [](const config::Entry& entry) { return entry.key.starts_with("x-"); });
     take_server_files(document.root, around);
     config::Reader reader(file, around, secrets, loaded.problems);
     config_codec().read(reader, document.root, loaded.config);
@@ -61,6 +65,7 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
                     [](const auto& one) { return one.type == redis::CacheConfig::Type::cluster; });
     }
   }
+  config::explain_saving(text, file, loaded.problems);
   config::sort_by_place(loaded.problems);
   return loaded;
 }

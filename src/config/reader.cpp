@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "config/typing.h"
 
 namespace kith::config {
 
@@ -65,16 +66,22 @@ std::optional<Scalar> Reader::scalar(const Node& node, const std::string& expect
     mismatch(node, expected, "", secret);
     return std::nullopt;
   }
-  auto value = substitute(node);
+  if (std::string doubt = lookalike(node.text); !doubt.empty()) {
+    // A value may be read twice, as `type` is.
+    if (doubted_.insert(path_).second) warn_at(path_, std::move(doubt));
+  }
+  auto value = substitute(node, secret);
   if (!value) return std::nullopt;
   if (auto name = secret_reference(value->text)) value = resolve(node, std::string(*name));
   if (value && secret) secret_digests_[path_] = crypto::sha256(as_bytes(value->text));
   return value;
 }
 
-std::optional<Scalar> Reader::substitute(const Node& node) {
+std::optional<Scalar> Reader::substitute(const Node& node, bool secret) {
   Scalar out;
-  std::string_view rest = node.text;
+  // A secret is bytes that somebody else has to know, too.
+  const std::string text = secret ? node.text : as_utf8(node.text);
+  std::string_view rest = text;
   for (;;) {
     size_t begin = rest.find("{{");
     size_t end = begin == std::string_view::npos ? begin : rest.find("}}", begin);

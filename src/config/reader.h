@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -76,7 +77,7 @@ class Reader {
   };
   Place here() const { return steps_.empty() ? Place{1, 1} : steps_.back().place; }
   Place place_of(const std::string& path) const;
-  std::optional<Scalar> substitute(const Node& node);
+  std::optional<Scalar> substitute(const Node& node, bool secret);
   std::optional<Scalar> resolve(const Node& node, const std::string& name);
   std::string found(const Node& node, bool secret);
   void push(std::string segment, Place at, Place value);
@@ -89,6 +90,7 @@ class Reader {
   std::vector<Step> steps_;
   std::map<std::string, Place> places_;
   SecretDigests secret_digests_;
+  std::set<std::string> doubted_;      // paths whose value looks like a reference
   std::map<std::string, bool> unset_;  // variables already warned about
 };
 

@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <map>
 
-#include "config/yaml_tree.h"
 #include "base/text.h"
+#include "config/typing.h"
+#include "config/yaml_tree.h"
 
 namespace kith::config {
 
@@ -93,6 +94,9 @@ std::unique_ptr<SecretProvider> open_secret_file(const std::string& path, const 
   }
   Problems in_file;
   YamlDocument document = parse_yaml(*text, path, in_file);
+  Problems hints;
+  if (has_errors(in_file)) explain_indentation(*text, path, hints);
+  for (Problem& hint : hints) refuse(hint.place, std::move(hint.message));
   crypto::wipe({reinterpret_cast<uint8_t*>(text->data()), text->size()});
   // A syntax error may quote the text, and the text is secret: only the place is passed on.
   for (const Problem& problem : in_file) refuse(problem.place, "not readable as YAML pairs");

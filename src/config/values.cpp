@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "config/typing.h"
 
 namespace kith::config {
 
@@ -49,13 +50,24 @@ Codec<std::string> name(std::string what, bool dots) {
 Codec<crypto::Secret> secret(std::string what) {
   Shape shape{Shape::Kind::text, std::move(what)};
   shape.secret = true;
-  return leaf<crypto::Secret>(
+  Codec<crypto::Secret> codec = leaf<crypto::Secret>(
       shape,
       [](const std::string& value) -> Result<crypto::Secret> {
         if (value.empty() || value.size() > kMaxSecretBytes) return plain_mismatch();
         return crypto::Secret(std::string_view(value));
       },
       [](const crypto::Secret& value) { return value.empty() ? json::value() : json::value(kMasked); });
+  codec.read = [read = codec.read](Reader& reader, const Node& node, crypto::Secret& out) {
+    read(reader, node, out);
+    const std::string_view value = out.reveal_text();
+    if (trim_space(value) == value || value.find("-----BEGIN ") != std::string_view::npos) return;
+    Problem problem;
+    problem.severity = Severity::warning;
+    problem.message =
+        "the value begins or ends with white space or a line break, which counts as a part of it";
+    reader.report(std::move(problem));
+  };
+  return codec;
 }
 
 Codec<crypto::Secret> random_key() {
@@ -65,7 +77,7 @@ Codec<crypto::Secret> random_key() {
           [shape](Reader& reader, const Node& node, crypto::Secret& out) {
             auto scalar = reader.scalar(node, shape.expected, true);
             if (!scalar) return;
-            auto bytes = unhex(scalar->text);
+            auto bytes = unhex(trim_space(scalar->text));
             if (!bytes || bytes->size() != kKeyBytes) return reader.mismatch(node, shape.expected, "", true);
             std::string_view sign = placeholder_sign(*bytes);
             if (sign.empty()) {

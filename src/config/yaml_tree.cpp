@@ -5,10 +5,12 @@
 #include <yaml-cpp/parser.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <sstream>
 
 #include "base/text.h"
+#include "config/typing.h"
 
 namespace kith::config {
 
@@ -34,23 +36,30 @@ class TreeBuilder final : public YAML::EventHandler {
   }
   void OnDocumentEnd() override {}
   void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
-    refuse_anchor(mark, anchor);
+    keep_anchor(mark, anchor, Node{});
     if (key_expected()) return add_key(mark, "null");
     add(mark, Node{});
   }
-  void OnAlias(const YAML::Mark& mark, YAML::anchor_t) override {
-    note(mark, "aliases are not supported: write the value out");
-    if (key_expected()) return add_key(mark, "*");
-    add(mark, Node{});
+  void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+    const auto found = anchors_.find(anchor);
+    if (found == anchors_.end()) fail(mark, "this alias stands inside its own anchor");
+    const Node& node = found->second;
+    if (key_expected()) {
+      if (node.kind != Node::Kind::scalar) fail(mark, "expected a plain key, found an alias of a collection");
+      charge_copy(mark, node, 0);
+      return add_key(mark, node.text);
+    }
+    charge_copy(mark, node, stack_.size());
+    add(mark, node);
   }
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& value) override {
-    refuse_anchor(mark, anchor);
     refuse_tag(mark, tag);
-    if (key_expected()) return add_key(mark, value);
     Node node;
     node.kind = Node::Kind::scalar;
     node.text = value;
+    keep_anchor(mark, anchor, node);
+    if (key_expected()) return add_key(mark, value, tag == "?" && value == "<<");
     add(mark, std::move(node));
   }
   void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
@@ -72,22 +81,25 @@ class TreeBuilder final : public YAML::EventHandler {
     bool keep = true;     // false: a value under a refused key
     bool is_key = false;  // the collection itself stands where a key should
     std::set<std::string> seen;
+    bool is_merge = false;     // the value that comes next is that of <<
+    std::vector<Node> merged;  // what << named
+    YAML::anchor_t anchor = 0;
+    YAML::Mark mark;
   };
 
   bool key_expected() const {
     return !stack_.empty() && stack_.back().node.kind == Node::Kind::map && !stack_.back().has_key;
   }
 
-  void add_key(const YAML::Mark& mark, const std::string& key) {
+  void add_key(const YAML::Mark& mark, const std::string& written, bool is_merge = false) {
+    const std::string key = as_utf8(written);
     count(mark);
     Open& map = stack_.back();
     map.has_key = true;
     map.keep = true;
     map.entry = Entry{key, place_of(mark), Node{}};
-    if (key == "<<") {
-      note(mark, "merge keys are not supported: write the values out");
-      map.keep = false;
-    } else if (!map.seen.insert(key).second) {
+    map.is_merge = is_merge;
+    if (!is_merge && !map.seen.insert(key).second) {
       auto first = std::find_if(map.node.entries.begin(), map.node.entries.end(),
                                 [&](const Entry& entry) { return entry.key == key; });
       std::string where =
@@ -98,13 +110,14 @@ class TreeBuilder final : public YAML::EventHandler {
   }
 
   void open(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor, Node::Kind kind) {
-    refuse_anchor(mark, anchor);
     refuse_tag(mark, tag);
     count(mark);
     if (stack_.size() >= limits_.max_depth) {
       fail(mark, "nested deeper than " + std::to_string(limits_.max_depth) + " levels");
     }
     Open level;
+    level.anchor = anchor;
+    level.mark = mark;
     level.node.kind = kind;
     level.node.place = place_of(mark);
     level.is_key = key_expected();
@@ -119,6 +132,8 @@ class TreeBuilder final : public YAML::EventHandler {
   void close() {
     Open level = std::move(stack_.back());
     stack_.pop_back();
+    merge(level);
+    keep_anchor(level.mark, level.anchor, level.node);
     if (level.is_key) {
       Open& map = stack_.back();
       map.has_key = true;
@@ -146,14 +161,46 @@ class TreeBuilder final : public YAML::EventHandler {
     }
     parent.has_key = false;
     if (!parent.keep) return;
+    if (parent.is_merge) {
+      if (node.kind != Node::Kind::list) return parent.merged.push_back(std::move(node));
+      for (Node& item : node.items) parent.merged.push_back(std::move(item));
+      return;
+    }
     // An empty value has no place of its own.
     if (node.kind == Node::Kind::null) node.place = parent.entry.place;
     parent.entry.value = std::move(node);
     parent.node.entries.push_back(std::move(parent.entry));
   }
 
-  void refuse_anchor(const YAML::Mark& mark, YAML::anchor_t anchor) {
-    if (anchor != 0) note(mark, "anchors are not supported: write the value out where it is used");
+  void keep_anchor(const YAML::Mark& mark, YAML::anchor_t anchor, const Node& node) {
+    if (anchor == 0) return;
+    charge_copy(mark, node, 0);
+    anchors_[anchor] = node;
+  }
+  // Before the copy is made, since a few aliases of aliases can stand for billions of values. The recursion
+  // is as deep as max_depth at most.
+  void charge_copy(const YAML::Mark& mark, const Node& node, size_t depth) {
+    copied_bytes_ += node.text.size();
+    for (const Entry& entry : node.entries) copied_bytes_ += entry.key.size();
+    if (++copied_nodes_ > limits_.max_nodes || copied_bytes_ > limits_.max_bytes) {
+      fail(mark, "anchors and aliases expand to more than " + std::to_string(limits_.max_nodes) +
+                     " values or " + std::to_string(limits_.max_bytes >> 20) + " MiB");
+    }
+    if (depth > limits_.max_depth)
+      fail(mark, "nested deeper than " + std::to_string(limits_.max_depth) + " levels");
+    for (const Node& item : node.items) charge_copy(mark, item, depth + 1);
+    for (const Entry& entry : node.entries) charge_copy(mark, entry.value, depth + 1);
+  }
+  // The map's own keys win, and of several maps the earlier (https://yaml.org/type/merge.html).
+  void merge(Open& map) {
+    for (Node& source : map.merged) {
+      if (source.kind != Node::Kind::map) {
+        note(source.place, "the merge key << takes a map or a list of maps");
+        continue;
+      }
+      for (Entry& entry : source.entries)
+        if (map.seen.insert(entry.key).second) map.node.entries.push_back(std::move(entry));
+    }
   }
   // yaml-cpp reports "?" for a plain scalar and "!" for a quoted one.
   void refuse_tag(const YAML::Mark& mark, const std::string& tag) {
@@ -164,8 +211,9 @@ class TreeBuilder final : public YAML::EventHandler {
       fail(mark, "more than " + std::to_string(limits_.max_nodes) + " values in one file");
     }
   }
-  void note(const YAML::Mark& mark, std::string message) {
-    problems_.push_back({Severity::error, file_, place_of(mark), "", std::move(message), "", "", ""});
+  void note(const YAML::Mark& mark, std::string message) { note(place_of(mark), std::move(message)); }
+  void note(Place place, std::string message) {
+    problems_.push_back({Severity::error, file_, place, "", std::move(message), "", "", ""});
     if (++notes_ >= kMaxNotes) throw Stop{};
   }
   [[noreturn]] void fail(const YAML::Mark& mark, std::string message) {
@@ -179,7 +227,9 @@ class TreeBuilder final : public YAML::EventHandler {
   Node root_;
   std::vector<Open> stack_;
   static constexpr size_t kMaxNotes = 100;  // a file this wrong is not read further
+  std::map<YAML::anchor_t, Node> anchors_;
   size_t nodes_ = 0;
+  size_t copied_nodes_ = 0, copied_bytes_ = 0;
   size_t notes_ = 0;
   int documents_ = 0;
 };

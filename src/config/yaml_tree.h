@@ -1,6 +1,6 @@
-// YAML text as a plain tree in which every node and key knows its place. What configuration does not
-// need and attackers like is refused by name: aliases and anchors, merge keys, tags, duplicate keys,
-// keys that are not plain words, a second document, and sizes beyond the limits below.
+// YAML text as a plain tree in which every node and key knows its place. Aliases and merge keys are
+// written out, within the limits below. Refused by name: tags, duplicate keys, keys that are not plain words,
+// a second document, and sizes beyond those limits.
 #pragma once
 
 #include <string>
@@ -32,7 +32,8 @@ struct Entry {
 struct YamlLimits {
   size_t max_bytes = 4 << 20;
   size_t max_depth = 64;
-  size_t max_nodes = 100'000;  // about 1,000 applications
+  // About 1,000 applications. What anchors and aliases copy may be as many nodes and bytes again.
+  size_t max_nodes = 100'000;
 };
 
 // The document, or null when it is empty. Problems are appended; after an error the tree is what could

@@ -45,11 +45,8 @@ TEST(YamlTree, json_is_yaml) {
 }
 
 TEST(YamlTree, what_attackers_like_is_refused_by_name) {
-  EXPECT_EQ(problems_of("a: &x 1\nb: *x\n"),
-            "f:1:4: error: anchors are not supported: write the value out where it is used\n"
-            "f:2:4: error: aliases are not supported: write the value out\n");
-  EXPECT_EQ(problems_of("a:\n  <<: {b: 1}\n"),
-            "f:2:3: error: merge keys are not supported: write the values out\n");
+  EXPECT_EQ(problems_of("a: &x [1, *x]\n"), "f:1:11: error: this alias stands inside its own anchor\n");
+  EXPECT_EQ(problems_of("a:\n  <<: b\n"), "f:2:7: error: the merge key << takes a map or a list of maps\n");
   EXPECT_EQ(problems_of("a: !!binary aGk=\n"), "f:1:4: error: tags are not supported: remove the \"!...\"\n");
   EXPECT_EQ(problems_of("a: 1\na: 2\na: 3\n"),
             "f:2:1: error: the key \"a\" is given twice, first given in line 1\n"
