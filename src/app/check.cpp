@@ -75,6 +75,25 @@ class NodeChecker {
     return one == nullptr ? "" : one->node_key_file;
   }
 
+  // Two listeners of one process could share an address, and connections would go to either.
+  void check_admin() {
+    const admin::ListenerConfig& admin = config_.admin;
+    http::check_server_tls(reader_, config_.gateway.tls, "admin.tls", admin.tls);
+    if (!admin.tls.empty() && !admin.enabled) reader_.error_at("admin.tls", "needs admin.address");
+    if (!is_good(reader_, "admin.address") || admin.port == 0) return;
+    auto overlaps = [&admin](const std::string& host, uint16_t port) {
+      auto is_any = [](const std::string& one) { return one.empty() || one == "::" || one == "0.0.0.0"; };
+      return port == admin.port && (host == admin.host || is_any(host) || is_any(admin.host));
+    };
+    if (overlaps(config_.gateway.http.host, config_.gateway.http.port))
+      reader_.error_at("admin.address", "is taken by http.address");
+    for (size_t i = 0; i < config_.caches.size(); ++i) {
+      const redis::CacheConfig& cache = config_.caches[i];
+      if (cache.has_endpoint && overlaps(cache.endpoint.host, cache.endpoint.port))
+        reader_.error_at("admin.address", "is taken by " + item("caches", i) + ".endpoint.address");
+    }
+  }
+
   void check_session_cache() {
     const std::string path = "session.store.redis.cache";
     const std::string& wanted = config_.gateway.session.redis_cache;
@@ -119,6 +138,7 @@ void check_config(const Config& config, config::Reader& reader) {
                gateway.tls);
   http::check(reader, gateway.http, gateway.tls);
   if (gateway.session.store == SessionConfig::Store::redis) checker.check_session_cache();
+  checker.check_admin();
   identity::check(reader, gateway.connectors, gateway.tls);
   gateway::check(
       {.reader = reader,

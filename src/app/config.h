@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/listener.h"
 #include "cluster/config.h"
 #include "config/problem.h"
 #include "config/reader.h"
@@ -35,6 +36,7 @@ struct Config {
   bool clusters_enabled = false;  // features: {experimental.clusters: true}
   NodeConfig node;
   ControlConfig control;
+  admin::ListenerConfig admin;
   gateway::GatewayConfig gateway;
   std::vector<cluster::ClusterConfig> clusters;  // empty unless clusters_enabled; may hold disabled ones
   std::vector<redis::CacheConfig> caches;        // of the type cluster none unless clusters_enabled

@@ -84,6 +84,9 @@ Keys<Config> top_keys() {
                     "The Unix socket through which commands such as `kith members` reach the running node.",
                     of(&Config::control, control_keys()))
           .needs_restart(&Config::control),
+      group<Config>("admin", "The management listener, for Prometheus and for probes.",
+                    of(&Config::admin, admin::listener_keys()))
+          .needs_restart(&Config::admin),
   };
   keys = std::move(keys) + section("http", "The HTTP listener.", of(&GatewayConfig::http, http::http_keys()));
   keys = std::move(keys) +

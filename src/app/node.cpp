@@ -15,6 +15,7 @@
 #include "app/left_sessions.h"
 #include "app/memory_watch.h"
 #include "app/node_control.h"
+#include "app/node_metrics.h"
 #include "app/node_redis.h"
 #include "app/node_stores.h"
 #include "app/reload.h"
@@ -23,7 +24,10 @@
 #include "app/worker.h"
 #include "cluster/cluster.h"
 #include "cluster/links/node_key.h"
+#include "cluster/metrics.h"
+#include "gateway/request_metrics.h"
 #include "platform/limits.h"
+#include "platform/process_metrics.h"
 #include "platform/runtime.h"
 #include "redis/server/endpoint.h"
 #include "runtime/awaited.h"
@@ -101,6 +105,9 @@ class Node final : public gateway::HealthSource {
   Result<void> build_workers();
   Result<void> build_caches();
   Result<void> build_control();
+  Result<void> build_admin();
+  void collect_metrics(metrics::Samples& out);
+  runtime::Task<std::string> scrape();
   cluster::Cluster* find_cluster(const std::string& name);
   Result<std::shared_ptr<const state::CookieKeys>> build_sessions();
   gateway::Place place() const { return {config_.node.region, config_.node.zone}; }
@@ -135,6 +142,8 @@ class Node final : public gateway::HealthSource {
   const std::vector<std::string> check_;  // arguments; empty: there can be no restart
   platform::Runtime runtime_;
   const std::unique_ptr<runtime::Dns> dns_ = runtime_.control().dns();
+  const WallTime started_ = runtime_.control().wall_now();
+  metrics::Registry metrics_;
   Reloader reloader_;
   const std::shared_ptr<cluster::Doorkeeper> doorkeeper_ = std::make_shared<cluster::Doorkeeper>();
   store::Counters counters_;  // of the session cluster, where there is one
@@ -155,6 +164,7 @@ class Node final : public gateway::HealthSource {
   const std::shared_ptr<std::atomic<bool>> is_short_of_memory_ = std::make_shared<std::atomic<bool>>(false);
   std::optional<MemoryWatch> memory_watch_;
   std::unique_ptr<admin::ControlServer> control_;  // null: nobody can ask
+  std::unique_ptr<admin::Listener> admin_;         // null: none is configured
   runtime::Scope control_scope_;
   runtime::Scope reload_scope_;  // what goes on beside serving, and ends before this node drains
   std::atomic<bool> serving_{false};
@@ -260,6 +270,37 @@ Result<void> Node::build_control() {
   return {};
 }
 
+Result<void> Node::build_admin() {
+  metrics_.add_collector([this](metrics::Samples& out) { collect_metrics(out); });
+  if (!config_.admin.enabled) return {};
+  auto opened =
+      admin::Listener::open(runtime_.control_ports(), config_.admin, tls_.server(config_.admin.tls),
+                            {.health = *this, .scrape = [this] { return scrape(); }}, log_.named("admin"));
+  if (!opened) return std::move(opened).error().within("admin.address");
+  admin_ = std::move(*opened);
+  return {};
+}
+
+void Node::collect_metrics(metrics::Samples& out) {
+  const MonoTime now = runtime_.control().now();
+  collect_node(config_, reloader_.outcome(), health(), out);
+  platform::collect_process(started_, out);
+  gateway::collect(*routes_, now, out);
+  for (const auto& worker : workers_) gateway::collect(worker->counters(), out);
+  for (const auto& cluster : clusters_) cluster::collect(*cluster, now, out);
+  if (!sessions().is_elsewhere())
+    out.gauge("sessions", "Sessions on this node, ended ones included until they would expire.", {},
+              sessions().size());
+}
+
+runtime::Task<std::string> Node::scrape() {
+  for (size_t i = 0; i < workers_.size(); ++i) {
+    auto update = [worker = workers_[i].get()] { return worker->update_gauges(); };
+    (void)co_await runtime::run_on<bool>(runtime_.control(), runtime_.worker(i), update);
+  }
+  co_return metrics_.scrape().text();
+}
+
 // Nodes that share sessions sign cookies with the same keys.
 Result<std::shared_ptr<const state::CookieKeys>> Node::build_sessions() {
   using Store = gateway::SessionConfig::Store;
@@ -314,6 +355,7 @@ Result<void> Node::build() {
   KITH_TRY(cookie_keys_, build_sessions());
   stores_ = build_stores(config_, clusters_, redis_, runtime_.control_ports().entropy);
   KITH_TRY_VOID(build_workers());
+  KITH_TRY_VOID(build_admin());
   if (control_) {
     auto connectors = [this] {
       std::vector<std::string> names;
@@ -367,6 +409,7 @@ Result<void> Node::build_workers() {
                                                       .tls = tls_.http(),
                                                       .clients = std::make_shared<http::ClientConnections>(),
                                                       .is_short_of_memory = is_short_of_memory_,
+                                                      .metrics = metrics_,
                                                       .files = platform::raise_file_limit(),
                                                       .log = log_});
   const http::HttpConfig& http = config_.gateway.http;
@@ -428,6 +471,7 @@ bool Node::degraded() const {
 void Node::start() {
   for (auto& cluster : clusters_) cluster->start();
   if (control_) control_->start();
+  if (admin_) admin_->start();
   start_heartbeat();
   watch_memory();
   reloader_.watch(reload_scope_, config_);
@@ -690,6 +734,7 @@ runtime::Task<void> Node::shut_down() {
     left_.memory = pack_sessions(*local_sessions_, cookie_keys_->current()->front(), loop.wall_now());
   heartbeat_.reset();
   memory_watch_.reset();
+  if (admin_) co_await admin_->stop(loop.now() + kLeaveTimeout);
   if (control_) co_await control_->stop(loop.now() + kLeaveTimeout);
   if (redis_.sessions) co_await redis_.sessions->stop();
   log_.info("stopped");

@@ -18,20 +18,23 @@ Reloader::Reloader(runtime::Ports& ports, ConfigSource source, Apply apply, Log 
 void Reloader::note(const Config& running) {
   text_ = running.text;
   files_ = files_of(running);
+  outcome_.last_success = ports_.loop.wall_now();
 }
 
 void Reloader::watch(runtime::Scope& scope, const Config& config) {
   note(config);
-  scope.spawn(watch_sources(scope));
+  scope.spawn(watch_sources(scope, false));
+  if (source_.file_stamp) scope.spawn(watch_sources(scope, true));
 }
 
 runtime::Task<Result<Reloader::Taken>> Reloader::reload(std::string why) {
   return load_in_turn(std::move(why), true);
 }
 
-runtime::Task<void> Reloader::watch_sources(runtime::Scope& scope) {
-  auto look = [this] {
+runtime::Task<void> Reloader::watch_sources(runtime::Scope& scope, bool with_file) {
+  auto look = [this, with_file] {
     std::function<std::string()> stamp = [source = source_.stamp, files = files_] { return source(files); };
+    if (with_file) stamp = source_.file_stamp;
     return runtime::run_in_pool<std::string>(ports_.loop, ports_.pool, std::move(stamp));
   };
   auto loaded = co_await look();
@@ -47,7 +50,9 @@ runtime::Task<void> Reloader::watch_sources(runtime::Scope& scope) {
     seen = *now;
     if (!at_rest || seen == *loaded) continue;
     loaded = seen;
-    (void)co_await load_in_turn("secrets or certificates have changed", false);
+    std::string why =
+        with_file ? "the configuration file has changed" : "secrets or certificates have changed";
+    (void)co_await load_in_turn(std::move(why), with_file);
   }
 }
 
@@ -55,6 +60,7 @@ runtime::Task<Result<Reloader::Taken>> Reloader::load_in_turn(std::string why, b
   while (at_work_) (void)co_await free_.wait_until(ports_.loop, kNever);
   at_work_ = true;
   auto taken = co_await load(why, with_file);
+  outcome_.succeeded = taken.has_value();
   at_work_ = false;
   free_.notify_all();
   if (!taken) log_.error("not reloaded: the node goes on with what it has", {{"why", why}});

@@ -1,8 +1,9 @@
 // Loads the configuration anew while the node runs: on SIGHUP or `kith reload`, and when the place where
 // secrets come from, or a file with a certificate or its key, has changed (looked at each kWatchInterval; a
 // change counts when it has come to rest). Then the configuration is the one that runs, whatever has been
-// written into its file since: that counts when somebody says so. Files are read in the pool, never on a
-// loop. What cannot be used is refused with a word in the log, and all stays as it is.
+// written into its file since: that counts when somebody says so, or at once with KITH_RELOAD_CONFIG. Files
+// are read in the pool, never on a loop. What cannot be used is refused with a word in the log, and all stays
+// as it is.
 #pragma once
 
 #include <functional>
@@ -35,9 +36,15 @@ class Reloader {
   // An error says all that is wrong, line by line. In the same scope.
   runtime::Task<Result<Taken>> reload(std::string why);
 
+  struct Outcome {  // the start counts as a reload that succeeded
+    bool succeeded = true;
+    WallTime last_success{};
+  };
+  const Outcome& outcome() const { return outcome_; }
+
  private:
   void note(const Config& running);
-  runtime::Task<void> watch_sources(runtime::Scope& scope);
+  runtime::Task<void> watch_sources(runtime::Scope& scope, bool with_file);
   // One after the other. with_file: and not only secrets and certificates.
   runtime::Task<Result<Taken>> load_in_turn(std::string why, bool with_file);
   runtime::Task<Result<Taken>> load(const std::string& why, bool with_file);
@@ -47,6 +54,7 @@ class Reloader {
   Apply apply_;
   crypto::Secret text_;             // of the configuration that runs
   std::vector<std::string> files_;  // of certificates and keys
+  Outcome outcome_;
   bool at_work_ = false;
   runtime::Event free_;
   Log log_;

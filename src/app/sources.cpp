@@ -210,6 +210,18 @@ std::string stamp_sources(const SourceOptions& options, const config::Surroundin
   return out;
 }
 
+std::function<std::string()> watch_config_file(const SourceOptions& options,
+                                               const config::Surroundings& around) {
+  auto is_on = [&around](const char* name) {
+    const std::string value = env_or_empty(around, name);
+    return iequals(trim(value), "true") || value == "1";
+  };
+  const auto file = choose_config(options, around);
+  if (!around.stamp || !file || *file == "-") return nullptr;
+  if (!is_on("KITH_RELOAD_CONFIG") && !is_on("MAVERICS_RELOAD_CONFIG")) return nullptr;
+  return [stamp = around.stamp, path = *file] { return stamp(path); };
+}
+
 config::Surroundings system_surroundings(runtime::Files& files) {
   return {&files,
           [](const std::string& name) -> std::optional<std::string> {

@@ -47,7 +47,13 @@ struct ConfigSource {
   // Arguments for this program: to run a node again as it was run, and to check whether it would start. Empty
   // when the configuration cannot be read again.
   std::vector<std::string> run{}, check{};
+  // Changes with the configuration file. Empty: the file is read again on request alone.
+  std::function<std::string()> file_stamp = nullptr;
 };
+
+// For ConfigSource::file_stamp: empty unless KITH_RELOAD_CONFIG or MAVERICS_RELOAD_CONFIG is true.
+std::function<std::string()> watch_config_file(const SourceOptions& options,
+                                               const config::Surroundings& around);
 
 // The machine as it is.
 config::Surroundings system_surroundings(runtime::Files& files);

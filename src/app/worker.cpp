@@ -70,6 +70,7 @@ Result<std::unique_ptr<gateway::Gateway>> Worker::make_gateway(const Serving& se
           .strict_limits = cluster != nullptr ? &cluster->counters() : nullptr,
           .tls = serving.tls,
           .under_way = &under_way_,
+          .metrics = metrics_,
           .log = setup.log.named("gateway"),
       },
       serving.routes);
@@ -126,6 +127,12 @@ runtime::Task<bool> Worker::renew_checks(Serving serving) {
 }
 
 runtime::Task<MonoTime> Worker::oldest_request() { co_return under_way_.oldest(); }
+
+runtime::Task<bool> Worker::update_gauges() {
+  const size_t open = server_ ? server_->connections() : 0;
+  metrics_->gauge("connections_open", "Open connections of HTTP clients.").set(static_cast<int64_t>(open));
+  co_return true;
+}
 
 void Worker::stop_checks() {
   if (checks_) checks_->stop();

@@ -12,6 +12,7 @@
 #include "gateway/upstream/health_checks.h"
 #include "http/server/server.h"
 #include "identity/connectors.h"
+#include "metrics/registry.h"
 
 namespace kith::app {
 
@@ -30,6 +31,7 @@ struct WorkerSetup {
   std::shared_ptr<const crypto::TlsSlot> tls;  // that HTTP is served with; null: plain
   std::shared_ptr<http::ClientConnections> clients;
   std::shared_ptr<const std::atomic<bool>> is_short_of_memory;
+  metrics::Registry& metrics;
   size_t files;  // that this process may have open
   Log log;
 };
@@ -60,6 +62,9 @@ class Worker {
   // Then, since it has to wait for the last checks to end. true, for runtime::run_on.
   runtime::Task<bool> renew_checks(Serving serving);
 
+  // Before a scrape: notes what only this loop may read. true, for runtime::run_on.
+  runtime::Task<bool> update_gauges();
+
   void stop_checks();
   void part() { server_->part(); }  // as of http::Server
   // When the oldest request began that ends by itself; kNever when there is none.
@@ -86,6 +91,7 @@ class Worker {
   const std::shared_ptr<const WorkerSetup> setup_;
   gateway::UnderWay under_way_;
   gateway::Counters counters_;
+  const std::shared_ptr<metrics::Cells> metrics_ = setup_->metrics.add_cells();
   std::unique_ptr<http::Client> client_;
   gateway::CurrentGateway gateway_;
   std::unique_ptr<gateway::HealthChecks> checks_;  // of the first alone: what it finds holds for all

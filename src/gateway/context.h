@@ -54,6 +54,7 @@ struct RequestContext {
   std::string_view reason = "";
   const Server* server = nullptr;  // of the app, that was asked last
   std::string forwarded_to;
+  std::optional<Duration> upstream_time;  // until the head of its response
 
   const http::RequestHead& request() const { return exchange.request(); }
   const std::string& forwarded_by() const { return exchange.origin().forwarded_by; }

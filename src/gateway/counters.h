@@ -1,22 +1,15 @@
 // What the Gateways of one loop count. Written on that loop, read from any thread.
 #pragma once
 
-#include <atomic>
-#include <cstdint>
 #include <iterator>
 #include <string_view>
 #include <utility>
 
+#include "metrics/cells.h"
+
 namespace kith::gateway {
 
-class Counter {
- public:
-  void add() { value_.fetch_add(1, std::memory_order_relaxed); }
-  uint64_t value() const { return value_.load(std::memory_order_relaxed); }
-
- private:
-  std::atomic<uint64_t> value_{0};
-};
+using metrics::Counter;
 
 struct Counters {
   Counter requests;

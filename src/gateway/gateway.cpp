@@ -10,6 +10,7 @@
 #include "gateway/login/logout.h"
 #include "gateway/mode.h"
 #include "gateway/policy/rate_limits.h"
+#include "gateway/request_metrics.h"
 #include "gateway/session/session_manager.h"
 #include "gateway/session/session_phase.h"
 #include "gateway/upstream/headers.h"
@@ -72,6 +73,7 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
     for (auto& place : connector->logout_callbacks())
       callbacks_.push_back({std::move(place), connector.get(), true});
   }
+  metrics_ = std::make_unique<RequestMetrics>(*services_.metrics, *routes_);
   const auto& keys = services_.cookie_keys;
   sessions_ = std::make_unique<SessionManager>(*routes_, services_.ports, services_.store, keys,
                                                services_.find_node, counters_, log_);
@@ -118,10 +120,13 @@ runtime::Task<void> Gateway::handle(http::Exchange& exchange) {
   const Visit visit(*this);
   RequestContext context(exchange, *routes_);
   prepare(context);
+  metrics_->begin();
   co_await run_phases(context);
+  const MonoTime finished = services_.ports.loop.now();
+  metrics_->end(context, finished);
   if (routes_->config.http.access_log) {
     write_access_log(access_, routes_->config.http.access_log_level, context,
-                     {.node_name = services_.node_name, .finished = services_.ports.loop.now()});
+                     {.node_name = services_.node_name, .finished = finished});
   }
 }
 

@@ -41,6 +41,7 @@ class LogoutFlow;
 class Upstream;
 class SessionPhase;
 class RateLimits;
+class RequestMetrics;
 
 using TlsContexts = identity::TlsContexts;  // client contexts, by profile
 
@@ -67,6 +68,7 @@ struct Services {
   cluster::SharedCounters* strict_limits = nullptr;  // null: there is no cluster
   std::shared_ptr<const TlsContexts> tls;            // for https upstreams; may be null when no app names one
   UnderWay* under_way = nullptr;                     // of this loop; null: nobody wants to know
+  std::shared_ptr<metrics::Cells> metrics = std::make_shared<metrics::Cells>();  // of this loop
   Log log;                                           // components "gateway" and "access" are named from it
 };
 
@@ -125,6 +127,7 @@ class Gateway final : public http::Handler {
   std::unique_ptr<LogoutFlow> logout_;
   std::unique_ptr<RateLimits> limits_;
   std::unique_ptr<Upstream> upstream_;
+  std::unique_ptr<RequestMetrics> metrics_;
   std::vector<std::unique_ptr<Mode>> modes_;  // as routes_->apps
   Log log_;
   Log access_;

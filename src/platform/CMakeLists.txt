@@ -1,1 +1,1 @@
-kith_room(platform ROOMS base crypto runtime config PRIVATE_LIBS Threads::Threads spdlog::spdlog PkgConfig::cares ${liburing})
+kith_room(platform ROOMS base crypto runtime config metrics PRIVATE_LIBS Threads::Threads spdlog::spdlog PkgConfig::cares ${liburing})

@@ -6,12 +6,13 @@
 {
   build_packages=(g++ cmake=cmake ninja=ninja-build ccache=ccache ld.lld=lld pkg-config=pkg-config
     libboost1.81-dev libboost-json1.81-dev libssl-dev libyaml-cpp-dev libspdlog-dev libcli11-dev
-    libcjose-dev libjansson-dev libc-ares-dev libnghttp2-dev liburing-dev)
+    libcjose-dev libjansson-dev libc-ares-dev libnghttp2-dev liburing-dev prometheus-cpp-dev)
   unit_packages=(python3=python3 libgtest-dev libgmock-dev redis-server=redis-server redis-cli=redis-tools node-llhttp)
   demo_packages=(python3=python3 haproxy=haproxy)
   integration_packages=(python3=python3 openssl=openssl curl=curl dnsmasq-base bind9 bind9-dnsutils
     redis-server=redis-server redis-cli=redis-tools python3-redis h2load=nghttp2-client python3-h2 haproxy=haproxy
-    node=nodejs npm=npm nginx=nginx-light apache2=apache2-bin caddy=caddy gunicorn=gunicorn wrk=wrk)
+    node=nodejs npm=npm nginx=nginx-light apache2=apache2-bin caddy=caddy gunicorn=gunicorn wrk=wrk
+    promtool=prometheus)
   netns_packages=(python3=python3 ip=iproute2 nft=nftables)
   e2e_packages=(python3=python3 haproxy=haproxy nginx=nginx-light caddy=caddy node=nodejs npm=npm chromium=chromium
     openssl=openssl curl=curl)

@@ -71,6 +71,7 @@ class Commands {
                        [this, options](const std::vector<std::string>& files) {
                          return stamp_sources(options.source, shell_.around, files);
                        }};
+    again.file_stamp = watch_config_file(options.source, shell_.around);
     if (options.source.config != "-") {
       again.run = options.arguments;
       again.check = check_arguments(options.source);

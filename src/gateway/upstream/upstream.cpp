@@ -182,6 +182,7 @@ runtime::Task<Result<Upstream::Response>> Upstream::ask(RequestContext& context,
     auto sent = co_await client_.send(request);
     const MonoTime now = ports_.loop.now();
     if (sent) {
+      context.upstream_time = now - begun;
       if (is_away((*sent)->head().status)) {
         let_rest(context, *use, Servers::Failure::away);
       } else if (use->succeeded(now) && servers.size() > 1) {

@@ -1,0 +1,14 @@
+// When a certificate ends, for monitoring.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "base/time.h"
+
+namespace kith::crypto {
+
+// notAfter of the first certificate in the PEM text; nullopt when there is none.
+std::optional<WallTime> certificate_expiry(std::string_view pem);
+
+}  // namespace kith::crypto
