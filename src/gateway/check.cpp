@@ -6,6 +6,7 @@
 
 #include "config/checks.h"
 #include "gateway/keys.h"
+#include "gateway/policy/wildcards.h"
 #include "gateway/router.h"
 #include "gateway/upstream/headers.h"
 
@@ -64,6 +65,9 @@ class AppChecker {
   void check_rate_limits(const std::string& path, const std::vector<RateLimitConfig>& limits) {
     std::map<std::tuple<std::string, RateLimitConfig::Of, Duration>, size_t> seen;
     for (size_t i = 0; i < limits.size(); ++i) {
+      if (auto wildcard = find_wildcard(limits[i].location))
+        reader_.warn_at(item(path, i) + ".location", "a prefix needs no wildcard: the limit is for " +
+                                                         wildcard->prefix + " and all below it");
       const std::string location = clean_prefix(limits[i].location).value_or(limits[i].location);
       auto [first, fresh] = seen.emplace(std::tuple(location, limits[i].of, limits[i].window), i);
       if (!fresh)

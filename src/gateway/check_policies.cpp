@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <map>
 
+#include "base/text.h"
 #include "cluster/keys.h"
 #include "config/checks.h"
 #include "gateway/keys.h"
+#include "gateway/policy/location_syntax.h"
+#include "gateway/policy/wildcards.h"
 #include "identity/connectors.h"
 #include "identity/keys.h"
 
@@ -24,29 +27,79 @@ class PolicyChecker {
     if (app.policies.empty() && app.mode->needs_policies() && !reader_.failed(path + ".policies")) {
       reader_.warn_at(path, "there are no policies, so every request is denied");
     }
-    std::map<std::string, size_t> locations;
+    std::map<std::pair<std::string, std::string>, size_t> taken;  // by location and method; "": all
     for (size_t p = 0; p < app.policies.size(); ++p) {
-      std::string policy = item(path + ".policies", p);
-      if (is_good(reader_, policy + ".location")) {
-        std::string location = app.policies[p].location;
-        if (auto prefix = clean_prefix(location))
-          location = app.case_sensitive_paths ? *prefix : lower(*prefix);
-        auto [first, fresh] = locations.emplace(location, p);
-        if (!fresh) {
-          reader_.error_at(policy + ".location",
-                           "the location is taken by " + item(path + ".policies", first->second));
+      const PolicyConfig& policy = app.policies[p];
+      const std::string here = item(path + ".policies", p);
+      if (is_good(reader_, here + ".location")) {
+        for (const std::string& method :
+             policy.methods.empty() ? std::vector<std::string>{""} : policy.methods) {
+          const size_t first = taken.emplace(std::pair(comparable(app, policy), method), p).first->second;
+          if (first == p) continue;
+          reader_.error_at(here + ".location", "the location is taken by " + item(path + ".policies", first));
+          break;
         }
+        warn_of_expression(here + ".location", policy);
+        warn_of_prefix(here + ".location", policy);
+        warn_of_other_methods(here + ".methods", app, policy);
       }
-      warn_open_end(policy + ".location", app.policies[p].location);
-      check_policy(policy, app.policies[p]);
+      check_policy(here, policy);
     }
   }
 
-  // Elsewhere "~ ^/admin" would be for what is below /admin too.
-  void warn_open_end(const std::string& path, const std::string& location) {
-    bool prefix = location.starts_with("~ ^") || location.starts_with("~ (?i)^");
-    if (!prefix || location.ends_with("$") || location.ends_with(".*")) return;
-    reader_.warn_at(path, "the expression is over the whole path; for longer paths too it has to end in .*");
+  static std::string comparable(const AppConfig& app, const PolicyConfig& policy) {
+    const auto prefix = clean_prefix(policy.location);
+    return !prefix ? policy.location : app.case_sensitive_paths ? *prefix : lower(*prefix);
+  }
+
+  // Elsewhere "~ /admin" would be for what is below /admin too.
+  void warn_of_expression(const std::string& path, const PolicyConfig& policy) {
+    if (!policy.location.starts_with('~')) return;
+    const auto syntax = read_location_syntax(trim(std::string_view(policy.location).substr(1)));
+    if (!syntax || syntax->says_its_end) return;
+    if (syntax->can_begin_a_path || policy.location.starts_with("~ ^") ||
+        policy.location.starts_with("~ (?i)^"))
+      reader_.warn_at(path,
+                      "the expression is over the whole path; for longer paths too it has to end in .*");
+    else if (!policy.is_public())
+      reader_.warn_at(path,
+                      "the expression is over the end of the path; for longer paths too it has to end in .*");
+  }
+
+  // What is a pattern to other proxies and routers is an ordinary character of a path.
+  void warn_of_prefix(const std::string& path, const PolicyConfig& policy) {
+    const std::string& location = policy.location;
+    if (location.starts_with('~')) return;
+    if (const auto wildcard = find_wildcard(location)) {
+      const std::string advice = wildcard->stem == wildcard->prefix
+                                     ? "write " + wildcard->prefix + ", which is for all below it too"
+                                     : "write a prefix, or \"~ \" and a regular expression";
+      reader_.warn_at(path,
+                      "a prefix needs no wildcard: " + advice +
+                          (policy.is_public() ? ". As it stands, it opens only the path that is spelt so"
+                                              : ". As it stands, it guards what the wildcard would match, "
+                                                "in addition to the policy that applies without it"));
+    } else if (location.ends_with('$') || location.find("/:") != std::string::npos) {
+      reader_.warn_at(path,
+                      "a prefix is compared literally: for a pattern write \"~ \" and a regular expression");
+    }
+  }
+
+  void warn_of_other_methods(const std::string& path, const AppConfig& app, const PolicyConfig& policy) {
+    if (policy.methods.empty() || policy.is_public()) return;
+    const PolicyConfig* next = nullptr;
+    const std::string location = comparable(app, policy);
+    for (const PolicyConfig& other : app.policies) {
+      if (!other.methods.empty()) continue;
+      const std::string above = comparable(app, other);
+      if (above == location) return;
+      const bool covers = above == "/" || path_under(location, above, Case::counts);
+      if (covers && (next == nullptr || above.size() > next->location.size())) next = &other;
+    }
+    if (next != nullptr && next->is_public())
+      reader_.warn_at(path,
+                      "other methods need no login here, by the policy for " + next->location +
+                          ": add a policy for this location without methods to say what holds for them");
   }
 
   void check_template(const std::string& path, const Template& value) {

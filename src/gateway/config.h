@@ -63,10 +63,13 @@ struct Template {
   std::vector<Part> parts;
 };
 
+class Pattern;
+
 struct Condition {  // one operator of an authorization rule
-  enum class Op : uint8_t { equals, not_equals, contains, not_contains };
+  enum class Op : uint8_t { equals, not_equals, contains, not_contains, starts_with, ends_with, matches };
   Op op = Op::equals;
   Template left, right;
+  std::shared_ptr<const Pattern> pattern{};  // of matches: `right`, compiled
 };
 
 struct Rule {  // authorization.rules[]: and: [...] or or: [...]
@@ -76,14 +79,15 @@ struct Rule {  // authorization.rules[]: and: [...] or or: [...]
 };
 
 struct PolicyConfig {  // apps[].policies[]
-  std::string location =
-      "/";  // path prefix (on segment borders), or "~ regex" found anywhere in the path, never the query
+  std::string location = "/";          // path prefix (on segment borders), or "~ regex" (policy/pattern.h)
+  std::vector<std::string> methods{};  // in upper case; none: all
   std::vector<std::string> idps;       // authentication.idps[]: connector names; the first is used to log in
   bool allow_unauthenticated = false;  // authentication.allowUnauthenticated
   bool fail_closed = false;            // failClosed
   bool allow_all = false;              // authorization.allowAll
   Rule::Join aggregation = Rule::Join::all;  // authorization.rulesAggregationMethod: and | or
   std::vector<Rule> rules;                   // authorization.rules; none and no allowAll = deny
+  bool is_public() const { return allow_unauthenticated && allow_all; }
 };
 
 struct HeaderConfig {  // apps[].headers[]
@@ -141,6 +145,7 @@ struct AppConfig {  // apps[]: what all types have in common
   std::string strip_prefix;      // stripPrefix: of the path, which the application does not know
   bool ambiguous_paths = false;  // ambiguousPaths: with an encoded slash or parameters (http::path_readings)
   bool case_sensitive_paths = false;  // caseSensitivePaths
+  bool allow_preflight = false;       // allowPreflight
   std::vector<HeaderConfig> headers;
   std::vector<PolicyConfig> policies;
   std::vector<RateLimitConfig> rate_limits;

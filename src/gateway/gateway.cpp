@@ -318,7 +318,7 @@ Gateway::Answer Gateway::access_phase(RequestContext& context) {
 
 Gateway::Answer Gateway::policy_phase(RequestContext& context) {
   Verdict verdict = context.app->policies.judge(context.request().target.path, context.claims(),
-                                                context.app->config.letters());
+                                                context.app->config.letters(), context.request().method);
   if (verdict.policy != nullptr && verdict.policy->fail_closed && !services_.health.fresh())
     return refuse_blind(context);
   if (context.reason.empty()) context.reason = verdict.reason;

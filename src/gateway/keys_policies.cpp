@@ -78,6 +78,42 @@ Codec<std::string> location() {
       [](const std::string& value) { return json::value(value); });
 }
 
+Codec<std::string> method_name() {
+  return leaf<std::string>(
+      {Shape::Kind::text, "an HTTP method such as GET"},
+      [](const std::string& value) -> Result<std::string> {
+        std::string method;
+        for (const char c : lower(value)) {
+          const bool is_letter = c >= 'a' && c <= 'z';
+          if (!is_letter && c != '-' && c != '_') return plain_mismatch();
+          method += is_letter ? static_cast<char>(c - 'a' + 'A') : c;
+        }
+        if (method.empty()) return plain_mismatch();
+        return method;
+      },
+      [](const std::string& value) { return json::value(value); });
+}
+
+// An empty list reads as "no method", and would be taken for all.
+Codec<std::vector<std::string>> method_list() {
+  auto codec = list(method_name(), "a list of HTTP methods");
+  codec.read = [read = codec.read](config::Reader& reader, const Node& node, std::vector<std::string>& out) {
+    if (node.kind == Node::Kind::list && node.items.empty())
+      return reader.mismatch(node, "at least one method");
+    read(reader, node, out);
+  };
+  return codec;
+}
+
+// A claim is never an expression: its owner would choose what it matches.
+Result<Pattern> compile_operand(const Template& operand) {
+  if (operand.parts.size() != 1 || operand.parts[0].is_claim)
+    return Error(Code::invalid, "it is empty or has a claim", Side::config);
+  if (operand.parts[0].text.size() > kMaxRegex)
+    return Error(Code::limit, "longer than 1000 bytes", Side::config);
+  return Pattern::compile_for_text(operand.parts[0].text);
+}
+
 // One operator with its two operands.
 Key<Condition> operator_key(std::string name, Condition::Op op, std::string doc) {
   auto operands = list(template_text(), "a list of two texts");
@@ -90,6 +126,11 @@ Key<Condition> operator_key(std::string name, Condition::Op op, std::string doc)
             std::vector<Template> both;
             operands.read(reader, node, both);
             out = {op, std::move(both[0]), std::move(both[1])};
+            if (op != Condition::Op::matches) return;
+            auto pattern = compile_operand(out.right);
+            if (!pattern)
+              return reader.mismatch(node, "a claim and a regular expression", pattern.error().message());
+            out.pattern = std::make_shared<const Pattern>(std::move(*pattern));
           },
           [operands, op](const Condition& value) -> std::optional<json::value> {
             if (value.op != op) return std::nullopt;
@@ -110,8 +151,15 @@ Key<Rule> join_key(std::string name, Rule::Join join, std::string doc) {
                         "True if a list has the value as an element, or a text has it as a substring."),
            operator_key("notContains", Op::not_contains,
                         "True if a list does not have the value as an element, or a text does not have it as "
-                        "a substring.")},
-          "one of equals, notEquals, contains and notContains"),
+                        "a substring."),
+           operator_key("startsWith", Op::starts_with,
+                        "True if the text, or one value of a list, begins with the second operand."),
+           operator_key("endsWith", Op::ends_with,
+                        "True if the text, or one value of a list, ends with the second operand."),
+           operator_key("matches", Op::matches,
+                        "True if the second operand, a regular expression in RE2's syntax, matches the whole "
+                        "text or one whole value of a list.")},
+          "one of equals, notEquals, contains, notContains, startsWith, endsWith and matches"),
       "a list of operators");
   return {Property{std::move(name), std::move(doc), conditions.shape},
           [conditions, join](config::Reader& reader, const Node& node, Rule& out) {
@@ -126,6 +174,18 @@ Key<Rule> join_key(std::string name, Rule::Join join, std::string doc) {
             if (value.join != join) return std::nullopt;
             return conditions.show(value.conditions);
           }};
+}
+
+// Not shown without methods, since the empty list is refused.
+Key<PolicyConfig> methods_key() {
+  Key<PolicyConfig> methods =
+      key("methods", &PolicyConfig::methods, method_list(),
+          "The HTTP methods that the policy applies to; by default all. GET includes HEAD. A request with "
+          "another method is judged by the next policy that matches its path.");
+  methods.show = [show = methods.show](const PolicyConfig& policy) {
+    return policy.methods.empty() ? std::nullopt : show(policy);
+  };
+  return methods;
 }
 
 }  // namespace
@@ -152,6 +212,7 @@ Keys<PolicyConfig> policy_keys() {
           "expression. The expression must match the whole path, or its end if it cannot begin with a slash. "
           "The first matching expression wins, then the longest prefix.")
           .required(),
+      methods_key(),
       key("failClosed", &PolicyConfig::fail_closed, flag(),
           "Responds with 503 when this node has had no contact with a majority of the cluster for "
           "failover.freshness, because it may have missed a logout."),

@@ -1,6 +1,7 @@
 #include "gateway/routes.h"
 
 #include "base/text.h"
+#include "gateway/policy/wildcards.h"
 #include "gateway/upstream/headers.h"
 #include "state/stores.h"
 
@@ -38,6 +39,7 @@ Result<App> make_app(const ModeSetup& setup, http::NameSet& injected) {
     if (app.config.strip_prefix == "/") app.config.strip_prefix.clear();
   }
   for (RateLimitConfig& limit : app.config.rate_limits) {
+    if (auto wildcard = find_wildcard(limit.location)) limit.location = wildcard->prefix;
     KITH_TRY(limit.location, clean_prefix(limit.location));
     if (limit.location == "/") limit.location.clear();
   }

@@ -1,5 +1,7 @@
 #include "gateway/policy/claims.h"
 
+#include "gateway/policy/claim_paths.h"
+
 namespace kith::gateway {
 
 namespace {
@@ -35,7 +37,10 @@ std::optional<ClaimValues> Claims::find(std::string_view name) const {
     return ClaimValues{.values = found->second.values, .list = found->second.list};
   if (claim == "sub") return one(identity->subject);
   if (claim == "iss") return one(identity->issuer);
-  return std::nullopt;
+  auto inner = find_by_path(identity->claims, claim);
+  if (!inner) return std::nullopt;
+  auto owner = std::make_shared<const identity::Claim>(std::move(*inner));
+  return ClaimValues{.values = owner->values, .list = owner->list, .owner = owner};
 }
 
 Rendered render(const Template& value, const Claims& claims) {
@@ -46,7 +51,12 @@ Rendered render(const Template& value, const Claims& claims) {
     } else if (auto claim = claims.find(part.text)) {
       append_joined(result.text, claim->values);
       result.is_list = value.parts.size() == 1 && claim->list;
-      if (result.is_list) result.list = claim->values;
+      if (result.is_list) {
+        result.list = claim->values;
+        result.owner = claim->owner;
+      }
+      for (const std::string& each : claim->values)
+        result.has_object |= each.starts_with('{') && is_object_text(each);
     } else {
       result.complete = false;
     }

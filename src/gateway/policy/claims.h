@@ -2,6 +2,7 @@
 // <connector>.authenticated = "true" for each connector that proved an identity.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -17,6 +18,7 @@ namespace kith::gateway {
 struct ClaimValues {
   std::span<const std::string> values;  // exactly one unless `list`
   bool list = false;
+  std::shared_ptr<const identity::Claim> owner{};  // of values that were read out of an object
 };
 
 class Claims {
@@ -29,6 +31,7 @@ class Claims {
   const identity::Identity* find_identity(std::string_view connector) const;
 
   // The value(s) of "connector.claim"; nullopt when there is none. "sub" and "iss" are always there.
+  // The exact name comes first, then a path into objects (claim_paths.h).
   std::optional<ClaimValues> find(std::string_view name) const;
 
  private:
@@ -43,6 +46,8 @@ struct Rendered {
       list;  // when the template is just one list claim: its elements, in the identities
   bool is_list = false;
   bool complete = true;
+  bool has_object = false;  // the text of a JSON object is in it, which is not to be searched
+  std::shared_ptr<const identity::Claim> owner;  // of `list`, as in ClaimValues
 };
 Rendered render(const Template& value, const Claims& claims);
 

@@ -1,9 +1,12 @@
 #include "gateway/policy/policy.h"
 
 #include <algorithm>
+#include <limits>
 #include <span>
 
 #include "base/text.h"
+#include "gateway/policy/claim_paths.h"
+#include "gateway/policy/wildcards.h"
 
 namespace kith::gateway {
 
@@ -30,9 +33,34 @@ bool says_something(const Rendered& parts) {
 
 bool contains(const Rendered& whole, const Rendered& parts) {
   if (whole.is_list) return equals(whole, parts);
+  if (whole.has_object) return false;
   auto values = values_of(parts);
   return std::any_of(values.begin(), values.end(), [&](const std::string& part) {
     return !part.empty() && whole.text.find(part) != std::string::npos;
+  });
+}
+
+// Whether the test holds for a text, or for an element of a list, that is no object.
+template <class Test>
+bool any_text(const Rendered& operand, Test test) {
+  if (!operand.is_list) return !operand.has_object && test(operand.text);
+  return std::any_of(operand.list.begin(), operand.list.end(),
+                     [&](const std::string& value) { return test(value) && !is_object_text(value); });
+}
+
+bool has_affix(const Rendered& whole, const Rendered& affixes, Condition::Op op) {
+  return any_text(whole, [&](const std::string& text) {
+    return any_text(affixes, [&](const std::string& affix) {
+      return !affix.empty() &&
+             (op == Condition::Op::starts_with ? text.starts_with(affix) : text.ends_with(affix));
+    });
+  });
+}
+
+// HEAD is GET without a body, and many servers take "delete" for DELETE.
+bool is_for_method(const PolicyConfig& policy, std::string_view method) {
+  return std::any_of(policy.methods.begin(), policy.methods.end(), [&](const std::string& listed) {
+    return iequals(listed, method) || (listed == "GET" && iequals(method, "HEAD"));
   });
 }
 
@@ -70,7 +98,13 @@ bool holds(const Condition& condition, const Claims& claims) {
     case Condition::Op::equals: return equals(left, right);
     case Condition::Op::not_equals: return !equals(left, right);
     case Condition::Op::contains: return says_something(right) && contains(left, right);
-    case Condition::Op::not_contains: return says_something(right) && !contains(left, right);
+    case Condition::Op::not_contains:
+      return says_something(right) && !left.has_object && !contains(left, right);
+    case Condition::Op::starts_with:
+    case Condition::Op::ends_with: return has_affix(left, right, condition.op);
+    case Condition::Op::matches:
+      return condition.pattern &&
+             any_text(left, [&](const std::string& text) { return condition.pattern->matches(text); });
   }
   return false;
 }
@@ -82,27 +116,50 @@ bool holds(const Rule& rule, const Claims& claims) {
                                       : std::any_of(rule.conditions.begin(), rule.conditions.end(), ok);
 }
 
+Result<void> PolicySet::Entry::set_pattern(std::string_view expression) {
+  KITH_TRY(pattern, Pattern::compile(expression));
+  KITH_TRY(pattern_in_any_case, Pattern::compile("(?i)" + std::string(expression)));
+  return {};
+}
+
+Result<void> PolicySet::add(const PolicyConfig& policy) {
+  constexpr size_t kBeforePrefixes = std::numeric_limits<size_t>::max() - 1;
+  has_methods_ |= !policy.methods.empty();
+  Entry entry{.policy = policy};
+  if (policy.location.starts_with('~')) {
+    KITH_TRY_VOID(entry.set_pattern(trim(std::string_view(policy.location).substr(1))));
+    entry.rank = kBeforePrefixes + 1;
+  } else {
+    KITH_TRY(entry.prefix, clean_prefix(policy.location));
+    entry.rank = 2 * entry.prefix.size();
+  }
+  entries_.push_back(std::move(entry));
+  const auto wildcard = find_wildcard(policy.location);
+  if (!wildcard || policy.is_public()) return {};
+  Entry guard{.policy = policy, .only_restricts = true};
+  KITH_TRY_VOID(guard.set_pattern(wildcard->expression));
+  guard.rank = wildcard->stem ? 2 * wildcard->stem->size() + 1 : kBeforePrefixes;
+  entries_.push_back(std::move(guard));
+  return {};
+}
+
 Result<PolicySet> PolicySet::compile(const std::vector<PolicyConfig>& policies) {
   PolicySet set;
+  // Of two policies for one location, the one with methods is the more specific wherever it is listed.
+  std::vector<const PolicyConfig*> ordered;
   for (const PolicyConfig& policy : policies) {
-    Entry entry{.policy = policy};
-    if (policy.location.starts_with('~')) {
-      const std::string_view text = trim(std::string_view(policy.location).substr(1));
-      auto pattern = Pattern::compile(text);
-      if (!pattern) return std::move(pattern).error().within("policy location " + policy.location);
-      entry.pattern = std::move(*pattern);
-      KITH_TRY(entry.pattern_in_any_case,
-               Pattern::compile((text.starts_with("(?i)") ? "" : "(?i)") + std::string(text)));
-    } else {
-      auto prefix = clean_prefix(policy.location);
-      if (!prefix) return std::move(prefix).error().within("policy location");
-      entry.prefix = std::move(*prefix);
-    }
-    set.entries_.push_back(std::move(entry));
+    const auto general = std::find_if(ordered.begin(), ordered.end(), [&](const PolicyConfig* other) {
+      return other->methods.empty() && other->location == policy.location;
+    });
+    ordered.insert(general, &policy);
+  }
+  for (const PolicyConfig* policy : ordered) {
+    auto added = set.add(*policy);
+    if (!added) return std::move(added).error().within("policy location " + policy->location);
   }
   std::stable_sort(set.entries_.begin(), set.entries_.end(), [](const Entry& a, const Entry& b) {
-    if (a.pattern.has_value() != b.pattern.has_value()) return a.pattern.has_value();
-    return !a.pattern && a.prefix.size() > b.prefix.size();
+    if (a.rank != b.rank) return a.rank > b.rank;
+    return !a.pattern && !a.policy.methods.empty() && b.policy.methods.empty();
   });
   return set;
 }
@@ -113,20 +170,27 @@ bool PolicySet::Entry::matches(std::string_view path, Case letters) const {
 }
 
 // Neither way to match includes the other: "[^a]" takes "A" only where case counts.
-recycle::Vector<const PolicyConfig*> PolicySet::find(std::string_view path, Case letters) const {
+recycle::Vector<const PolicyConfig*> PolicySet::find(std::string_view path, Case letters,
+                                                     std::string_view method) const {
   recycle::Vector<const PolicyConfig*> found;
+  bool is_guarded = false;
   for (const Entry& entry : entries_) {
+    if (!entry.policy.methods.empty() && !is_for_method(entry.policy, method)) continue;
     const bool as_it_is = entry.matches(path, Case::counts);
     const bool as_it_is_read = letters == Case::counts ? as_it_is : entry.matches(path, letters);
     if (as_it_is || as_it_is_read) found.push_back(&entry.policy);
-    if (as_it_is && as_it_is_read) return found;
+    if (!as_it_is || !as_it_is_read) continue;
+    if (!entry.only_restricts) return found;
+    is_guarded = true;
   }
-  return {};
+  if (!is_guarded) found.clear();
+  return found;
 }
 
-Verdict PolicySet::judge(std::string_view path, const Claims& claims, Case letters) const {
+Verdict PolicySet::judge(std::string_view path, const Claims& claims, Case letters,
+                         std::string_view method) const {
   Verdict strictest;
-  for (const PolicyConfig* policy : find(path, letters)) {
+  for (const PolicyConfig* policy : find(path, letters, method)) {
     const Verdict verdict = judge_by(*policy, claims);
     if (verdict.decision != Decision::allow) return verdict;
     if (strictest.policy == nullptr || !strictest.policy->fail_closed) strictest = verdict;

@@ -1,4 +1,4 @@
-// Who may do what: the policies of one app. A request is judged by its canonical path and the claims
+// Who may do what: the policies of one app. A request is judged by its method, its path and the claims
 // of its session, by nothing else; whatever is not allowed in so many words is denied.
 #pragma once
 
@@ -32,9 +32,11 @@ struct Verdict {
 //   contains   left a list: as equals, so elements are compared whole; left a text: some value on the
 //              right is a part of it. An empty value on the right is in nothing, and if there is no other
 //              notContains is false as well;
-//   notEquals, notContains   that does not hold, of any value.
-// An operand with a missing claim makes all four false: "not x" of somebody we know nothing about proves
-// nothing.
+//   notEquals, notContains   that does not hold, of any value;
+//   startsWith, endsWith     some value on the left begins, or ends, with one on the right that is not empty;
+//   matches    the expression on the right matches the whole of some value on the left.
+// An operand with a missing claim makes all of them false: "not x" of somebody we know nothing about proves
+// nothing. An object is never searched as text, so nothing is in it, and notContains is false of it too.
 bool holds(const Condition& condition, const Claims& claims);
 // No conditions: false, whatever the join.
 bool holds(const Rule& rule, const Claims& claims);
@@ -47,18 +49,29 @@ class PolicySet {
   // The most specific policy for the path: regular expressions in their listed order, then the longest
   // prefix. Where case is ignored, all that an application may take the path to be under, in that order: it
   // may ignore the case of a route and heed that of a file's name below it. Empty when a reading has none.
-  recycle::Vector<const PolicyConfig*> find(std::string_view path, Case letters) const;
+  recycle::Vector<const PolicyConfig*> find(std::string_view path, Case letters,
+                                            std::string_view method = "GET") const;
   // All of those have to allow it.
-  Verdict judge(std::string_view path, const Claims& claims, Case letters = Case::ignored) const;
+  Verdict judge(std::string_view path, const Claims& claims, Case letters = Case::ignored,
+                std::string_view method = "GET") const;
+  bool has_methods() const { return has_methods_; }
 
  private:
   struct Entry {
     PolicyConfig policy;
     std::optional<Pattern> pattern, pattern_in_any_case;  // else a prefix
     std::string prefix;
+    size_t rank = 0;  // the higher comes first
+    // A wildcard's (wildcards.h). The policy that would apply without it has to allow as well, so that a
+    // guess at what was meant opens nothing that another policy guards.
+    bool only_restricts = false;
+    Result<void> set_pattern(std::string_view expression);
     bool matches(std::string_view path, Case letters) const;
   };
+  Result<void> add(const PolicyConfig& policy);
+
   std::vector<Entry> entries_;  // most specific first
+  bool has_methods_ = false;
 };
 
 }  // namespace kith::gateway

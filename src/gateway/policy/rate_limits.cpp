@@ -26,7 +26,10 @@ bool is_for(const RateLimitConfig& limit, const std::vector<std::string>& readin
 // Whom the policy lets in: an account at some other connector is no way to a fresh count. Null: nobody.
 const identity::Identity* user_of(const RequestContext& context) {
   const App& app = *context.app;
-  const auto& idps = app.policies.find(context.request().target.path, app.config.letters()).front()->idps;
+  const http::RequestHead& request = context.request();
+  const auto policies = app.policies.find(request.target.path, app.config.letters(), request.method);
+  if (policies.empty()) return nullptr;
+  const auto& idps = policies.front()->idps;
   for (const identity::Identity& each : context.session.identities())
     if (idps.empty() || std::find(idps.begin(), idps.end(), each.connector) != idps.end()) return &each;
   return nullptr;

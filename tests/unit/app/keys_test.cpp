@@ -927,6 +927,12 @@ std::vector<Row> app_rows() {
       {"apps[].policies[].location", app("policies: [{location: '~ [.](css|js)$'}]"),
        [](const Config& c) { return first_policy(c).location == "~ [.](css|js)$"; },
        app("policies: [{location: '~ [.'}]"), "apps[0].policies[0].location: expected a path such as /admin"},
+      {"apps[].policies[].methods", app("policies: [{location: /, methods: [get, PUT]}]"),
+       [](const Config& c) {
+         return first_policy(c).methods == List{"GET", "PUT"};
+       },
+       app("policies: [{location: /, methods: []}]"),
+       "apps[0].policies[0].methods: expected at least one method"},
       {"apps[].policies[].failClosed",
        app("policies: [{location: /, failClosed: true}]") + cluster("failover: {quorum: 2}") +
            session("store: {type: cluster, cluster: {name: eu}}"),
@@ -995,6 +1001,26 @@ std::vector<Row> app_rows() {
       {"apps[].policies[].authorization.rules[].or[].notContains",
        rule("or: [{notContains: " + operands + "}]"), is_op(Op::not_contains), rule("or: [{notContains: }]"),
        "notContains: expected a list of two texts, found nothing"},
+      {"apps[].policies[].authorization.rules[].and[].startsWith",
+       rule("and: [{startsWith: " + operands + "}]"), is_op(Op::starts_with),
+       rule("and: [{startsWith: [a]}]"), "startsWith: expected a list of two texts"},
+      {"apps[].policies[].authorization.rules[].and[].endsWith", rule("and: [{endsWith: " + operands + "}]"),
+       is_op(Op::ends_with), rule("and: [{endsWith: [a, b]}]"), "compares two fixed texts"},
+      {"apps[].policies[].authorization.rules[].and[].matches",
+       rule("and: [{matches: ['{{ people.email }}', '.*@a[.]test']}]"),
+       [](const Config& c) { return first_policy(c).rules.at(0).conditions.at(0).pattern != nullptr; },
+       rule("and: [{matches: ['{{ people.email }}', '(']}]"),
+       "matches: expected a claim and a regular expression"},
+      {"apps[].policies[].authorization.rules[].or[].startsWith",
+       rule("or: [{startsWith: " + operands + "}]"), is_op(Op::starts_with), rule("or: [{startsWith: [a]}]"),
+       "startsWith: expected a list of two texts"},
+      {"apps[].policies[].authorization.rules[].or[].endsWith", rule("or: [{endsWith: " + operands + "}]"),
+       is_op(Op::ends_with), rule("or: [{endsWith: [a, b]}]"), "compares two fixed texts"},
+      {"apps[].policies[].authorization.rules[].or[].matches",
+       rule("or: [{matches: ['{{ people.email }}', '.*@a[.]test']}]"),
+       [](const Config& c) { return first_policy(c).rules.at(0).conditions.at(0).pattern != nullptr; },
+       rule("or: [{matches: [a, '{{ people.email }}']}]"),
+       "matches: expected a claim and a regular expression"},
       {"apps[].policies[].authorization.isAuthorizedSE",
        "",
        {},
@@ -1215,8 +1241,9 @@ TEST(Keys, an_expression_that_looks_like_the_beginning_of_paths_is_warned_of) {
     EXPECT_TRUE(loaded.ok()) << lines(loaded.problems);
     return lines(loaded.problems).find("for longer paths too it has to end in .*") != std::string::npos;
   };
-  for (const char* location : {"~ ^/admin", "~ (?i)^/admin/"}) EXPECT_TRUE(warned(location)) << location;
-  for (const char* location : {"~ ^/admin$", "~ ^/admin/.*", "~ /admin", "~ [.]css$", "/admin"})
+  for (const char* location : {"~ ^/admin", "~ (?i)^/admin/", "~ /admin", "~ /a|/b/.*"})
+    EXPECT_TRUE(warned(location)) << location;
+  for (const char* location : {"~ ^/admin$", "~ ^/admin/.*", "~ /admin(/.*)?", "~ [.]css$", "/admin"})
     EXPECT_FALSE(warned(location)) << location;
 }
 

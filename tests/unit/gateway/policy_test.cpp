@@ -46,6 +46,19 @@ TEST(Pattern, MatchesAsTheTableSays) {
       {"", "/anything", false},
       {"(a*)*b", "/aaaa", false},
       {"^/[]x]$", "/]", true},
+      {"/[a\\.-_]+", "/a/a", false},
+      {"/[a\\.-_]+", "/a-_.", true},
+      {"/(a{40}){30,40}", "/a", false},
+      {"/(a{2}b){2,}", "/aabaabaab", true},
+      {"/(a{2}b){2,}", "/aab", false},
+      {"/a{02}", "/aa", true},
+      {"/a}", "/a}", true},
+      {"^*/a$?", "/a", true},
+      {"/[[:x:]]", "/x]", true},
+      {"/[[:digit:]]+", "/42", true},
+      {"/(?P<id>\\d+)/(?i:edit)", "/42/EDIT", true},
+      {"(^|/)edit", "/42/edit", false},
+      {"\\W?edit", "/42/edit", false},
   };
   for (const Row& row : rows) {
     auto pattern = Pattern::compile(row.pattern);
