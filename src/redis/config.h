@@ -4,7 +4,7 @@
 #include <string>
 
 #include "redis/client/redis_config.h"
-#include "redis/server/connection.h"
+#include "redis/server/endpoint_config.h"
 #include "state/ack_level.h"
 
 namespace kith::redis {

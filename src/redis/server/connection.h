@@ -15,6 +15,7 @@
 #include "crypto/tls.h"
 #include "net/handshake_queue.h"
 #include "redis/server/clients.h"
+#include "redis/server/endpoint_config.h"
 #include "redis/server/executor.h"
 #include "redis/server/pubsub.h"
 #include "redis/server/scripts.h"
@@ -23,15 +24,6 @@
 #include "runtime/sync.h"
 
 namespace kith::redis {
-
-struct EndpointConfig {
-  std::string host;  // "": all addresses
-  uint16_t port = 0;
-  std::string username = "default";
-  crypto::Secret password;  // empty: nobody is asked
-  std::string tls;          // name of a profile; "": plain
-  size_t max_connections = 10'000;
-};
 
 // What the connections of an endpoint share; outlives them.
 struct EndpointShared {
