@@ -4,7 +4,8 @@ project(kith VERSION 0.1.0 LANGUAGES CXX)
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(Options)   # language level, warnings, hardening, sanitizers
 include(Libraries) # the borrowed libraries, each looked up once
-include(Rooms)     # kith_room(), kith_test(), kith_fuzzer()
+include(Rooms)     # kith_room(), kith_mode()
+include(Tests)     # kith_test(), kith_fuzzer()
 
 enable_testing()
 

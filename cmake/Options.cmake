@@ -3,6 +3,7 @@
 option(KITH_TESTS "build the tests" ON)
 option(KITH_FUZZ "build the libFuzzer targets (clang)" OFF)
 option(KITH_UNITY "compile the files of a folder in batches" ON)
+option(KITH_PLAIN_TESTS "compile test code at -O0 without sanitizers; the rooms keep theirs" OFF)
 option(KITH_WERROR "treat warnings as errors" OFF)
 set(KITH_SANITIZE "" CACHE STRING "sanitizers, as given to -fsanitize=")
 

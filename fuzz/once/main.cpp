@@ -5,7 +5,10 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <string>
 #include <vector>
+
+#include "base/bytes.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 
@@ -16,20 +19,40 @@ void run(const std::vector<uint8_t>& input, size_t size) {
   LLVMFuzzerTestOneInput(exact.data(), exact.size());  // so that the sanitizer sees a step beyond it
 }
 
+void replay(const std::string& name, const std::vector<uint8_t>& input) {
+  std::printf("%s\n", name.c_str());
+  std::fflush(stdout);  // before it fails
+  run(input, input.size());
+  run(input, input.size() / 2);
+}
+
 }  // namespace
 
-int main(int, char** arguments) {
+// The corpus is the files of the folder that is named, and FOLDER.pack with a line of base64 for each input.
+int main(int count, char** arguments) {
+  if (count != 2) {
+    std::fprintf(stderr, "usage: %s fuzz/corpus/TARGET\n", arguments[0]);
+    return 2;
+  }
   size_t inputs = 0;
   run({}, 0);
   std::error_code without;
   for (const auto& entry : std::filesystem::directory_iterator(arguments[1], without)) {
     std::ifstream file(entry.path(), std::ios::binary);
-    const std::vector<uint8_t> input{std::istreambuf_iterator<char>(file), {}};
-    std::printf("%s\n", entry.path().filename().c_str());
-    std::fflush(stdout);  // before it fails
-    run(input, input.size());
-    run(input, input.size() / 2);
+    replay(entry.path().filename().string(), {std::istreambuf_iterator<char>(file), {}});
     ++inputs;
+  }
+  const std::string pack_path = std::string(arguments[1]) + ".pack";
+  std::ifstream pack(pack_path);
+  size_t number = 0;
+  for (std::string line; std::getline(pack, line); ++inputs) {
+    const std::string name = pack_path + ":" + std::to_string(++number);
+    const auto input = kith::unbase64(line);
+    if (!input) {
+      std::fprintf(stderr, "%s is not base64\n", name.c_str());
+      return 1;
+    }
+    replay(name, {input->begin(), input->end()});
   }
   std::printf("%zu inputs\n", inputs);
   if (inputs > 0) return 0;

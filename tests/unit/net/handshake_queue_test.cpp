@@ -2,12 +2,12 @@
 
 #include <gtest/gtest.h>
 
-#include "fake_world.h"
+#include "../http/fake_world.h"
 
 namespace kith::net {
 namespace {
 
-using namespace test;
+using namespace http::test;
 
 // What is posted waits for the next round.
 class Rounds final : public runtime::Loop {
