@@ -133,7 +133,7 @@ def bare(config, node):
 
 
 def kith_nodes(bench, count):
-    cluster = Cluster(bench.run, bench.program("kith"), names=[f"n{i}" for i in range(count)], customize=bare,
+    cluster = Cluster(bench.run, bench.program("kith"), names=[f"n{i}" for i in range(count)], customize=bare, drain_delay=None,
                       prefix=f"kith{count}-")
     for node in cluster.nodes:
         node.write_config()

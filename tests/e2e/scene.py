@@ -43,7 +43,7 @@ class Scene:
         self.app = self.run.process("demo-app", [program("kith-demo-app"), app_port]).start()
         self.cluster = Cluster(self.run, program(), upstream=self.upstream or f"http://127.0.0.1:{app_port}",
                                origin=self.origin, connectors=[self._connector()], customize=self._customize,
-                               secrets={"idp.client-secret": SECRET})
+                               secrets={"idp.client-secret": SECRET}, drain_delay=None)
         self.cluster.start()
         self.balancer = balancer.FRONTS[self.front](self.run, self.port, self.cluster.nodes, self.affinity)
 

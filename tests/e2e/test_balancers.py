@@ -3,6 +3,7 @@ import unittest
 
 from harness.balancer import EXAMPLES, with_affinity
 from harness.process import wait_until
+from harness.tiers import heavy
 from scene import Scene
 
 
@@ -52,18 +53,22 @@ class Balancers(unittest.TestCase):
     def test_haproxy_sends_anybody_to_any_node(self):
         self.walk_to_any_node("haproxy")
 
+    @heavy("takes long")
     def test_nginx_sends_anybody_to_any_node(self):
         self.walk_to_any_node("nginx")
 
+    @heavy("takes long")
     def test_caddy_sends_anybody_to_any_node(self):
         self.walk_to_any_node("caddy")
 
     def test_haproxy_keeps_users_at_their_nodes(self):
         self.walk_with_affinity("haproxy")
 
+    @heavy("takes long")
     def test_nginx_keeps_users_at_their_nodes(self):
         self.walk_with_affinity("nginx")
 
+    @heavy("takes long")
     def test_caddy_keeps_users_at_their_nodes(self):
         self.walk_with_affinity("caddy")
 

@@ -2,12 +2,14 @@
 import os
 import unittest
 
+from harness.tiers import heavy
 from crowd import run_crowd
 from scene import Scene
 
 FULL = bool(os.environ.get("KITH_E2E_FULL"))
 
 
+@heavy("makes load")
 class Crowd(unittest.TestCase):
     def crowd_behind(self, front, people, clicks):
         with Scene(front) as scene:

@@ -6,6 +6,7 @@ import unittest
 from harness import websocket
 from harness.cluster import PASSWORD
 from harness.process import Run, wait_until
+from harness.tiers import heavy
 from harness.upstream import Upstream, pattern_sha256
 from scene import Scene
 
@@ -71,8 +72,10 @@ class Fronts(unittest.TestCase):
         self.assertEqual(bad, [])
         self.assertGreater(len(answers), 300)
 
+    @heavy("makes load")
     def test_a_rolling_restart_behind_haproxy_loses_no_request(self):
         self.check_rolling_restart("haproxy")
 
+    @heavy("makes load")
     def test_a_rolling_restart_behind_nginx_loses_no_request(self):
         self.check_rolling_restart("nginx")

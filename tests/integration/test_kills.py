@@ -8,6 +8,7 @@ import time
 from harness import resp
 from harness.process import wait_until
 from harness.testing import ProcessTest
+from harness.tiers import heavy
 from redis_scene import start
 
 KILLS, FULL_STOPS = (2000, 500) if os.environ.get("KITH_SOAK") else (20, 4)
@@ -67,6 +68,7 @@ class Writer(threading.Thread):
         self._old.clear()
 
 
+@heavy("takes long")
 class Kills(ProcessTest):
     def test_nothing_that_was_acknowledged_is_lost_whoever_is_killed(self):
         acknowledged = self.under_load("one", self.kill_some, KILLS)

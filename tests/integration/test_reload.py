@@ -10,6 +10,7 @@ from harness import cluster, websocket
 from harness.cluster import new_psk
 from harness.process import wait_until
 from harness.testing import ProcessTest, program, seen_headers
+from harness.tiers import heavy
 from steady import HOST, Events, Traffic, quick_application
 
 FULL = bool(os.environ.get("KITH_E2E_FULL"))
@@ -80,6 +81,7 @@ class Reload(ProcessTest):
         self.assertEqual(events.heard(), events.count)
         chat.close()
 
+    @heavy("makes load")
     def test_millions_of_requests(self):
         """By programs that are quicker than traffic.py, which stop at the first connection that ends."""
         node = self.start(self.generation(0), quick_application(self.run_), secure=True)

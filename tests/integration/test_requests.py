@@ -16,6 +16,7 @@ from harness.cluster import local_users
 from harness.faults import FaultProxy
 from harness.process import run_tool, wait_until
 from harness.testing import ProcessTest, SharedClusterTest, seen_headers
+from harness.tiers import heavy
 
 COOKIE = "kith_session"
 
@@ -98,6 +99,7 @@ class Passing(SharedClusterTest):
                                      "Forwarded": "for=203.0.113.9"}))
         self.assertNotIn("203.0.113.9", str(seen))
 
+    @heavy("measures memory")
     def test_large_bodies_stream_both_ways_without_filling_the_memory(self):
         size = 96 << 20
         before = self.cluster.a.process.resident_bytes()

@@ -9,6 +9,9 @@ from harness.testing import ProcessTest
 
 
 class Leaving(ProcessTest):
+    def make_cluster(self, **options):
+        return super().make_cluster(drain_delay=None, **options)
+
     def test_a_request_in_flight_finishes_and_the_program_ends_with_0(self):
         cluster = self.make_cluster().start()
         with concurrent.futures.ThreadPoolExecutor(1) as pool:

@@ -13,6 +13,7 @@ from harness import front
 from harness.process import run_tool, wait_until
 from harness.slow_clients import BEGINNINGS, SlowClients
 from harness.testing import ProcessTest
+from harness.tiers import heavy
 from harness.web_servers import nginx
 from steady import Flood, quick_application
 
@@ -104,6 +105,7 @@ class Slow(ProcessTest):
         self.assertEqual({status for status, _ in asked}, {200})
         return sorted(seconds for _, seconds in asked)[len(asked) * 99 // 100]
 
+    @heavy("measures memory")
     def test_thousands_of_slow_clients_cost_little_memory_and_others_are_served(self):
         files = self.allow_many_files()
         self.assertGreater(files, 1.9 * SLOW, "more open files have to be allowed")
@@ -121,6 +123,7 @@ class Slow(ProcessTest):
                   f"them, {first / alone:.2f} times that when they have just come, then {then / alone:.2f} times")
             self.assertLess(each, 20 << 10, kind)
 
+    @heavy("measures memory")
     def test_with_tls_thousands_of_slow_clients_cost_no_more_than_its_own_memory_besides(self):
         self.allow_many_files()
         # With 3 MB unsent for each, the application would use up this system's memory for TCP. A node then holds
@@ -149,6 +152,7 @@ class Slow(ProcessTest):
         time.sleep(1)  # their leaving is no part of what is measured next
         return first, then, memory
 
+    @heavy("measures memory")
     def test_an_upload_that_stops_after_a_full_piece_keeps_no_buffer(self):
         self.allow_many_files()
         self.start({"readTimeoutSeconds": 300})
@@ -231,6 +235,7 @@ class Slow(ProcessTest):
         self.assertEqual(browser.request("POST", "/public/echo", b"x").status, 200)
         self.assertEqual(browser.get("/public/echo").status, 200)
 
+    @heavy("makes load")
     def test_ten_times_too_many_clients_for_the_node_itself_are_answered_within_its_memory(self):
         """Each asks again at once, and the fewer keep it busy already."""
         quick, cap_mib = quick_application(self.run_), 128
@@ -253,6 +258,7 @@ class Slow(ProcessTest):
         print(f"\n{few:.0f} answers a second, {many:.0f} with ten times the clients: {100 * many / few:.0f} %; {memory >> 20} MiB")
         self.assertLess(memory, cap_mib << 20)
 
+    @heavy("makes load")
     def test_ten_times_too_many_requests_leave_as_many_answers(self):
         behind = self.make_upstream()
         limit, milliseconds = 4, 50

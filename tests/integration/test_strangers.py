@@ -8,6 +8,7 @@ import time
 
 from harness.process import wait_until
 from harness.testing import ProcessTest
+from harness.tiers import heavy
 
 FULL = bool(os.environ.get("KITH_E2E_FULL"))
 SECONDS = 10 if FULL else 3
@@ -84,6 +85,7 @@ class Strangers(ProcessTest):
         return [subprocess.Popen([sys.executable, "-c", FLOODER, str(port), str(SECONDS)], stdout=subprocess.PIPE)
                 for _ in range(FLOODERS)]
 
+    @heavy("makes load")
     def test_a_flood_of_bogus_connections_costs_a_quarter_of_a_core_and_no_member(self):
         cluster = self.make_cluster().start()
         person = self.login(cluster, cluster.a)
@@ -113,6 +115,7 @@ class Strangers(ProcessTest):
         self.assertEqual(self.losses(cluster.nodes), losses, node_tails(cluster))
         self.assert_known(person, cluster.b)
 
+    @heavy("measures memory")
     def test_thousands_of_half_open_connections_cost_4_mib_and_members_still_come_in(self):
         cluster = self.make_cluster()
         cluster.a.start()

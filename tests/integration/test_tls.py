@@ -10,6 +10,7 @@ import time
 from harness.front import certificate
 from harness.process import wait_until
 from harness.testing import ProcessTest
+from harness.tiers import heavy
 
 OPEN = {"authentication": {"allowUnauthenticated": True}, "authorization": {"allowAll": True}}
 
@@ -121,6 +122,7 @@ class Tls(ProcessTest):
             outer.a.process.env["SSL_CERT_FILE"] = inner.profile["certFile"]
             self.assertEqual(self.browser(outer.start()).get("/public/echo").status, status)
 
+    @heavy("measures memory")
     def test_strangers_who_say_little_cost_little_memory(self):
         self.allow_many_files()
         node = self.make_cluster(names=("a",), secure=True).start().a

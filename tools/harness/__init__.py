@@ -9,6 +9,8 @@
   websocket  the few lines of RFC 6455 that a test needs
   resp       the Redis protocol as a client speaks it
   redis      a real redis-server
+  peers      npm folders and packages of conda-forge, installed when they are needed
+  tiers      @heavy: the tests that only `./dev test all` runs
 
 Python's standard library only. Network traffic goes to loopback only.
 """

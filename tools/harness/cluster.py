@@ -138,12 +138,13 @@ class Node:
 
 class Cluster:
     """`customize(config, node)` may change each node's configuration before it is written. With a netns.Lan
-    each node is a host of it. secure: their HTTP is behind TLS."""
+    each node is a host of it. secure: their HTTP is behind TLS. drain_delay: None for the product's default, where a
+    load balancer or the test has to see a node draining."""
 
     def __init__(self, run, kith, names=("a", "b", "c"), upstream="http://127.0.0.1:9", origin=None,
-                 connectors=None, customize=None, prefix="", secrets=None, lan=None, secure=False):
+                 connectors=None, customize=None, prefix="", secrets=None, lan=None, secure=False, drain_delay="0s"):
         self.run, self.kith, self.prefix, self.lan = run, kith, prefix, lan
-        self.upstream = upstream
+        self.upstream, self.drain_delay = upstream, drain_delay
         self.profile = front.certificate(run, f"{prefix}front", "localhost") if secure else None
         self.origin = origin or f"{'https' if secure else 'http'}://localhost:8080"
         self.customize = customize
@@ -189,6 +190,8 @@ class Cluster:
                 ],
             }],
         }
+        if self.drain_delay:
+            config["http"]["drain"] = {"delay": self.drain_delay}
         if self.profile:
             config["tls"], config["http"]["tls"] = {"front": dict(self.profile)}, "front"
         if self.customize:

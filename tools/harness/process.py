@@ -2,6 +2,7 @@
 import os
 import pathlib
 import random
+import re
 import shutil
 import signal
 import socket
@@ -10,6 +11,8 @@ import sys
 import tempfile
 import threading
 import time
+
+SANITIZER_REPORT = re.compile(r"(ERROR|WARNING): (Address|Leak|Thread)Sanitizer|\S+:\d+:\d+: runtime error: ")
 
 
 class Failure(Exception):
@@ -126,6 +129,14 @@ class Process:
     def log_text(self):
         return self.log.read_text(errors="replace") if self.log.exists() else ""
 
+    def sanitizer_report(self):
+        """The beginning of the first report in its log, or ""."""
+        text = self.log_text()
+        if "Sanitizer" not in text and "runtime error" not in text:
+            return ""
+        found = SANITIZER_REPORT.search(text)
+        return "\n".join(text[found.start():].splitlines()[:80]) if found else ""
+
     def tail(self, lines=25):
         text = "\n".join(self.log_text().splitlines()[-lines:])
         return f"--- the end of the log of {self.name} ---\n{text}\n"
@@ -165,6 +176,7 @@ class Run:
         return "".join(process.tail(lines) for process in self.processes if process.log.exists())
 
     def close(self):
+        """A Failure when a sanitizer has reported anything, also at a process's exit."""
         for process in reversed(self.processes):
             process.signal(signal.SIGTERM)
         deadline = time.monotonic() + 3
@@ -172,10 +184,15 @@ class Run:
             while process.alive() and time.monotonic() < deadline:
                 time.sleep(0.02)
             process.kill()
+        # tests/run.py sets the variable; the logs of a benchmark are large and are left unread.
+        watched = self.processes if "ASAN_OPTIONS" in os.environ else []
+        reports = [f"{process.name}: {report}" for process in watched if (report := process.sanitizer_report())]
         if self.dir and not self.keep:
             shutil.rmtree(self.dir, ignore_errors=True)
         elif self.dir:
             print(f"kept: {self.dir}", file=sys.stderr)
+        if reports:
+            raise Failure("a sanitizer reported on " + "\n".join(reports))
 
 
 def terminate_as_exit():
