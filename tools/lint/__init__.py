@@ -1,0 +1,7 @@
+"""./dev lint: the formatter, the linter and the type checker of each language, on the files that are not exempt.
+
+  files      which files those are
+  compiling  the compiler's flags for each C++ file
+  tidy       clang-tidy in batches, and the clean results that it remembers
+  syntax     each C++ file alone, for missing includes (a part of ./dev test all)
+"""

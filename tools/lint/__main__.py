@@ -1,0 +1,118 @@
+"""Lints the tree in the current folder. Exit status 1 when there is a finding."""
+
+import argparse
+import concurrent.futures
+import os
+import pathlib
+import subprocess
+import sys
+import time
+from typing import Callable
+
+from harness.peers import npm_install
+
+from .files import EXEMPT, all_files, ending, exempt_files
+from .tidy import Tidy
+
+HERE = pathlib.Path(__file__).resolve().parent
+NPM_BIN = HERE / "node_modules" / ".bin"
+SCRIPTS = (".js", ".mjs", ".cjs", ".jsx", ".ts", ".tsx")
+# By path: Debian's versions count, whatever else is on the PATH.
+BLACK = ["/usr/bin/black", "-q", "--line-length=120"]
+# E203 and W503 contradict black.
+FLAKE8 = ["/usr/bin/flake8", "--max-line-length=120", "--extend-ignore=E203,W503", "--jobs=1"]
+MYPY = ["/usr/bin/mypy", f"--config-file={HERE / 'mypy.ini'}", "--no-error-summary"]
+
+# Returns what it found, or "".
+Check = Callable[[], str]
+
+
+def command(words: list[str], names: list[str]) -> Check:
+    def check() -> str:
+        if not names:
+            return ""
+        done = subprocess.run([*words, *names], stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        return (done.stdout + done.stderr or f"exit status {done.returncode}\n") if done.returncode else ""
+
+    return check
+
+
+def formatters(names: list[str], fix: bool) -> dict[str, Check]:
+    clang_format = ["/usr/bin/clang-format", *(["-i"] if fix else ["--dry-run", "-Werror", "--ferror-limit=3"])]
+    prettier = [str(NPM_BIN / "prettier"), "--print-width=120", "--write" if fix else "--check"]
+    return {
+        "clang-format": command(clang_format, ending(names, ".h", ".cpp")),
+        "black": command(BLACK if fix else [*BLACK, "--check", "--diff"], ending(names, ".py")),
+        "prettier": command(prettier, ending(names, *SCRIPTS, ".css")),
+    }
+
+
+def linters(names: list[str], everything: list[str]) -> dict[str, Check]:
+    shell = [name for name in names if name in ("dev", ".ci/run") or name.endswith(".sh")]
+    typed = [name for name in ending(names, ".py") if not name.startswith("tests/")]
+    eslint = [str(NPM_BIN / "eslint"), "--max-warnings=0", "--config", str(HERE / "eslint.config.js")]
+    checks = {
+        "mypy": command(MYPY, typed),
+        "eslint": command(eslint, ending(names, *SCRIPTS)),
+        "flake8": command(FLAKE8, ending(names, ".py")),
+        "shellcheck": command(["shellcheck", "--external-sources"], shell),
+        "co_await": command(["bash"], [name for name in everything if name == "tools/dev/lint.sh"]),
+    }
+    for project in ending(names, "/tsconfig.json"):
+        if not project.startswith("tests/"):
+            checks[f"tsc {project}"] = command([str(NPM_BIN / "tsc"), "--noEmit", "--project"], [project])
+    return checks
+
+
+def stale_exemptions() -> str:
+    gone = sorted(name for name in exempt_files() if not os.path.exists(name))
+    return "".join(f"{EXEMPT}: {name} is gone. Remove its line, or change it if the file has moved.\n" for name in gone)
+
+
+def run(name: str, check: Check) -> bool:
+    began = time.monotonic()
+    found = check()
+    print(
+        f"{found}    {'FAILED' if found else 'ok':<6} {name} ({time.monotonic() - began:.1f} s)\n", end="", flush=True
+    )
+    return not found
+
+
+def options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="./dev lint", description=__doc__)
+    depth = parser.add_mutually_exclusive_group()
+    depth.add_argument("--quick", action="store_true", help="everything but clang-tidy")
+    depth.add_argument("--analyzer", action="store_true", help="only clang's static analyzer, which is slow")
+    parser.add_argument("--fix", action="store_true", help="let the formatters rewrite the files")
+    parser.add_argument("paths", nargs="*", type=pathlib.Path, help="only these files and folders")
+    return parser.parse_args()
+
+
+def main() -> int:
+    chosen = options()
+    for path in chosen.paths:
+        if not path.exists():
+            sys.exit(f"no such file or folder: {path}")
+    everything, exempt = all_files(), exempt_files()
+    paths = [os.path.relpath(path) for path in chosen.paths] or ["."]
+    everything = [name for name in everything if any(pathlib.Path(name).is_relative_to(path) for path in paths)]
+    names = [name for name in everything if name not in exempt]
+    passed: list[bool] = []
+    if not chosen.analyzer:
+        if ending(names, *SCRIPTS, ".css", "/tsconfig.json"):
+            npm_install(HERE)
+        for project in ending(names, "/tsconfig.json"):
+            if pathlib.Path(project).with_name("package-lock.json").exists():
+                npm_install(pathlib.Path(project).parent)
+        # Formatters first, for they may rewrite what the linters read.
+        for checks in formatters(names, chosen.fix), {**linters(names, everything), "exempt files": stale_exemptions}:
+            with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+                passed += pool.map(run, checks, checks.values())
+    if not chosen.quick:
+        tidy, sources = Tidy(pathlib.Path("build/files"), chosen.analyzer), ending(names, ".h", ".cpp")
+        passed.append(run("clang-tidy", lambda: "".join(tidy.run(sources))))
+    return 0 if all(passed) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

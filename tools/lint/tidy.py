@@ -1,0 +1,110 @@
+"""clang-tidy, made cheap.
+
+Nearly all of its time goes into the headers of libraries, so the files of a folder are checked as one translation unit.
+A clean result is remembered in the user's cache with the hash of every file that was read, and holds in any clone.
+"""
+
+import concurrent.futures
+import functools
+import hashlib
+import json
+import os
+import pathlib
+import re
+import subprocess
+import tempfile
+
+from harness.peers import cache_folder
+
+from .compiling import flags_by_file, relative
+
+# Debian's default, version 14, cannot parse the ranges of its own C++ library.
+CLANG_TIDY = "clang-tidy-19"
+DIAGNOSTIC = re.compile(r"^(?=\S+:\d+:\d+: (?:warning|error): |error: )", re.M)
+COMPILER_ERROR = "[clang-diagnostic-error]"
+# Tables of keys open the namespace config, which other files must not see.
+KEY_TABLE = re.compile(r"/(keys|check)(_[a-z_]+)?\.cpp$")
+# Each of these defines main() or a fuzz target.
+PROGRAM = re.compile(r"^(fuzz|bench|examples)/.*\.cpp$|/main\.cpp$")
+
+
+def digest(value: object) -> str:
+    return hashlib.sha256(json.dumps(value).encode()).hexdigest()
+
+
+@functools.cache
+def file_hash(path: str) -> str:
+    return hashlib.sha256(pathlib.Path(path).read_bytes()).hexdigest() if os.path.isfile(path) else ""
+
+
+def batches(names: list[str]) -> list[list[str]]:
+    groups: dict[str, list[str]] = {}
+    for name in sorted(names, key=lambda name: (name.endswith(".cpp"), bool(KEY_TABLE.search(name)), name)):
+        groups.setdefault(name if PROGRAM.search(name) else os.path.dirname(name), []).append(name)
+    return sorted(groups.values(), key=len, reverse=True)
+
+
+class Tidy:
+    def __init__(self, build: pathlib.Path, analyzer: bool) -> None:
+        self._flags = flags_by_file(build)
+        self._options = ["--quiet", "--config-file=.clang-tidy", "--header-filter=.*"]
+        self._options += ["--checks=-*,clang-analyzer-*"] if analyzer else []
+        program = os.path.realpath(f"/usr/bin/{CLANG_TIDY}")
+        self._setup = [self._options, [file_hash(path) for path in (program, ".clang-tidy", __file__)]]
+
+    def run(self, names: list[str]) -> list[str]:
+        """The findings in these files, each with its notes."""
+        with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+            return [finding for findings in pool.map(self._check, batches(names)) for finding in findings]
+
+    def _flags_of(self, batch: list[str]) -> list[str]:
+        """A header, or a file that this build leaves out, takes the flags of the nearest file that it has."""
+        known = [name for name in batch if name in self._flags]
+        known = known or [max(self._flags, key=lambda name: len(os.path.commonpath([name, batch[0]])))]
+        flags = self._flags[known[0]][1:] + [flag for name in known for flag in self._flags[name] if flag[:2] == "-D"]
+        return [flag for flag in flags if not flag.startswith("-W")]
+
+    def _check(self, batch: list[str]) -> list[str]:
+        flags = self._flags_of(batch)
+        key = digest([self._setup, batch, [flag.replace(os.getcwd(), "") for flag in flags]])
+        memory = cache_folder("clang-tidy") / key
+        for path in memory.glob("*.json"):
+            hashes = json.loads(path.read_text())
+            if all(file_hash(name) == hashes[name] for name in hashes):
+                return []
+        for name in batch:
+            file_hash(name)  # now, so that what is edited during the check does not count as checked
+        findings, read = self._check_apart(batch, flags)
+        if not findings:
+            hashes = {name: file_hash(name) for name in sorted(read)}
+            memory.mkdir(exist_ok=True)
+            with tempfile.NamedTemporaryFile("w", dir=memory, delete=False) as file:
+                json.dump(hashes, file)
+            os.replace(file.name, memory / f"{digest(hashes)}.json")
+        return findings
+
+    def _check_apart(self, batch: list[str], flags: list[str]) -> tuple[list[str], set[str]]:
+        """Private names of two files may clash, so a batch that does not compile is checked in halves."""
+        findings, read = self._invoke(batch, flags)
+        sources = [name for name in batch if name.endswith(".cpp")]
+        if len(sources) < 2 or not any(COMPILER_ERROR in finding for finding in findings):
+            return findings, read
+        cut = batch.index(sources[len(sources) // 2])
+        first, second = self._check_apart(batch[:cut], flags), self._check_apart(batch[cut:], flags)
+        return first[0] + second[0], first[1] | second[1]
+
+    def _invoke(self, batch: list[str], flags: list[str]) -> tuple[list[str], set[str]]:
+        """(the findings in the batch's own files and any compiler errors, the files that were read)"""
+        with tempfile.TemporaryDirectory() as folder:
+            # The static analyzer looks into included sources only under this name.
+            unit, listing = pathlib.Path(folder, "UnifiedSource.cpp"), pathlib.Path(folder, "read.d")
+            unit.write_text("".join(f'#include "{os.path.abspath(name)}"\n' for name in batch))
+            command = [CLANG_TIDY, *self._options, str(unit), "--", *flags, "-w", f"-Wp,-MD,{listing}"]
+            done = subprocess.run(command, capture_output=True, text=True)
+            words = re.findall(r"(?:\\ |[^\s\\])+", listing.read_text()) if listing.exists() else []
+            read = {relative(word.replace("\\ ", " ")) for word in words[1:]} - {relative(str(unit))}
+        diagnostics = DIAGNOSTIC.split(done.stdout)[1:]
+        findings = [text for text in diagnostics if COMPILER_ERROR in text or relative(text.split(":")[0]) in batch]
+        if not findings and (done.returncode < 0 or (done.returncode and not diagnostics) or not read >= set(batch)):
+            findings = [f"{batch[0]}: {CLANG_TIDY} ended with {done.returncode}\n{done.stdout}{done.stderr}"]
+        return findings, read
