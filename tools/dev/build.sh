@@ -42,3 +42,16 @@ condense() {
        }
        { print; fflush() }'
 }
+
+# build_released COMMIT: the program of that commit, as build/released/COMMIT/build/release/kith.
+build_released() {
+  local commit="$1" folder="$root/build/released/$1"
+  [[ -x "$folder/build/release/kith" ]] && return
+  git cat-file -e "$commit^{commit}" 2>/dev/null ||
+    die "this clone lacks the commit $commit: run git fetch --unshallow, or name a program of it in KITH_OLD_BIN"
+  rm -rf "$folder"
+  mkdir -p "$folder"
+  git archive "$commit" | tar -x -C "$folder" --exclude=fuzz/corpus || return
+  say "the release at $commit"
+  (cd "$folder" && CCACHE_BASEDIR="$folder" build_preset release kith)
+}

@@ -1,47 +1,56 @@
-"""Adds up the cases of a ctest run: count_gtest.py CTEST_JUNIT GTEST_XML_DIR COUNT_FILE.
+"""Lists the cases of a ctest run for summary.py: count_gtest.py CTEST_JUNIT GTEST_XML_DIR RESULTS_JSON.
 
 ctest sees programs, GoogleTest sees cases. A program that wrote no report (it crashed, or it is no
 GoogleTest program) counts as one case, by ctest's verdict. Exit status 1 when anything failed.
 """
+
+import json
 import pathlib
 import sys
 import xml.etree.ElementTree as xml
 
-
-def cases(report):
-    root = xml.parse(report).getroot()
-    total = int(root.get("tests", 0)) - int(root.get("disabled", 0))
-    return total, int(root.get("failures", 0)) + int(root.get("errors", 0))
+from summary import Result
 
 
-def main(junit, reports, out):
-    passed = failed = 0
-    reported = {}
-    for report in pathlib.Path(reports).glob("*.xml"):
-        try:
-            reported[report.stem] = cases(report)
-        except xml.ParseError:
-            pass  # cut short by a crash
+def elements(report: pathlib.Path) -> list[xml.Element]:
     try:
-        programs = xml.parse(junit).getroot().findall("testcase")
+        return list(xml.parse(report).iter("testcase"))
     except (OSError, xml.ParseError):
-        programs = []
-    for program in programs:
-        ok = program.get("status") == "run"
-        total, bad = reported.get(program.get("name").split(".")[-1], (1, 0 if ok else 1))
-        if not ok and bad == 0:
-            bad = 1  # it failed outside of its cases: a sanitizer, a leak, a time limit
-            total = max(total, 1)
-        passed += total - bad
-        failed += bad
-        print(f"    {'ok    ' if ok else 'FAILED'} {program.get('name'):<34} {total:5d} cases "
-              f"{float(program.get('time', 0)):7.1f} s")
-    if not programs:
-        failed = 1
-        print("    no test program ran")
-    pathlib.Path(out).write_text(f"{passed} {failed}\n")
-    return 1 if failed else 0
+        return []  # cut short by a crash
+
+
+def verdict(case: xml.Element) -> str:
+    if case.find("failure") is not None or case.find("error") is not None:
+        return "FAILED"
+    return "skip" if case.get("result") == "skipped" else "ok"
+
+
+def cases_of(program: xml.Element, reports: pathlib.Path) -> list[Result]:
+    name, ok = program.get("name", ""), program.get("status") == "run"
+    cases: list[Result] = [
+        {
+            "name": f"{case.get('classname')}.{case.get('name')}",
+            "verdict": verdict(case),
+            "seconds": float(case.get("time", 0)),
+        }
+        for case in elements(reports / f"{name.split('.')[-1]}.xml")
+        if case.get("status") != "notrun"
+    ]
+    seconds = float(program.get("time", 0))
+    # It may also fail outside of its cases: a sanitizer, a leak, a time limit.
+    if not cases or (not ok and all(case["verdict"] != "FAILED" for case in cases)):
+        cases.append({"name": name, "verdict": "ok" if ok else "FAILED", "seconds": seconds})
+    print(f"    {'ok    ' if ok else 'FAILED'} {name:<34} {len(cases):5d} cases {seconds:7.1f} s")
+    return cases
+
+
+def main(junit: pathlib.Path, reports: pathlib.Path, out: pathlib.Path) -> int:
+    cases = [case for program in elements(junit) for case in cases_of(program, reports)]
+    if not cases:
+        cases.append({"name": "no test program ran", "verdict": "FAILED", "seconds": 0})
+    out.write_text(json.dumps(cases))
+    return 1 if any(case["verdict"] == "FAILED" for case in cases) else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
+    sys.exit(main(*map(pathlib.Path, sys.argv[1:4])))

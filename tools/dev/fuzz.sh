@@ -33,5 +33,5 @@ fuzz() {
   shift 2
   # With a large corpus, libFuzzer 14 spends up to three quarters of its time on the entropic schedule.
   "build/$preset/fuzz/fuzz_$target" -entropic=0 -timeout=10 -rss_limit_mb=2048 "$@" \
-    "build/fuzz/corpus/$target" "fuzz/corpus/$target"
+    "build/fuzz/corpus/$target" "build/fuzz/packed/$target" "fuzz/corpus/$target"
 }

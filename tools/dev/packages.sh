@@ -16,11 +16,12 @@
   netns_packages=(python3=python3 ip=iproute2 nft=nftables)
   e2e_packages=(python3=python3 haproxy=haproxy nginx=nginx-light caddy=caddy node=nodejs npm=npm chromium=chromium
     openssl=openssl curl=curl)
-  fuzz_packages=(clang++=clang libclang-rt-14-dev libjemalloc-dev node-llhttp)
+  fuzz_packages=(python3=python3 clang++=clang libclang-rt-14-dev libjemalloc-dev node-llhttp)
   bench_packages=(python3=python3 nginx=nginx-light haproxy=haproxy wrk=wrk ip=iproute2 go=golang-go
     golang-github-hashicorp-memberlist-dev redis-server=redis-server redis-benchmark=redis-tools openssl=openssl
     h2load=nghttp2-client apache2=apache2-bin libapache2-mod-auth-openidc node=nodejs npm=npm)
-  tidy_packages=(git=git clang-format=clang-format clang-tidy=clang-tidy shellcheck=shellcheck)
+  # By package: another version of a formatter formats otherwise.
+  lint_packages=(python3=python3 git=git clang-format clang-tidy-19 shellcheck black flake8 mypy node=nodejs npm=npm)
 }
 
 say() { printf '%s %s\n' "${say_prefix:-==>}" "$*"; }

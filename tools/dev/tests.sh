@@ -1,142 +1,179 @@
 # shellcheck shell=bash disable=SC2154
-# ./dev test: every part writes its counts to build/test/PART.count; the last line adds them up.
+# ./dev test: a tier is a row of parts. Each part leaves its tests' results in build/test, and summary.py adds them up.
 
-counts="$root/build/test"
-tsan_programs=(runtime_tests platform_tests http_tests cluster_tests gateway_tests)
+results="$root/build/test"
+default_parts=(build lint ctest processes)
+further_parts=(analyzer files sanitized tsan worlds integration netns e2e upgrade)
+tsan_programs=(runtime_tests platform_tests state_tests net_tests http_tests cluster_tests redis_tests gateway_tests
+  conformance_tests)
+process_folders=(tests/integration tests/e2e tests/upgrade)
+process_programs=(kith kith-demo-app kith-bench-state)
+# Kith 0.1.0: the oldest release that today's nodes have to form a cluster with.
+released_commit=4699c553
 
 cmd_test() {
-  local part="${1:-all}" started=$SECONDS
-  rm -rf "$counts"
-  mkdir -p "$counts"
+  local chosen="${1:-}" parts part room="" budget_minutes=0
+  (($# <= 1)) || die "./dev test takes one room or one part"
+  if [[ -z "$chosen" ]]; then
+    parts=("${default_parts[@]}") budget_minutes=20
+  elif [[ "$chosen" == all ]]; then
+    parts=("${default_parts[@]}" "${further_parts[@]}") budget_minutes=90
+  elif [[ "$chosen" == unit ]]; then
+    parts=(build lint ctest)
+  elif [[ "$chosen" == processes || " ${further_parts[*]} " == *" $chosen "* ]]; then
+    parts=("$chosen")
+  elif [[ -f "src/$chosen/CMakeLists.txt" || -f "src/modes/$chosen/CMakeLists.txt" || "$chosen" == sim ]]; then
+    room="$(basename "$chosen")" parts=(room) budget_minutes=2
+  else
+    die "$chosen is no room of src/ or src/modes/, and no part (all unit processes ${further_parts[*]})"
+  fi
+  rm -rf "$results"
+  mkdir -p "$results"
   need_packages "to build" "${build_packages[@]}"
   need_packages "to test" "${unit_packages[@]}"
-  case "$part" in
-    unit) part_unit ;;
-    worlds) part_worlds ;;
-    integration) part_release && part_integration ;;
-    netns) part_release && part_netns ;;
-    e2e) part_release && part_e2e ;;
-    all)
-      part_unit || true
-      part_tsan || true
-      part_worlds || true
-      part_release && { part_integration || true; part_netns || true; part_e2e || true; }
-      ;;
-    *) die "no such part: $part (unit, worlds, integration, netns, e2e)" ;;
-  esac || true
-  summary $((SECONDS - started))
+  for part in "${parts[@]}"; do
+    run_part "$part" || [[ "$part" != build ]] || break
+  done
+  python3 tools/dev/summary.py "$results" "$budget_minutes"
 }
 
-# A part that begins has failed until it has counted: whatever ends it early, the last line tells.
-begins() {
-  echo "0 1" >"$counts/$1.count"
+# In a shell of its own, so that neither its variables nor its exit reach the next part. `set -e` does not hold there.
+run_part() {
+  local part="$1" started=$SECONDS status=0
+  ("part_$part") || status=$?
+  echo "$part $((SECONDS - started)) $status" >>"$results/parts.txt"
+  say "$part took $((SECONDS - started)) s"
+  return "$status"
 }
 
-# GoogleTest programs of a preset through ctest; each case is counted.
+# run_ctest NAME PRESET [OPTION of ctest]...: each case of GoogleTest is counted. NAME tells a part's runs apart.
 run_ctest() {
-  local name="$1" preset="$2" results="$counts/$1.gtest"
+  local out="$results/$part.$1" preset="$2"
   shift 2
-  mkdir -p "$results"
-  begins "$name"
+  mkdir -p "$out.gtest"
   say "running the tests of build/$preset"
-  GTEST_OUTPUT="xml:$results/" ctest --test-dir "build/$preset" --output-on-failure --output-junit "$counts/$name.xml" \
-    --parallel "$(nproc)" "$@" >"$counts/$name.txt" 2>&1 || true
-  python3 tools/dev/count_gtest.py "$counts/$name.xml" "$results" "$counts/$name.count" || {
-    cat "$counts/$name.txt"
+  export UBSAN_OPTIONS=print_stacktrace=1 ASAN_OPTIONS=detect_stack_use_after_return=1 TSAN_OPTIONS=halt_on_error=1
+  export KITH_SIM_SEEDS="${KITH_SIM_SEEDS:-10}" # sanitizers make them slow: part_worlds runs more
+  GTEST_OUTPUT="xml:$out.gtest/" ctest --test-dir "build/$preset" --output-on-failure --output-junit "$out.xml" \
+    --parallel "$(nproc)" "$@" >"$out.txt" 2>&1 || true
+  unset UBSAN_OPTIONS ASAN_OPTIONS TSAN_OPTIONS
+  python3 tools/dev/count_gtest.py "$out.xml" "$out.gtest" "$out.json" || {
+    cat "$out.txt"
     return 1
   }
 }
 
-failed_to_build() {
-  begins "$1"
-  say "part $1: the build failed"
-  return 1
+# run_processes PRESET [ARGUMENT of tests/run.py]...: they wait for most of their time, so three run on each core.
+run_processes() {
+  local preset="$1" jobs=$((3 * $(nproc)))
+  shift
+  say "real processes and real sockets, with build/$preset/kith"
+  python3 tests/run.py --bin "build/$preset" --jobs "${KITH_JOBS:-$((jobs < 12 ? jobs : 12))}" \
+    --results "$results/$part.processes.json" "$@"
 }
 
-part_unit() {
-  export UBSAN_OPTIONS=print_stacktrace=1 ASAN_OPTIONS=detect_stack_use_after_return=1
-  export KITH_SIM_SEEDS="${KITH_SIM_SEEDS:-10}" # sanitizers make them slow: part_worlds runs more
-  if bash tools/dev/lint.sh; then echo "1 0"; else echo "0 1"; fi >"$counts/lint.count"
-  build_preset debug all || failed_to_build unit || return 1
-  run_ctest unit debug
+need_peers() {
+  need_packages "for the integration tests" "${integration_packages[@]}" "${lint_packages[@]}"
+  need_packages "for the end-to-end tests" "${e2e_packages[@]}"
+}
+
+# ---- One room
+
+part_room() {
+  local name="$room" targets=("${process_programs[@]}") status=0
+  [[ -d "src/modes/$room" ]] && name="mode_$room"
+  need_peers
+  configure_preset debug
+  ninja -C build/debug -t query "tests_of_$name" >/dev/null 2>&1 && targets+=("tests_of_$name")
+  build_preset debug "${targets[@]}" || return
+  if [[ "${targets[-1]}" == "tests_of_$name" ]]; then run_ctest unit debug -L "^room\\.$name\$" || status=1; fi
+  run_processes debug --tier default --room "$room" "${process_folders[@]}" || status=1
+  return "$status"
+}
+
+# ---- The default tier: one build, with the address and undefined-behaviour sanitizers
+
+part_build() { build_preset debug all "${process_programs[@]}"; }
+
+part_lint() { cmd_lint; }
+
+part_ctest() { run_ctest unit debug; }
+
+part_processes() {
+  need_peers
+  build_preset debug "${process_programs[@]}" || return
+  unset KITH_OLD_BIN
+  run_processes debug --tier default "${process_folders[@]}"
+}
+
+# ---- What ./dev test all adds
+
+part_analyzer() { cmd_lint --analyzer; }
+
+# In a batch a file also sees what its neighbours include.
+part_files() {
+  configure_preset files
+  say "the syntax of each file alone"
+  PYTHONPATH=tools python3 -m lint.syntax build/files
+}
+
+# Inline code of the rooms is compiled with the tests, and is checked only here. The rooms come from the compiler cache.
+part_sanitized() {
+  build_preset sanitized all || return
+  run_ctest unit sanitized
 }
 
 part_tsan() {
-  local filter
-  filter="$(IFS='|'; echo "${tsan_programs[*]}")"
-  configure_preset tsan
-  local targets=() target
-  for target in "${tsan_programs[@]}"; do
-    ninja -C build/tsan -t query "$target" >/dev/null 2>&1 && targets+=("$target")
-  done
-  build_preset tsan "${targets[@]}" || failed_to_build tsan || return 1
-  TSAN_OPTIONS=halt_on_error=1 run_ctest tsan tsan -R "$filter"
+  build_preset tsan "${tsan_programs[@]}" || return
+  run_ctest unit tsan -R "^unit\\.($(IFS='|' && echo "${tsan_programs[*]}"))\$"
 }
 
 # A thousand simulated clusters of each kind, at the speed of a release: members, stores, and whole sites in
 # each of the ten ways to fail.
 part_worlds() {
-  build_preset release membership_scenarios scenario_tests failure_scenarios || failed_to_build worlds || return 1
-  KITH_SIM_SEEDS=1000 run_ctest worlds-members release -R membership_scenarios || true
-  KITH_SIM_SEEDS=150 run_ctest worlds-stores release -R scenario_tests || true
-  KITH_SIM_SEEDS=100 run_ctest worlds-sites release -R failure_scenarios
-}
-
-part_release() {
-  build_preset release kith kith-demo-app kith-bench-state || failed_to_build release
+  local status=0
+  build_preset release membership_scenarios scenario_tests failure_scenarios || return
+  KITH_SIM_SEEDS=1000 run_ctest members release -R membership_scenarios || status=1
+  KITH_SIM_SEEDS=150 run_ctest stores release -R scenario_tests || status=1
+  KITH_SIM_SEEDS=100 run_ctest sites release -R failure_scenarios || status=1
+  return "$status"
 }
 
 part_integration() {
-  need_packages "for the integration tests" "${integration_packages[@]}"
-  begins integration
-  npm_ci tests/integration/redis_clients || true # the tests of these clients fail then, and only they
-  npm_ci tests/integration/grpc || true
-  say "integration: real processes, real sockets"
-  python3 tests/run.py --bin build/release --jobs 2 --counts "$counts/integration.count" tests/integration
+  need_packages "for the integration tests" "${integration_packages[@]}" "${lint_packages[@]}"
+  build_preset release "${process_programs[@]}" || return
+  run_processes release tests/integration
 }
 
-# Root's alone: each node gets a network of its own. Elsewhere it is left out, and says so.
+# Root's alone: each node gets a network of its own. Elsewhere it is skipped, and says so.
 part_netns() {
   local why
   if ((EUID == 0)); then need_packages "for the network tests" "${netns_packages[@]}"; fi
-  why="$(PYTHONPATH=tools python3 -c 'from harness import netns; netns.sweep(); print(netns.why_not())')"
+  why="$(PYTHONPATH=tools python3 -c 'from harness import netns; netns.sweep(); print(netns.why_not())')" || return
   if [[ -n "$why" ]]; then
-    say "netns: left out: $why"
+    say "netns is skipped: $why"
+    echo '[{"name": "netns", "verdict": "skip", "seconds": 0}]' >"$results/$part.processes.json"
     return
   fi
-  begins netns
-  say "netns: nodes in network namespaces, faults by nftables"
-  python3 tests/run.py --bin build/release --counts "$counts/netns.count" tests/netns
+  build_preset release "${process_programs[@]}" || return
+  KITH_JOBS=1 run_processes release tests/netns
 }
 
 part_e2e() {
   need_packages "for the end-to-end tests" "${e2e_packages[@]}"
-  begins e2e
-  say "end to end: load balancers, an identity provider, many users, a browser"
-  npm_ci tests/e2e || return 1
-  python3 tests/run.py --bin build/release --counts "$counts/e2e.count" tests/e2e
+  build_preset release "${process_programs[@]}" || return
+  run_processes release tests/e2e
 }
 
-# What a folder's package-lock.json names, into its node_modules.
-npm_ci() {
-  npm ci --prefix "$1" --no-audit --no-fund --loglevel=error </dev/null >"$counts/npm.txt" 2>&1 || {
-    cat "$counts/npm.txt"
-    return 1
-  }
-}
-
-summary() {
-  local file passed failed all_passed=0 all_failed=0
-  echo
-  for file in "$counts"/*.count; do
-    [[ -e "$file" ]] || continue
-    read -r passed failed <"$file"
-    printf '    %-12s %6d passed %6d failed\n' "$(basename "$file" .count)" "$passed" "$failed"
-    all_passed=$((all_passed + passed))
-    all_failed=$((all_failed + failed))
-  done
-  printf '    %d min %d s\n\n' $(($1 / 60)) $(($1 % 60))
-  ((all_passed + all_failed == 0)) && all_failed=1 # nothing ran: that is no success
-  echo "$all_passed passed, $all_failed failed"
-  ((all_failed == 0))
+part_upgrade() {
+  need_packages "for the integration tests" "${integration_packages[@]}"
+  if [[ -z "${KITH_OLD_BIN:-}" ]]; then
+    build_released "$released_commit" || return
+    KITH_OLD_BIN="build/released/$released_commit/build/release/kith"
+  fi
+  [[ -f "$KITH_OLD_BIN" && -x "$KITH_OLD_BIN" ]] || die "KITH_OLD_BIN is not a program: $KITH_OLD_BIN"
+  KITH_OLD_BIN="$(realpath "$KITH_OLD_BIN")"
+  export KITH_OLD_BIN
+  build_preset release "${process_programs[@]}" || return
+  run_processes release tests/upgrade
 }

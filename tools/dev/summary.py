@@ -1,0 +1,64 @@
+"""The end of ./dev test: summary.py FOLDER BUDGET_MINUTES.
+
+FOLDER/parts.txt has a line "PART SECONDS EXIT_STATUS" for each part, and FOLDER/PART.*.json the results of its tests.
+"""
+
+import collections
+import json
+import pathlib
+import sys
+from typing import TypedDict
+
+SLOWEST = 20
+
+
+class Result(TypedDict):
+    name: str
+    verdict: str  # "ok", "FAILED" or "skip"
+    seconds: float
+
+
+def results_of(folder: pathlib.Path, part: str, status: int) -> list[Result]:
+    results: list[Result] = []
+    for path in sorted(folder.glob(f"{part}.*.json")):
+        results += json.loads(path.read_text())
+    # A part without tests is one check. One that ended early has failed, whatever its tests said until then.
+    if not results or (status and all(result["verdict"] != "FAILED" for result in results)):
+        results.append({"name": "the part as a whole", "verdict": "FAILED" if status else "ok", "seconds": 0})
+    return [{"name": f"{part}: {one['name']}", "verdict": one["verdict"], "seconds": one["seconds"]} for one in results]
+
+
+def counts(results: list[Result]) -> str:
+    count = collections.Counter(result["verdict"] for result in results)
+    return f"{count['ok']} passed, {count['FAILED']} failed, {count['skip']} skipped"
+
+
+def minutes(seconds: int) -> str:
+    return f"{seconds // 60:3d} min {seconds % 60:2d} s"
+
+
+def main(folder: pathlib.Path, budget_minutes: int) -> int:
+    everything: list[Result] = []
+    lines, total = [], 0
+    for row in (folder / "parts.txt").read_text().splitlines():
+        part, seconds, status = row.split()
+        results = results_of(folder, part, int(status))
+        everything += results
+        total += int(seconds)
+        lines.append(f"    {part:<12} {minutes(int(seconds))}   {counts(results)}")
+    print("\nThe slowest tests:")
+    for result in sorted(everything, key=lambda result: -result["seconds"])[:SLOWEST]:
+        if result["seconds"]:
+            print(f"    {result['seconds']:6.1f} s  {result['name']}")
+    print("\nThe parts:", *lines, f"    {'together':<12} {minutes(total)}", sep="\n")
+    if budget_minutes and total > 60 * budget_minutes:
+        print(f"    warning: this tier's budget is {budget_minutes} min")
+    failed = [result["name"] for result in everything if result["verdict"] == "FAILED"]
+    if failed:
+        print("\nFailed:", *failed, sep="\n    ")
+    print(f"\n{counts(everything)}")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(pathlib.Path(sys.argv[1]), int(sys.argv[2])))
