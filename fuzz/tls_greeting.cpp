@@ -4,7 +4,6 @@
 #include "base/check.h"
 
 using namespace kith;
-using namespace kith::net;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const net::Greeting early = net::scan_greeting({data, size / 2}), late = net::scan_greeting({data, size});
