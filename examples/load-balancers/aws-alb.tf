@@ -21,7 +21,7 @@ resource "aws_lb_target_group" "kith" {
   health_check {
     path                = "/status"
     matcher             = "200"
-    interval            = 5 # the least there is: http.drain.delay has to be above 5 s times 2
+    interval            = 5 # the minimum; http.drain.delay must be above 5 s times 2
     timeout             = 2
     healthy_threshold   = 2
     unhealthy_threshold = 2

@@ -3,8 +3,8 @@ variable "resource_group" { type = string }
 variable "location" { type = string }
 variable "subnet" { type = string }
 variable "public_ip" { type = string }
-variable "certificate_secret" { type = string } # a secret of Key Vault
-variable "identity" { type = string }           # that may read it
+variable "certificate_secret" { type = string } # a Key Vault secret
+variable "identity" { type = string }           # an identity that may read it
 variable "nodes" { type = list(string) }        # IP addresses
 
 resource "azurerm_application_gateway" "front" {

@@ -31,10 +31,10 @@ static_resources:
                         - match: { prefix: / }
                           route:
                             cluster: kith
-                            timeout: 0s # large and endless answers; silence is limited below
+                            timeout: 0s # allows long and streaming responses; idle_timeout still applies
                             idle_timeout: 60s
                             #affinity hash_policy: [{ cookie: { name: kith_node, ttl: 0s, path: / } }]
-                            retry_policy: # of requests that nobody has seen
+                            retry_policy: # only for requests that no node has received
                               retry_on: connect-failure,refused-stream
                               num_retries: 3
                               retry_host_predicate:

@@ -1,6 +1,6 @@
-# Google Cloud external Application Load Balancer, for Terraform: the part that is about the nodes. The URL map, proxy and
-# forwarding rule before it are as for any other backend service. That rule's own address stands last in X-Forwarded-For, so
-# it belongs into http.trustedProxies, beside 130.211.0.0/22 and 35.191.0.0/16.
+# Google Cloud external Application Load Balancer, for Terraform: the backend service only. The URL map, proxy and
+# forwarding rule before it are as for any other backend service. The rule's address comes last in X-Forwarded-For, so
+# add it to http.trustedProxies, along with 130.211.0.0/22 and 35.191.0.0/16.
 variable "instance_group" { type = string } # of the nodes, with a named port "kith" = 9080
 
 resource "google_compute_health_check" "status" {
@@ -20,7 +20,7 @@ resource "google_compute_backend_service" "kith" {
   load_balancing_scheme           = "EXTERNAL_MANAGED"
   protocol                        = "HTTP"
   port_name                       = "kith"
-  timeout_sec                     = 3600 # also the longest life of a WebSocket
+  timeout_sec                     = 3600 # also the maximum lifetime of a WebSocket
   connection_draining_timeout_sec = 30
   health_checks                   = [google_compute_health_check.status.id]
   locality_lb_policy              = "ROUND_ROBIN"

@@ -9,7 +9,7 @@ http:
       tls: {}
   middlewares:
     elsewhere:
-      retry: # when nobody takes the connection; an answer is an answer
+      retry: # only when the connection fails, never after a response
         attempts: 3
         initialInterval: 50ms
   services:
