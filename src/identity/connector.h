@@ -71,6 +71,15 @@ struct Page {
 
 using LoginResult = std::variant<Identity, Page>;
 
+// Checks a name and a password without a browser, as the password grant needs it.
+class PasswordVerifier {
+ public:
+  virtual ~PasswordVerifier() = default;
+  // Failures: unauthenticated (wrong), limit (too many attempts), unavailable.
+  virtual runtime::Task<Result<Identity>> verify_password(std::string username, crypto::Secret password,
+                                                          IpAddress client) = 0;
+};
+
 class BearerVerifier;  // tokens.h
 class Refresher;
 
@@ -101,6 +110,7 @@ class Connector {
                                                                 std::string origin) = 0;
 
   // Parts of the connector that not every one has; null without.
+  virtual PasswordVerifier* password_verifier() { return nullptr; }
   virtual Refresher* refresher() { return nullptr; }
   virtual BearerVerifier* bearer_verifier() { return nullptr; }
 };

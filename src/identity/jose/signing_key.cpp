@@ -134,7 +134,65 @@ Bytes signature_of(EVP_PKEY* key, Algorithm algorithm, ByteView input) {
   return curve != nullptr ? concatenate_ecdsa(signature, curve->field_bytes) : signature;
 }
 
+Bignum new_bignum() {
+  Bignum number(BN_secure_new());
+  KITH_CHECK(number);
+  BN_set_flags(number.get(), BN_FLG_CONSTTIME);
+  return number;
+}
+
+// FIPS 186-5 appendix A.1.3, with HKDF in the place of the random bit generator. Which candidate is the first
+// prime does not depend on how OpenSSL tests it, so every version finds the same one.
+Bignum derive_prime(const crypto::Secret& seed, std::string_view name, BN_CTX* scratch) {
+  constexpr int kBits = kMinSigningRsaBits / 2;
+  Bignum candidate = new_bignum();
+  for (uint64_t attempt = 0;; ++attempt) {
+    const crypto::Secret bytes =
+        crypto::hkdf(seed.reveal(), as_bytes(name), std::to_string(attempt), kBits / 8);
+    KITH_CHECK(BN_bin2bn(bytes.reveal().data(), kBits / 8, candidate.get()) != nullptr);
+    for (int bit : {kBits - 1, kBits - 2, 0}) KITH_CHECK(BN_set_bit(candidate.get(), bit) == 1);
+    if (BN_mod_word(candidate.get(), RSA_F4) == 1) continue;  // the exponent must not divide p - 1
+    const int is_prime = BN_check_prime(candidate.get(), scratch, nullptr);
+    KITH_CHECK(is_prime >= 0);
+    if (is_prime == 1) return candidate;
+  }
+}
+
+EVP_PKEY* key_from(const char* type, OSSL_PARAM_BLD* builder) {
+  const crypto::Owned<OSSL_PARAM, OSSL_PARAM_free> parameters(OSSL_PARAM_BLD_to_param(builder));
+  const crypto::Owned<EVP_PKEY_CTX, EVP_PKEY_CTX_free> context(
+      EVP_PKEY_CTX_new_from_name(nullptr, type, nullptr));
+  EVP_PKEY* key = nullptr;
+  KITH_CHECK(parameters && context && EVP_PKEY_fromdata_init(context.get()) == 1);
+  KITH_CHECK(EVP_PKEY_fromdata(context.get(), &key, EVP_PKEY_KEYPAIR, parameters.get()) == 1);
+  return key;
+}
+
 }  // namespace
+
+Result<Key> public_key_from_pem(std::string_view pem) {
+  if (pem.size() > kMaxPemBytes) return unusable_key("the key is larger than 1 MiB");
+  if (pem.starts_with("\xEF\xBB\xBF")) pem.remove_prefix(3);
+  crypto::Owned<EVP_PKEY, EVP_PKEY_free> key(
+      PEM_read_bio_PUBKEY(crypto::memory_bio(pem).get(), nullptr, crypto::no_passphrase, nullptr));
+  if (!key) {
+    const crypto::Owned<X509, X509_free> certificate(
+        PEM_read_bio_X509(crypto::memory_bio(pem).get(), nullptr, crypto::no_passphrase, nullptr));
+    if (certificate) key.reset(X509_get_pubkey(certificate.get()));
+  }
+  ERR_clear_error();
+  if (!key)
+    return unusable_key("no PEM block PUBLIC KEY or CERTIFICATE, or one that has lost its line breaks");
+  return public_half(key.get());
+}
+
+json::object to_jwk(const Key& key) {
+  json::object jwk = required_members(key);
+  if (!key.kid.empty()) jwk["kid"] = key.kid;
+  jwk["use"] = "sig";
+  if (key.algorithm) jwk["alg"] = name_of(*key.algorithm);
+  return jwk;
+}
 
 std::string thumbprint(const Key& key) {
   return base64url(crypto::sha256(as_bytes(json::serialize(required_members(key)))));
@@ -201,13 +259,38 @@ SigningKey SigningKey::derive_es256(const crypto::Secret& secret, std::string_vi
   KITH_CHECK(OSSL_PARAM_BLD_push_BN(builder.get(), OSSL_PKEY_PARAM_PRIV_KEY, scalar.get()) == 1);
   KITH_CHECK(OSSL_PARAM_BLD_push_octet_string(builder.get(), OSSL_PKEY_PARAM_PUB_KEY, encoded.data(),
                                               encoded.size()) == 1);
-  const crypto::Owned<OSSL_PARAM, OSSL_PARAM_free> parameters(OSSL_PARAM_BLD_to_param(builder.get()));
-  const crypto::Owned<EVP_PKEY_CTX, EVP_PKEY_CTX_free> context(
-      EVP_PKEY_CTX_new_from_name(nullptr, "EC", nullptr));
-  EVP_PKEY* key = nullptr;
-  KITH_CHECK(parameters && context && EVP_PKEY_fromdata_init(context.get()) == 1);
-  KITH_CHECK(EVP_PKEY_fromdata(context.get(), &key, EVP_PKEY_KEYPAIR, parameters.get()) == 1);
-  return adopt(key).value();
+  return adopt(key_from("EC", builder.get())).value();
+}
+
+SigningKey SigningKey::derive_rsa(const crypto::Secret& secret, std::string_view purpose) {
+  const crypto::Secret seed = crypto::hkdf(secret.reveal(), as_bytes("kith rsa key"), purpose, 32);
+  const crypto::Owned<BN_CTX, BN_CTX_free> owned_scratch(BN_CTX_secure_new());
+  BN_CTX* scratch = owned_scratch.get();
+  KITH_CHECK(scratch != nullptr);
+  const Bignum p = derive_prime(seed, "p", scratch), q = derive_prime(seed, "q", scratch);
+  const Bignum n = new_bignum(), e = new_bignum(), d = new_bignum(), dp = new_bignum(), dq = new_bignum();
+  const Bignum p1 = new_bignum(), q1 = new_bignum(), product = new_bignum(), gcd = new_bignum();
+  const Bignum lcm = new_bignum(), q_inverse = new_bignum();
+  KITH_CHECK(BN_set_word(e.get(), RSA_F4) == 1 && BN_mul(n.get(), p.get(), q.get(), scratch) == 1);
+  KITH_CHECK(BN_sub(p1.get(), p.get(), BN_value_one()) == 1 &&
+             BN_sub(q1.get(), q.get(), BN_value_one()) == 1);
+  KITH_CHECK(BN_mul(product.get(), p1.get(), q1.get(), scratch) == 1 &&
+             BN_gcd(gcd.get(), p1.get(), q1.get(), scratch) == 1);
+  KITH_CHECK(BN_div(lcm.get(), nullptr, product.get(), gcd.get(), scratch) == 1);
+  KITH_CHECK(BN_mod_inverse(d.get(), e.get(), lcm.get(), scratch) != nullptr);
+  KITH_CHECK(BN_nnmod(dp.get(), d.get(), p1.get(), scratch) == 1 &&
+             BN_nnmod(dq.get(), d.get(), q1.get(), scratch) == 1);
+  KITH_CHECK(BN_mod_inverse(q_inverse.get(), q.get(), p.get(), scratch) != nullptr);
+
+  const crypto::Owned<OSSL_PARAM_BLD, OSSL_PARAM_BLD_free> builder(OSSL_PARAM_BLD_new());
+  const std::pair<const char*, const BIGNUM*> numbers[] = {
+      {OSSL_PKEY_PARAM_RSA_N, n.get()},          {OSSL_PKEY_PARAM_RSA_E, e.get()},
+      {OSSL_PKEY_PARAM_RSA_D, d.get()},          {OSSL_PKEY_PARAM_RSA_FACTOR1, p.get()},
+      {OSSL_PKEY_PARAM_RSA_FACTOR2, q.get()},    {OSSL_PKEY_PARAM_RSA_EXPONENT1, dp.get()},
+      {OSSL_PKEY_PARAM_RSA_EXPONENT2, dq.get()}, {OSSL_PKEY_PARAM_RSA_COEFFICIENT1, q_inverse.get()}};
+  for (const auto& [name, number] : numbers)
+    KITH_CHECK(builder && OSSL_PARAM_BLD_push_BN(builder.get(), name, number) == 1);
+  return adopt(key_from("RSA", builder.get())).value();
 }
 
 crypto::Secret SigningKey::to_pem() const {
@@ -224,12 +307,7 @@ Algorithm SigningKey::default_algorithm() const {
   return type() == KeyType::rsa ? Algorithm::rs256 : Algorithm::eddsa;
 }
 
-json::object SigningKey::public_jwk() const {
-  json::object jwk = required_members(*public_key_);
-  jwk["kid"] = kid();
-  jwk["use"] = "sig";
-  return jwk;
-}
+json::object SigningKey::public_jwk() const { return to_jwk(*public_key_); }
 
 std::string SigningKey::sign_jwt(Algorithm algorithm, const json::object& claims,
                                  std::string_view typ) const {

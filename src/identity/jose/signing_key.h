@@ -19,6 +19,12 @@ namespace kith::identity::jose {
 // The SHA-256 thumbprint of a public key (RFC 7638), base64url.
 std::string thumbprint(const Key& key);
 
+// A public key or a certificate in PEM form, of a type that SigningKey takes, without `kid`. Fails as
+// from_pem.
+Result<Key> public_key_from_pem(std::string_view pem);
+// With `use`, with `kid` if it has one, and with `alg` if it is for one algorithm.
+json::object to_jwk(const Key& key);
+
 class SigningKey {
  public:
   // PKCS #8, PKCS #1 or SEC 1, not encrypted: RSA of 2048 to 8192 bits, P-256, P-384, P-521 or Ed25519. Other
@@ -29,6 +35,8 @@ class SigningKey {
   // A P-256 key that is a function of the secret and the purpose, so that nodes which share the secret sign
   // alike.
   static SigningKey derive_es256(const crypto::Secret& secret, std::string_view purpose);
+  // Likewise of 2048 bits, for RS256 or PS256. It takes up to a second: run it in the pool.
+  static SigningKey derive_rsa(const crypto::Secret& secret, std::string_view purpose);
 
   crypto::Secret to_pem() const;  // PKCS #8
 

@@ -34,6 +34,13 @@ TEST(SigningKeys, AreDerivedFromTheSecretAndThePurposeAlone) {
   EXPECT_NE(key.kid(), SigningKey::derive_es256(crypto::Secret("another"), "assertion").kid());
 }
 
+TEST(SigningKeys, OfRsaAreDerivedAlikeByEveryVersion) {
+  const SigningKey key = SigningKey::derive_rsa(crypto::Secret("a secret that every node has"), "tokens");
+  EXPECT_EQ(key.kid(), "7O81n8_WkgKKIJGMSDE26Ghksd90-KxFLpMFmjBn60c");
+  EXPECT_EQ(key.public_key().n.size(), 256u);
+  EXPECT_TRUE(verifies(key.sign_jwt(Algorithm::ps256, {{"a", 1}}), key));
+}
+
 TEST(SigningKeys, HaveTheThumbprintOfRfc8037) {
   Key key;
   key.type = KeyType::ed25519;

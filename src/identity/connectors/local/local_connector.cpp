@@ -77,6 +77,18 @@ runtime::Task<Result<LoginResult>> LocalConnector::finish_login(Callback callbac
                                     callback.client);
 }
 
+runtime::Task<Result<Identity>> LocalConnector::verify_password(std::string username, crypto::Secret password,
+                                                                IpAddress client) {
+  std::string no_state;
+  KITH_CO_TRY(LoginResult result,
+              co_await check_password(std::move(no_state), std::move(username), std::move(password), client));
+  if (auto* identity = std::get_if<Identity>(&result)) co_return std::move(*identity);
+  const int status = std::get<Page>(result).status;
+  if (status == 429) co_return Error(Code::limit, "too many attempts", Side::client);
+  if (status == 503) co_return Error(Code::unavailable, "too many passwords are being checked");
+  co_return Error(Code::unauthenticated, "wrong username or password", Side::client);
+}
+
 runtime::Task<Result<LoginResult>> LocalConnector::check_password(std::string state, std::string username,
                                                                   crypto::Secret password, IpAddress client) {
   static constexpr char kWrong[] = "Wrong username or password.";

@@ -18,7 +18,7 @@ inline constexpr size_t kMaxPasswordBytes = 1024;
 
 Result<void> check(const LocalConnectorConfig& config);
 
-class LocalConnector final : public Connector {
+class LocalConnector final : public Connector, public PasswordVerifier {
  public:
   // config has passed check(). Ports and attempts outlive the connector.
   LocalConnector(LocalConnectorConfig config, runtime::Ports& ports, AttemptLimiter& attempts, Log log);
@@ -30,6 +30,9 @@ class LocalConnector final : public Connector {
   runtime::Task<Result<LoginResult>> finish_login(Callback callback, Private remembered) override;
   runtime::Task<std::optional<Navigation>> start_logout(const Identity& identity, std::string state,
                                                         std::string origin) override;
+  PasswordVerifier* password_verifier() override { return this; }
+  runtime::Task<Result<Identity>> verify_password(std::string username, crypto::Secret password,
+                                                  IpAddress client) override;
 
  private:
   runtime::Task<Result<LoginResult>> check_password(std::string state, std::string username,
