@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "admin/grant_control.h"
 #include "base/text.h"
 #include "gateway/session/session_body.h"
 #include "gateway/session/session_reference.h"
@@ -164,6 +165,7 @@ class Sessions {
     };
     auto visited = co_await control_.store.visit(control_.loop, visit);
     if (!visited) co_return control_failure(503, visited.error().message());
+    if (!filter.user.empty()) co_await add_token_holders(filter, people);
     const std::vector<std::string> known = control_.connectors();
     const bool is_known = std::find(known.begin(), known.end(), filter.connector) != known.end();
     if (!filter.connector.empty() && !is_known && live == 0)
@@ -176,6 +178,18 @@ class Sessions {
   }
 
  private:
+  // Refresh tokens outlive sessions, so their grants may be all that still knows a user by this name. A store
+  // that fails here fails the marks as well.
+  runtime::Task<void> add_token_holders(const Filter& filter, People& people) {
+    const std::shared_ptr<gateway::TokenIssuer> issuer = control_.store.issuer();
+    if (!issuer) co_return;
+    const gateway::TokenIssuer::GrantVisitor add = [&](const gateway::GrantSummary& grant) {
+      if ((filter.connector.empty() || grant.connector == filter.connector) && is_of_user(grant, filter.user))
+        people[{grant.connector, grant.user}];
+    };
+    (void)co_await issuer->visit_grants(control_.loop, add);
+  }
+
   runtime::Task<ControlReply> mark(Filter filter, People people, uint64_t live, WallTime keep_until) {
     struct Scope {
       store::Key key;

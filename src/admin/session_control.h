@@ -9,14 +9,14 @@
 #include "admin/control_server.h"
 #include "base/log.h"
 #include "cluster/cluster.h"
-#include "state/session_store.h"
+#include "gateway/session/observed_sessions.h"
 
 namespace kith::admin {
 
 // All of it is used on the control loop and outlives the server.
 struct SessionControl {
   runtime::Loop& loop;
-  state::SessionStore& store;
+  gateway::ObservedSessions& store;
   cluster::Cluster* cluster;  // whose store it is; null: another's
   std::shared_ptr<const state::CookieKeys> cookie_keys;
   std::function<std::vector<std::string>()> connectors;  // as they are now

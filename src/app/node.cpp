@@ -9,6 +9,7 @@
 
 #include "admin/cache_control.h"
 #include "admin/event_control.h"
+#include "admin/grant_control.h"
 #include "admin/session_control.h"
 #include "app/changes.h"
 #include "app/heartbeat.h"
@@ -111,7 +112,8 @@ class Node final : public gateway::HealthSource {
   cluster::Cluster* find_cluster(const std::string& name);
   Result<std::shared_ptr<const state::CookieKeys>> build_sessions();
   gateway::Place place() const { return {config_.node.region, config_.node.zone}; }
-  state::SessionStore& sessions() {
+  gateway::ObservedSessions& sessions() { return *observed_sessions_; }
+  state::SessionStore& session_store() {
     if (session_cluster_ != nullptr) return session_cluster_->sessions();
     return redis_.sessions ? *redis_.sessions : *local_sessions_;
   }
@@ -155,6 +157,7 @@ class Node final : public gateway::HealthSource {
   identity::AttemptLimiter attempts_{counters_};
   std::shared_ptr<const state::CookieKeys> cookie_keys_;
   std::shared_ptr<const state::Stores> stores_;
+  std::unique_ptr<gateway::ObservedSessions> observed_sessions_;
   TlsProfiles tls_;
   std::vector<std::unique_ptr<redis::PubSub>> channels_;  // of each cluster
   std::vector<std::unique_ptr<redis::Endpoint>> endpoints_;
@@ -353,6 +356,7 @@ Result<void> Node::build() {
     log.warn("there are more clients and users than rate limits can count: new ones are not limited");
   });
   KITH_TRY(cookie_keys_, build_sessions());
+  observed_sessions_ = std::make_unique<gateway::ObservedSessions>(session_store());
   stores_ = build_stores(config_, clusters_, redis_, runtime_.control_ports().entropy);
   KITH_TRY_VOID(build_workers());
   KITH_TRY_VOID(build_admin());
@@ -371,6 +375,8 @@ Result<void> Node::build() {
                     .connectors = connectors,
                     .longest = std::chrono::duration_cast<std::chrono::milliseconds>(session.max_timeout),
                     .log = log_.named("sessions")});
+    admin::serve_grants(*control_,
+                        {runtime_.control(), sessions(), session_cluster_, log_.named("sessions")});
     std::vector<admin::CacheControl::Entry> caches;
     for (const redis::CacheConfig& entry : config_.caches) {
       const bool has_sessions = redis_.sessions && entry.name == session.redis_cache;
@@ -394,6 +400,7 @@ Result<void> Node::build() {
 
 Result<void> Node::build_workers() {
   KITH_TRY(routes_, gateway::make_routes(config_.gateway, place(), nullptr, stores_));
+  sessions().observe(*routes_);
   const Serving serving{routes_, std::make_shared<const gateway::TlsContexts>(tls_.clients())};
   const auto setup =
       std::make_shared<const WorkerSetup>(WorkerSetup{.node_name = name_,
@@ -618,6 +625,7 @@ runtime::Task<Result<void>> Node::serve_anew(const Config& next) {
   for (size_t i = 0; i < workers_.size(); ++i)
     runtime_.worker(i).post([worker = workers_[i].get()] { worker->take_prepared(); });
   routes_ = std::move(routes);
+  sessions().observe(*routes_);
   // After that on each loop: who hears that the configuration is taken over finds it everywhere.
   for (size_t i = 0; i < workers_.size(); ++i) {
     auto renew = [worker = workers_[i].get(), serving] { return worker->renew_checks(serving); };

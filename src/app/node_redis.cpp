@@ -21,6 +21,13 @@ Result<NodeRedis> build_redis(const Config& config, platform::Runtime& runtime,
     once.key_prefix = entry.redis_prefix + "-once:" + entry.name + ":";
     KITH_TRY(redis.values[entry.name],
              redis::make_redis_cas_store(loops, std::move(once), log.named("cache " + entry.name)));
+    redis::RedisConfig kept = server;
+    kept.session_prefix = entry.redis_prefix + "-record:" + entry.name;
+    NodeRedis::Records& records = redis.records[entry.name];
+    KITH_TRY(records.store,
+             redis::make_redis_records(loops, std::move(kept), log.named("cache " + entry.name)));
+    if (!server.encryption.disabled)
+      records.keys = std::make_shared<const state::CookieKeys>(redis::session_cookie_keys(server.encryption));
     if (!sessions_here || entry.name != session.redis_cache) continue;
     redis.cookie_keys = redis::session_cookie_keys(server.encryption);
     KITH_TRY(redis.sessions, redis::make_redis_sessions(loops, std::move(server), session.idle_timeout,

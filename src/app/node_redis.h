@@ -17,6 +17,11 @@ namespace kith::app {
 struct NodeRedis {
   std::map<std::string, std::unique_ptr<redis::RedisCache>> caches;  // by name; for all loops
   std::map<std::string, std::unique_ptr<state::CasStore>> values;    // of each: codes, ids and flights
+  struct Records {                                                   // as state::Store has them
+    std::unique_ptr<state::SessionStore> store;
+    std::shared_ptr<const state::CookieKeys> keys;
+  };
+  std::map<std::string, Records> records;          // of each
   std::unique_ptr<redis::RedisSessions> sessions;  // for all loops; null: they are elsewhere
   state::CookieKeys::List cookie_keys;             // that go with the sessions
 };

@@ -11,7 +11,11 @@ constexpr std::string_view kMainCacheSpace("\0main", 5);  // no cache that is co
 state::Store cluster_store(cluster::Cluster& cluster, std::string space, state::AckLevel ack,
                            state::Stores& owner) {
   return {owner.own(cluster::make_cluster_cache(cluster.cache(), std::move(space), ack)),
-          cluster.single_use(), cluster.seen_ids(), cluster.single_flight()};
+          cluster.single_use(),
+          cluster.seen_ids(),
+          cluster.single_flight(),
+          cluster.sessions(),
+          cluster.cookie_keys()};
 }
 
 }  // namespace
@@ -24,9 +28,10 @@ std::shared_ptr<const state::Stores> build_stores(const Config& config,
   auto stores = std::make_shared<state::Stores>();
   for (const auto& [name, cache] : redis.caches) {
     state::CasStore& values = *redis.values.at(name);
-    stores->add_over(name, *cache, values, entropy);
+    const NodeRedis::Records& records = redis.records.at(name);
+    stores->add_over(name, *cache, values, *records.store, records.keys, entropy);
     if (session.store == Sessions::redis && session.redis_cache == name)
-      stores->add_over("", *cache, values, entropy);
+      stores->add_over("", *cache, values, *records.store, records.keys, entropy);
   }
   for (const auto& cluster : clusters) {
     for (const redis::CacheConfig& entry : config.caches)

@@ -100,6 +100,7 @@ std::unique_ptr<gateway::HealthChecks> Worker::make_checks(const Serving& servin
 }
 
 void Worker::start() {
+  gateway_.start();
   scope_.spawn(server_->serve(std::move(listener_)));
   if (checks_) checks_->start();
 }

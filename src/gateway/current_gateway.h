@@ -14,12 +14,14 @@ namespace kith::gateway {
 class CurrentGateway final : public http::Handler {
  public:
   void begin(std::unique_ptr<Gateway> first) { gateway_ = std::move(first); }
+  void start() { gateway_->start(); }
 
   runtime::Task<void> handle(http::Exchange& exchange) override { return gateway_->handle(exchange); }
 
   // On the loop of both. Requests from now on are for the next one.
   void replace(std::unique_ptr<Gateway> next) {
     formers_.spawn(see_off(std::exchange(gateway_, std::move(next))));
+    gateway_->start();
   }
   // Completes when all gateways have ended, as Gateway::close() does. Once.
   runtime::Task<void> close() {

@@ -94,6 +94,10 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
 
 Gateway::~Gateway() = default;
 
+void Gateway::start() {
+  for (const auto& mode : modes_) mode->start();
+}
+
 // A request, from its first phase to its last byte.
 class Gateway::Visit {
  public:

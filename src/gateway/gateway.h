@@ -77,6 +77,8 @@ class Gateway final : public http::Handler {
   Gateway(Services services, std::shared_ptr<const Routes> routes);
   ~Gateway() override;
 
+  // On its loop, when it becomes the one that gets requests: the modes begin their work beside requests.
+  void start();
   runtime::Task<void> handle(http::Exchange& exchange) override;
 
   // Waits for the requests that are under way, however long they take, and for connector calls that outlived

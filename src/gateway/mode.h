@@ -31,6 +31,9 @@ struct ModeServices {
 class Mode {
  public:
   virtual ~Mode() = default;
+  // On the loop, once the gateway is the one that gets requests; maybe twice. Only then may the scope be
+  // used.
+  virtual void start() {}
   // As soon as the route is known. The request may still be forwarded to another node.
   virtual void routed(RequestContext& /*context*/) {}
   // After the route and the session are known, before policies and rate limits.

@@ -27,6 +27,13 @@ using SessionLookup = store::SessionView;
 using SessionListing = store::SessionTable::Listing;
 using store::EndReason;
 
+// Modes keep records of their own in the same tables (Store::records). The body of such a record begins with
+// a byte that no session's does, and no cookie leads to its key.
+inline constexpr uint8_t kFirstModeRecord = 0x80;
+inline bool is_mode_record(const SessionRecord& record) {
+  return !record.body.empty() && record.body.front() >= kFirstModeRecord;
+}
+
 // A write that was accepted. at_level is false when the acknowledgement level was not reached before
 // the deadline: the write stands and goes on spreading, but the caller should know.
 struct SessionWrite {
@@ -101,7 +108,7 @@ class SessionStore {
   virtual runtime::Task<Result<void>> visit(runtime::Loop& here, Seen seen);
 
   // Tells when a session is revoked, here or on another node. Not of expiry: the record says when.
-  SessionWatches& watches() { return watches_; }
+  virtual SessionWatches& watches() { return watches_; }
 
  private:
   SessionWatches watches_;

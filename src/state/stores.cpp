@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "state/cas_store.h"
 #include "state/local_cache.h"
+#include "state/local_records.h"
 
 namespace kith::state {
 namespace {
@@ -33,12 +34,14 @@ Result<const Store*> Stores::find(std::string_view name) const {
 void Stores::add_local(std::string name, runtime::Entropy& entropy) {
   const auto values = [this]() -> CasStore& { return own(make_local_cas_store(kLocalCasBytes)); };
   add(std::move(name), {own(make_local_cache(kLocalCacheBytes)), own(make_single_use(values(), entropy)),
-                        own(make_seen_ids(values(), entropy)), own(make_single_flight(values(), entropy))});
+                        own(make_seen_ids(values(), entropy)), own(make_single_flight(values(), entropy)),
+                        own(make_local_records({}))});
 }
 
-void Stores::add_over(std::string name, Cache& cache, CasStore& values, runtime::Entropy& entropy) {
+void Stores::add_over(std::string name, Cache& cache, CasStore& values, SessionStore& records,
+                      std::shared_ptr<const CookieKeys> keys, runtime::Entropy& entropy) {
   add(std::move(name), {cache, own(make_single_use(values, entropy)), own(make_seen_ids(values, entropy)),
-                        own(make_single_flight(values, entropy))});
+                        own(make_single_flight(values, entropy)), records, std::move(keys)});
 }
 
 std::shared_ptr<const Stores> make_local_stores(runtime::Entropy& entropy) {

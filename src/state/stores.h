@@ -15,6 +15,8 @@
 namespace kith::state {
 
 class CasStore;
+class CookieKeys;
+class SessionStore;
 class Rows;
 
 struct Store {
@@ -22,6 +24,11 @@ struct Store {
   SingleUse& single_use;
   SeenIds& seen_ids;
   SingleFlight& single_flight;
+  // Never evicted, and revocable as sessions are: see is_mode_record(). A cluster's are in its session table,
+  // whose idle timeout spares a record whose last_seen is its expiry.
+  SessionStore& records;
+  // Secrets that all nodes with this store have. Null: there are none (this node alone, Redis unencrypted).
+  std::shared_ptr<const CookieKeys> keys{};
 };
 
 // Filled when the node starts. After that it does not change, also not by a reload, and any thread reads it.
@@ -39,7 +46,8 @@ class Stores {
   // In the memory of this node alone. entropy: for any thread; outlives this.
   void add_local(std::string name, runtime::Entropy& entropy);
   // Codes, ids and flights in `values`, which outlives this or is given to own().
-  void add_over(std::string name, Cache& cache, CasStore& values, runtime::Entropy& entropy);
+  void add_over(std::string name, Cache& cache, CasStore& values, SessionStore& records,
+                std::shared_ptr<const CookieKeys> keys, runtime::Entropy& entropy);
   void set_rows(Rows* rows) { rows_ = rows; }  // they outlive this
   template <class T>
   T& own(std::unique_ptr<T> part) {

@@ -233,6 +233,8 @@ void declare_session_commands(CLI::App& app, const Declare& command, NodeOptions
               [&] { return node.revoke_sessions(); });
   revoke->add_option("session", options.session, "The session reference, as shown in logs and lists");
   revoke->add_flag("--everybody", options.everybody, "Revoke all sessions created until now");
+  revoke->add_option("--client", options.client,
+                     "Revoke the tokens of this OpenID Connect client ID instead");
   for (CLI::App* sub : {list, revoke}) {
     sub->add_option("--user", options.user, "Select by subject, preferred_username or email");
     sub->add_option("--connector", options.connector, "Select by the connector that authenticated the user");

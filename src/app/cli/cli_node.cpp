@@ -309,19 +309,21 @@ int NodeCommands::show_session() {
 }
 
 int NodeCommands::revoke_sessions() {
-  const bool some = !options_.user.empty() || !options_.connector.empty();
+  const bool of_client = !options_.client.empty();
+  const bool some = !options_.user.empty() || !options_.connector.empty() || of_client;
   if (!options_.session.empty() + some + options_.everybody != 1) {
-    shell_.err << "kith: say which: a reference, --user USER, --connector CONNECTOR, both, or --everybody\n";
+    shell_.err << "kith: say which: a reference, --user USER, --connector CONNECTOR, both, or --everybody; "
+                  "for tokens, --client CLIENT\n";
     return kUsage;
   }
   const std::string which =
       options_.session.empty() ? session_query() : "/" + http::encode_component(options_.session);
-  auto body = ask("DELETE", "/v1/sessions" + which);
+  auto body = ask("DELETE", (of_client ? "/v1/grants" : "/v1/sessions") + which);
   if (!body) return kFailed;
   if (print_json(*body)) return kDone;
   shell_.out << "ended: " << cell(*body, "ended") << '\n';
   const json::value* count = find(*body, "ended");
-  if (!options_.user.empty() && count != nullptr && *count == 0)
+  if (!of_client && !options_.user.empty() && count != nullptr && *count == 0)
     shell_.err << "nobody of this name is logged in here; sessions of the subject that are not known here "
                   "yet are ended too\n";
   return confirmed(*body);
@@ -401,7 +403,8 @@ bool NodeCommands::print_json(const json::object& body) {
 std::string NodeCommands::session_query() const {
   std::string query = options_.everybody ? "?everybody=true" : "?everybody=false";
   for (const auto& [name, value] :
-       {std::pair("user", &options_.user), std::pair("connector", &options_.connector)})
+       {std::pair("user", &options_.user), std::pair("connector", &options_.connector),
+        std::pair("client", &options_.client)})
     if (!value->empty()) query.append("&").append(name).append("=").append(http::encode_component(*value));
   return query;
 }

@@ -12,6 +12,7 @@ struct NodeOptions {
   std::string format = "text";     // or json
   std::string node;                // forget: an id, its beginning, or a name
   std::string session;             // show, revoke: its reference
+  std::string client;              // whose tokens are revoked
   std::string user, connector;     // sessions of whom; "": of anybody
   bool everybody = false;          // revoke
   int limit = 100;                 // list

@@ -75,7 +75,8 @@ class Sessions final : public RedisSessions {
         entropy_(loops.front()->entropy),
         idle_timeout_(idle_timeout),
         prefix_(config.session_prefix),
-        redis_(loops, std::move(config), std::move(log)) {
+        redis_(loops, std::move(config), std::move(log)) {}
+  void start() {
     home_.post([this] { scope_.spawn(look_after()); });
   }
 
@@ -393,8 +394,17 @@ Result<std::unique_ptr<RedisSessions>> make_redis_sessions(std::span<runtime::Po
   KITH_TRY_VOID(check(config));
   if (config.encryption.disabled)
     return Error(Code::invalid, "sessions are not put into Redis without encryption", Side::config);
-  return std::unique_ptr<RedisSessions>(
-      std::make_unique<Sessions>(loops, std::move(config), idle_timeout, std::move(log)));
+  auto sessions = std::make_unique<Sessions>(loops, std::move(config), idle_timeout, std::move(log));
+  sessions->start();
+  return std::unique_ptr<RedisSessions>(std::move(sessions));
+}
+
+Result<std::unique_ptr<state::SessionStore>> make_redis_records(std::span<runtime::Ports* const> loops,
+                                                                RedisConfig config, Log log) {
+  KITH_CHECK(!loops.empty());
+  KITH_TRY_VOID(check(config));
+  return std::unique_ptr<state::SessionStore>(
+      std::make_unique<Sessions>(loops, std::move(config), Duration{0}, std::move(log)));
 }
 
 state::CookieKeys::List session_cookie_keys(const RedisEncryption& encryption) {

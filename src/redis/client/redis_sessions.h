@@ -37,6 +37,11 @@ Result<std::unique_ptr<RedisSessions>> make_redis_sessions(std::span<runtime::Po
                                                            RedisConfig config, Duration idle_timeout,
                                                            Log log);
 
+// The same for records of modes (state::Store), which nobody watches or touches: Redis is not asked before
+// the first call, and nothing is left to stop. Fails as check() does.
+Result<std::unique_ptr<state::SessionStore>> make_redis_records(std::span<runtime::Ports* const> loops,
+                                                                RedisConfig config, Log log);
+
 // What nodes that share such sessions sign their cookies with. Made of the keys that seal the sessions, so
 // they change together.
 state::CookieKeys::List session_cookie_keys(const RedisEncryption& encryption);

@@ -1,0 +1,24 @@
+// The clients and grants of the OpenID provider at the control socket (docs/guides/oidc-provider.md).
+#pragma once
+
+#include "admin/control_server.h"
+#include "base/log.h"
+#include "cluster/cluster.h"
+#include "gateway/session/observed_sessions.h"
+
+namespace kith::admin {
+
+// All of it is used on the control loop and outlives the server.
+struct GrantControl {
+  runtime::Loop& loop;
+  gateway::ObservedSessions& sessions;
+  cluster::Cluster* cluster;  // whose members hear of a revocation; may be null
+  Log log;
+};
+
+void serve_grants(ControlServer& server, GrantControl control);
+
+// Whether `user` is the grant's subject, preferred_username or email.
+bool is_of_user(const gateway::GrantSummary& grant, std::string_view user);
+
+}  // namespace kith::admin

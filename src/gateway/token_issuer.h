@@ -1,0 +1,50 @@
+// A mode that gives tokens to clients on the strength of a session, as the rest of the node sees it: the
+// tokens have to end when the session does, and administrators list and revoke them. Its ModeFactory
+// implements this.
+//
+// Calls come from any loop; the tasks run on, and complete on, the loop that is passed in.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/json.h"
+#include "state/session_store.h"
+
+namespace kith::gateway {
+
+// What one client was given for one user, or for itself.
+struct GrantSummary {
+  std::string id;  // names it to administrators; no token can be made of it
+  std::string client_id;
+  std::string connector, user;     // the subject at the connector; both "" for a client's own grant
+  std::vector<std::string> names;  // the user's preferred_username and email
+  std::vector<std::string> scopes;
+  bool has_refresh_token = false;
+  WallTime created, refreshed, expires;
+};
+
+class TokenIssuer {
+ public:
+  virtual ~TokenIssuer() = default;
+
+  // The same person logged in again, and `successor` is about to take the place of `former`.
+  virtual runtime::Task<void> session_replaced(runtime::Loop& here, state::SessionKey former,
+                                               state::SessionKey successor, WallTime expires) = 0;
+  // A logout or an administrator ends a session, or is about to end all sessions of a scope (store/marks.h).
+  virtual runtime::Task<Result<void>> session_ending(runtime::Loop& here, state::SessionKey session) = 0;
+  virtual runtime::Task<Result<void>> scope_ending(runtime::Loop& here, store::Key scope) = 0;
+
+  // An object for each client, with "client_id" and without secrets.
+  virtual json::array clients() const = 0;
+  using GrantVisitor = std::function<void(const GrantSummary&)>;
+  virtual runtime::Task<Result<void>> visit_grants(runtime::Loop& here, GrantVisitor visitor) = 0;
+  // at_level says whether every member has confirmed it. not_found when there is no such live grant.
+  virtual runtime::Task<Result<state::SessionWrite>> revoke_grant(runtime::Loop& here, std::string id) = 0;
+  // All grants of the client, also those that this node does not know yet.
+  virtual runtime::Task<Result<state::SessionWrite>> revoke_client(runtime::Loop& here,
+                                                                   std::string client_id) = 0;
+};
+
+}  // namespace kith::gateway

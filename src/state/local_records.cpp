@@ -1,0 +1,64 @@
+// The table that a cluster replicates, without the cluster: its ops are dropped.
+#include "state/local_records.h"
+
+#include <atomic>
+
+namespace kith::state {
+namespace {
+
+class LocalRecords final : public SessionStore {
+  using Written = runtime::Task<Result<SessionWrite>>;
+
+ public:
+  explicit LocalRecords(const store::SessionLimits& limits) : table_(limits, NodeId{}) {}
+
+  SessionLookup get(const SessionKey& key, WallTime now) override { return table_.get(key, now); }
+  bool covers(const Dot& position) override { return position.seq == 0; }
+  runtime::Task<CatchUp> catch_up(runtime::Loop&, SessionKey, Dot position, Duration, bool,
+                                  MonoTime) override {
+    co_return CatchUp{covers(position) ? CatchUp::Kind::here : CatchUp::Kind::lost, NodeId{}};
+  }
+
+  Written create(runtime::Loop& here, SessionKey key, SessionRecord record, AckLevel, MonoTime) override {
+    sweep(here.wall_now());
+    KITH_CO_TRY_VOID(table_.create(key, std::move(record), here.wall_now()));
+    co_return SessionWrite{};
+  }
+  Written update(runtime::Loop& here, SessionKey key, Bytes body, AckLevel, MonoTime) override {
+    KITH_CO_TRY_VOID(table_.update(key, std::move(body), here.wall_now()));
+    co_return SessionWrite{};
+  }
+  Written revoke(runtime::Loop& here, SessionKey key, EndReason reason, WallTime expires_hint, AckLevel,
+                 MonoTime) override {
+    sweep(here.wall_now());
+    table_.revoke(key, reason, expires_hint, here.wall_now());
+    co_return SessionWrite{};
+  }
+  Written mark(runtime::Loop& here, store::Key scope, WallTime keep_until, AckLevel, MonoTime) override {
+    sweep(here.wall_now());
+    table_.mark(scope, keep_until, here.wall_now());
+    co_return SessionWrite{};
+  }
+  void touch(const SessionKey&, WallTime) override {}
+
+  size_t size() const override { return table_.size(); }
+  std::vector<SessionListing> list(size_t part, WallTime now) override { return table_.list(part, now); }
+
+ private:
+  // Writes pay for the sweeping, so the store needs no timer: a round takes 4,096 of them.
+  void sweep(WallTime now) {
+    static constexpr size_t kWritesPerShard = 16;
+    if (++writes_ % kWritesPerShard == 0) table_.sweep(now);
+  }
+
+  store::SessionTable table_;
+  std::atomic<size_t> writes_{0};
+};
+
+}  // namespace
+
+std::unique_ptr<SessionStore> make_local_records(const store::SessionLimits& limits) {
+  return std::make_unique<LocalRecords>(limits);
+}
+
+}  // namespace kith::state
