@@ -176,7 +176,7 @@ TEST(Cli, wrong_usage_is_status_2_and_help_is_0) {
     words.push_back("--help");
     EXPECT_NE(Bench{}.run(words).out.find("-c,--config"), std::string::npos) << command[0];
   }
-  EXPECT_NE(Bench{}.run({"validate", "--help"}).out.find("the form of the output"), std::string::npos);
+  EXPECT_NE(Bench{}.run({"validate", "--help"}).out.find("The output format"), std::string::npos);
   EXPECT_TRUE(Bench{}.run({"version"}).out.starts_with("kith "));
   EXPECT_TRUE(Bench{}.run({"--version"}).out.starts_with("kith "));
 }
