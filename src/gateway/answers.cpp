@@ -3,14 +3,18 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "base/html.h"
 #include "base/json.h"
 #include "base/text.h"
 #include "cluster/forward/forwarder.h"
+#include "gateway/notices.h"
 
 namespace kith::gateway {
 
 namespace {
+
+// NGINX takes 4 KiB for the head of a response by default (proxy_buffer_size); the rest is for our other
+// fields.
+constexpr size_t kMaxRedirectBytes = 3300;
 
 // Whether an Accept header names the media type itself; "*/*" is what scripts send.
 bool accepts(const http::RequestHead& request, std::string_view type) {
@@ -40,6 +44,22 @@ http::ResponseHead page_head(int status, Cookies cookies) {
   return head;
 }
 
+// A client that is gone is no failure of ours; the access log shows what was sent.
+runtime::Task<void> send_own(RequestContext& context, http::ResponseHead head, std::string body,
+                             std::string type) {
+  (void)co_await context.exchange.respond(std::move(head), std::move(body), std::move(type));
+}
+
+std::string problem_details(const RequestContext& context, const Notice& notice) {
+  json::object problem;
+  problem["type"] = "about:blank";
+  problem["title"] = http::standard_reason(notice.status);
+  problem["status"] = notice.status;
+  problem["detail"] = notice.message;
+  problem["request_id"] = context.request_id;
+  return json::serialize(problem);
+}
+
 }  // namespace
 
 bool wants_html(const http::RequestHead& request) { return accepts(request, "text/html"); }
@@ -51,29 +71,42 @@ bool is_navigation(const http::RequestHead& request) {
   return mode.empty() ? wants_html(request) : mode == "navigate";
 }
 
+runtime::Task<void> answer_notice(RequestContext& context, Notice notice) {
+  if (std::string page = error_page_url(context, notice); !page.empty())
+    return answer_redirect(context, 303, std::move(page), std::move(notice.cookies));
+  http::ResponseHead head = page_head(notice.status, std::move(notice.cookies));
+  for (const http::Header& header : notice.headers) head.headers.add(header.name, header.value);
+  if (notice.kind == PageKind::error && !wants_html(context.request()))
+    return send_own(context, std::move(head), problem_details(context, notice), "application/problem+json");
+
+  const PagesConfig& pages = context.routes.config.pages;
+  const identity::PageContent content{
+      .site_name = pages.site_name,
+      .status = notice.status,
+      .title = notice.title.empty() ? std::string(error_title(notice.status)) : std::move(notice.title),
+      .message = std::move(notice.message),
+      .form_html = std::move(notice.form_html),
+      .links = std::move(notice.links),
+      .links_are_equal = notice.kind == PageKind::choose,
+      .user = notice.kind == PageKind::logged_out ? "" : signed_in_user(context),
+      .request_id = context.request_id};
+  std::string html;
+  if (const std::string* layout = pages.layout_of(notice.kind)) {
+    html = identity::render_template(*layout, content).value_or("");  // it was checked when it was read
+    head.headers.set("Content-Security-Policy", identity::template_policy());
+  } else {
+    html = identity::render_page(content);
+    // What follows a login or a logout may be a provider, a relying party or another host of ours.
+    head.headers.set("Content-Security-Policy", identity::content_security_policy(content.form_html.empty()));
+  }
+  return send_own(context, std::move(head), std::move(html), "text/html; charset=utf-8");
+}
+
 runtime::Task<void> answer_error(RequestContext& context, int status, std::string_view detail,
                                  http::Headers extra) {
-  http::ResponseHead head = page_head(status, {});
-  for (const http::Header& header : extra) head.headers.add(header.name, header.value);
-  std::string title(http::standard_reason(status));
-  std::string body;
-  std::string type;
-  if (wants_html(context.request())) {
-    body = identity::render_page(title, "<p>" + escape_html(detail) + "</p>\n<p><small>Request " +
-                                            escape_html(context.request_id) + "</small></p>\n");
-    type = "text/html; charset=utf-8";
-  } else {
-    json::object problem;
-    problem["type"] = "about:blank";
-    problem["title"] = title;
-    problem["status"] = status;
-    problem["detail"] = detail;
-    problem["request_id"] = context.request_id;
-    body = json::serialize(problem);
-    type = "application/problem+json";
-  }
-  // A client that is gone is no failure of ours; the access log shows what was sent.
-  (void)co_await context.exchange.respond(std::move(head), std::move(body), std::move(type));
+  Notice notice{.status = status, .message = std::string(detail), .headers = std::move(extra)};
+  if (wants_html(context.request())) notice.links = error_links(context, status);
+  return answer_notice(context, std::move(notice));
 }
 
 bool is_out_of_hand(const RequestContext& context, const Error& failure) {
@@ -93,6 +126,25 @@ runtime::Task<void> answer_page(RequestContext& context, int status, std::string
   head.headers.set("Content-Security-Policy", std::move(policy));
   std::string type = "text/html; charset=utf-8";
   (void)co_await context.exchange.respond(std::move(head), std::move(html), std::move(type));
+}
+
+runtime::Task<void> answer_connector_page(RequestContext& context, const identity::Page& page) {
+  if (page.title.empty()) return answer_page(context, page.status, page.html);
+  return answer_notice(
+      context, {.kind = PageKind::login, .status = page.status, .title = page.title, .form_html = page.html});
+}
+
+runtime::Task<void> answer_onward(RequestContext& context, int status, std::string location, Cookies cookies,
+                                  int page_status) {
+  size_t bytes = location.size();
+  for (const std::string& cookie : cookies) bytes += cookie.size();
+  if (bytes <= kMaxRedirectBytes)
+    return answer_redirect(context, status, std::move(location), std::move(cookies));
+  http::ResponseHead head = page_head(page_status, std::move(cookies));
+  if (page_status == 401) head.headers.add("WWW-Authenticate", "Cookie realm=\"kith\"");
+  // As a Referer this page's long URL would only add to the next request's head.
+  head.headers.set("Referrer-Policy", "strict-origin");
+  return send_own(context, std::move(head), identity::onward_page(location), "text/html; charset=utf-8");
 }
 
 runtime::Task<void> answer_redirect(RequestContext& context, int status, std::string location,

@@ -9,4 +9,13 @@ std::string CookieConfig::effective_name() const {
   return domain.empty() && !disable_secure ? "__Host-kith_session" : "kith_session";
 }
 
+const std::string* PagesConfig::layout_of(PageKind kind) const {
+  const Layout& own = kind == PageKind::error    ? error
+                      : kind == PageKind::login  ? login
+                      : kind == PageKind::choose ? choose
+                                                 : logout;
+  const Layout& layout = own.html.empty() ? fallback : own;
+  return layout.html.empty() ? nullptr : &layout.html;
+}
+
 }  // namespace kith::gateway

@@ -31,6 +31,7 @@ struct SessionConfig {  // session
   CookieConfig cookie;
   Duration max_timeout = 24h;  // lifetime.maxTimeout: absolute, from authentication
   Duration idle_timeout = 0s;  // lifetime.idleTimeout; 0 = off
+  Duration login_timeout = 30min;  // lifetime.loginTimeout
   enum class Store : uint8_t { local, cluster, redis };
   Store store = Store::local;                      // store.type
   size_t local_capacity = 50'000;                  // store.local.capacity: oldest used is dropped when full
@@ -44,6 +45,24 @@ struct SessionConfig {  // session
 struct SingleLogoutConfig {              // singleLogout
   std::string logout_url;                // logoutURL: absolute URL served by us; "" = none
   std::string post_logout_redirect_url;  // postLogout.redirectURL (old: postLogoutRedirectURL)
+};
+
+enum class PageKind : uint8_t { error, login, choose, logout, logged_out };
+
+struct PagesConfig {  // pages
+  struct Layout {
+    std::string file;
+    std::string html;
+  };
+  std::string site_name;                              // siteName
+  Layout fallback, error, login, choose, logout;      // templates
+  const std::string* layout_of(PageKind kind) const;  // null: the built-in one
+};
+
+struct AssertionsConfig {  // assertions
+  std::string issuer = "kith";
+  std::string jwks_path = "/.kith/jwks.json";  // jwksPath
+  Duration lifetime = 5min;
 };
 
 struct HealthConfig {  // health
@@ -93,6 +112,13 @@ struct PolicyConfig {  // apps[].policies[]
 struct HeaderConfig {  // apps[].headers[]
   std::string name;
   Template value;
+};
+
+struct AssertionConfig {  // apps[].assertion
+  bool enabled = false;
+  std::string header = "X-Kith-Assertion";
+  std::string audience;  // "" = the app's name
+  std::map<std::string, Template> claims;
 };
 
 // apps[].loadBalancing: who of several servers gets a request. hash: by user, or by address where there is
@@ -150,6 +176,8 @@ struct AppConfig {  // apps[]: what all types have in common
   std::vector<PolicyConfig> policies;
   std::vector<RateLimitConfig> rate_limits;
   std::string unauthorized_page;  // unauthorizedPage: redirect target of a denied browser; "" = 403
+  std::string error_page;         // errorPage: redirect target of a browser after a failure; "" = our page
+  AssertionConfig assertion;
   std::string logout_path;        // logoutPath: a path of the app that also starts our single logout
   Case letters() const { return case_sensitive_paths ? Case::counts : Case::ignored; }
 };
@@ -160,6 +188,8 @@ struct GatewayConfig {
   SessionConfig session;
   SingleLogoutConfig single_logout;
   HealthConfig health;
+  PagesConfig pages;
+  AssertionsConfig assertions;
   std::vector<identity::ConnectorConfig> connectors;
   std::vector<AppConfig> apps;
   // Top-level blocks of modes, by key. Each is served as an app of that name.

@@ -17,6 +17,8 @@
 
 namespace kith::gateway {
 
+class LoginFlow;
+
 // What we answer ourselves, beside health.
 enum class OwnPlace : uint8_t { none, login_callback, logout_callback, logout };
 
@@ -45,6 +47,7 @@ struct RequestContext {
   UpstreamPool* pool = nullptr;  // once the request goes upstream
   OwnPlace own_place = OwnPlace::none;
   identity::Connector* connector = nullptr;  // of a callback
+  LoginFlow* login = nullptr;                // for links on our pages
   SessionView session;
   std::stop_source client_gone{
       std::nostopstate};  // asked to stop when the client has left, where we hear of it

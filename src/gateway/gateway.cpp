@@ -80,7 +80,8 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
   session_phase_ =
       std::make_unique<SessionPhase>(routes_->config.http.routing, services_.ports, *sessions_,
                                      services_.forwarder, services_.forwards_beyond_store, counters_, log_);
-  login_ = std::make_unique<LoginFlow>(*routes_, services_.ports, scope_, *sessions_, keys, counters_, log_);
+  login_ = std::make_unique<LoginFlow>(*routes_, services_.ports, scope_, *sessions_, services_.connectors,
+                                       keys, counters_, log_);
   logout_ = std::make_unique<LogoutFlow>(*routes_, services_.ports, scope_, *sessions_, services_.connectors,
                                          keys, log_);
   limits_ = std::make_unique<RateLimits>(services_.ports.loop, services_.limits, services_.strict_limits);
@@ -140,6 +141,7 @@ void Gateway::prepare(RequestContext& context) {
   if (services_.under_way != nullptr) services_.under_way->add(context.place, context.started);
   context.endpoint_deadline = context.started + routes_->config.http.endpoint_timeout;
   context.now = loop.wall_now();
+  context.login = login_.get();
   context.client = client_facts(context.request(), context.exchange.origin(), routes_->trusted_proxies);
   context.request_id = choose_request_id(context, services_.ports.entropy);
   context.trace.read(context.request().headers, services_.ports.entropy);

@@ -84,6 +84,8 @@ Keys<SessionConfig> session_keys() {
       key("idleTimeout", &SessionConfig::idle_timeout, duration(),
           "How long a session lives without a request. 0 disables the idle timeout.")
           .needs_restart(&SessionConfig::idle_timeout),
+      key("loginTimeout", &SessionConfig::login_timeout, duration(1s, 24h),
+          "How long a user may stay at the identity provider. A login that takes longer is started again."),
       unsupported<SessionConfig>("evalMaxLifetimeSE", "service extensions"),
       unsupported<SessionConfig>("evalIdleTimeoutSE", "service extensions"),
   };

@@ -45,6 +45,25 @@ struct Identity {
 // What a connector wants back at the callback: nonce, verifier, redirect URI ... It travels sealed.
 using Private = std::map<std::string, std::string>;
 
+// As `prompt` of OpenID Connect Core 1.0 section 3.1.2.1.
+enum class Prompt : uint8_t {
+  usual,
+  login,  // authenticate again, even when the provider has a session
+  none,   // show no page: fail with denied unless the provider has a session
+};
+
+// A connector passes on what its protocol can express. Who needs a fresh login checks
+// Identity::authenticated.
+struct LoginOptions {
+  Prompt prompt = Prompt::usual;
+  std::optional<std::chrono::seconds> max_age = {};
+  std::string login_hint = {};
+  std::string acr_values = {};
+  bool operator==(const LoginOptions&) const = default;
+  // Whether an identity that the session holds already may not be good enough.
+  bool forces_login() const { return prompt == Prompt::login || max_age || !acr_values.empty(); }
+};
+
 struct LoginStart {
   std::string redirect;  // absolute URL, or a local path for a built-in page
   Private remember;
@@ -67,6 +86,8 @@ struct Callback {
 struct Page {
   int status = 200;
   std::string html;  // served with no-store, nosniff and a strict CSP (no script)
+  // With a title, html is only the form, which the gateway puts into the site's layout.
+  std::string title = {};
 };
 
 using LoginResult = std::variant<Identity, Page>;
@@ -89,17 +110,22 @@ class Connector {
   virtual const std::string& name() const = 0;
 
   // Paths (host + path; host "" = any) at which callbacks arrive; the gateway routes them to this
-  // connector before any app. The parameter "state" names the transaction.
+  // connector before any app.
   struct Place {
     std::string host;
     std::string path;
+    std::string scheme = {};                // of the registered URL; "" = the request's
+    std::string state_parameter = "state";  // names the transaction
+    size_t max_bytes = 64 << 10;            // of a form that is posted here
+    bool cross_site = false;                // another site may post it, and so without our cookies
   };
   virtual std::vector<Place> login_callbacks() const = 0;
   virtual std::vector<Place> logout_callbacks() const = 0;
 
   // Begins a login. `state` is the transaction's random name, to be sent along and returned;
   // `origin` is scheme://authority of the request (to choose among redirect URLs).
-  virtual runtime::Task<Result<LoginStart>> start_login(std::string state, std::string origin) = 0;
+  virtual runtime::Task<Result<LoginStart>> start_login(std::string state, std::string origin,
+                                                        LoginOptions options) = 0;
   // Completes it. Failures: denied (the provider said no), protocol or invalid (a bad answer, side
   // upstream or client), unavailable. A Page keeps the transaction open.
   virtual runtime::Task<Result<LoginResult>> finish_login(Callback callback, Private remembered) = 0;

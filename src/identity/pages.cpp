@@ -1,22 +1,26 @@
 #include "identity/pages.h"
 
+#include <algorithm>
+#include <optional>
+
 #include "base/bytes.h"
 #include "base/html.h"
+#include "base/text.h"
 #include "crypto/hash.h"
 
 namespace kith::identity {
 namespace {
 
 constexpr std::string_view kStylesheet = R"css(
-:root { color-scheme: light dark; --ink: #1c2430; --paper: #fff; --edge: #c3cad4; --back: #eef1f5; --act: #1f5fbf; --bad: #a3161f; }
+:root { color-scheme: light dark; --ink: #1c2430; --paper: #fff; --edge: #c3cad4; --back: #eef1f5; --act: #1f5fbf; --bad: #a3161f; --soft: #566170; }
 @media (prefers-color-scheme: dark) {
-  :root { --ink: #e8ebf0; --paper: #1d232d; --edge: #4a5362; --back: #12161c; --act: #7db0ff; --bad: #ff9a9f; }
+  :root { --ink: #e8ebf0; --paper: #1d232d; --edge: #4a5362; --back: #12161c; --act: #7db0ff; --bad: #ff9a9f; --soft: #a5afbd; }
 }
 * { box-sizing: border-box; }
 body { margin: 0; min-height: 100vh; display: grid; place-items: center; background: var(--back); color: var(--ink);
   font: 1rem/1.5 system-ui, sans-serif; }
-main { width: min(24rem, 100vw - 2rem); margin: 1rem; padding: 2rem; background: var(--paper); border: 1px solid var(--edge);
-  border-radius: .75rem; }
+main { width: min(26rem, 100vw - 2rem); margin: 1rem; padding: 2rem; background: var(--paper); border: 1px solid var(--edge);
+  border-radius: .75rem; overflow-wrap: anywhere; }
 h1 { margin: 0 0 1rem; font-size: 1.5rem; line-height: 1.2; }
 p { margin: 0 0 1rem; }
 label { display: block; margin: 1rem 0 .25rem; font-weight: 600; }
@@ -27,7 +31,64 @@ button { width: 100%; margin-top: 1.5rem; padding: .7rem; font: inherit; font-we
 a { color: var(--act); }
 :focus-visible { outline: 3px solid var(--act); outline-offset: 2px; }
 .error { color: var(--bad); font-weight: 600; }
+.site { margin-bottom: .25rem; color: var(--soft); font-weight: 600; }
+nav { display: grid; gap: .5rem; margin-top: 1.5rem; }
+nav a { padding: .65rem; font-weight: 600; text-align: center; text-decoration: none; border: 1px solid var(--edge);
+  border-radius: .4rem; }
+nav a.main { color: var(--paper); background: var(--act); border-color: var(--act); }
+footer { margin-top: 1.5rem; color: var(--soft); font-size: .8125rem; }
 )css";
+
+// By the prototype, since a field may be named "submit".
+constexpr std::string_view kRepostScript = "HTMLFormElement.prototype.submit.call(document.forms[0])";
+
+std::string document(std::string_view title, std::string_view head_html, std::string_view main_html) {
+  std::string html =
+      "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
+      "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n";
+  html.append(head_html).append("<title>").append(escape_html(title)).append("</title>\n<style>");
+  html.append(kStylesheet).append("</style>\n</head>\n<body>\n<main>\n");
+  return html.append(main_html).append("</main>\n</body>\n</html>\n");
+}
+
+std::string links_html(const PageContent& content) {
+  if (content.links.empty()) return {};
+  std::string html = "<nav>\n";
+  for (const Link& link : content.links) {
+    html += "<a href=\"" + escape_html(link.url) + "\"";
+    if (&link == &content.links.front() && !content.links_are_equal && content.form_html.empty())
+      html += " class=\"main\"";
+    if (link.new_tab) html += " target=\"_blank\" rel=\"noopener\"";
+    html += ">" + escape_html(link.text) + "</a>\n";
+  }
+  return html + "</nav>\n";
+}
+
+std::string content_html(const PageContent& content) {
+  std::string html;
+  if (!content.message.empty()) html += "<p>" + escape_html(content.message) + "</p>\n";
+  if (!content.user.empty())
+    html += "<p>You are signed in as <strong><bdi>" + escape_html(content.user) + "</bdi></strong>.</p>\n";
+  html += content.form_html + links_html(content);
+  if (content.request_id.empty()) return html;
+  html += "<footer>";
+  if (content.status >= 400) html += "Error " + std::to_string(content.status) + " &middot; ";
+  return html + "Request ID <code>" + escape_html(content.request_id) + "</code></footer>\n";
+}
+
+std::optional<std::string> placeholder_html(std::string_view name, const PageContent& content) {
+  if (name == "content") return content_html(content);
+  if (name == "form") return content.form_html;
+  if (name == "links") return links_html(content);
+  if (name == "stylesheet") return std::string(kStylesheet);
+  if (name == "site_name") return escape_html(content.site_name);
+  if (name == "status") return std::to_string(content.status);
+  if (name == "title") return escape_html(content.title);
+  if (name == "message") return escape_html(content.message);
+  if (name == "user") return escape_html(content.user);
+  if (name == "request_id") return escape_html(content.request_id);
+  return std::nullopt;
+}
 
 }  // namespace
 
@@ -39,18 +100,63 @@ std::string content_security_policy(bool forms_stay_here) {
 }
 
 std::string render_page(std::string_view title, std::string_view main_html) {
-  std::string html =
-      "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
-      "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n<title>";
-  html += escape_html(title);
-  html += "</title>\n<style>";
-  html += kStylesheet;
-  html += "</style>\n</head>\n<body>\n<main>\n<h1>";
-  html += escape_html(title);
-  html += "</h1>\n";
-  html += main_html;
-  html += "</main>\n</body>\n</html>\n";
-  return html;
+  return document(title, "", "<h1>" + escape_html(title) + "</h1>\n" + std::string(main_html));
+}
+
+std::string render_page(const PageContent& content) {
+  const bool is_named = !content.site_name.empty();
+  const std::string site = is_named ? "<p class=\"site\">" + escape_html(content.site_name) + "</p>\n" : "";
+  return document(is_named ? content.title + " - " + content.site_name : content.title, "",
+                  site + "<h1>" + escape_html(content.title) + "</h1>\n" + content_html(content));
+}
+
+Result<std::string> render_template(std::string_view layout, const PageContent& content) {
+  std::string html;
+  size_t done = 0;
+  for (size_t open = layout.find("{{"); open != std::string_view::npos; open = layout.find("{{", done)) {
+    const size_t close = layout.find("}}", open);
+    const std::string_view name = trim(layout.substr(open + 2, close - open - 2));
+    const auto value = close == std::string_view::npos ? std::nullopt : placeholder_html(name, content);
+    if (!value) {
+      const std::string line = std::to_string(1 + std::ranges::count(layout.substr(0, open), '\n'));
+      const std::string what = close == std::string_view::npos
+                                   ? "{{ is not closed"
+                                   : "{{ " + printable(name, 40) + " }} is not a placeholder";
+      return Error(Code::invalid,
+                   "line " + line + ": " + what +
+                       " (known: content, form, links, message, request_id, site_name, status, stylesheet, "
+                       "title, user)",
+                   Side::config);
+    }
+    html.append(layout.substr(done, open - done)).append(*value);
+    done = close + 2;
+  }
+  return html.append(layout.substr(done));
+}
+
+std::string_view template_policy() {
+  return "default-src 'none'; style-src * 'unsafe-inline'; img-src * data:; font-src * data:; "
+         "base-uri 'none'; frame-ancestors 'none'";
+}
+
+std::string onward_page(std::string_view url) {
+  const std::string to = escape_html(url);
+  return document("One moment", "<meta http-equiv=\"refresh\" content=\"0;url=" + to + "\">\n",
+                  "<h1>One moment</h1>\n<p><a href=\"" + to + "\">Continue</a></p>\n");
+}
+
+std::string repost_page(std::string_view action, const std::map<std::string, std::string>& fields) {
+  std::string html = "<form method=\"post\" action=\"" + escape_html(action) + "\">\n";
+  for (const auto& [name, value] : fields)
+    html +=
+        "<input type=\"hidden\" name=\"" + escape_html(name) + "\" value=\"" + escape_html(value) + "\">\n";
+  html += "<noscript><button type=\"submit\">Continue</button></noscript>\n</form>\n<script>";
+  return render_page("One moment", html.append(kRepostScript).append("</script>\n"));
+}
+
+std::string repost_policy() {
+  return content_security_policy(false) + "; script-src 'sha256-" +
+         base64(crypto::sha256(as_bytes(kRepostScript))) + "'";
 }
 
 std::string message_page(std::string_view title, std::string_view text, std::string_view href,
@@ -62,7 +168,7 @@ std::string message_page(std::string_view title, std::string_view text, std::str
   return render_page(title, html);
 }
 
-std::string login_page(const LoginForm& form) {
+std::string login_form(const LoginForm& form) {
   std::string html;
   if (!form.error.empty()) {
     html += "<p class=\"error\" id=\"error\" role=\"alert\">" + escape_html(form.error) + "</p>\n";
@@ -81,7 +187,7 @@ std::string login_page(const LoginForm& form) {
       "autocomplete=\"current-password\" maxlength=\"1024\" required" +
       described + ">\n";
   html += "<button type=\"submit\">Sign in</button>\n</form>\n";
-  return render_page("Sign in", html);
+  return html;
 }
 
 }  // namespace kith::identity

@@ -51,7 +51,8 @@ class Provider final : public identity::Connector {
   std::vector<Place> login_callbacks() const override { return {{"", "/" + name_ + "/cb"}}; }
   std::vector<Place> logout_callbacks() const override { return {}; }
 
-  Task<Result<identity::LoginStart>> start_login(std::string state, std::string) override {
+  Task<Result<identity::LoginStart>> start_login(std::string state, std::string,
+                                                 identity::LoginOptions) override {
     const SingleUse::NewCode code{{}, 5min, {}};
     KITH_CO_TRY(const SingleUse::Minted minted,
                 co_await cluster_.single_use().mint(loop_, code, loop_.now() + 2s));

@@ -1,162 +1,263 @@
 #include "gateway/login/login.h"
 
-#include "base/html.h"
+#include <algorithm>
+
 #include "base/text.h"
+#include "gateway/login/diagnosis.h"
 #include "gateway/login/return_target.h"
-#include "http/read_body.h"
 #include "runtime/within.h"
 
 namespace kith::gateway {
 
 namespace {
 
-int status_of(const Error& error) {
-  switch (error.code()) {
-    case Code::denied:
-    case Code::unauthenticated: return 403;
-    case Code::timeout: return 504;
-    case Code::limit: return error.side() == Side::client ? 413 : 503;
-    case Code::unavailable:
-    case Code::unreachable:
-    case Code::refused: return 503;
-    default: return error.side() == Side::client ? 400 : 502;
-  }
+// So many logins of one browser in so short a time are a loop, if they have left it without a session.
+constexpr size_t kLoopLogins = 3;
+constexpr auto kLoopWindow = 60s;
+// For whom a tab stays at the provider beyond the login's timeout, the link is still known.
+constexpr Duration kBookmarkGrace = 2h;
+
+// Such a login is written as 0.1.0 writes all, so that a node of that release can finish it.
+bool needs_no_ticket(const Ticket& ticket) {
+  const LoginRequest& request = ticket.request;
+  return !ticket.restarted && request.failure_url.empty() && request.options == identity::LoginOptions() &&
+         request.return_url.size() <= Bookmarks::kMaxTarget &&
+         safe_return_target(request.return_url) == request.return_url;
 }
 
-// A page that goes on by itself: a redirect would still count as coming from the provider's site, and
-// a SameSite=Strict cookie would not be sent with it.
-std::string onward_page(const std::string& target) {
-  std::string to = escape_html(target);
-  return identity::render_page("Logged in", "<meta http-equiv=\"refresh\" content=\"0;url=" + to +
-                                                "\">\n<p><a href=\"" + to + "\">Continue</a></p>\n");
+bool drop_query(std::string& url) {
+  const size_t query = url.find_first_of("?#");
+  if (query != std::string::npos) url.erase(query);
+  return query != std::string::npos;
 }
 
 }  // namespace
 
+ChosenCallback choose_callback(const RequestContext& context,
+                               const std::vector<identity::Connector::Place>& places) {
+  using Host = ChosenCallback::Host;
+  const std::string& here = context.client.authority;
+  for (const auto& place : places)
+    if (place.host.empty() || place.host == here) return {place, Host::same};
+  // A load balancer may have changed the port.
+  for (const auto& place : places)
+    if (host_name(place.host) == host_name(here)) return {place, Host::same};
+  const CookieConfig& cookie = context.routes.config.session.cookie;
+  for (const auto& place : places) {
+    if (cookie_domain_covers(cookie, here) && cookie_domain_covers(cookie, place.host))
+      return {place, Host::shares_cookie};
+  }
+  return places.empty() ? ChosenCallback() : ChosenCallback{places.front(), Host::unrelated};
+}
+
 LoginFlow::LoginFlow(const Routes& routes, runtime::Ports& ports, runtime::Scope& scope,
-                     SessionManager& sessions, std::shared_ptr<const state::CookieKeys> cookie_keys,
-                     Counters& counters, Log log)
+                     SessionManager& sessions,
+                     const std::vector<std::unique_ptr<identity::Connector>>& connectors,
+                     std::shared_ptr<const state::CookieKeys> cookie_keys, Counters& counters, Log log)
     : routes_(routes),
       ports_(ports),
       scope_(scope),
       sessions_(sessions),
-      transactions_(routes.cookies, std::move(cookie_keys), ports.entropy),
+      connectors_(connectors),
+      transactions_(routes.cookies, cookie_keys, ports.entropy, routes.config.session.login_timeout),
+      tickets_(std::move(cookie_keys), ports.entropy),
+      bookmarks_(routes.cookies),
       counters_(counters),
       log_(std::move(log)) {}
 
+identity::Connector* LoginFlow::find_connector(std::string_view name) const {
+  for (const auto& connector : connectors_)
+    if (connector->name() == name) return connector.get();
+  return nullptr;
+}
+
+Ticket LoginFlow::checked(const RequestContext& context, LoginRequest request) const {
+  const auto allowed = [&](const std::string& url) {
+    auto result = allowed_return_url(context, url);
+    if (result) return *std::move(result);
+    log_.warn("the URL to return to after the login is not one of our apps'",
+              {{"request_id", context.request_id}, {"url", printable(url.substr(0, url.find('?')))}});
+    return home_url(context);
+  };
+  request.return_url = request.return_url.empty() ? own_target(context) : allowed(request.return_url);
+  if (!request.failure_url.empty()) request.failure_url = allowed(request.failure_url);
+  std::erase_if(request.connectors, [this](const std::string& name) { return !find_connector(name); });
+  if (request.options.prompt == identity::Prompt::none && !request.connectors.empty())
+    request.connectors.resize(1);
+  return {.request = std::move(request), .restarted = false};
+}
+
+// What does not fit is given up piece by piece: a login that ends near its link is better than none.
+std::string LoginFlow::seal(const RequestContext& context, Ticket ticket, std::string_view bound) {
+  if (auto text = tickets_.seal(ticket, bound)) return *std::move(text);
+  LoginRequest& request = ticket.request;
+  log_.warn("the link is too long to survive the login, which will end at its path or at the home page",
+            {{"request_id", context.request_id}, {"link_bytes", std::to_string(request.return_url.size())}});
+  if (drop_query(request.return_url)) {
+    if (auto text = tickets_.seal(ticket, bound)) return *std::move(text);
+  }
+  request.return_url = home_url(context);
+  request.failure_url.clear();
+  request.options.login_hint.clear();
+  return tickets_.seal(ticket, bound).value_or("");
+}
+
+std::string LoginFlow::link(const RequestContext& context, LoginRequest request) {
+  return link_to(context, checked(context, std::move(request)));
+}
+
+std::string LoginFlow::link_to(const RequestContext& context, Ticket ticket) {
+  using Host = ChosenCallback::Host;
+  std::vector<identity::Connector::Place> places;
+  for (const std::string& name : ticket.request.connectors) {
+    const auto own = find_connector(name)->login_callbacks();
+    places.insert(places.end(), own.begin(), own.end());
+  }
+  if (places.empty()) return {};
+  const ChosenCallback chosen = choose_callback(context, places);
+  const identity::Connector::Place& place = chosen.place;
+  // Behind a TLS terminator that is not a trusted proxy, only the callback's URL tells the scheme.
+  const std::string& scheme = place.scheme == "https" ? place.scheme : context.client.scheme;
+  if (chosen.host == Host::shares_cookie) {
+    for (std::string* url : {&ticket.request.return_url, &ticket.request.failure_url})
+      if (url->starts_with('/')) url->insert(0, scheme + "://" + context.client.authority);
+  }
+  const bool is_local = place.host.empty() || place.host == context.client.authority;
+  const std::string origin = (place.scheme.empty() ? scheme : place.scheme) + "://" + place.host;
+  return (is_local ? "" : origin) + place.path + "?" + std::string(kTicketParameter) + "=" +
+         seal(context, std::move(ticket), kTicketParameter);
+}
+
 runtime::Task<void> LoginFlow::begin(RequestContext& context, identity::Connector& connector) {
+  LoginRequest request;
+  request.connectors = {connector.name()};
+  return begin(context, std::move(request));
+}
+
+runtime::Task<void> LoginFlow::begin(RequestContext& context, LoginRequest request) {
   context.decision = "login";
-  if (!is_navigation(context.request())) {
-    http::Headers extra;
-    extra.add("WWW-Authenticate", "Cookie realm=\"kith\"");
-    co_await answer_error(context, 401, "Log in first.", std::move(extra));
+  if (!request.interactive && !is_navigation(context.request()))
+    return refuse_without_login(context, request);
+  Ticket ticket = checked(context, std::move(request));
+  const std::vector<std::string>& names = ticket.request.connectors;
+  if (names.empty()) {
+    context.decision = "deny";
+    context.reason = "no such connector";
+    return answer_error(context, 403, "There is no way to sign in to this page.");
+  }
+  identity::Connector& first = *find_connector(names.front());
+  const ChosenCallback::Host host = choose_callback(context, first.login_callbacks()).host;
+  if (names.size() > 1 || host == ChosenCallback::Host::shares_cookie)
+    return answer_onward(context, 302, link_to(context, std::move(ticket)), {}, 401);
+  return start(context, first, std::move(ticket));
+}
+
+// The form is not stored, but the browser still has it: after a login in another tab, a reload sends it
+// again.
+runtime::Task<void> LoginFlow::refuse_without_login(RequestContext& context, const LoginRequest& request) {
+  Notice notice{.status = 401, .title = "Sign in first", .message = "Log in first."};
+  notice.headers.add("WWW-Authenticate", "Cookie realm=\"kith\"");
+  if (!wants_html(context.request())) return answer_notice(context, std::move(notice));
+  LoginRequest again = request;
+  const bool is_form = !context.is_safe_method();
+  if (is_form) again.return_url = referring_url(context).value_or(again.return_url);
+  notice.message = is_form ? "You are not signed in, so your form was not sent. Sign in in a new tab, then "
+                             "come back and reload this page to send it again."
+                           : "You need to sign in to see this page.";
+  notice.links = {{.text = "Sign in", .url = link(context, std::move(again)), .new_tab = is_form}};
+  return answer_notice(context, std::move(notice));
+}
+
+// At a callback, with the ticket of link_to().
+runtime::Task<void> LoginFlow::resume(RequestContext& context, Ticket ticket) {
+  const std::vector<std::string> names = ticket.request.connectors;
+  if (names.size() == 1) return start(context, *find_connector(names.front()), std::move(ticket));
+  context.reason = "choice of provider";
+  Notice notice{
+      .kind = PageKind::choose, .status = 200, .title = "Sign in", .message = "Choose how to sign in."};
+  for (const std::string& name : names) {
+    ticket.request.connectors = {name};
+    notice.links.push_back({.text = name, .url = link_to(context, ticket)});
+  }
+  return answer_notice(context, std::move(notice));
+}
+
+runtime::Task<void> LoginFlow::start(RequestContext& context, identity::Connector& connector, Ticket ticket) {
+  const http::Headers& headers = context.request().headers;
+  const LoginRequest& request = ticket.request;
+  const std::string cause = diagnose_loop(context, request);
+  if (!cause.empty()) {
+    std::string return_url = request.return_url;
+    co_await report_loop(context, cause, std::move(return_url));
     co_return;
   }
+  if (choose_callback(context, connector.login_callbacks()).host == ChosenCallback::Host::unrelated) {
+    log_.warn("this login cannot finish: add a redirect URL on this host, or set session.cookie.domain",
+              {{"request_id", context.request_id},
+               {"connector", connector.name()},
+               {"host", context.client.authority}});
+  }
+  const bool is_bookmarked = needs_no_ticket(ticket) && bookmarks_.has_room(headers);
   Transaction transaction{.connector = connector.name(),
-                          .state = transactions_.new_state(),
-                          .return_target = safe_return_target(context.request().target.text()),
+                          .state = transactions_.new_state(headers, context.now, ticket.restarted),
+                          .return_target = is_bookmarked ? request.return_url : "/",
                           .remembered = {},
                           .created = context.now};
-  auto starting = connector.start_login(transaction.state, context.client.origin());
-  auto start = co_await runtime::within(ports_.loop, scope_, context.endpoint_deadline, std::move(starting));
-  if (!start) {
-    co_await fail(context, start.error());
+  const std::string state =
+      is_bookmarked ? transaction.state : transaction.state + "." + seal(context, ticket, transaction.state);
+  auto starting = connector.start_login(state, context.client.origin(), request.options);
+  auto started =
+      co_await runtime::within(ports_.loop, scope_, context.endpoint_deadline, std::move(starting));
+  Result<Cookies> cookies = Cookies();
+  if (started) {
+    transaction.remembered = std::move(started->remember);
+    // The ticket stays out of the cookie; complete() puts it back.
+    for (auto& entry : transaction.remembered)
+      if (entry.second == state) entry.second = transaction.state;
+    if (context.claims().authenticated(connector.name())) transaction.remembered[kReplacesIdentity] = "";
+    cookies = transactions_.begin(headers, transaction);
+  }
+  if (!started || !cookies) {
+    auto failing = fail(context, started ? cookies.error() : started.error(), request);
+    co_await std::move(failing);
     co_return;
   }
-  transaction.remembered = std::move(start->remember);
-  auto cookies = transactions_.begin(context.request().headers, transaction);
-  if (!cookies) {
-    co_await fail(context, cookies.error());
-    co_return;
+  if (is_bookmarked) {
+    cookies->push_back(bookmarks_.set(transaction.state, {.target = request.return_url, .finished = {}},
+                                      routes_.config.session.login_timeout + kBookmarkGrace));
   }
   counters_.logins_started.add();
-  co_await answer_redirect(context, 302, std::move(start->redirect), std::move(*cookies));
+  auto leaving = answer_onward(context, 302, std::move(started->redirect), std::move(*cookies), 401);
+  co_await std::move(leaving);
 }
 
-runtime::Task<Result<identity::Callback>> LoginFlow::read_callback(RequestContext& context) {
-  const http::RequestHead& request = context.request();
-  std::string text = request.target.query;
-  if (request.method == "POST") {
-    KITH_CO_TRY(text, co_await http::read_form(context.exchange, kMaxFormBytes));
-  } else if (request.method != "GET") {
-    co_return Error(Code::invalid, "method not served here", Side::client);
-  }
-  KITH_CO_TRY(auto pairs, http::parse_form(text));
-  identity::Callback callback{
-      .method = request.method, .path = request.target.path, .params = {}, .client = context.client.address};
-  for (auto& [name, value] : pairs) callback.params.emplace(std::move(name), std::move(value));
-  co_return callback;
+std::string LoginFlow::diagnose_loop(const RequestContext& context, const LoginRequest& request) const {
+  if (bookmarks_.finished_since(context.request().headers, context.now - kLoopWindow) < kLoopLogins)
+    return {};
+  if (!context.session.live) return diagnose_missing_session_cookie(context);
+  const size_t scheme_end = request.return_url.find("://");
+  if (request.return_url.starts_with('/') || request.options != identity::LoginOptions()) return {};
+  const std::string_view rest = std::string_view(request.return_url).substr(scheme_end + 3);
+  const std::string_view host = host_name(rest.substr(0, rest.find('/')));
+  if (host == host_name(context.client.authority) ||
+      cookie_domain_covers(routes_.config.session.cookie, host))
+    return {};
+  return "The session cookie does not reach " + std::string(host) +
+         ". Set session.cookie.domain to a domain that includes both hosts.";
 }
 
-runtime::Task<void> LoginFlow::callback(RequestContext& context, identity::Connector& connector) {
-  context.decision = "login";
-  auto callback = co_await read_callback(context);
-  if (!callback) {
-    co_await fail(context, callback.error());
-    co_return;
-  }
-  auto state = callback->params.find("state");
-  std::string_view name = state == callback->params.end() ? std::string_view() : state->second;
-  auto transaction = transactions_.find(context.request().headers, name, context.now);
-  if (!transaction || transaction->connector != connector.name()) {
-    counters_.logins_failed.add();
-    context.reason = "no such login";
-    co_await answer_error(context, 400,
-                          "This login has expired, or was begun in another browser. Go back to the "
-                          "application and try again.");
-    co_return;
-  }
-  auto finishing = connector.finish_login(std::move(*callback), transaction->remembered);
-  auto result =
-      co_await runtime::within(ports_.loop, scope_, context.endpoint_deadline, std::move(finishing));
-  if (!result) {
-    co_await fail(context, result.error());
-  } else if (auto* page = std::get_if<identity::Page>(&*result)) {
-    co_await answer_page(context, page->status, std::move(page->html));
-  } else {
-    identity::Identity identity = std::move(std::get<identity::Identity>(*result));
-    identity.connector = connector.name();
-    co_await finish(context, *transaction, std::move(identity));
-  }
-}
-
-runtime::Task<void> LoginFlow::finish(RequestContext& context, const Transaction& transaction,
-                                      identity::Identity identity) {
-  auto created = co_await sessions_.create(context.session, std::move(identity), context.now);
-  if (!created) {
-    co_await fail(context, created.error());
-    co_return;
-  }
-  context.reason = "logged in";
-  if (created->former && created->former->was_live)
-    scope_.spawn(sessions_.follow(created->key, *created->former, scope_.stop_token()));
-  Cookies cookies = {std::move(created->cookie), transactions_.end(transaction)};
-  // A logout that was under way was of another session.
-  const std::string logout = routes_.cookies.logout_name();
-  http::CookieLookup left = http::find_cookie(context.request().headers, logout);
-  if (left.value || left.duplicate) cookies.push_back(routes_.cookies.expire_short(logout));
-  std::string target = safe_return_target(transaction.return_target);
-  if (routes_.config.session.cookie.same_site == CookieConfig::SameSite::strict) {
-    std::string page = onward_page(target);
-    co_await answer_page(context, 200, std::move(page), std::move(cookies));
-  } else {
-    co_await answer_redirect(context, 303, std::move(target), std::move(cookies));
-  }
-}
-
-runtime::Task<void> LoginFlow::fail(RequestContext& context, const Error& error) {
+runtime::Task<void> LoginFlow::report_loop(RequestContext& context, const std::string& cause,
+                                           std::string return_url) {
   counters_.logins_failed.add();
-  context.reason = "login failed";
-  log_.warn("login failed", {{"request_id", context.request_id},
-                             {"error_code", to_string(error.code())},
-                             {"error", error.message()}});
-  int status = status_of(error);
-  http::Headers extra;
-  if (status == 503) extra.add("Retry-After", "5");
-  std::string_view detail = status == 403   ? "The identity provider did not confirm who you are."
-                            : status == 400 ? "This answer of the login could not be read."
-                                            : "Logging in does not work right now. Try again in a moment.";
-  co_await answer_error(context, status, detail, std::move(extra));
+  context.reason = "login loop";
+  log_.error("login loop", {{"request_id", context.request_id}, {"error", cause}});
+  Notice notice{
+      .status = 500,
+      .title = "Signing in does not last",
+      .message = "You signed in several times, but the session did not stay. For the administrator: " + cause,
+      .links = {{.text = "Try again", .url = std::move(return_url)}},
+      .cookies = bookmarks_.trim_finished(context.request().headers, 0)};
+  return answer_notice(context, std::move(notice));
 }
 
 }  // namespace kith::gateway

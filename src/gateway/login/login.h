@@ -1,8 +1,15 @@
-// Logging in through a connector: the way out (a redirect, with the transaction in a cookie) and the
-// way back (a callback, which makes the session).
+// Logging in through a connector: the way out (login.cpp: a redirect, with the transaction in a cookie) and
+// the way back (callback.cpp: a callback, which makes the session).
+//
+// A transaction's cookie belongs to the callback's host alone. A login for another host of the cookie domain
+// therefore first goes to the callback with a ticket, and begins there. The provider chooser is served in the
+// same way, so that no further path has to be routed to us.
 #pragma once
 
 #include "gateway/answers.h"
+#include "gateway/login/bookmarks.h"
+#include "gateway/login/login_request.h"
+#include "gateway/login/ticket.h"
 #include "gateway/login/transaction.h"
 #include "runtime/scope.h"
 
@@ -10,30 +17,68 @@ namespace kith::gateway {
 
 class LoginFlow {
  public:
-  static constexpr size_t kMaxFormBytes = 64 << 10;
-
   // All outlive it.
   LoginFlow(const Routes& routes, runtime::Ports& ports, runtime::Scope& scope, SessionManager& sessions,
+            const std::vector<std::unique_ptr<identity::Connector>>& connectors,
             std::shared_ptr<const state::CookieKeys> cookie_keys, Counters& counters, Log log);
 
-  // Answers a request that needs a login: a browser's navigation goes to the connector, the rest gets 401.
+  // Responds to a request that needs a login: a browser's navigation is sent on its way, the rest gets 401.
+  // The status is never 2xx, which a forward auth proxy would take for permission. context.client.origin()
+  // must be where the browser is.
+  runtime::Task<void> begin(RequestContext& context, LoginRequest request);
+  // Likewise, with one connector and back to the request's own URL.
   runtime::Task<void> begin(RequestContext& context, identity::Connector& connector);
-  // Answers a request at one of the connector's login callbacks.
+  // A URL that begins the login when a browser opens it, for a link on a page. "" when no connector is known.
+  std::string link(const RequestContext& context, LoginRequest request);
+  // Responds to a request at one of the connector's login callbacks.
   runtime::Task<void> callback(RequestContext& context, identity::Connector& connector);
 
  private:
-  runtime::Task<Result<identity::Callback>> read_callback(RequestContext& context);
+  static constexpr std::string_view kTicketParameter = "kith_login";
+  // Marks a transaction that began although the session had an identity of its connector.
+  static constexpr const char* kReplacesIdentity = "kith.replaces";
+
+  identity::Connector* find_connector(std::string_view name) const;
+  Ticket checked(const RequestContext& context, LoginRequest request) const;
+  std::string seal(const RequestContext& context, Ticket ticket, std::string_view bound);
+  std::string link_to(const RequestContext& context, Ticket ticket);
+  runtime::Task<void> refuse_without_login(RequestContext& context, const LoginRequest& request);
+  runtime::Task<void> resume(RequestContext& context, Ticket ticket);
+  runtime::Task<void> start(RequestContext& context, identity::Connector& connector, Ticket ticket);
+  std::string diagnose_loop(const RequestContext& context, const LoginRequest& request) const;
+  runtime::Task<void> report_loop(RequestContext& context, const std::string& cause, std::string return_url);
+
+  std::optional<Ticket> recall(const RequestContext& context, const identity::Connector& connector,
+                               std::string_view state) const;
+  runtime::Task<void> complete(RequestContext& context, identity::Connector& connector,
+                               identity::Callback callback, Transaction transaction, std::string state);
   runtime::Task<void> finish(RequestContext& context, const Transaction& transaction,
-                             identity::Identity identity);
-  runtime::Task<void> fail(RequestContext& context, const Error& error);
+                             identity::Identity identity, LoginRequest request);
+  runtime::Task<void> recover(RequestContext& context, identity::Connector& connector,
+                              std::string_view state);
+  runtime::Task<void> go_on(RequestContext& context, std::string return_url, Cookies cookies);
+  runtime::Task<void> fail(RequestContext& context, const Error& error, const LoginRequest& request);
 
   const Routes& routes_;
   runtime::Ports& ports_;
   runtime::Scope& scope_;
   SessionManager& sessions_;
+  const std::vector<std::unique_ptr<identity::Connector>>& connectors_;
   Transactions transactions_;
+  Tickets tickets_;
+  Bookmarks bookmarks_;
   Counters& counters_;
   Log log_;
 };
+
+// The callback that the browser will come back to: one on its present host, else one that shares the session
+// cookie with this host, else the first.
+struct ChosenCallback {
+  identity::Connector::Place place;
+  enum class Host : uint8_t { unrelated, same, shares_cookie };
+  Host host = Host::unrelated;
+};
+ChosenCallback choose_callback(const RequestContext& context,
+                               const std::vector<identity::Connector::Place>& places);
 
 }  // namespace kith::gateway

@@ -3,7 +3,10 @@
 #include <algorithm>
 
 #include "base/codec.h"
+#include "base/html.h"
 #include "base/text.h"
+#include "gateway/login/login.h"
+#include "gateway/login/return_target.h"
 #include "runtime/within.h"
 
 namespace kith::gateway {
@@ -21,6 +24,13 @@ runtime::Task<Result<std::optional<identity::Navigation>>> ask_provider(identity
                                                                         std::string origin) {
   auto asking = connector.start_logout(identity, std::move(state), std::move(origin));
   co_return co_await std::move(asking);
+}
+
+runtime::Task<void> send_to_provider(RequestContext& context, const identity::Navigation& to,
+                                     Cookies cookies) {
+  if (to.form.empty()) return answer_onward(context, 303, to.url, std::move(cookies), 200);
+  return answer_page(context, 200, identity::repost_page(to.url, {to.form.begin(), to.form.end()}),
+                     std::move(cookies), identity::repost_policy());
 }
 
 }  // namespace
@@ -45,50 +55,68 @@ LogoutFlow::LogoutFlow(const Routes& routes, runtime::Ports& ports, runtime::Sco
       sealer_(std::move(cookie_keys), "kith logout cookie 2", ports.entropy),
       log_(std::move(log)) {}
 
-runtime::Task<void> LogoutFlow::begin(RequestContext& context) {
+runtime::Task<void> LogoutFlow::begin(RequestContext& context) { return begin(context, {}); }
+
+runtime::Task<void> LogoutFlow::begin(RequestContext& context, LogoutRequest request) {
   context.decision = "logout";
   const std::string& method = context.request().method;
   if (method != "GET" && method != "HEAD" && method != "POST") {
     http::Headers extra;
     extra.add("Allow", "GET, HEAD, POST");
-    co_await answer_error(context, 405, "Log out with GET or POST.", std::move(extra));
-    co_return;
+    return answer_error(context, 405, "Log out with GET or POST.", std::move(extra));
   }
-  if (context.session.known && !is_from_here(context.request(), context.client)) {
+  if (context.session.known && !request.confirmed && !is_from_here(context.request(), context.client)) {
     context.reason = "confirmation";
-    // No action: the form posts to the page's own address. Its answer may lead to a provider.
-    std::string page = identity::render_page(
-        "Log out?", "<form method=\"post\"><button type=\"submit\">Log out everywhere</button></form>\n");
-    Cookies none;
-    std::string policy = identity::content_security_policy(false);
-    co_await answer_page(context, 200, std::move(page), std::move(none), std::move(policy));
-    co_return;
+    // Without an action the form posts to the page's own address.
+    const std::string action =
+        request.confirm_url.empty() ? "" : " action=\"" + escape_html(request.confirm_url) + "\"";
+    return answer_notice(context,
+                         {.kind = PageKind::logout,
+                          .title = "Log out?",
+                          .links = {{.text = "Stay signed in", .url = home_url(context)}},
+                          .form_html = "<form method=\"post\"" + action +
+                                       "><button type=\"submit\">Log out everywhere</button></form>\n"});
+  }
+  if (request.return_url.size() > kMaxReturnUrl) {
+    log_.warn("the URL to return to after the logout is too long", {{"request_id", context.request_id}});
+    request.return_url.clear();
   }
   std::array<uint8_t, kStateBytes> random;
   ports_.entropy.fill(random);
-  Progress progress{.state = base64url(random),
-                    .session = context.session.known ? context.session.known->key().hex() : std::string(),
-                    .created = context.now,
-                    .visited = {}};
-  co_await advance(context, std::move(progress));
+  return advance(context,
+                 {.state = base64url(random),
+                  .session = context.session.known ? context.session.known->key().hex() : std::string(),
+                  .created = context.now,
+                  .visited = {},
+                  .return_url = std::move(request.return_url)});
 }
 
 runtime::Task<void> LogoutFlow::callback(RequestContext& context) {
   context.decision = "logout";
-  auto progress = read_progress(context);
-  auto params = http::parse_form(context.request().target.query);
-  // Some providers do not send the state back; another's is not ours to act on.
-  auto is_foreign = [&](const auto& pair) { return pair.first == "state" && pair.second != progress->state; };
-  bool ours = progress && params && std::none_of(params->begin(), params->end(), is_foreign) &&
-              (!context.session.known || progress->session == context.session.known->key().hex());
-  if (ours) {
-    co_await advance(context, std::move(*progress));
-  } else if (context.session.live) {
-    context.reason = "no such logout";
-    co_await answer_error(context, 400, "This logout has expired. Log out again.");
-  } else {
-    co_await finish(context);
+  const auto params = http::parse_form(context.request().target.query);
+  std::optional<std::string> state;
+  if (params) {
+    for (const auto& [name, value] : *params)
+      if (name == "state") state = value;
   }
+  std::optional<Progress> progress = state ? open_progress(*state, context.now) : std::nullopt;
+  if (!progress) {
+    const auto cookie = http::find_cookie(context.request().headers, routes_.cookies.logout_name());
+    if (cookie.value) progress = open_progress(*cookie.value, context.now);
+    // Some providers do not send the state back; another's is not ours to act on.
+    if (progress && (!params || (state && *state != progress->state))) progress.reset();
+  }
+  if (progress && (!context.session.known || progress->session == context.session.known->key().hex()))
+    return advance(context, *std::move(progress));
+  if (!context.session.live) return finish(context, "");
+  context.reason = "no such logout";
+  const std::string& again = routes_.config.single_logout.logout_url;
+  Notice notice{.status = 400,
+                .title = "You are still signed in",
+                .message = "This logout has expired. Log out again."};
+  if (!again.empty()) notice.links.push_back({.text = "Log out", .url = again});
+  notice.links.push_back({.text = "Go to the home page", .url = home_url(context)});
+  return answer_notice(context, std::move(notice));
 }
 
 runtime::Task<void> LogoutFlow::advance(RequestContext& context, Progress progress) {
@@ -100,26 +128,33 @@ runtime::Task<void> LogoutFlow::advance(RequestContext& context, Progress progre
   for (const identity::Identity& identity : identities) {
     if (is_visited(identity)) continue;
     progress.visited.push_back(identity.connector);
-    auto url = co_await provider_url(context, identity, progress.state);
+    auto url = co_await provider_url(context, identity, progress);
     if (!url) continue;
-    Cookies cookies = {write_progress(progress)};
+    Cookies cookies = {
+        routes_.cookies.set_short(routes_.cookies.logout_name(), seal_progress(progress), kLifetime)};
     if (std::all_of(identities.begin(), identities.end(), is_visited)) {
       bool ended = co_await end_session(context);
       if (!ended) co_return;
-      cookies.push_back(routes_.cookies.expire_session());
+      for (std::string& cookie : ended_cookies(context)) cookies.push_back(std::move(cookie));
     }
-    co_await answer_redirect(context, 303, std::move(url->url), std::move(cookies));
+    auto leaving = send_to_provider(context, *url, std::move(cookies));
+    co_await std::move(leaving);
     co_return;
   }
   bool ended = co_await end_session(context);
   if (!ended) co_return;
-  co_await finish(context);
+  auto finishing = finish(context, std::move(progress.return_url));
+  co_await std::move(finishing);
 }
 
 runtime::Task<std::optional<identity::Navigation>> LogoutFlow::provider_url(
-    RequestContext& context, const identity::Identity& identity, std::string state) {
+    RequestContext& context, const identity::Identity& identity, const Progress& progress) {
   for (const auto& connector : connectors_) {
     if (connector->name() != identity.connector) continue;
+    // Our cookie does not reach a callback on another host, so there the state itself carries the progress.
+    const auto host = choose_callback(context, connector->logout_callbacks()).host;
+    std::string state =
+        host == ChosenCallback::Host::shares_cookie ? seal_progress(progress) : progress.state;
     auto asking = ask_provider(*connector, identity, std::move(state), context.client.origin());
     auto url = co_await runtime::within(ports_.loop, scope_, context.endpoint_deadline, std::move(asking));
     if (url) co_return std::move(*url);
@@ -144,20 +179,26 @@ runtime::Task<bool> LogoutFlow::end_session(RequestContext& context) {
   co_return false;
 }
 
-runtime::Task<void> LogoutFlow::finish(RequestContext& context) {
-  Cookies cookies = {routes_.cookies.expire_short(routes_.cookies.logout_name())};
-  if (context.session.known) cookies.push_back(routes_.cookies.expire_session());
-  const std::string& target = routes_.config.single_logout.post_logout_redirect_url;
-  if (!target.empty()) {
-    std::string location = target;
-    co_await answer_redirect(context, 303, std::move(location), std::move(cookies));
-    co_return;
-  }
-  std::string page = identity::message_page("Logged out", "You have been logged out.");
-  co_await answer_page(context, 200, std::move(page), std::move(cookies));
+// Bookmarks of finished logins go with the session: they would make the next login look like a loop.
+Cookies LogoutFlow::ended_cookies(const RequestContext& context) const {
+  Cookies cookies = Bookmarks(routes_.cookies).trim_finished(context.request().headers, 0);
+  if (context.session.known) cookies.insert(cookies.begin(), routes_.cookies.expire_session());
+  return cookies;
 }
 
-std::string LogoutFlow::write_progress(const Progress& progress) {
+runtime::Task<void> LogoutFlow::finish(RequestContext& context, std::string return_url) {
+  Cookies cookies = ended_cookies(context);
+  cookies.insert(cookies.begin(), routes_.cookies.expire_short(routes_.cookies.logout_name()));
+  if (return_url.empty()) return_url = routes_.config.single_logout.post_logout_redirect_url;
+  if (!return_url.empty()) return answer_redirect(context, 303, std::move(return_url), std::move(cookies));
+  return answer_notice(context, {.kind = PageKind::logged_out,
+                                 .title = "Logged out",
+                                 .message = "You have been logged out.",
+                                 .links = {{.text = "Sign in again", .url = home_url(context)}},
+                                 .cookies = std::move(cookies)});
+}
+
+std::string LogoutFlow::seal_progress(const Progress& progress) {
   Bytes bytes;
   Writer writer(bytes);
   writer.string(progress.state);
@@ -165,14 +206,13 @@ std::string LogoutFlow::write_progress(const Progress& progress) {
   writer.u64(static_cast<uint64_t>(unix_ms(progress.created)));
   writer.varint(progress.visited.size());
   for (const std::string& name : progress.visited) writer.string(name);
-  std::string cookie = routes_.cookies.logout_name();
-  return routes_.cookies.set_short(cookie, sealer_.seal(bytes, cookie), kLifetime);
+  // Only when there is one: 0.1.0 reads nothing behind the list.
+  if (!progress.return_url.empty()) writer.string(progress.return_url);
+  return sealer_.seal(bytes, routes_.cookies.logout_name());
 }
 
-std::optional<LogoutFlow::Progress> LogoutFlow::read_progress(const RequestContext& context) const {
-  std::string cookie = routes_.cookies.logout_name();
-  http::CookieLookup found = http::find_cookie(context.request().headers, cookie);
-  auto plain = found.value ? sealer_.open(*found.value, cookie) : std::nullopt;
+std::optional<LogoutFlow::Progress> LogoutFlow::open_progress(std::string_view text, WallTime now) const {
+  auto plain = sealer_.open(text, routes_.cookies.logout_name());
   if (!plain) return std::nullopt;
   Reader reader(*plain);
   Progress progress;
@@ -182,7 +222,8 @@ std::optional<LogoutFlow::Progress> LogoutFlow::read_progress(const RequestConte
   uint64_t count = reader.varint();
   if (count > kMaxVisited) return std::nullopt;
   for (uint64_t i = 0; i < count && reader.ok(); ++i) progress.visited.push_back(reader.string(kMaxName));
-  if (!reader.done() || context.now - progress.created > kLifetime) return std::nullopt;
+  if (reader.remaining() > 0) progress.return_url = reader.string(kMaxReturnUrl);
+  if (!reader.done() || now - progress.created > kLifetime) return std::nullopt;
   return progress;
 }
 

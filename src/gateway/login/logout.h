@@ -13,9 +13,20 @@
 
 namespace kith::gateway {
 
+struct LogoutRequest {
+  // Where the browser goes afterwards, instead of singleLogout.postLogout.redirectURL. The caller vouches for
+  // it: it is registered, or has passed allowed_return_url().
+  std::string return_url = {};
+  // The caller has evidence that the user wants it, such as an ID token of this session: nothing is asked.
+  bool confirmed = false;
+  // The local target to which the confirmation is posted; "" = the request's own URL, with its query.
+  std::string confirm_url = {};
+};
+
 class LogoutFlow {
  public:
   static constexpr Duration kLifetime = 10min;
+  static constexpr size_t kMaxReturnUrl = 2000;  // it travels in a cookie; a longer one is dropped
 
   // All outlive it.
   LogoutFlow(const Routes& routes, runtime::Ports& ports, runtime::Scope& scope, SessionManager& sessions,
@@ -24,6 +35,7 @@ class LogoutFlow {
 
   // Answers a request for the logout URL.
   runtime::Task<void> begin(RequestContext& context);
+  runtime::Task<void> begin(RequestContext& context, LogoutRequest request);
   // Answers a browser that a provider sent back.
   runtime::Task<void> callback(RequestContext& context);
 
@@ -33,15 +45,17 @@ class LogoutFlow {
     std::string session;  // its key in hex; "" = there was none
     WallTime created;
     std::vector<std::string> visited;  // connectors
+    std::string return_url;
   };
-  std::optional<Progress> read_progress(const RequestContext& context) const;
-  std::string write_progress(const Progress& progress);
+  std::optional<Progress> open_progress(std::string_view text, WallTime now) const;
+  std::string seal_progress(const Progress& progress);
   runtime::Task<void> advance(RequestContext& context, Progress progress);
   runtime::Task<bool> end_session(RequestContext& context);
-  runtime::Task<void> finish(RequestContext& context);
+  runtime::Task<void> finish(RequestContext& context, std::string return_url);
+  Cookies ended_cookies(const RequestContext& context) const;
   runtime::Task<std::optional<identity::Navigation>> provider_url(RequestContext& context,
                                                                   const identity::Identity& identity,
-                                                                  std::string state);
+                                                                  const Progress& progress);
 
   const Routes& routes_;
   runtime::Ports& ports_;

@@ -10,6 +10,7 @@ namespace {
 
 constexpr uint8_t kVersion = 1;
 constexpr size_t kStateText = 32;  // kStateBytes in base64url
+constexpr size_t kSlotBytes = 6;   // the 8 characters of the state that name its cookie
 constexpr size_t kMaxRemembered = 32;
 constexpr size_t kMaxFieldBytes = Sealer::kMaxText;
 
@@ -47,17 +48,31 @@ std::optional<Transaction> decode(ByteView bytes) {
   return transaction;
 }
 
-bool is_open(const Transaction& transaction, WallTime now) {
-  return now - transaction.created < Transactions::kLifetime &&
-         transaction.created - now < Transactions::kLifetime;  // begun by a node whose clock is ahead
-}
-
 }  // namespace
 
-std::string Transactions::new_state() {
-  std::array<uint8_t, kStateBytes> random;
-  entropy_.fill(random);
-  return base64url(random);
+bool Transactions::is_open(const Transaction& transaction, WallTime now) const {
+  return now - transaction.created < lifetime_ &&
+         transaction.created - now < lifetime_;  // begun by a node whose clock is ahead
+}
+
+std::string Transactions::new_state(const http::Headers& request, WallTime now, bool restarted) {
+  std::array<uint8_t, kStateBytes> bytes;
+  entropy_.fill(bytes);
+  const size_t count = restarted ? kRestartSlots : kSlots;
+  const size_t first = bytes[0];  // random, so that tabs which open at once spread over the slots
+  std::fill_n(bytes.begin(), kSlotBytes, 0);
+  std::string chosen;
+  WallTime oldest = WallTime::max();
+  for (size_t i = 0; i < count; ++i) {
+    bytes[kSlotBytes - 1] = static_cast<uint8_t>((restarted ? kSlots : 0) + (first + i) % count);
+    std::string state = base64url(bytes);
+    const auto holder = open(request, cookie_name(state));
+    if (!holder || !is_open(*holder, now)) return state;
+    if (holder->created >= oldest) continue;
+    oldest = holder->created;
+    chosen = std::move(state);
+  }
+  return chosen;
 }
 
 std::string Transactions::cookie_name(std::string_view state) const {
@@ -77,21 +92,27 @@ Result<std::vector<std::string>> Transactions::begin(const http::Headers& reques
   std::string value = sealer_.seal(encode(transaction), name);
   if (name.size() + value.size() > Sealer::kMaxText)
     return Error(Code::limit, "login state too large for a cookie");
-  std::vector<std::string> headers = {cookies_.set_short(name, value, kLifetime)};
+  std::vector<std::string> headers = {cookies_.set_short(name, value, lifetime_)};
 
-  std::vector<std::pair<WallTime, std::string>> open_ones;
+  std::vector<std::tuple<WallTime, std::string, size_t>> open_ones;
+  size_t bytes = name.size() + value.size();
   for (std::string& other : cookie_names(request)) {
     if (!other.starts_with(cookies_.transaction_prefix())) continue;
+    if (other == name || other.starts_with(cookies_.bookmark_prefix())) continue;
     auto opened = open(request, other);
     if (opened && is_open(*opened, transaction.created)) {
-      open_ones.emplace_back(opened->created, std::move(other));
+      const size_t size = other.size() + http::find_cookie(request, other).value->size();
+      bytes += size;
+      open_ones.emplace_back(opened->created, std::move(other), size);
     } else {
       headers.push_back(cookies_.expire_short(other));
     }
   }
   std::sort(open_ones.begin(), open_ones.end());
-  for (size_t i = 0; open_ones.size() - i >= kMaxOpen; ++i) {
-    headers.push_back(cookies_.expire_short(open_ones[i].second));
+  for (const auto& [created, other, size] : open_ones) {
+    if (bytes <= kMaxCookieBytes) break;
+    headers.push_back(cookies_.expire_short(other));
+    bytes -= size;
   }
   return headers;
 }

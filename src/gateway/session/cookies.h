@@ -20,6 +20,8 @@ class CookieJar {
 
   const std::string& session_name() const { return name_; }
   std::string transaction_prefix() const { return short_name_ + "txn_"; }
+  // Below the transactions' prefix, which 0.1.0 too keeps from upstreams.
+  std::string bookmark_prefix() const { return short_name_ + "txn_."; }
   std::string logout_name() const { return short_name_ + "logout"; }
 
   // Values of Set-Cookie headers.

@@ -23,8 +23,8 @@ std::string Sealer::seal(ByteView plain, std::string_view bound) {
   return base64url(crypto::aead_seal(keys_.get().front(), nonce, plain, as_bytes(bound)));
 }
 
-std::optional<Bytes> Sealer::open(std::string_view text, std::string_view bound) const {
-  if (text.size() > kMaxText) return std::nullopt;
+std::optional<Bytes> Sealer::open(std::string_view text, std::string_view bound, size_t max_text) const {
+  if (text.size() > max_text) return std::nullopt;
   auto sealed = unbase64url(text);
   if (!sealed) return std::nullopt;
   for (const crypto::Secret& key : keys_.get()) {

@@ -44,7 +44,7 @@ class Sealer {
   // base64url text. `bound` is authenticated too: opening needs the same (the cookie's name).
   std::string seal(ByteView plain, std::string_view bound);
   // nullopt for anything that we did not seal for this purpose and name.
-  std::optional<Bytes> open(std::string_view text, std::string_view bound) const;
+  std::optional<Bytes> open(std::string_view text, std::string_view bound, size_t max_text = kMaxText) const;
 
  private:
   PurposeKeys keys_;

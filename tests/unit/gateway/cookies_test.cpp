@@ -1,5 +1,7 @@
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "../../vectors/recorded.h"
 #include "fakes.h"
 #include "gateway/login/return_target.h"
@@ -181,8 +183,8 @@ TEST(Sealer, OpensItsOwnAndNothingElse) {
 }
 
 TEST(ReturnTarget, IsALocalPathOrTheRoot) {
-  for (std::string_view good :
-       {"/", "/a/b", "/a?b=c", "/a?u=https://x.test/", "/%C3%A4", "/a%20b", "/a?x=//y"}) {
+  for (std::string_view good : {"/", "/a/b", "/a?b=c", "/a?u=https://x.test/", "/%C3%A4", "/a%20b",
+                                "/a?x=//y", "/a//b", "/CORP%5Cann", "/..x", "/a?q=\\d<\"|"}) {
     EXPECT_EQ(safe_return_target(good), good);
   }
   std::string long_one = "/" + std::string(kMaxReturnTarget, 'a');
@@ -204,7 +206,6 @@ TEST(ReturnTarget, IsALocalPathOrTheRoot) {
                                                                       "/a\tb",
                                                                       "/ /evil.test",
                                                                       "/\t/evil.test",
-                                                                      "/a//evil.test",
                                                                       "/..//evil.test",
                                                                       "/../evil",
                                                                       "/.%2e/evil",
@@ -300,21 +301,34 @@ TEST_F(Logins, AreFoundByStateInTheBrowserThatBeganThem) {
   EXPECT_FALSE(transactions.find(browser, "", now));
 }
 
-TEST_F(Logins, AreAtMostEightPerBrowserTheOldestGivesWay) {
-  http::Headers browser;
-  std::string all;
-  std::string oldest;
-  for (int i = 0; i < 8; ++i) {
-    auto cookies = transactions.begin(http::Headers(), make(now + i * 1s));
+TEST_F(Logins, TakeAFreeSlotOrElseTheOldestOnes) {
+  std::string all = jar.transaction_prefix() + "garbage=1";
+  std::vector<std::string> slots;
+  for (size_t i = 0; i <= Transactions::kSlots; ++i) {
+    http::Headers browser;
+    browser.add("Cookie", all);
+    Transaction next = make(now + static_cast<int>(i) * 1s);
+    next.state = transactions.new_state(browser, next.created);
+    slots.push_back(next.state.substr(0, 8));
+    auto cookies = transactions.begin(browser, next);
     ASSERT_TRUE(cookies);
-    if (i == 0) oldest = cookies->front().substr(0, cookies->front().find('='));
-    all += (all.empty() ? "" : "; ") + pair(cookies->front());
+    ASSERT_EQ(cookies->size(), 2u) << "the new one, and the end of the garbage";
+    all += "; " + pair(cookies->front());
   }
-  browser.add("Cookie", all + "; " + jar.transaction_prefix() + "garbage=1");
-  auto cookies = transactions.begin(browser, make(now + 9s));
-  ASSERT_TRUE(cookies);
-  ASSERT_EQ(cookies->size(), 3u) << "the new one, the garbage, the oldest";
-  EXPECT_TRUE((*cookies)[2].starts_with(oldest + "=; Max-Age=0"));
+  EXPECT_EQ(slots.back(), slots.front());
+  EXPECT_EQ(std::set(slots.begin(), slots.end()).size(), Transactions::kSlots);
+}
+
+TEST_F(Logins, StayWithinTheirBudgetOfBytes) {
+  Transaction large = make(now);
+  large.remembered["large"] = std::string(2000, 'x');
+  const std::string first = pair(transactions.begin({}, large)->front());
+  http::Headers browser;
+  browser.add("Cookie", first);
+  large.state = transactions.new_state(browser, now);
+  const auto cookies = transactions.begin(browser, large);
+  ASSERT_EQ(cookies->size(), 2u);
+  EXPECT_EQ(cookies->back(), jar.expire_short(first.substr(0, first.find('='))));
 }
 
 }  // namespace

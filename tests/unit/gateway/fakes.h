@@ -304,7 +304,8 @@ class FakeConnector final : public identity::Connector {
   const std::string& name() const override { return name_; }
   std::vector<Place> login_callbacks() const override { return {{"", "/" + name_ + "/cb"}}; }
   std::vector<Place> logout_callbacks() const override { return {{"", "/" + name_ + "/out"}}; }
-  runtime::Task<Result<identity::LoginStart>> start_login(std::string state, std::string origin) override {
+  runtime::Task<Result<identity::LoginStart>> start_login(std::string state, std::string origin,
+                                                          identity::LoginOptions) override {
     if (failure) co_return *failure;
     if (hang) co_await hang->wait();
     last_origin = origin;

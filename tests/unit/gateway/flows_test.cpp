@@ -15,9 +15,9 @@ TEST(Login, SendsABrowserToTheConnectorAndBackToWhereItWas) {
   EXPECT_EQ(start.answer.status, 302);
   EXPECT_TRUE(world.last_location.starts_with("https://idp.test/auth?state="));
   EXPECT_EQ(start.answer.headers.get("Cache-Control"), "no-store");
-  ASSERT_EQ(start.set_cookies().size(), 1u);
+  ASSERT_EQ(start.set_cookies().size(), 2u) << "the transaction and its bookmark";
   EXPECT_TRUE(start.set_cookies()[0].starts_with("kith_txn_" + world.state().substr(0, 8) + "="));
-  EXPECT_TRUE(has(start.set_cookies()[0], "; Max-Age=600; Path=/; HttpOnly; SameSite=Lax"));
+  EXPECT_TRUE(has(start.set_cookies()[0], "; Max-Age=1800; Path=/; HttpOnly; SameSite=Lax"));
   EXPECT_EQ(world.corp->last_origin, "http://app.test");
 
   FakeExchange back = world.get("/corp/cb?code=c&state=" + world.state());
@@ -26,7 +26,7 @@ TEST(Login, SendsABrowserToTheConnectorAndBackToWhereItWas) {
   EXPECT_EQ(world.corp->last_remembered.at("nonce"), "n-corp");
   EXPECT_EQ(world.corp->last_callback.params.at("code"), "c");
   EXPECT_EQ(world.corp->last_callback.client, IpAddress::v4(192, 0, 2, 7));
-  EXPECT_EQ(world.cookies.size(), 1u) << "the session's; the transaction's is gone";
+  EXPECT_EQ(world.cookies.size(), 2u) << "the session's and the bookmark; the transaction's is gone";
   EXPECT_EQ(world.store.records.size(), 1u);
   EXPECT_EQ(world.get("/private/page?x=1").answer.status, 200);
   EXPECT_EQ(world.client.last().head.headers.get("X-User"), "alice@example.test");
@@ -72,8 +72,8 @@ TEST(Login, ThatThisBrowserDidNotBeginIsRefused) {
                           "/corp/cb?state=" + state + "&state=" + state, "/other/cb?state=" + state}) {
     EXPECT_EQ(world.get(bad).answer.status, 400) << bad;
   }
-  world.loop.advance(11min);
-  EXPECT_EQ(world.get("/corp/cb?state=" + state).answer.status, 400);
+  world.loop.advance(31min);
+  EXPECT_EQ(world.get("/corp/cb?state=" + state).answer.status, 302) << "too old: a new login begins";
   EXPECT_TRUE(world.store.records.empty());
   EXPECT_EQ(world.session_cookie(), "");
 }

@@ -73,7 +73,7 @@ class LocalConnectorTest : public ::testing::Test {
 
 TEST_F(LocalConnectorTest, SendsTheBrowserToItsOwnPage) {
   Outcome<Result<LoginStart>> outcome;
-  outcome.start(scope, connector->start_login("s t", "https://a.example"));
+  outcome.start(scope, connector->start_login("s t", "https://a.example", {}));
   ASSERT_TRUE(outcome.value());
   EXPECT_EQ(outcome.value()->redirect, "/.kith/login?state=s%20t");
   EXPECT_EQ(outcome.value()->remember.at("state"), "s t");

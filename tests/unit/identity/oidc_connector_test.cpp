@@ -63,7 +63,7 @@ class OidcConnectorTest : public ::testing::Test {
 
   Result<LoginStart> start(const std::string& origin = "https://a.example") {
     Outcome<Result<LoginStart>> outcome;
-    outcome.start(scope, connector->start_login("st", origin));
+    outcome.start(scope, connector->start_login("st", origin, {}));
     world.loop.run_posted();
     EXPECT_TRUE(outcome.done());
     if (outcome.value()) nonce = outcome.value()->remember.at("nonce");
@@ -152,7 +152,7 @@ TEST_F(OidcConnectorTest, ReadsMetadataAndKeysOnceAndAgainAfterAnHour) {
 TEST_F(OidcConnectorTest, ManyAskersShareOneFetch) {
   client.hold();
   std::vector<Outcome<Result<LoginStart>>> waiting(20);
-  for (auto& one : waiting) one.start(scope, connector->start_login("st", "https://a.example"));
+  for (auto& one : waiting) one.start(scope, connector->start_login("st", "https://a.example", {}));
   world.loop.run_posted();
   EXPECT_EQ(client.count(kDiscovery), 1u);
   EXPECT_FALSE(waiting[7].done());
@@ -210,7 +210,7 @@ TEST_F(OidcConnectorTest, AnAnswerThatNeverEndsIsCutAtTheDeadline) {
     return FakeAnswer{200, "{", "application/json", true};
   };
   Outcome<Result<LoginStart>> outcome;
-  outcome.start(scope, connector->start_login("st", "https://a.example"));
+  outcome.start(scope, connector->start_login("st", "https://a.example", {}));
   world.loop.advance(9s);
   EXPECT_FALSE(outcome.done());
   world.loop.advance(2s);

@@ -57,7 +57,9 @@ LocalConnector::LocalConnector(LocalConnectorConfig config, runtime::Ports& port
                                Log log)
     : config_(std::move(config)), ports_(ports), attempts_(attempts), log_(std::move(log)) {}
 
-runtime::Task<Result<LoginStart>> LocalConnector::start_login(std::string state, std::string) {
+runtime::Task<Result<LoginStart>> LocalConnector::start_login(std::string state, std::string,
+                                                              LoginOptions options) {
+  if (options.prompt == Prompt::none) co_return Error(Code::denied, "a password is needed", Side::client);
   LoginStart start;
   start.redirect = config_.login_path + "?state=" + http::encode_component(state);
   start.remember["state"] = std::move(state);
@@ -140,7 +142,7 @@ const std::string& LocalConnector::hash_for(const std::string& username) const {
 
 Page LocalConnector::form(int status, const std::string& state, const std::string& username,
                           std::string_view error) const {
-  return Page{status, login_page({config_.login_path, state, username, std::string(error)})};
+  return Page{status, login_form({config_.login_path, state, username, std::string(error)}), "Sign in"};
 }
 
 Identity LocalConnector::identity_of(const LocalUser& user) const {

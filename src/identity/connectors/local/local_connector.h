@@ -26,7 +26,8 @@ class LocalConnector final : public Connector, public PasswordVerifier {
   const std::string& name() const override { return config_.name; }
   std::vector<Place> login_callbacks() const override { return {{"", config_.login_path}}; }
   std::vector<Place> logout_callbacks() const override { return {}; }
-  runtime::Task<Result<LoginStart>> start_login(std::string state, std::string origin) override;
+  runtime::Task<Result<LoginStart>> start_login(std::string state, std::string origin,
+                                                LoginOptions options) override;
   runtime::Task<Result<LoginResult>> finish_login(Callback callback, Private remembered) override;
   runtime::Task<std::optional<Navigation>> start_logout(const Identity& identity, std::string state,
                                                         std::string origin) override;

@@ -35,7 +35,9 @@ jose::AlgorithmSet algorithms_of(const OidcConnectorConfig& config) {
 
 std::vector<Connector::Place> places(const std::vector<http::Url>& urls) {
   std::vector<Connector::Place> list;
-  for (const http::Url& url : urls) list.push_back({url.authority(), url.target.path});
+  for (const http::Url& url : urls)
+    list.push_back(
+        {.host = url.authority(), .path = url.target.path, .scheme = url.scheme, .cross_site = true});
   return list;
 }
 
@@ -106,7 +108,8 @@ OidcConnector::OidcConnector(OidcConnectorConfig config, runtime::Ports& ports, 
 std::vector<Connector::Place> OidcConnector::login_callbacks() const { return places(login_urls_); }
 std::vector<Connector::Place> OidcConnector::logout_callbacks() const { return places(logout_urls_); }
 
-runtime::Task<Result<LoginStart>> OidcConnector::start_login(std::string state, std::string origin) {
+runtime::Task<Result<LoginStart>> OidcConnector::start_login(std::string state, std::string origin,
+                                                             LoginOptions options) {
   KITH_CO_TRY(MetadataPtr metadata, co_await metadata_.get());
   AuthorizationRequest request;
   request.client_id = config_.client_id;
@@ -116,6 +119,11 @@ runtime::Task<Result<LoginStart>> OidcConnector::start_login(std::string state, 
   request.nonce = random_text(ports_.entropy);
   if (!config_.disable_pkce) request.pkce_verifier = random_text(ports_.entropy);
   request.extra = config_.extra_params;
+  if (options.prompt != Prompt::usual)
+    request.extra["prompt"] = options.prompt == Prompt::login ? "login" : "none";
+  if (options.max_age) request.extra["max_age"] = std::to_string(options.max_age->count());
+  if (!options.login_hint.empty()) request.extra["login_hint"] = options.login_hint;
+  if (!options.acr_values.empty()) request.extra["acr_values"] = options.acr_values;
 
   LoginStart start;
   start.redirect = authorization_url(*metadata, request);

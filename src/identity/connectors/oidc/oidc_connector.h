@@ -29,7 +29,8 @@ class OidcConnector final : public Connector {
   const std::string& name() const override { return config_.name; }
   std::vector<Place> login_callbacks() const override;
   std::vector<Place> logout_callbacks() const override;
-  runtime::Task<Result<LoginStart>> start_login(std::string state, std::string origin) override;
+  runtime::Task<Result<LoginStart>> start_login(std::string state, std::string origin,
+                                                LoginOptions options) override;
   runtime::Task<Result<LoginResult>> finish_login(Callback callback, Private remembered) override;
   runtime::Task<std::optional<Navigation>> start_logout(const Identity& identity, std::string state,
                                                         std::string origin) override;

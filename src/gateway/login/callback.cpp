@@ -1,0 +1,252 @@
+// The way back from a provider. A callback whose transaction is gone is no dead end: with a session the
+// browser goes on to the link that it asked for, without one it gets one new login or a page with a link.
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "gateway/login/diagnosis.h"
+#include "gateway/login/login.h"
+#include "gateway/login/return_target.h"
+#include "http/read_body.h"
+#include "runtime/within.h"
+
+namespace kith::gateway {
+
+namespace {
+
+// In the form that we make a browser send again.
+constexpr const char* kRepostedField = "kith_reposted";
+
+int status_of(const Error& error) {
+  switch (error.code()) {
+    case Code::denied:
+    case Code::unauthenticated: return 403;
+    case Code::timeout: return 504;
+    case Code::limit: return error.side() == Side::client ? 413 : 503;
+    case Code::unavailable:
+    case Code::unreachable:
+    case Code::refused: return 503;
+    default: return error.side() == Side::client ? 400 : 502;
+  }
+}
+
+identity::Connector::Place place_of(const RequestContext& context, const identity::Connector& connector) {
+  for (auto& place : connector.login_callbacks())
+    if (place.path == context.request().target.path) return std::move(place);
+  return {};
+}
+
+runtime::Task<Result<identity::Callback>> read_callback(RequestContext& context, size_t max_bytes) {
+  const http::RequestHead& request = context.request();
+  std::string text = request.target.query;
+  if (request.method == "POST") {
+    KITH_CO_TRY(text, co_await http::read_form(context.exchange, max_bytes));
+  } else if (request.method != "GET") {
+    co_return Error(Code::invalid, "method not served here", Side::client);
+  }
+  KITH_CO_TRY(auto pairs, http::parse_form(text));
+  identity::Callback callback{
+      .method = request.method, .path = request.target.path, .params = {}, .client = context.client.address};
+  for (auto& [name, value] : pairs) callback.params.emplace(std::move(name), std::move(value));
+  co_return callback;
+}
+
+std::string parameter_of(const identity::Callback& callback, const std::string& name) {
+  const auto found = callback.params.find(name);
+  return found == callback.params.end() ? std::string() : found->second;
+}
+
+std::string_view name_in(std::string_view state) { return state.substr(0, state.find('.')); }
+
+// A POST from the provider's site comes without our SameSite=Lax cookies. The same form, sent from a page of
+// ours, brings them. It proves no more than before: the state must still match this browser's transaction.
+runtime::Task<void> repost(RequestContext& context, std::map<std::string, std::string> fields) {
+  context.reason = "cross-site form";
+  fields[kRepostedField] = "1";
+  std::string page = identity::repost_page(own_target(context), fields);
+  return answer_page(context, 200, std::move(page), {}, identity::repost_policy());
+}
+
+}  // namespace
+
+runtime::Task<void> LoginFlow::callback(RequestContext& context, identity::Connector& connector) {
+  context.decision = "login";
+  const identity::Connector::Place place = place_of(context, connector);
+  auto callback = co_await read_callback(context, place.max_bytes);
+  const auto respond = [&]() -> runtime::Task<void> {
+    if (!callback) return fail(context, callback.error(), {});
+    if (auto ticket =
+            tickets_.open(parameter_of(*callback, std::string(kTicketParameter)), kTicketParameter)) {
+      // A reload may have removed connectors since.
+      std::erase_if(ticket->request.connectors,
+                    [&](const std::string& name) { return !find_connector(name); });
+      if (!ticket->request.connectors.empty()) return resume(context, *std::move(ticket));
+    }
+    const std::string state = parameter_of(*callback, place.state_parameter);
+    const bool is_reposted = callback->params.erase(kRepostedField) > 0;
+    auto transaction = transactions_.find(context.request().headers, name_in(state), context.now);
+    if (transaction) {
+      // Connectors may share a callback.
+      identity::Connector* own = find_connector(transaction->connector);
+      if (own == nullptr || place_of(context, *own).path.empty()) return recover(context, connector, "");
+      return complete(context, *own, std::move(*callback), std::move(*transaction), state);
+    }
+    if (callback->method == "POST" && place.cross_site && !is_reposted && !state.empty())
+      return repost(context, std::move(callback->params));
+    return recover(context, connector, state);
+  };
+  runtime::Task<void> responding = respond();
+  co_await std::move(responding);
+}
+
+// What the login of this state was for, with or without its transaction.
+std::optional<Ticket> LoginFlow::recall(const RequestContext& context, const identity::Connector& connector,
+                                        std::string_view state) const {
+  const std::string_view name = name_in(state);
+  if (name.size() < state.size()) return tickets_.open(state.substr(name.size() + 1), name);
+  auto bookmark = bookmarks_.find(context.request().headers, name);
+  if (!bookmark || bookmark->target.empty()) return std::nullopt;
+  Ticket ticket;
+  ticket.request.connectors = {connector.name()};
+  ticket.request.return_url = std::move(bookmark->target);
+  return ticket;
+}
+
+runtime::Task<void> LoginFlow::complete(RequestContext& context, identity::Connector& connector,
+                                        identity::Callback callback, Transaction transaction,
+                                        std::string state) {
+  LoginRequest request;
+  request.connectors = {connector.name()};
+  request.return_url = safe_return_target(transaction.return_target);
+  identity::Private remembered = transaction.remembered;
+  remembered.erase(kReplacesIdentity);
+  // With a damaged ticket the connector finds that the state is not the one that it sent.
+  if (auto ticket = state == transaction.state ? std::nullopt : recall(context, connector, state)) {
+    request = std::move(ticket->request);
+    for (auto& entry : remembered)
+      if (entry.second == transaction.state) entry.second = state;
+  }
+  auto finishing = connector.finish_login(std::move(callback), std::move(remembered));
+  auto result =
+      co_await runtime::within(ports_.loop, scope_, context.endpoint_deadline, std::move(finishing));
+  const auto respond = [&]() -> runtime::Task<void> {
+    if (!result) return fail(context, result.error(), request);
+    if (auto* page = std::get_if<identity::Page>(&*result)) return answer_connector_page(context, *page);
+    identity::Identity identity = std::move(std::get<identity::Identity>(*result));
+    identity.connector = connector.name();
+    return finish(context, transaction, std::move(identity), request);
+  };
+  runtime::Task<void> responding = respond();
+  co_await std::move(responding);
+}
+
+runtime::Task<void> LoginFlow::finish(RequestContext& context, const Transaction& transaction,
+                                      identity::Identity identity, LoginRequest request) {
+  const http::Headers& headers = context.request().headers;
+  // Another tab has logged the same user in since this login began. A new session would end that tab's.
+  const identity::Identity* present = context.claims().find_identity(identity.connector);
+  const bool is_done = present != nullptr && present->subject == identity.subject &&
+                       present->issuer == identity.issuer &&
+                       !transaction.remembered.contains(kReplacesIdentity) && !request.options.forces_login();
+  Cookies cookies;
+  if (!is_done) {
+    auto created = co_await sessions_.create(context.session, std::move(identity), context.now);
+    if (!created) {
+      auto failing = fail(context, created.error(), request);
+      co_await std::move(failing);
+      co_return;
+    }
+    if (created->former && created->former->was_live)
+      scope_.spawn(sessions_.follow(created->key, *created->former, scope_.stop_token()));
+    cookies.push_back(std::move(created->cookie));
+  }
+  context.reason = "logged in";
+  cookies.push_back(transactions_.end(transaction));
+  for (std::string& ended : bookmarks_.trim_finished(headers, Bookmarks::kMaxFinished - 1))
+    cookies.push_back(std::move(ended));
+  Bookmark bookmark = bookmarks_.find(headers, transaction.state).value_or(Bookmark());
+  bookmark.finished = context.now;
+  cookies.push_back(bookmarks_.set(transaction.state, bookmark, routes_.config.session.login_timeout));
+  // A logout that was under way was of another session.
+  const std::string logout = routes_.cookies.logout_name();
+  const http::CookieLookup left = http::find_cookie(headers, logout);
+  if (left.value || left.duplicate) cookies.push_back(routes_.cookies.expire_short(logout));
+  auto leaving = go_on(context, std::move(request.return_url), std::move(cookies));
+  co_await std::move(leaving);
+}
+
+// A redirect would still count as coming from the provider's site, and a SameSite=Strict cookie would not be
+// sent with it.
+runtime::Task<void> LoginFlow::go_on(RequestContext& context, std::string return_url, Cookies cookies) {
+  if (routes_.config.session.cookie.same_site == CookieConfig::SameSite::strict)
+    return answer_page(context, 200, identity::onward_page(return_url), std::move(cookies));
+  return answer_onward(context, 303, std::move(return_url), std::move(cookies), 200);
+}
+
+runtime::Task<void> LoginFlow::recover(RequestContext& context, identity::Connector& connector,
+                                       std::string_view state) {
+  std::optional<Ticket> ticket = recall(context, connector, state);
+  identity::Connector* own = &connector;
+  if (ticket) own = find_connector(ticket->request.connectors.front());
+  if (own == nullptr) ticket.reset();
+  const bool has_options = ticket && ticket->request.options.forces_login();
+  if (own != nullptr && context.claims().authenticated(own->name()) && !has_options) {
+    context.reason = "already logged in";
+    return go_on(context, ticket ? ticket->request.return_url : home_url(context), {});
+  }
+  // Without a sign that this browser keeps our cookies, a new login would end here again.
+  const std::string prefix = routes_.cookies.transaction_prefix();
+  const bool keeps_cookies = context.session.known ||
+                             std::ranges::any_of(cookie_names(context.request().headers),
+                                                 [&](const auto& name) { return name.starts_with(prefix); });
+  if (ticket && !ticket->restarted && keeps_cookies) {
+    context.reason = "login restarted";
+    ticket->restarted = true;
+    return start(context, *own, *std::move(ticket));
+  }
+  counters_.logins_failed.add();
+  context.reason = "no such login";
+  if (ticket && ticket->request.options.prompt == identity::Prompt::none &&
+      !ticket->request.failure_url.empty())
+    return go_on(context, ticket->request.failure_url, {});
+  Notice notice{
+      .status = 400,
+      .title = "This sign-in has expired",
+      .message = "This login has expired, or was begun in another browser.",
+      .links = {{.text = "Sign in again", .url = ticket ? ticket->request.return_url : home_url(context)}}};
+  const std::string cause = keeps_cookies ? "" : diagnose_missing_login_cookie(context);
+  if (!cause.empty()) {
+    log_.warn("login failed", {{"request_id", context.request_id}, {"error", cause}});
+    notice.title = "Signing in needs cookies";
+    notice.message = "Your browser did not send the cookie of this login. For the administrator: " + cause;
+  } else if (!keeps_cookies) {
+    notice.message += " Signing in needs cookies: check that your browser allows them for this site.";
+  }
+  return answer_notice(context, std::move(notice));
+}
+
+runtime::Task<void> LoginFlow::fail(RequestContext& context, const Error& error,
+                                    const LoginRequest& request) {
+  const int status = status_of(error);
+  const bool is_silent = request.options.prompt == identity::Prompt::none;
+  // That a silent login finds nobody signed in is its ordinary result.
+  if (!is_silent || status != 403) {
+    counters_.logins_failed.add();
+    log_.warn("login failed", {{"request_id", context.request_id},
+                               {"error_code", to_string(error.code())},
+                               {"error", error.message()}});
+  }
+  context.reason = "login failed";
+  if (!request.failure_url.empty() && (is_silent || status == 403))
+    return answer_onward(context, 303, request.failure_url, {}, 401);
+  Notice notice{.status = status, .title = "Signing in failed"};
+  if (status == 503) notice.headers.add("Retry-After", "5");
+  notice.message = status == 403  ? "The identity provider did not confirm who you are."
+                   : status < 500 ? "The identity provider's response could not be read."
+                                  : "Signing in does not work right now. Try again in a moment.";
+  notice.return_url = request.return_url.empty() ? home_url(context) : request.return_url;
+  notice.links = {{.text = "Try again", .url = notice.return_url}};
+  return answer_notice(context, std::move(notice));
+}
+
+}  // namespace kith::gateway

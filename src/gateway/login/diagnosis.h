@@ -1,0 +1,22 @@
+// Why a browser's cookies did not come back. Such faults are nearly always the deployment's, and without a
+// diagnosis they look like an expired login or an endless loop. The texts name configuration keys and no
+// secrets; they go to the log and to the page.
+#pragma once
+
+#include <string>
+
+#include "gateway/context.h"
+
+namespace kith::gateway {
+
+// A callback came with no cookie of a login at all. "" when nothing points to the configuration.
+std::string diagnose_missing_login_cookie(const RequestContext& context);
+
+// The request has no usable session cookie, although the browser has just been given one.
+// "" when it does have one.
+std::string diagnose_missing_session_cookie(const RequestContext& context);
+
+// Whether browsers take Secure cookies from this host over plain HTTP (Secure Contexts, section 3.1).
+bool is_loopback_host(std::string_view host);
+
+}  // namespace kith::gateway

@@ -1,0 +1,19 @@
+// What the gateway's pages say beside their message: who is signed in, and where to go next.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "gateway/answers.h"
+
+namespace kith::gateway {
+
+// A heading in everyday words.
+std::string_view error_title(int status);
+// The user as they would name themselves; "" when nobody is signed in.
+std::string signed_in_user(const RequestContext& context);
+std::vector<identity::Link> error_links(const RequestContext& context, int status);
+// The app's errorPage with the status and the request id in its query, or "" when it does not apply.
+std::string error_page_url(const RequestContext& context, const Notice& notice);
+
+}  // namespace kith::gateway
