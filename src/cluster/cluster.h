@@ -1,6 +1,7 @@
 // Cluster: one entry of `clusters:`, running. It pumps the pure cores (membership, replication, the
 // session table) over the links and hands the result to the gateway as a SessionStore and a Forwarder.
-// Everything here runs on the control loop unless it says otherwise.
+// Its methods are in cluster.cpp (opening, leaving) and, by job, in driver/. Everything here runs on the
+// control loop unless it says otherwise.
 #pragma once
 
 #include <atomic>
@@ -9,7 +10,6 @@
 #include <set>
 #include <string>
 
-#include "cluster/applied_view.h"
 #include "cluster/calls.h"
 #include "cluster/clock_watch.h"
 #include "cluster/config.h"
@@ -26,7 +26,7 @@
 #include "cluster/services/shared_counters.h"
 #include "cluster/services/single_flight.h"
 #include "cluster/services/single_use.h"
-#include "cluster/waiters.h"
+#include "cluster/writes.h"
 #include "membership/core.h"
 #include "replication/core.h"
 #include "state/session_store.h"
@@ -55,6 +55,7 @@ struct ClusterOptions {
   // Of this process; made when null.
   std::shared_ptr<Doorkeeper> doorkeeper;
   Duration founding_grace = 500ms;  // how long a quiet start waits for somebody older
+  uint16_t max_version = mesh::kMaxVersion;  // that this node tells the members it speaks
 };
 
 enum class Phase : uint8_t { syncing, ready, draining, left };
@@ -92,7 +93,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   Forwarder& forwarder() { return hub_; }
   ForwardHub& hub() { return hub_; }
   // The node, member or past, whose id starts with the prefix.
-  std::optional<NodeId> find_node(ByteView prefix) const { return applied_.find(prefix); }
+  std::optional<NodeId> find_node(ByteView prefix) const { return writes_.applied().find(prefix); }
   // Keys for cookies and codes, the same on all nodes. They change while keys rotate: the first, which signs,
   // derives from a key that every member holds, and what was signed before stays readable.
   std::shared_ptr<const state::CookieKeys> cookie_keys() const { return keys_.cookie_keys(); }
@@ -112,7 +113,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   const Leadership& leadership() const { return leadership_; }
   const Absences& absences() const { return absences_; }
   const Journal* journal() const { return journal_.get(); }  // null: none is configured
-  uint64_t unacknowledged_writes() const { return unacknowledged_writes_; }
+  uint64_t unacknowledged_writes() const { return writes_.unacknowledged(); }
   // What is held, in bytes. The journal's is of the disk.
   struct Memory {
     size_t sessions = 0, sessions_limit = 0;
@@ -134,26 +135,36 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   const mesh::Keyring& keyring() const { return *keys_.keyring(); }
   std::set<KeyId> keys_in_use() const { return links_.keys_in_use(); }
 
- private:
-  friend class ReplicatedSessions;
-  friend class ReplicatedCache;
-  friend class SingleFlight;
-  friend class EventBus;
-  friend class SharedCounters;
+  // What the services of a cluster are built from (services/). On the control loop, but for the first four.
+  runtime::Loop& loop() const { return ports_.loop; }
+  runtime::Entropy& entropy() const { return ports_.entropy; }
+  store::Tables& tables() { return tables_; }
+  std::string name_of(NodeId peer) override;  // also of past members; "" when unknown
+  Writes& writes() { return writes_; }
+  const Writes& writes() const { return writes_; }
+  Calls& calls() { return calls_; }
+  runtime::Scope& scope() { return scope_; }  // closed by stop()
+  const Log& log() const { return log_; }
+  const Replica& self() const { return self_; }
+  const std::string& node_name() const { return options_.node_name; }
+  const std::vector<NodeId>& homes() const { return homes_; }
+  bool is_member(const Replica& peer) override;
+  bool is_silent(const NodeId& node) const { return silent_.contains(node); }
+  // Whether the node stood still a moment ago, and may go on as it was.
+  bool may_return(const NodeId& node) const;
+  // A write has changed a table: closes what was open for sessions that it ended.
+  void note_merge(const store::Key& key, store::Merged merged);
 
+ private:
   Cluster(ClusterConfig config, ClusterOptions options, runtime::Ports& ports, LinkTable::Listeners listeners,
           crypto::SigningKey key, const membership::NodeRecord& record, std::unique_ptr<store::Tables> tables,
           std::unique_ptr<Journal> journal, Log log);
-
-  // Whether the node stood still a moment ago, and may go on as it was.
-  bool may_return(const NodeId& node) const;
 
   // LinkTable::Events
   void membership_link_up(const mesh::Established& peer, const IpAddress& local) override;
   void membership_link_down(NodeId peer, bool goodbye) override;
   void data_link_up(NodeId peer, mesh::Channel channel) override;
   void data_link_down(NodeId peer, mesh::Channel channel) override;
-  bool is_member(const Replica& peer) override;
   mesh::Refusal admission(NodeId peer) override;
   void link_message(NodeId peer, mesh::Channel channel, const mesh::Message& message) override;
   void link_drained(NodeId peer, mesh::Channel channel) override;
@@ -165,7 +176,6 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   // ForwardHub::Links
   bool has_link(NodeId peer) override;
   void send_forward(NodeId peer, ForwardType type, ByteView payload) override;
-  std::string name_of(NodeId peer) override;
 
   // Discovery::Owner
   void found(const Multiaddr& address) override;
@@ -185,7 +195,6 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   void on_event(replication::Event event);
   void forget_here(NodeId node);
   void give_way(uint64_t incarnation);
-  void note_merge(const store::Key& key, store::Merged merged);
   void tend_keys();
   void leave_bad_paths();
   void leave_stuck_links();
@@ -207,33 +216,6 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   void hear_time(NodeId from, ByteView words);
   void judge_clock();
 
-  // A write of this node, which its store has applied. Sent at the end of this turn of the loop. From any
-  // thread; on others than the control loop it has no position yet (seq 0), and nobody can wait for it.
-  Dot write(replication::Op op);
-  void take_posted();
-  void note_written(const Dot& last);
-  // Waits until the write is applied here. False at the deadline.
-  runtime::Task<bool> wait_applied(Dot position, MonoTime deadline);
-  // Waits until these writes of ours are acknowledged at the level, by whom it can ask. False at the
-  // deadline, and when there is a member whom the level is about and no link leads to.
-  runtime::Task<bool> wait_acks(replication::Interval writes, state::AckLevel level, MonoTime deadline);
-  runtime::Task<bool> wait_journal(uint64_t seq, bool synced, MonoTime deadline);
-  struct Acks {  // of the linked members that a level is about
-    size_t asked = 0;
-    size_t have = 0;
-  };
-  Acks acks_of(replication::Interval writes, state::AckLevel level) const;
-  // Whether a member that the level is about cannot be asked now: it may live on without the write.
-  bool is_missing_links(state::AckLevel level) const;
-  bool is_elsewhere(const membership::NodeRecord& record) const;  // in another zone
-  // Whether the level has what it asks for, or nobody to ask.
-  bool has_acks(replication::Interval writes, state::AckLevel level) const;
-  void note_nobody_asked(state::AckLevel level);
-  void wake_acknowledged();
-  void wake_journaled();
-  void wake_applied(const Replica& origin);
-  void wake_all_waiters();
-
   mesh::LinkConfig link_config();
 
   const ClusterConfig config_;
@@ -253,6 +235,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   const std::unique_ptr<Journal> journal_;
   replication::Core replication_;
   LinkTable links_;
+  Writes writes_;
   ForwardHub hub_;
   Calls calls_;
   Leadership leadership_;
@@ -268,12 +251,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   Absences absences_;
   ClockWatch clocks_;
   MonoTime tell_time_at_{};
-  AppliedView applied_;
   std::vector<NodeId> homes_;  // ready members that can be asked, this node among them: ReplicatedCache
-  std::map<Replica, Waiters> applied_waiters_;                     // by whose log
-  std::map<state::AckLevel, Waiters> ack_waiters_;                 // by the level
-  runtime::Event pulled_event_;                                    // an answer to a pull is in pulled_
-  std::map<uint64_t, std::optional<replication::Pulled>> pulled_;  // requests that somebody waits for
   bool pumping_ = false;
   bool pump_again_ = false;
   bool leadership_view_changed_ = true;
@@ -284,7 +262,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
     MonoTime when = kNever;  // for which it is set
   };
   Alarm membership_alarm_, replication_alarm_;
-  runtime::Timer start_timer_, house_timer_, turn_end_, posted_timer_, gather_timer_;
+  runtime::Timer start_timer_, house_timer_, turn_end_, gather_timer_;
   MonoTime filled_until_{};
   std::set<NodeId> full_links_;  // more waits than their queues take
   MonoTime started_;
@@ -301,18 +279,10 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
     Duration patience;
   };
   std::map<NodeId, Unconfirmed> unconfirmed_;
-  std::set<state::AckLevel>
-      nobody_asked_;  // levels of which it was said that there is nobody, until there is
   bool said_banned_ = false;
   bool said_unread_ = false;
   uint64_t over_limit_ = 0;             // sessions that came although there was no room ...
   MonoTime say_over_limit_at_{};        // ... and when that may be said again
-  uint64_t unacknowledged_writes_ = 0;  // for want of anybody whom their level asks
-
-  std::mutex posted_mutex_;
-  std::vector<replication::Op> posted_;  // writes of other threads, which the log has yet to take
-  bool taking_posted_ = false;           // somebody will look for them
-  std::atomic<size_t> posted_bytes_{0};
 
   std::atomic<Phase> phase_{Phase::syncing};
   std::atomic<bool> degraded_{false};

@@ -9,15 +9,15 @@ namespace kith::cluster {
 
 EventBus::EventBus(Cluster& cluster) : cluster_(cluster), seen_(cluster.id()) {
   seen_.on_new([this](const store::Event& event) { heard(event, false); });
-  cluster_.tables_.events().on_new([this](const store::Event& event) { heard(event, true); });
+  cluster_.tables().events().on_new([this](const store::Event& event) { heard(event, true); });
   standing_.key = cluster_.keyring().offered().id;
-  standing_.ready_since = cluster_.ports_.loop.now();
+  standing_.ready_since = cluster_.loop().now();
 }
 
 // ---------------------------------------------------------------- telling
 
 json::object EventBus::make(Level level, std::string_view kind, json::object fields) const {
-  json::object event{{"kind", kind}, {"level", store::word_of(level)}, {"node", cluster_.options_.node_name}};
+  json::object event{{"kind", kind}, {"level", store::word_of(level)}, {"node", cluster_.node_name()}};
   event.insert(fields.begin(), fields.end());
   return event;
 }
@@ -33,7 +33,7 @@ bool EventBus::may_tell(Level level) {
 }
 
 void EventBus::tell(Level level, std::string_view kind, json::object fields) {
-  runtime::Loop& loop = cluster_.ports_.loop;
+  runtime::Loop& loop = cluster_.loop();
   if (!loop.on_this_thread()) {
     loop.post(
         [this, level, kind = std::string(kind), fields = std::move(fields)] { tell(level, kind, fields); });
@@ -43,14 +43,14 @@ void EventBus::tell(Level level, std::string_view kind, json::object fields) {
 }
 
 void EventBus::publish(Level level, std::string_view kind, json::object fields) {
-  auto op = cluster_.tables_.events().say(make(level, kind, std::move(fields)), level,
-                                          cluster_.ports_.loop.wall_now());
+  auto op =
+      cluster_.tables().events().say(make(level, kind, std::move(fields)), level, cluster_.loop().wall_now());
   if (cluster_.phase() == Phase::left) return;  // nobody is there to be told
-  cluster_.write(std::move(op));
+  cluster_.writes().append(std::move(op));
 }
 
 void EventBus::saw(Level level, std::string_view kind, json::object fields) {
-  seen_.say(make(level, kind, std::move(fields)), level, cluster_.ports_.loop.wall_now());
+  seen_.say(make(level, kind, std::move(fields)), level, cluster_.loop().wall_now());
 }
 
 // ---------------------------------------------------------------- telling who has a write
@@ -60,7 +60,7 @@ void EventBus::tell_of(const Dot& write, Level level, std::string_view kind, jso
 }
 
 void EventBus::hold(const Dot& write, Level level, std::string_view kind, json::object fields) {
-  spreading_.push_back({write.seq, cluster_.ports_.loop.now(), level, std::string(kind), std::move(fields)});
+  spreading_.push_back({write.seq, cluster_.loop().now(), level, std::string(kind), std::move(fields)});
   settle();
 }
 
@@ -76,17 +76,17 @@ void EventBus::session_ended(const Dot& write, const store::Key& key, const stor
 
 void EventBus::note_confirmed(NodeId peer, uint64_t seq) {
   if (spreading_.empty()) return;
-  const MonoTime now = cluster_.ports_.loop.now();
+  const MonoTime now = cluster_.loop().now();
   for (Spreading& spread : spreading_)
     if (spread.seq <= seq) spread.confirmed.try_emplace(peer, now - spread.since);
   settle();
 }
 
 void EventBus::settle() {
-  const MonoTime now = cluster_.ports_.loop.now();
+  const MonoTime now = cluster_.loop().now();
   for (size_t at = 0; at < spreading_.size();) {
     Spreading& spread = spreading_[at];
-    if (spread.confirmed.size() < cluster_.replication_.peers() && now - spread.since < kSpread) {
+    if (spread.confirmed.size() < cluster_.replication().peers() && now - spread.since < kSpread) {
       ++at;
       continue;
     }
@@ -99,7 +99,7 @@ void EventBus::settle() {
 void EventBus::finish(Spreading spread) {
   json::object after;
   json::array waiting;
-  for (const membership::Member& member : cluster_.membership_.members()) {
+  for (const membership::Member& member : cluster_.membership().members()) {
     if (member.self) continue;
     const auto confirmed = spread.confirmed.find(member.record.id);
     if (confirmed == spread.confirmed.end()) {
@@ -146,7 +146,7 @@ void EventBus::note(const membership::Event& event) {
 }
 
 void EventBus::tend() {
-  const MonoTime now = cluster_.ports_.loop.now();
+  const MonoTime now = cluster_.loop().now();
   for (const Level level : {Level::info, Level::warn}) {
     Budget& budget = budgets_[level >= Level::warn];
     if (now < budget.until) continue;
@@ -160,8 +160,8 @@ void EventBus::tend() {
 
 void EventBus::look() {
   const Standing before = standing_;
-  const MonoTime now = cluster_.ports_.loop.now();
-  const lease::Core& lease = cluster_.leadership_.core();
+  const MonoTime now = cluster_.loop().now();
+  const lease::Core& lease = cluster_.leadership().core();
   standing_.leader = lease.leader(now);
   standing_.epoch = standing_.leader ? lease.leader_epoch(now) : 0;
   standing_.key = cluster_.keyring().offered().id;
@@ -171,7 +171,7 @@ void EventBus::look() {
   standing_.was_fresh = before.was_fresh || is_fresh;
   standing_.blind =
       is_ready && !is_fresh && (standing_.was_fresh || now - standing_.ready_since >= kBeginning);
-  const std::string failing = cluster_.journal_ ? cluster_.journal_->failing() : "";
+  const std::string failing = cluster_.journal() != nullptr ? cluster_.journal()->failing() : "";
   standing_.journal_fails = !failing.empty();
 
   if (standing_.leader && (standing_.leader != before.leader || standing_.epoch != before.epoch))
@@ -187,11 +187,11 @@ void EventBus::look() {
   if (standing_.degraded && !before.degraded) tell(Level::warn, "node.degraded", {});
   if (!standing_.degraded && before.degraded) tell(Level::info, "node.whole", {});
   if (standing_.blind && !before.blind) {
-    cluster_.log_.warn("this node does not hear the cluster, and may not know who was logged out");
+    cluster_.log().warn("this node does not hear the cluster, and may not know who was logged out");
     saw(Level::warn, "node.blind", {});
   }
   if (!standing_.blind && before.blind) {
-    cluster_.log_.info("this node hears the cluster again");
+    cluster_.log().info("this node hears the cluster again");
     saw(Level::info, "node.fresh", {});
   }
   if (standing_.journal_fails && !before.journal_fails)
@@ -226,7 +226,7 @@ json::object EventBus::shown(const store::Event& event, bool told) const {
 std::vector<json::object> EventBus::since(WallTime from) const {
   std::vector<std::pair<uint64_t, json::object>> rows;
   for (const store::Event& event : seen_.since(from)) rows.emplace_back(event.hlc(), shown(event, false));
-  for (const store::Event& event : cluster_.tables_.events().since(from))
+  for (const store::Event& event : cluster_.tables().events().since(from))
     rows.emplace_back(event.hlc(), shown(event, true));
   std::stable_sort(rows.begin(), rows.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
   std::vector<json::object> out;

@@ -9,26 +9,23 @@ namespace kith::cluster {
 namespace {
 
 constexpr Duration kLinkLook = 20ms;  // between looks at who has come back
-// How long one member is waited for before the next is asked as well: a connection may stand still for
-// seconds after heavy loss, and others have the write, too.
-constexpr Duration kTurn = 200ms;
 
 }  // namespace
 
 state::SessionLookup ReplicatedSessions::get(const state::SessionKey& key, WallTime now) {
-  return cluster_.table_.get(key, now);
+  return cluster_.tables().sessions().get(key, now);
 }
 
-bool ReplicatedSessions::covers(const Dot& position) { return cluster_.applied_.covers(position); }
+bool ReplicatedSessions::covers(const Dot& position) { return cluster_.writes().applied().covers(position); }
 
-size_t ReplicatedSessions::size() const { return cluster_.table_.size(); }
+size_t ReplicatedSessions::size() const { return cluster_.tables().sessions().size(); }
 
 std::vector<state::SessionListing> ReplicatedSessions::list(size_t part, WallTime now) {
-  return cluster_.table_.list(part, now);
+  return cluster_.tables().sessions().list(part, now);
 }
 
 void ReplicatedSessions::touch(const state::SessionKey& key, WallTime now) {
-  if (auto op = cluster_.table_.touch(key, now)) cluster_.write(std::move(*op));
+  if (auto op = cluster_.tables().sessions().touch(key, now)) cluster_.writes().append(std::move(*op));
 }
 
 // ---------------------------------------------------------------- writes
@@ -36,13 +33,13 @@ void ReplicatedSessions::touch(const state::SessionKey& key, WallTime now) {
 Result<Dot> ReplicatedSessions::append(Result<replication::Op> op) {
   if (!op) return std::move(op).error();
   if (cluster_.phase() == Phase::left) return Error(Code::unavailable, "this node has left the cluster");
-  const Dot position = cluster_.write(std::move(*op));
+  const Dot position = cluster_.writes().append(std::move(*op));
   return position;
 }
 
 Result<Dot> ReplicatedSessions::append_end(replication::Op op) {
   auto position = append(std::move(op));
-  if (position) cluster_.replication_.hurry(*position);
+  if (position) cluster_.writes().hurry(*position);
   return position;
 }
 
@@ -50,7 +47,8 @@ runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::acknowledged(Resu
                                                                             state::AckLevel level,
                                                                             MonoTime deadline) {
   if (!position) co_return std::move(position).error();
-  const bool at_level = co_await cluster_.wait_acks({position->seq, position->seq}, level, deadline);
+  const bool at_level =
+      co_await cluster_.writes().acknowledged({position->seq, position->seq}, level, deadline);
   co_return state::SessionWrite{*position, at_level};
 }
 
@@ -60,10 +58,10 @@ runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::create(runtime::L
                                                                       state::AckLevel level,
                                                                       MonoTime deadline) {
   auto make = [this, key, &record, level, deadline] {
-    auto op = cluster_.table_.create(key, std::move(record), cluster_.ports_.loop.wall_now());
+    auto op = cluster_.tables().sessions().create(key, std::move(record), cluster_.loop().wall_now());
     return acknowledged(append(std::move(op)), level, deadline);
   };
-  co_return co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.ports_.loop, make);
+  co_return co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.loop(), make);
 }
 
 runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::update(runtime::Loop& here,
@@ -71,26 +69,26 @@ runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::update(runtime::L
                                                                       state::AckLevel level,
                                                                       MonoTime deadline) {
   auto make = [this, key, &body, level, deadline] {
-    auto op = cluster_.table_.update(key, std::move(body), cluster_.ports_.loop.wall_now());
+    auto op = cluster_.tables().sessions().update(key, std::move(body), cluster_.loop().wall_now());
     return acknowledged(append(std::move(op)), level, deadline);
   };
-  co_return co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.ports_.loop, make);
+  co_return co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.loop(), make);
 }
 
 runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::revoke(
     runtime::Loop& here, state::SessionKey key, state::EndReason reason, WallTime expires_hint,
     state::AckLevel level, MonoTime deadline) {
   auto make = [this, key, reason, expires_hint, level, deadline] {
-    const WallTime now = cluster_.ports_.loop.wall_now();
-    const state::SessionLookup before = cluster_.table_.get(key, now);
-    auto op = cluster_.table_.revoke(key, reason, expires_hint, now);
+    const WallTime now = cluster_.loop().wall_now();
+    const state::SessionLookup before = cluster_.tables().sessions().get(key, now);
+    auto op = cluster_.tables().sessions().revoke(key, reason, expires_hint, now);
     cluster_.note_merge(key, store::Merged::ended);
     auto position = append_end(std::move(op));
     if (position && before.state == state::SessionState::live)
-      cluster_.events_.session_ended(*position, key, before, reason);
+      cluster_.events().session_ended(*position, key, before, reason);
     return acknowledged(std::move(position), level, deadline);
   };
-  co_return co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.ports_.loop, make);
+  co_return co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.loop(), make);
 }
 
 runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::mark(runtime::Loop& here, store::Key scope,
@@ -99,15 +97,15 @@ runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::mark(runtime::Loo
                                                                     MonoTime deadline) {
   auto make = [this, scope, keep_until, level, deadline] {
     // Its stamp would end too little, or outrank the marks that hold without holding itself.
-    if (cluster_.has_wrong_clock_)
+    if (cluster_.has_wrong_clock())
       return acknowledged(
           Error(Code::unavailable, "the clock of this node is wrong: set it, or ask another node"), level,
           deadline);
-    auto op = cluster_.table_.mark(scope, keep_until, cluster_.ports_.loop.wall_now());
+    auto op = cluster_.tables().sessions().mark(scope, keep_until, cluster_.loop().wall_now());
     cluster_.note_merge(scope, store::Merged::marked);
     return acknowledged(append_end(std::move(op)), level, deadline);
   };
-  co_return co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.ports_.loop, make);
+  co_return co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.loop(), make);
 }
 
 // ---------------------------------------------------------------- catching up
@@ -118,28 +116,28 @@ runtime::Task<state::CatchUp> ReplicatedSessions::catch_up(runtime::Loop& here, 
   auto make = [this, key, position, wait, pull, deadline] {
     return catch_up_there(key, position, wait, pull, deadline);
   };
-  co_return co_await runtime::run_on<state::CatchUp>(here, cluster_.ports_.loop, make);
+  co_return co_await runtime::run_on<state::CatchUp>(here, cluster_.loop(), make);
 }
 
 std::vector<NodeId> ReplicatedSessions::sources(const Dot& position) {
-  std::vector<NodeId> nodes = cluster_.replication_.holders(position);
+  std::vector<NodeId> nodes = cluster_.replication().holders(position);
   // The origin has its own writes, whatever its last vector said.
-  auto present = cluster_.replication_.present();
+  auto present = cluster_.replication().present();
   bool origin_present = std::find(present.begin(), present.end(), position.origin.node) != present.end() &&
                         cluster_.is_member(position.origin);
   if (origin_present && std::find(nodes.begin(), nodes.end(), position.origin.node) == nodes.end())
     nodes.insert(nodes.begin(), position.origin.node);
   std::stable_partition(nodes.begin(), nodes.end(),
-                        [&](const NodeId& node) { return !cluster_.silent_.contains(node); });
+                        [&](const NodeId& node) { return !cluster_.is_silent(node); });
   return nodes;
 }
 
 runtime::Task<state::CatchUp> ReplicatedSessions::catch_up_there(state::SessionKey key, Dot position,
                                                                  Duration wait, bool pull,
                                                                  MonoTime deadline) {
-  runtime::Loop& loop = cluster_.ports_.loop;
-  state::CatchUp here{state::CatchUp::Kind::here, cluster_.self_.node};
-  const bool came = co_await cluster_.wait_applied(position, std::min(loop.now() + wait, deadline));
+  runtime::Loop& loop = cluster_.loop();
+  state::CatchUp here{state::CatchUp::Kind::here, cluster_.id()};
+  const bool came = co_await cluster_.writes().wait_applied(position, std::min(loop.now() + wait, deadline));
   if (came) co_return here;
 
   for (std::vector<NodeId> asked;;) {
@@ -147,59 +145,28 @@ runtime::Task<state::CatchUp> ReplicatedSessions::catch_up_there(state::SessionK
     // Nobody has told us of having it. Who has may not have come to that: the write's node died right after
     // it, and the word is still on its way. So all are asked before somebody is sent away to log in again.
     const bool unheard = nodes.empty();
-    std::vector<NodeId> to_ask = unheard ? cluster_.replication_.present() : nodes;
+    std::vector<NodeId> to_ask = unheard ? cluster_.replication().present() : nodes;
     if ((pull || unheard) && to_ask != asked) {
       asked = to_ask;
-      if (co_await pull_any(std::move(to_ask), key, position, deadline)) co_return here;
+      const bool pulled = co_await cluster_.writes().pull_session(std::move(to_ask), key, position, deadline);
+      if (pulled) co_return here;
       nodes = sources(position);
     }
     if (!nodes.empty()) co_return state::CatchUp{state::CatchUp::Kind::elsewhere, nodes.front()};
     // With members that we have no link to, nothing is lost yet: a node that stood still for a while is in
     // that state, or one whose path to another is bad. Nor is it if the writer itself stood still, and takes
     // requests again before it is a member again.
-    const bool may_come = cluster_.membership_.live_members() > cluster_.replication_.peers() + 1 ||
+    const bool may_come = cluster_.membership().live_members() > cluster_.replication().peers() + 1 ||
                           cluster_.may_return(position.origin.node);
     if (!may_come || loop.now() >= deadline) {
       if (cluster_.is_member(position.origin))  // has it, and cannot be reached from here
         co_return state::CatchUp{state::CatchUp::Kind::elsewhere, position.origin.node};
       co_return state::CatchUp{state::CatchUp::Kind::lost, {}};
     }
-    const bool applied = co_await cluster_.wait_applied(position, std::min(loop.now() + kLinkLook, deadline));
+    const bool applied =
+        co_await cluster_.writes().wait_applied(position, std::min(loop.now() + kLinkLook, deadline));
     if (applied) co_return here;
   }
-}
-
-runtime::Task<bool> ReplicatedSessions::pull_any(std::vector<NodeId> nodes, state::SessionKey key,
-                                                 Dot position, MonoTime deadline) {
-  runtime::Loop& loop = cluster_.ports_.loop;
-  auto& pulled = cluster_.pulled_;
-  std::vector<uint64_t> open;  // requests
-  auto next = nodes.begin();
-  MonoTime turn = loop.now();
-  bool came = false;
-  while (!came && loop.now() < deadline && (next != nodes.end() || !open.empty())) {
-    if (next != nodes.end() && (open.empty() || loop.now() >= turn)) {
-      open.push_back(
-          cluster_.replication_.pull(*next++, replication::StoreId::session, key, position, loop.now()));
-      pulled.emplace(open.back(), std::nullopt);
-      turn = loop.now() + kTurn;
-      cluster_.pump();
-    } else {
-      const MonoTime until = next == nodes.end() ? deadline : std::min(turn, deadline);
-      co_await cluster_.pulled_event_.wait_until(loop, until, cluster_.scope_.stop_token());
-      if (cluster_.scope_.stopping()) break;
-    }
-    std::erase_if(open, [&](uint64_t request) {
-      const auto& answer = pulled[request];
-      if (!answer) return false;
-      came |= answer->covers;
-      pulled.erase(request);
-      return true;
-    });
-    came |= cluster_.replication_.covers(position);
-  }
-  for (uint64_t request : open) pulled.erase(request);
-  co_return came;
 }
 
 }  // namespace kith::cluster

@@ -34,10 +34,6 @@ class ReplicatedSessions final : public state::SessionStore {
   // These run on the control loop.
   runtime::Task<state::CatchUp> catch_up_there(state::SessionKey key, Dot position, Duration wait, bool pull,
                                                MonoTime deadline);
-  // From any of them, in this order; the next is asked, too, when one does not answer at once. Whether this
-  // node is now as new as the position.
-  runtime::Task<bool> pull_any(std::vector<NodeId> nodes, state::SessionKey key, Dot position,
-                               MonoTime deadline);
   Result<Dot> append(Result<replication::Op> op);
   Result<Dot> append_end(replication::Op op);  // of sessions: it goes ahead of what waits for others
   runtime::Task<Result<state::SessionWrite>> acknowledged(Result<Dot> position, state::AckLevel level,

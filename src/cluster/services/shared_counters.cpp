@@ -33,48 +33,48 @@ Bytes request_of(const store::Counters::Limit& limit) {
 
 void SharedCounters::share(store::Counters& counters) {
   counters_ = &counters;
-  counters.on_news([this] { cluster_.ports_.loop.post([this] { tend(); }); });
-  cluster_.calls_.answer(Service::counts,
-                         [this](NodeId from, Bytes news) { return hear(from, std::move(news)); });
-  cluster_.calls_.answer(Service::lend_count,
-                         [this](NodeId, Bytes request) { return answer(std::move(request)); });
+  counters.on_news([this] { cluster_.loop().post([this] { tend(); }); });
+  cluster_.calls().answer(Service::counts,
+                          [this](NodeId from, Bytes news) { return hear(from, std::move(news)); });
+  cluster_.calls().answer(Service::lend_count,
+                          [this](NodeId, Bytes request) { return answer(std::move(request)); });
 }
 
 // ---------------------------------------------------------------- lenient: what members tell one another
 
 void SharedCounters::tend() {
-  if (counters_ == nullptr || cluster_.scope_.stopping()) return;
+  if (counters_ == nullptr || cluster_.scope().stopping()) return;
   std::set<Replica> present;
-  for (const NodeId& node : cluster_.replication_.present())
-    if (const auto* record = cluster_.membership_.member(node)) present.insert(record->replica());
+  for (const NodeId& node : cluster_.replication().present())
+    if (const auto* record = cluster_.membership().member(node)) present.insert(record->replica());
   std::erase_if(told_, [&](const auto& each) { return !present.contains(each.first); });
   for (const Replica& member : present)
-    if (telling_.insert(member).second) cluster_.scope_.spawn(tell(member));
+    if (telling_.insert(member).second) cluster_.scope().spawn(tell(member));
   sweep();
 }
 
 void SharedCounters::sweep() {
-  const MonoTime now = cluster_.ports_.loop.now();
+  const MonoTime now = cluster_.loop().now();
   if (now < next_sweep_) return;
   next_sweep_ = now + kSweepEvery;
-  const int64_t now_ms = unix_ms(cluster_.ports_.loop.wall_now());
+  const int64_t now_ms = unix_ms(cluster_.loop().wall_now());
   std::lock_guard lock(mutex_);
   std::erase_if(lent_, [&](const auto& each) { return each.second.ends_ms <= now_ms; });
   if (lent_.size() >= kMaxLent / 2)
-    cluster_.log_.warn(
+    cluster_.log().warn(
         "there are more clients and users than rate limits can count: new ones are not limited");
 }
 
 runtime::Task<void> SharedCounters::tell(Replica member) {
-  runtime::Loop& loop = cluster_.ports_.loop;
+  runtime::Loop& loop = cluster_.loop();
   for (;;) {
     store::Counters::News news = counters_->news(told_[member]);
     if (news.slots.empty()) break;
-    auto taken = co_await cluster_.calls_.ask(member.node, Service::counts, std::move(news.slots),
-                                              loop.now() + kPatience);
+    auto taken = co_await cluster_.calls().ask(member.node, Service::counts, std::move(news.slots),
+                                               loop.now() + kPatience);
     if (!taken) break;
     told_[member] = news.version;
-    const bool goes_on = co_await runtime::sleep(loop, kPause, cluster_.scope_.stop_token());
+    const bool goes_on = co_await runtime::sleep(loop, kPause, cluster_.scope().stop_token());
     if (!goes_on) break;
   }
   telling_.erase(member);
@@ -82,9 +82,9 @@ runtime::Task<void> SharedCounters::tell(Replica member) {
 
 runtime::Task<Result<Bytes>> SharedCounters::hear(NodeId from, Bytes news) {
   // Its life is what its record says, not what it says here.
-  const membership::NodeRecord* record = cluster_.membership_.member(from);
+  const membership::NodeRecord* record = cluster_.membership().member(from);
   if (record == nullptr) co_return Error(Code::unavailable, "not a member here");
-  KITH_CO_TRY_VOID(counters_->merge(record->replica(), news, cluster_.ports_.loop.wall_now()));
+  KITH_CO_TRY_VOID(counters_->merge(record->replica(), news, cluster_.loop().wall_now()));
   co_return Bytes{};
 }
 
@@ -93,7 +93,7 @@ runtime::Task<Result<Bytes>> SharedCounters::hear(NodeId from, Bytes news) {
 runtime::Task<bool> SharedCounters::take(runtime::Loop& here, Limit limit, MonoTime deadline) {
   if (const auto known = spend(limit)) co_return *known;
   auto ask = [this, limit, deadline] { return borrow_in_turn(limit, deadline); };
-  co_return co_await runtime::run_on<bool>(here, cluster_.ports_.loop, ask);
+  co_return co_await runtime::run_on<bool>(here, cluster_.loop(), ask);
 }
 
 // Nothing: the home has to be asked.
@@ -131,7 +131,7 @@ runtime::Task<bool> SharedCounters::borrow_in_turn(Limit limit, MonoTime deadlin
     if (const auto known = spend(limit)) co_return *known;
     const auto [asking, is_ours] = borrowing_.emplace(limit.counter.key, &answered);
     if (is_ours) break;
-    const bool in_time = co_await asking->second->wait_until(cluster_.ports_.loop, deadline);
+    const bool in_time = co_await asking->second->wait_until(cluster_.loop(), deadline);
     if (!in_time) co_return false;
   }
   const bool taken = co_await borrow(limit, deadline);
@@ -141,12 +141,12 @@ runtime::Task<bool> SharedCounters::borrow_in_turn(Limit limit, MonoTime deadlin
 }
 
 runtime::Task<bool> SharedCounters::borrow(Limit limit, MonoTime deadline) {
-  const NodeId home = cluster_.cache_.home_of(limit.counter.key);
+  const NodeId home = cluster_.cache().home_of(limit.counter.key);
   uint64_t count = 0;
   if (home == cluster_.id()) {
     count = lend(limit);
   } else {
-    auto answer = co_await cluster_.calls_.ask(home, Service::lend_count, request_of(limit), deadline);
+    auto answer = co_await cluster_.calls().ask(home, Service::lend_count, request_of(limit), deadline);
     if (!answer) co_return false;
     Reader in(*answer);
     count = in.varint();
@@ -165,8 +165,8 @@ runtime::Task<bool> SharedCounters::borrow(Limit limit, MonoTime deadline) {
 // Half of what is left for all members alike: what one holds in vain is little, and the last ones go singly.
 uint64_t SharedCounters::lend(const Limit& limit) {
   const uint64_t left = limit.most - std::min(limit.most, counters_->count(limit.counter));
-  const uint64_t part = std::max<uint64_t>(1, left / (2 * (cluster_.replication_.peers() + 1)));
-  return counters_->take({&limit, 1}, cluster_.ports_.loop.wall_now(), part);
+  const uint64_t part = std::max<uint64_t>(1, left / (2 * (cluster_.replication().peers() + 1)));
+  return counters_->take({&limit, 1}, cluster_.loop().wall_now(), part);
 }
 
 runtime::Task<Result<Bytes>> SharedCounters::answer(Bytes request) {
@@ -176,7 +176,7 @@ runtime::Task<Result<Bytes>> SharedCounters::answer(Bytes request) {
   const uint64_t ends = in.varint();
   limit.most = in.varint();
   if (in.remaining() > 0) limit.when_full = WhenFull{in.u8()};
-  const WallTime now = cluster_.ports_.loop.wall_now();
+  const WallTime now = cluster_.loop().wall_now();
   // Who is behind asks for windows that are over here.
   if (!in.ok() || limit.when_full > WhenFull::pass_at_half ||
       !store::Counters::is_now(ends, now - kMostBehind))

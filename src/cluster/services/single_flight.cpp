@@ -88,23 +88,23 @@ std::optional<FlightQuestion> FlightQuestion::decode(ByteView bytes) {
 // ---------------------------------------------------------------- at the home
 
 SingleFlight::SingleFlight(Cluster& cluster) : cluster_(cluster) {
-  cluster_.calls_.answer(Service::single_flight,
-                         [this](NodeId from, Bytes request) { return decide(from, std::move(request)); });
+  cluster_.calls().answer(Service::single_flight,
+                          [this](NodeId from, Bytes request) { return decide(from, std::move(request)); });
 }
 
 std::optional<Flight> SingleFlight::find(const std::string& name) const {
-  const auto view = cluster_.cache_.table().get(key_of(name), cluster_.ports_.loop.wall_now());
+  const auto view = cluster_.cache().table().get(key_of(name), cluster_.loop().wall_now());
   return view ? Flight::decode(view.value->data) : std::nullopt;
 }
 
 bool SingleFlight::is_running(const Flight& flight) const {
-  return flight.state == State::running && cluster_.ports_.loop.wall_now() < flight.until &&
+  return flight.state == State::running && cluster_.loop().wall_now() < flight.until &&
          cluster_.is_member(flight.holder);
 }
 
 uint64_t SingleFlight::random() const {
   uint8_t bytes[8];
-  cluster_.ports_.entropy.fill(bytes);
+  cluster_.entropy().fill(bytes);
   return Reader(bytes).u64();
 }
 
@@ -112,8 +112,8 @@ uint64_t SingleFlight::random() const {
 runtime::Task<Result<Bytes>> SingleFlight::decide(NodeId from, Bytes bytes) {
   const auto question = FlightQuestion::decode(bytes);
   if (!question) co_return Error(Code::protocol, "malformed question about a single flight");
-  const membership::NodeRecord* asker = cluster_.membership_.member(from);
-  if (!cluster_.cache_.ready() || asker == nullptr)
+  const membership::NodeRecord* asker = cluster_.membership().member(from);
+  if (!cluster_.cache().ready() || asker == nullptr)
     co_return Error(Code::unavailable, "the node that decides has yet to catch up");
   std::optional<Flight> flight = find(question->name);
   bool news = false;
@@ -125,12 +125,12 @@ runtime::Task<Result<Bytes>> SingleFlight::decide(NodeId from, Bytes bytes) {
     news = true;
   }
   if (news) {
-    runtime::Loop& loop = cluster_.ports_.loop;
+    runtime::Loop& loop = cluster_.loop();
     const WallTime keep_until = std::max(flight->until, loop.wall_now()) + kRemembered;
-    auto written = cluster_.cache_.set({std::string(kSpace), question->name}, flight->encode(), keep_until);
+    auto written = cluster_.cache().set({std::string(kSpace), question->name}, flight->encode(), keep_until);
     if (!written) co_return std::move(written).error();
     // So that it is known to whoever decides next, should this node go. Late it counts all the same.
-    (void)co_await cluster_.cache_.reached(*written, state::AckLevel::one, loop.now() + kAnswer);
+    (void)co_await cluster_.cache().reached(*written, state::AckLevel::one, loop.now() + kAnswer);
   }
   co_return flight.value_or(Flight{}).encode();
 }
@@ -140,7 +140,7 @@ runtime::Task<Result<Bytes>> SingleFlight::decide(NodeId from, Bytes bytes) {
 bool SingleFlight::give_turn(const FlightQuestion& question, const Replica& to,
                              std::optional<Flight>& flight) {
   if (flight && (is_running(*flight) || answers(*flight, question.number))) return false;
-  const WallTime now = cluster_.ports_.loop.wall_now();
+  const WallTime now = cluster_.loop().wall_now();
   const uint64_t fresh = (static_cast<uint64_t>(unix_ms(now)) << 20 | random() >> 44) % kMaxNumber;
   const uint64_t above = std::max(question.number, flight ? flight->number : 0);
   flight = Flight{State::running, std::max(fresh, above + 1), question.token, to, now + question.hold, {}};
@@ -156,7 +156,7 @@ runtime::Task<Result<SingleFlight::Turn>> SingleFlight::join(runtime::Loop& here
   const auto held = std::clamp(std::chrono::ceil<std::chrono::milliseconds>(hold), 0ms, kMaxHold);
   FlightQuestion question{Kind::join, std::move(name), known, random(), held, {}};
   auto make = [this, &question, deadline] { return join_there(std::move(question), deadline); };
-  co_return co_await runtime::run_on<Result<Turn>>(here, cluster_.ports_.loop, make);
+  co_return co_await runtime::run_on<Result<Turn>>(here, cluster_.loop(), make);
 }
 
 runtime::Task<Result<SingleFlight::Turn>> SingleFlight::join_there(FlightQuestion question,
@@ -183,7 +183,7 @@ runtime::Task<Result<void>> SingleFlight::end(runtime::Loop& here, std::string n
   const Kind kind = result ? Kind::finish : Kind::give_up;
   FlightQuestion question{kind, std::move(name), number, 0, 0ms, result ? std::move(*result) : Bytes{}};
   auto make = [this, &question, deadline] { return end_there(std::move(question), deadline); };
-  co_return co_await runtime::run_on<Result<void>>(here, cluster_.ports_.loop, make);
+  co_return co_await runtime::run_on<Result<void>>(here, cluster_.loop(), make);
 }
 
 // Said until it is heard: to say it twice does nothing.
@@ -201,14 +201,14 @@ runtime::Task<Result<void>> SingleFlight::end_there(FlightQuestion question, Mon
 
 runtime::Task<std::optional<Flight>> SingleFlight::ask_home(const FlightQuestion& question,
                                                             MonoTime deadline) {
-  const NodeId home = cluster_.cache_.home_of(key_of(question.name));
-  const MonoTime patience = std::min(deadline, cluster_.ports_.loop.now() + kAnswer);
+  const NodeId home = cluster_.cache().home_of(key_of(question.name));
+  const MonoTime patience = std::min(deadline, cluster_.loop().now() + kAnswer);
   Result<Bytes> answer = Bytes{};
-  if (home == cluster_.self_.node) {
+  if (home == cluster_.id()) {
     answer = co_await decide(home, question.encode());
   } else {
     Bytes request = question.encode();
-    answer = co_await cluster_.calls_.ask(home, Service::single_flight, std::move(request), patience);
+    answer = co_await cluster_.calls().ask(home, Service::single_flight, std::move(request), patience);
   }
   if (!answer) co_return std::nullopt;
   co_return Flight::decode(*answer);
@@ -216,10 +216,10 @@ runtime::Task<std::optional<Flight>> SingleFlight::ask_home(const FlightQuestion
 
 // False when there is no time left, or the cluster stops.
 runtime::Task<bool> SingleFlight::pause(Duration& length, MonoTime deadline) {
-  runtime::Loop& loop = cluster_.ports_.loop;
+  runtime::Loop& loop = cluster_.loop();
   const MonoTime until = std::min(deadline, loop.now() + length);
   length = std::min(2 * length, kLongestPause);
-  const bool slept = co_await runtime::sleep_until(loop, until, cluster_.scope_.stop_token());
+  const bool slept = co_await runtime::sleep_until(loop, until, cluster_.scope().stop_token());
   if (!slept) co_return false;
   co_return loop.now() < deadline;
 }
