@@ -109,6 +109,8 @@ class Node final : public gateway::HealthSource {
   Result<void> build_admin();
   void collect_metrics(metrics::Samples& out);
   runtime::Task<std::string> scrape();
+  Result<void> add_stream_server(const net::StreamOptions& options,
+                                 std::unique_ptr<net::StreamHandler> handler, const Log& log);
   cluster::Cluster* find_cluster(const std::string& name);
   Result<std::shared_ptr<const state::CookieKeys>> build_sessions();
   gateway::Place place() const { return {config_.node.region, config_.node.zone}; }
@@ -160,7 +162,7 @@ class Node final : public gateway::HealthSource {
   std::unique_ptr<gateway::ObservedSessions> observed_sessions_;
   TlsProfiles tls_;
   std::vector<std::unique_ptr<redis::PubSub>> channels_;  // of each cluster
-  std::vector<std::unique_ptr<redis::Endpoint>> endpoints_;
+  std::vector<std::unique_ptr<net::StreamServer>> stream_servers_;  // all listeners that are not HTTP
   std::shared_ptr<const gateway::Routes> routes_;
   std::vector<std::unique_ptr<Worker>> workers_;
   std::unique_ptr<Heartbeat> heartbeat_;
@@ -221,6 +223,15 @@ Result<void> Node::build_clusters() {
   return {};
 }
 
+Result<void> Node::add_stream_server(const net::StreamOptions& options,
+                                     std::unique_ptr<net::StreamHandler> handler, const Log& log) {
+  std::vector<runtime::Ports*> loops;
+  for (size_t i = 0; i < runtime_.worker_count(); ++i) loops.push_back(&runtime_.worker_ports(i));
+  KITH_TRY(auto server, net::StreamServer::bind(options, loops, std::move(handler), log));
+  stream_servers_.push_back(std::move(server));
+  return {};
+}
+
 Result<void> Node::build_caches() {
   std::map<std::string, redis::PubSub*> channels;
   for (auto& cluster : clusters_) {
@@ -234,12 +245,9 @@ Result<void> Node::build_caches() {
     auto endpoint = std::make_unique<redis::Endpoint>(
         entry.endpoint, cluster->cache(), entry.name, entry.ack, *channels[entry.cluster],
         tls_.server(entry.endpoint.tls), name_, runtime_.control().now(), log_.named("cache " + entry.name));
-    for (size_t i = 0; i < runtime_.worker_count(); ++i) {
-      auto added =
-          endpoint->add_loop(runtime_.worker(i), runtime_.worker_ports(i).network, runtime_.worker_count());
-      if (!added) return std::move(added).error().within("caches: " + entry.name + ".endpoint.address");
-    }
-    endpoints_.push_back(std::move(endpoint));
+    auto added = add_stream_server(redis::stream_options(entry.endpoint), std::move(endpoint),
+                                   log_.named("cache " + entry.name));
+    if (!added) return std::move(added).error().within("caches: " + entry.name + ".endpoint.address");
   }
   return {};
 }
@@ -507,9 +515,9 @@ void Node::open_doors() {
   for (size_t i = 0; i < workers_.size(); ++i) {
     Worker* worker = workers_[i].get();
     runtime_.worker(i).post([worker] { worker->start(); });
-    for (auto& each : endpoints_) {
-      redis::Endpoint* endpoint = each.get();
-      runtime_.worker(i).post([worker, endpoint, i] { worker->scope().spawn(endpoint->serve(i)); });
+    for (auto& each : stream_servers_) {
+      net::StreamServer* server = each.get();
+      runtime_.worker(i).post([worker, server, i] { worker->scope().spawn(server->serve(i)); });
     }
   }
 }
@@ -703,7 +711,7 @@ runtime::Task<void> Node::drain_on(size_t index, MonoTime deadline) {
 
 runtime::Task<bool> Node::drain_worker(size_t index, MonoTime deadline) {
   runtime::Scope drains;
-  for (auto& endpoint : endpoints_) drains.spawn(endpoint->drain(index, deadline));
+  for (auto& server : stream_servers_) drains.spawn(server->drain(index, deadline));
   drains.spawn(workers_[index]->drain(deadline));
   if (aim_ == Aim::restart) workers_[index]->end_streams();
   co_await drains.close();

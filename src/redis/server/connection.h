@@ -13,7 +13,7 @@
 #include "base/log.h"
 #include "crypto/secret.h"
 #include "crypto/tls.h"
-#include "net/handshake_queue.h"
+#include "net/stream_server.h"
 #include "redis/server/clients.h"
 #include "redis/server/endpoint_config.h"
 #include "redis/server/executor.h"
@@ -49,19 +49,17 @@ std::string subcommand_error(std::string_view container, Args args);
 // "get", or "config|get".
 std::string full_name(std::string_view command, Args args);
 
-class Connection {
+class Connection final : public net::StreamConnection {
  public:
   // handshakes: of the loop.
   Connection(EndpointShared& shared, runtime::Loop& loop, std::shared_ptr<net::HandshakeQueue> handshakes,
              std::unique_ptr<runtime::Stream> stream);
-  ~Connection();
+  ~Connection() override;
 
-  // Serves until the client or drain() ends it.
-  runtime::Task<void> run();
-  bool authenticated() const { return authenticated_; }
-  // Ends after what has been asked is answered; at once when nothing was.
-  void drain();
-  void abort();
+  runtime::Task<void> run() override;
+  bool authenticated() const override { return authenticated_; }
+  void drain() override;
+  void abort() override;
 
  private:
   enum class Step : uint8_t {
