@@ -1,0 +1,170 @@
+"""A mode that is one folder and one line (tests/modes) answers its own endpoint, reads a form and redeems a code once:
+on one node, on three in a cluster, and on three that share nothing but a Redis."""
+
+import concurrent.futures
+import subprocess
+
+from harness import cluster, process, redis, resp
+from harness.browser import Browser
+from harness.testing import ProcessTest, program
+
+
+def without_cluster(config):
+    del config["features"], config["clusters"], config["http"]["routing"], config["session"]["store"]
+
+
+class ToyMode:
+    """The tests of every store. A class says which nodes run, and how they are configured."""
+
+    names = ("a", "b", "c")
+    toy_keys = {}
+
+    @classmethod
+    def setUpClass(cls):
+        cls.run_ = process.Run().__enter__()
+        cls.addClassCleanup(cls.run_.close)
+        cls.prepare()
+
+        def customize(config, _node):
+            config["http"]["drain"] = {"delay": "0s"}
+            config["apps"] = [
+                {"name": name, "type": "toy", "routePatterns": [f"/{name}"], "greeting": f"I am {name}", **cls.toy_keys}
+                for name in ("toy", "other")
+            ]
+            cls.configure(config)
+
+        secrets = {"redis-key": cluster.new_psk()}
+        made = cluster.Cluster(cls.run_, program("kith-toy"), cls.names, customize=customize, secrets=secrets)
+        cls.nodes, cls.origin = made.start().nodes, made.origin
+
+    @classmethod
+    def prepare(cls):
+        pass
+
+    @classmethod
+    def configure(cls, config):
+        pass
+
+    def setUp(self):
+        pass
+
+    def request(self, number, method, path, body=None, headers=None):
+        browser = Browser(self.origin).route(self.nodes[number % len(self.nodes)].address)
+        try:
+            response = browser.request(method, path, body, headers)
+        finally:
+            browser.close()
+        return response.status, response.text
+
+    def mint(self, number, payload="data"):
+        status, code = self.request(number, "POST", "/toy/mint", {"payload": payload})
+        self.assertEqual(status, 200, code)
+        return code
+
+    def redeem(self, number, code, proof, app="toy"):
+        return self.request(number, "POST", f"/{app}/redeem", {"code": code, "proof": proof})[1]
+
+    def at_once(self, count, call):
+        with concurrent.futures.ThreadPoolExecutor(count) as pool:
+            return sorted(pool.map(call, range(count)))
+
+    def test_it_answers_its_own_endpoint_with_its_own_key(self):
+        self.assertEqual(self.request(0, "GET", "/toy/hello"), (200, "I am toy"))
+        self.assertEqual(self.request(1, "GET", "/other/hello"), (200, "I am other"))
+
+    def test_a_form_is_read_and_its_code_is_redeemed_once_at_any_node(self):
+        code = self.mint(0, "grüße & more")
+        self.assertEqual(self.redeem(1, code, "alice"), "act grüße & more")
+        self.assertEqual(self.redeem(2, code, "alice"), "again grüße & more")
+        for number in range(3):
+            self.assertEqual(self.redeem(number, code, "mallory"), "stolen")
+
+    def test_of_many_clients_at_once_one_wins(self):
+        for minting in range(3):
+            code = self.mint(minting)
+            results = self.at_once(6, lambda number, code=code: self.redeem(number, code, f"client {number}"))
+            self.assertEqual(results, ["act data"] + ["stolen"] * 5)
+
+    def test_another_app_neither_takes_the_code_nor_uses_it_up(self):
+        code = self.mint(0)
+        self.assertEqual(self.redeem(1, code, "alice", app="other"), "unknown")
+        self.assertEqual(self.redeem(1, code, "alice"), "act data")
+
+    def test_an_id_is_first_once(self):
+        results = self.at_once(6, lambda number: self.request(number, "POST", "/toy/claim", {"id": "jti-1"})[1])
+        self.assertEqual(results, ["first"] + ["seen"] * 5)
+
+    def test_codes_and_their_reuse_outlive_a_reload(self):
+        fresh, used = self.mint(0), self.mint(0)
+        self.assertEqual(self.redeem(0, used, "alice"), "act data")
+        for node in self.nodes:
+            subprocess.run([program("kith-toy"), "reload", "-c", node.config_file], check=True, capture_output=True)
+        self.assertEqual(self.redeem(1, fresh, "alice"), "act data")
+        self.assertEqual(self.redeem(1, used, "mallory"), "stolen")
+
+
+class ToyOnOneNode(ToyMode, ProcessTest):
+    names = ("a",)
+    configure = staticmethod(without_cluster)
+
+    def test_a_bad_form_is_refused(self):
+        form = {"Content-Type": "application/x-www-form-urlencoded"}
+        self.assertEqual(self.request(0, "POST", "/toy/mint", "{}", {"Content-Type": "application/json"})[0], 415)
+        self.assertEqual(self.request(0, "POST", "/toy/mint", "payload=1&payload=2", form)[0], 400)
+        self.assertEqual(self.request(0, "POST", "/toy/mint", {"payload": "x" * 9000})[0], 413)
+
+    def test_kith_itself_does_not_know_the_mode(self):
+        node = self.nodes[0]
+        arguments = ["validate", "-c", node.config_file, "--secret-provider", f"secretfile://{node.secret_file}"]
+        for name, is_valid in (("kith-toy", True), ("kith", False)):
+            done = subprocess.run([program(name), *arguments], capture_output=True, text=True)
+            self.assertEqual(done.returncode == 0, is_valid, done.stdout + done.stderr)
+
+
+class ToyInACluster(ToyMode, ProcessTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        # A code has deputies once its node has links to the others: before that it is unknown elsewhere.
+        for node in cls.nodes:
+            process.wait_until(
+                lambda node=node: [one["state"] for one in node.members()["members"]] == ["ready"] * 3, 20, "members"
+            )
+
+
+class ToyWithRedis(ToyMode):
+    @classmethod
+    def prepare(cls):
+        cls.redis = redis.Server(cls.run_)
+
+    @classmethod
+    def configure(cls, config):
+        without_cluster(config)
+        server = {"addresses": ["%s:%d" % cls.redis.address]}
+        keys = {"keys": {"current": "<redis-key>"}}
+        config["caches"] = [{"name": "shared", "type": "redis", "redis": server, "encryption": keys}]
+
+
+class ToyWithANamedRedisCache(ToyWithRedis, ProcessTest):
+    names = ("a", "b")
+    toy_keys = {"cache": "shared"}
+
+    def test_redis_sees_no_payload_and_a_flush_of_the_cache_frees_no_code(self):
+        code = self.mint(0, "a secret payload")
+        self.assertEqual(self.redeem(0, code, "alice"), "act a secret payload")
+        with resp.Client(self.redis.address) as client:
+            names = client.call("KEYS", "kith-once:shared:*")
+            self.assertTrue(names)
+            for name in names:
+                self.assertNotIn(b"secret", client.call("GET", name))
+                self.assertGreater(client.call("PTTL", name), 0)
+        flush = [program("kith-toy"), "cache", "flush", "shared", "-c", self.nodes[0].config_file]
+        subprocess.run(flush, check=True, capture_output=True)
+        self.assertEqual(self.redeem(1, code, "mallory"), "stolen")
+
+
+class ToyWithSessionsInRedis(ToyWithRedis, ProcessTest):
+    @classmethod
+    def configure(cls, config):
+        super().configure(config)
+        config["session"]["store"] = {"type": "redis", "redis": {"cache": "shared"}}
