@@ -96,6 +96,7 @@ struct ClusterNode {
     options.limits.idle_timeout = idle_timeout;
     options.limits.max_entries = max_sessions;
     options.max_bulk_queue = max_bulk_queue;
+    options.max_version = max_version;
     auto opened =
         cluster::Cluster::open(config, options, *ports, sink ? Log(sink, "cluster") : Log(log, "cluster"));
     if (!opened) {
@@ -166,6 +167,7 @@ struct ClusterNode {
   std::string zone;
   std::optional<Multiaddr> advertise_data;
   size_t max_bulk_queue = 256 << 20;
+  uint16_t max_version = mesh::kMaxVersion;
   std::function<void(cluster::ClusterConfig&)> customize;  // before it is opened
   std::function<void(cluster::Cluster&)> before_start;
   std::function<http::Handler*()> make_handler;  // of what is forwarded to this node, in place of echo
