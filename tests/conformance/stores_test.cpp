@@ -36,7 +36,8 @@ class SimulatedStage final : public StoreStage {
     stores_.add_local("", scene_.nodes[0]->ports->entropy);
     for (size_t side = 0; side < 2; ++side) {
       cluster::Cluster& node = *scene_.nodes[side]->cluster;
-      sides_.push_back({stores_.main().cache, node.single_use(), node.seen_ids(), node.single_flight()});
+      sides_.push_back(
+          {stores_.main().cache, node.single_use(), node.seen_ids(), node.single_flight(), node.sessions()});
     }
   }
   void run(size_t first, size_t count, const Call<void>& call) override {
@@ -72,7 +73,8 @@ class ThreadStage final : public StoreStage {
       config.encryption.current = crypto::Secret(Bytes(32, 7));
       config.command_timeout = config.connect_timeout = 20s;  // the machine may be busy
       auto values = redis::make_redis_cas_store(loops_.ports(), std::move(config), Log());
-      stores_.add_over(std::to_string(side), stores_.main().cache, stores_.own(std::move(*values)), entropy);
+      stores_.add_over(std::to_string(side), stores_.main().cache, stores_.own(std::move(*values)),
+                       stores_.main().records, nullptr, entropy);
       sides_[side] = *stores_.find(std::to_string(side));
     }
   }

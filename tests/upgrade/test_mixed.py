@@ -6,9 +6,11 @@ import unittest
 
 from harness.process import wait_until
 from harness.testing import program
+from harness.tiers import heavy
 from release import Node, ReleaseTest, old_program
 
 
+@heavy("needs the program of the release")
 class OldAndNewNodes(ReleaseTest):
     def start_cluster(self, first, others):
         """The first one has the fixture's state."""

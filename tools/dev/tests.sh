@@ -7,7 +7,7 @@ further_parts=(analyzer files sanitized tsan worlds integration netns e2e upgrad
 tsan_programs=(runtime_tests platform_tests state_tests net_tests http_tests cluster_tests redis_tests gateway_tests
   conformance_tests)
 process_folders=(tests/integration tests/e2e tests/upgrade)
-process_programs=(kith kith-demo-app kith-bench-state)
+process_programs=(kith kith-toy kith-demo-app kith-bench-state)
 # Kith 0.1.0: the oldest release that today's nodes have to form a cluster with.
 released_commit=4699c553
 

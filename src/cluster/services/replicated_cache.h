@@ -31,7 +31,7 @@ class ReplicatedCache {
   // Whether this node has what the others had when it came: until then much is missing.
   bool ready() const;
   // Fails as CacheTable::set, and with unavailable when this node has left. The position is that of
-  // Cluster::write.
+  // Writes::append.
   Result<Dot> set(store::CacheName name, Bytes data, std::optional<WallTime> expires);
   // Whether the log keeps up with what other threads than the control loop write: they should not, if not.
   bool keeps_up() const;
