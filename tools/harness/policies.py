@@ -17,7 +17,7 @@ def public(location: str, **more: Any) -> dict:
 
 def guarded(location: str, condition: Optional[dict] = None, **more: Any) -> dict:
     """For users of the connector "local": all of them, or those of whom the condition holds."""
-    authorization = {"rules": [{"and": [condition]}]} if condition else {"allowAll": True}
+    authorization: dict = {"rules": [{"and": [condition]}]} if condition else {"allowAll": True}
     return {"location": location, "authentication": {"idps": ["local"]}, "authorization": authorization, **more}
 
 
@@ -29,7 +29,8 @@ def local_connector(**claims_by_user: dict) -> dict:
 
 def send(address: tuple, method: str, target: str, headers: dict, source: Optional[str] = None) -> Response:
     """One request on a connection of its own, from the loopback address `source` if given."""
-    connection = http.client.HTTPConnection(*address, timeout=30, source_address=source and (source, 0))
+    host, port = address
+    connection = http.client.HTTPConnection(host, port, timeout=30, source_address=(source, 0) if source else None)
     try:
         connection.request(method, target, headers=headers)
         answer = connection.getresponse()

@@ -132,7 +132,7 @@ class SyntaxReader {
     const auto max = comma != std::string_view::npos && has_max ? parse_u64(inside.substr(comma + 1)) : min;
     if (!min || !max || *max < *min || *max > kMaxCount) return fail("bad repetition");
     at_ = close + 1;
-    return Count{.min = *min, .max = has_max ? std::optional<uint64_t>(*max) : std::nullopt};
+    return Count{.min = *min, .max = has_max ? max : std::nullopt};
   }
 
   // RE2 refuses nested counts whose product is above 1000, so the outer one is written out.
