@@ -4,6 +4,8 @@
 
 #include "base/text.h"
 #include "cluster/keys.h"
+#include "gateway/assertion/keys.h"
+#include "gateway/login/keys.h"
 #include "http/keys.h"
 #include "identity/keys.h"
 #include "platform/keys.h"
@@ -100,6 +102,10 @@ Keys<Config> top_keys() {
                                    of(&GatewayConfig::session, gateway::session_keys()));
   keys = std::move(keys) + section("singleLogout", "Single logout from Kith and the identity providers.",
                                    of(&GatewayConfig::single_logout, gateway::single_logout_keys()));
+  keys = std::move(keys) + section("pages", "The pages that Kith itself shows to users.",
+                                   of(&GatewayConfig::pages, gateway::pages_keys()));
+  keys = std::move(keys) + section("assertions", "What the signed assertions of all apps have in common.",
+                                   of(&GatewayConfig::assertions, gateway::assertions_keys()));
   keys = std::move(keys) + Keys<Config>{
                                clusters_key(),
                                key("caches", &Config::caches, redis::caches_codec(),

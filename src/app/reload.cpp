@@ -7,6 +7,11 @@ std::vector<std::string> files_of(const Config& config) {
   std::vector<std::string> files;
   for (const http::TlsProfileConfig& profile : config.gateway.tls)
     files.insert(files.end(), profile.files.begin(), profile.files.end());
+  const gateway::PagesConfig& pages = config.gateway.pages;
+  for (const auto* layout : {&pages.fallback, &pages.error, &pages.login, &pages.choose, &pages.logout})
+    if (!layout->file.empty()) files.push_back(layout->file);
+  for (const auto& key : config.gateway.assertions.signing_keys)
+    if (!key.file.empty()) files.push_back(key.file);
   return files;
 }
 

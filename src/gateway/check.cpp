@@ -5,7 +5,9 @@
 #include <set>
 
 #include "config/checks.h"
+#include "gateway/assertion/keys.h"
 #include "gateway/keys.h"
+#include "gateway/login/keys.h"
 #include "gateway/policy/wildcards.h"
 #include "gateway/router.h"
 #include "gateway/upstream/headers.h"
@@ -150,6 +152,8 @@ void check(const Checks& checks) {
   checker.check_session();
   checker.check_old_spellings();
   checker.check_apps();
+  check_logins(checks);
+  check_assertions(checks);
   for (const auto& [key, block] : checks.gateway.blocks) block.mode->check(checks, key, block);
 }
 

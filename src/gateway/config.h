@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/time.h"
 #include "cluster/config.h"
+#include "crypto/secret.h"
 #include "gateway/router.h"
 #include "http/config.h"
 #include "http/message.h"
@@ -60,6 +61,12 @@ struct PagesConfig {  // pages
 };
 
 struct AssertionsConfig {  // assertions
+  struct SigningKey {
+    crypto::Secret pem;
+    std::string kid;
+    std::string file;  // "" = it came as a secret
+  };
+  std::vector<SigningKey> signing_keys;  // signingKeys; none = derived from the cookie keys
   std::string issuer = "kith";
   std::string jwks_path = "/.kith/jwks.json";  // jwksPath
   Duration lifetime = 5min;

@@ -17,6 +17,7 @@
 
 namespace kith::gateway {
 
+class Assertions;
 class LoginFlow;
 
 // What we answer ourselves, beside health.
@@ -48,6 +49,7 @@ struct RequestContext {
   OwnPlace own_place = OwnPlace::none;
   identity::Connector* connector = nullptr;  // of a callback
   LoginFlow* login = nullptr;                // for links on our pages
+  Assertions* assertions = nullptr;          // for the application's headers
   SessionView session;
   std::stop_source client_gone{
       std::nostopstate};  // asked to stop when the client has left, where we hear of it

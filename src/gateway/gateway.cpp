@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "gateway/access_log.h"
 #include "gateway/answers.h"
+#include "gateway/assertion/assertions.h"
 #include "gateway/context.h"
 #include "gateway/login/login.h"
 #include "gateway/login/logout.h"
@@ -84,6 +85,7 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
                                        keys, counters_, log_);
   logout_ = std::make_unique<LogoutFlow>(*routes_, services_.ports, scope_, *sessions_, services_.connectors,
                                          keys, log_);
+  assertions_ = std::make_unique<Assertions>(*routes_, keys, log_);
   limits_ = std::make_unique<RateLimits>(services_.ports.loop, services_.limits, services_.strict_limits);
   upstream_ = std::make_unique<Upstream>(
       services_.ports, services_.client, *sessions_, services_.tls, services_.node_name,
@@ -142,6 +144,7 @@ void Gateway::prepare(RequestContext& context) {
   context.endpoint_deadline = context.started + routes_->config.http.endpoint_timeout;
   context.now = loop.wall_now();
   context.login = login_.get();
+  context.assertions = assertions_.get();
   context.client = client_facts(context.request(), context.exchange.origin(), routes_->trusted_proxies);
   context.request_id = choose_request_id(context, services_.ports.entropy);
   context.trace.read(context.request().headers, services_.ports.entropy);
@@ -158,6 +161,7 @@ void Gateway::prepare(RequestContext& context) {
 runtime::Task<void> Gateway::run_phases(RequestContext& context) {
   Answer answer = health_phase(context);
   if (!answer) answer = readiness_phase(context);
+  if (!answer && assertions_->is_jwks(context)) answer = assertions_->answer_jwks(context);
   if (!answer) answer = standing_phase(context);
   if (!answer) {
     route_phase(context);
@@ -333,9 +337,9 @@ Gateway::Answer Gateway::policy_phase(RequestContext& context) {
     return std::nullopt;
   }
   if (verdict.decision == Decision::login) {
-    if (identity::Connector* connector = find_connector(verdict.policy->idps.front()))
-      return login_->begin(context, *connector);
-    context.reason = "no such connector";
+    LoginRequest login;
+    login.connectors = verdict.policy->idps;
+    return login_->begin(context, std::move(login));
   }
   context.decision = "deny";
   const std::string& page = context.app->config.unauthorized_page;

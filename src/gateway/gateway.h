@@ -35,6 +35,7 @@
 namespace kith::gateway {
 
 struct RequestContext;
+class Assertions;
 class SessionManager;
 class LoginFlow;
 class LogoutFlow;
@@ -127,6 +128,7 @@ class Gateway final : public http::Handler {
   std::unique_ptr<SessionPhase> session_phase_;
   std::unique_ptr<LoginFlow> login_;
   std::unique_ptr<LogoutFlow> logout_;
+  std::unique_ptr<Assertions> assertions_;
   std::unique_ptr<RateLimits> limits_;
   std::unique_ptr<Upstream> upstream_;
   std::unique_ptr<RequestMetrics> metrics_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "gateway/assertion/keys.h"
 #include "gateway/keys.h"
 #include "gateway/policy/pattern.h"
 #include "gateway/upstream/headers.h"
@@ -151,7 +152,11 @@ Keys<AppConfig> access_keys() {
           "The URL to which a denied browser is redirected. Without it the response is 403."),
       key("logoutPath", &AppConfig::logout_path, http::local_path(),
           "A path of the application that also ends the user's session in Kith."),
-      unsupported<AppConfig>("errorPage", "error pages"),
+      key("errorPage", &AppConfig::error_page, http::url(),
+          "The URL to which a browser is redirected when a login fails or Kith would respond with a 5xx "
+          "page. "
+          "The query parameters status and request_id are added."),
+      assertion_key(),
       unsupported<AppConfig>("attrProviders", "attribute providers"),
       unsupported<AppConfig>("loadAttrsSE", "service extensions"),
       unsupported<AppConfig>("handleUnauthorizedSE", "service extensions"),

@@ -25,16 +25,25 @@ class CookieKeys {
   // Greater after each change.
   uint64_t generation() const { return generation_.load(std::memory_order_acquire); }
 
-  void set(List keys) {
+  // Those that are still in use. The others only verify and open what was made before they were retired.
+  List without_retired() const {
+    std::lock_guard lock(mutex_);
+    return {keys_->begin(), keys_->end() - static_cast<std::ptrdiff_t>(retired_count_)};
+  }
+
+  // The last retired_count of them are retired.
+  void set(List keys, size_t retired_count = 0) {
     auto next = std::make_shared<const List>(std::move(keys));
     std::lock_guard lock(mutex_);
     keys_ = std::move(next);
+    retired_count_ = retired_count;
     generation_.fetch_add(1, std::memory_order_release);
   }
 
  private:
   mutable std::mutex mutex_;
   std::shared_ptr<const List> keys_;
+  size_t retired_count_ = 0;
   std::atomic<uint64_t> generation_{0};
 };
 

@@ -42,7 +42,7 @@ void KeyStore::publish(MonoTime now) {
   std::erase_if(old_, [&](const OldCookieKey& old) { return old.until <= now || holds(made_, old.key); });
   if (old_.size() > kMaxOldCookieKeys) old_.resize(kMaxOldCookieKeys);
   for (const OldCookieKey& old : old_) next.push_back(old.key);
-  cookie_keys_->set(std::move(next));
+  cookie_keys_->set(std::move(next), old_.size());
 }
 
 KeyStore::Changes KeyStore::settle(const NameOf& name_of, MonoTime now) {

@@ -1,5 +1,6 @@
 #include "gateway/upstream/upstream.h"
 
+#include "gateway/assertion/assertions.h"
 #include "gateway/upstream/headers.h"
 #include "gateway/upstream/paths.h"
 #include "http/relay.h"
@@ -84,6 +85,7 @@ Result<http::ClientRequest> Upstream::make_request(RequestContext& context, cons
   request.head.headers = upstream_headers(from, context.routes.injected, context.routes.cookies, facts);
   context.trace.replace_in(request.head.headers);
   inject_headers(request.head.headers, app.headers, context.claims());
+  context.assertions->add(context, request.head.headers);
   if (from.has_body()) request.body = &context.body;
   request.stop = context.client_gone.get_token();
   request.http2 = upstream.http2;

@@ -1032,7 +1032,6 @@ std::vector<Row> app_rows() {
       {"apps[].logoutPath", app("logoutPath: /logout"),
        [](const Config& c) { return first_app(c).logout_path == "/logout"; }, app("logoutPath: logout"),
        "apps[0].logoutPath: expected a path"},
-      {"apps[].errorPage", "", {}, app("errorPage: x"), "not supported by this version"},
       {"apps[].attrProviders", "", {}, app("attrProviders: []"), "not supported by this version"},
       {"apps[].loadAttrsSE", "", {}, app("loadAttrsSE: {}"), "not supported by this version"},
       {"apps[].handleUnauthorizedSE",
@@ -1160,10 +1159,73 @@ std::vector<Row> later_rows() {
   return out;
 }
 
+std::vector<Row> page_rows() {
+  std::vector<Row> rows = {
+      {"session.lifetime.loginTimeout", session("lifetime: {loginTimeout: 1h}"),
+       [](const Config& c) { return c.gateway.session.login_timeout == 1h; },
+       session("lifetime: {loginTimeout: 0s}"), "session.lifetime.loginTimeout: expected a duration"},
+      {"apps[].errorPage", app("errorPage: 'https://w.test/sorry'"),
+       [](const Config& c) { return first_app(c).error_page == "https://w.test/sorry"; }, app("errorPage: x"),
+       "apps[0].errorPage: expected an absolute URL"},
+      {"pages", "", {}, "pages: x", "pages: expected a map"},
+      {"pages.siteName", "pages: {siteName: Corp}",
+       [](const Config& c) { return c.gateway.pages.site_name == "Corp"; }, "pages: {siteName: [a]}",
+       "pages.siteName: expected"},
+      {"pages.templates", "", {}, "pages: {templates: x}", "pages.templates: expected a map"},
+  };
+  using gateway::PageKind;
+  for (const auto& page : {std::pair{"default", PageKind::error},
+                           {"error", PageKind::error},
+                           {"login", PageKind::login},
+                           {"choose", PageKind::choose},
+                           {"logout", PageKind::logged_out}}) {
+    const std::string name = page.first;
+    rows.push_back(
+        {"pages.templates." + name, "pages: {templates: {" + name + ": /page.html}}",
+         [kind = page.second](const Config& c) { return c.gateway.pages.layout_of(kind) != nullptr; },
+         "pages: {templates: {" + name + ": /none.html}}", "expected an HTML template file"});
+  }
+  return rows;
+}
+
+std::vector<Row> assertion_rows() {
+  const auto own = [](const std::string& with) { return app("assertion: {enabled: true, " + with + "}"); };
+  return {
+      {"assertions", "", {}, "assertions: x", "assertions: expected a map"},
+      {"assertions.issuer", "assertions: {issuer: sso}",
+       [](const Config& c) { return c.gateway.assertions.issuer == "sso"; }, "assertions: {issuer: []}",
+       "assertions.issuer: expected"},
+      {"assertions.jwksPath", "assertions: {jwksPath: /keys}",
+       [](const Config& c) { return c.gateway.assertions.jwks_path == "/keys"; },
+       "assertions: {jwksPath: /status}", "the path of the health endpoint"},
+      {"assertions.lifetime", "assertions: {lifetime: 1m}",
+       [](const Config& c) { return c.gateway.assertions.lifetime == 1min; }, "assertions: {lifetime: 1s}",
+       "assertions.lifetime: expected a duration"},
+      {"assertions.signingKeys", "assertions: {signingKeys: [/k.pem, <pem-key>]}",
+       [](const Config& c) {
+         return c.gateway.assertions.signing_keys.at(0).kid == c.gateway.assertions.signing_keys.at(1).kid;
+       },
+       "assertions: {signingKeys: [/text]}", "assertions.signingKeys[0]: "},
+      {"apps[].assertion", "", {}, app("assertion: true"), "apps[0].assertion: expected a map"},
+      {"apps[].assertion.enabled", app("assertion: {enabled: true}"),
+       [](const Config& c) { return first_app(c).assertion.enabled; }, app("assertion: {enabled: maybe}"),
+       "apps[0].assertion.enabled: expected"},
+      {"apps[].assertion.header", own("header: X-Jwt"),
+       [](const Config& c) { return first_app(c).assertion.header == "X-Jwt"; }, own("header: Host"),
+       "a header of this name cannot be set"},
+      {"apps[].assertion.audience", own("audience: w"),
+       [](const Config& c) { return first_app(c).assertion.audience == "w"; }, own("audience: []"),
+       "apps[0].assertion.audience: expected"},
+      {"apps[].assertion.claims", own("claims: {u: '{{ people.sub }}'}"),
+       [](const Config& c) { return first_app(c).assertion.claims.contains("u"); },
+       own("claims: {exp: never}"), "this claim is set by Kith itself"},
+  };
+}
+
 std::vector<Row> all_rows() {
   std::vector<Row> out;
   for (auto&& rows : {top_rows(), http_rows(), session_rows(), cluster_rows(), cache_rows(), connector_rows(),
-                      app_rows(), later_rows()}) {
+                      app_rows(), later_rows(), page_rows(), assertion_rows()}) {
     out.insert(out.end(), rows.begin(), rows.end());
   }
   return out;
@@ -1171,11 +1233,10 @@ std::vector<Row> all_rows() {
 
 Loaded load(const std::string& text) {
   World world;
-  world.files.content = {{"/c.pem", fixture("tls/front.crt")},
-                         {"/k.pem", fixture("tls/front.key")},
-                         {"/other.pem", fixture("tls/other.key")},
-                         {"/etc/kith/rel.pem", fixture("tls/front.crt")},
-                         {"/text", "not a certificate"}};
+  world.files.content = {
+      {"/c.pem", fixture("tls/front.crt")},     {"/k.pem", fixture("tls/front.key")},
+      {"/other.pem", fixture("tls/other.key")}, {"/etc/kith/rel.pem", fixture("tls/front.crt")},
+      {"/page.html", "{{ content }}"},          {"/text", "not a certificate"}};
   world.secrets.values = {{"client-secret", "hush"}, {"pem-key", fixture("tls/front.key")}};
   return world.load(text);
 }

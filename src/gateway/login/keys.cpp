@@ -1,0 +1,140 @@
+#include "gateway/login/keys.h"
+
+#include <algorithm>
+
+#include "config/checks.h"
+#include "config/typing.h"
+#include "gateway/login/diagnosis.h"
+#include "gateway/login/return_target.h"
+#include "identity/connectors/oidc/config.h"
+#include "identity/pages.h"
+
+namespace kith::gateway {
+
+namespace {
+
+constexpr size_t kMaxLayoutBytes = 256 << 10;  // room for a logo and a font as data: URLs
+
+// What a layout must show for its pages to work: a form, links, or both.
+struct LayoutNeeds {
+  bool form = false;
+  bool links = false;
+};
+
+Result<std::string> checked_layout(std::string_view file, LayoutNeeds needs) {
+  if (file.starts_with("\xff\xfe") || file.starts_with("\xfe\xff"))
+    return Error(Code::invalid, "it is UTF-16: save it as UTF-8", Side::config);
+  if (file.starts_with("\xef\xbb\xbf")) file.remove_prefix(3);
+  std::string layout = config::as_utf8(file);
+  identity::PageContent probe;
+  probe.form_html = "<form id=kith-probe>";
+  probe.links = {{.text = "", .url = "/kith-probe"}};
+  KITH_TRY(const std::string page, identity::render_template(layout, probe));
+  if (needs.form && page.find(probe.form_html) == std::string::npos)
+    return Error(Code::invalid, "it needs {{ content }} or {{ form }}", Side::config);
+  if (needs.links && page.find(probe.links.front().url) == std::string::npos)
+    return Error(Code::invalid, "it needs {{ content }} or {{ links }}", Side::config);
+  if (page.empty()) return Error(Code::invalid, "it is empty", Side::config);
+  return layout;
+}
+
+config::Codec<PagesConfig::Layout> layout_codec(LayoutNeeds needs) {
+  const config::Shape shape{config::Shape::Kind::text, "an HTML template file"};
+  const auto read = [shape, needs](config::Reader& reader, const config::Node& node,
+                                   PagesConfig::Layout& out) {
+    const auto name = reader.scalar(node, shape.expected);
+    if (!name) return;
+    out.file = reader.absolute(name->text);
+    const auto content = reader.around().files->read(out.file, kMaxLayoutBytes);
+    if (!content) return reader.mismatch(node, shape.expected, content.error().message());
+    auto layout = checked_layout(*content, needs);
+    if (!layout) return reader.mismatch(node, shape.expected, layout.error().message());
+    out.html = std::move(*layout);
+  };
+  return {shape, read, [](const PagesConfig::Layout& layout) { return json::value(layout.file); }};
+}
+
+std::vector<http::Url> redirect_urls(const identity::ConnectorConfig& connector) {
+  std::vector<http::Url> urls;
+  const auto* oidc = dynamic_cast<const identity::OidcConnectorConfig*>(connector.get());
+  if (oidc == nullptr) return urls;
+  for (const std::string& text : oidc->login_redirect_urls)
+    if (auto url = http::parse_url(text)) urls.push_back(std::move(*url));
+  return urls;
+}
+
+void check_redirect_urls(const Checks& checks, const std::string& path, const std::vector<http::Url>& urls) {
+  const CookieConfig& cookie = checks.gateway.session.cookie;
+  for (const http::Url& url : urls) {
+    if (url.scheme == "http" && !cookie.disable_secure && !is_loopback_host(url.host)) {
+      checks.reader.warn_at(path,
+                            "no login can finish at " + url.origin() +
+                                ", because browsers refuse Secure cookies over plain HTTP: use https://, or "
+                                "set session.cookie.disableSecure");
+    }
+    if (!cookie.domain.empty() && !cookie_domain_covers(cookie, url.host)) {
+      checks.reader.warn_at(path, "no login can finish at " + url.origin() +
+                                      ", because session.cookie.domain (" + cookie.domain +
+                                      ") does not include that host");
+    }
+  }
+}
+
+void check_app_hosts(const Checks& checks, size_t index, const std::string& connector,
+                     const std::vector<http::Url>& urls) {
+  const AppConfig& app = checks.gateway.apps[index];
+  const CookieConfig& cookie = checks.gateway.session.cookie;
+  const auto names_it = [&](const PolicyConfig& policy) {
+    return std::ranges::count(policy.idps, connector) > 0;
+  };
+  if (std::ranges::none_of(app.policies, names_it)) return;
+  for (size_t i = 0; i < app.route_patterns.size(); ++i) {
+    const std::string& pattern = app.route_patterns[i];
+    const std::string host = lower(host_name(std::string_view(pattern).substr(0, pattern.find('/'))));
+    const auto serves = [&](const http::Url& url) {
+      return host_name(url.authority()) == host ||
+             (cookie_domain_covers(cookie, host) && cookie_domain_covers(cookie, url.host));
+    };
+    if (host.empty() || std::ranges::any_of(urls, serves)) continue;
+    checks.reader.warn_at(
+        config::item(config::item("apps", index) + ".routePatterns", i),
+        "no login with " + connector + " can finish for " + host +
+            ": add a redirect URL on that host, or set session.cookie.domain to a domain that "
+            "includes it and the callback's host");
+  }
+}
+
+}  // namespace
+
+config::Keys<PagesConfig> pages_keys() {
+  using config::key;
+  config::Keys<PagesConfig> templates = {
+      key("default", &PagesConfig::fallback, layout_codec({.form = true, .links = true}),
+          "The template of every page that has none of its own."),
+      key("error", &PagesConfig::error, layout_codec({}), "The template of error pages."),
+      key("login", &PagesConfig::login, layout_codec({.form = true}), "The template of the password form."),
+      key("choose", &PagesConfig::choose, layout_codec({.links = true}),
+          "The template of the page on which a user chooses an identity provider."),
+      key("logout", &PagesConfig::logout, layout_codec({.form = true}),
+          "The template of the pages before and after a logout."),
+  };
+  return {
+      key("siteName", &PagesConfig::site_name, config::text("the name of the site", 200),
+          "The name that pages show above their heading and in their title."),
+      config::group<PagesConfig>("templates", "HTML files that replace the built-in layout.",
+                                 std::move(templates)),
+  };
+}
+
+void check_logins(const Checks& checks) {
+  const GatewayConfig& gateway = checks.gateway;
+  for (size_t i = 0; i < gateway.connectors.size(); ++i) {
+    const std::vector<http::Url> urls = redirect_urls(gateway.connectors[i]);
+    if (urls.empty()) continue;
+    check_redirect_urls(checks, config::item("connectors", i) + ".oauthLoginRedirect", urls);
+    for (size_t app = 0; app < gateway.apps.size(); ++app)
+      check_app_hosts(checks, app, gateway.connectors[i]->name, urls);
+  }
+}
+
+}  // namespace kith::gateway
