@@ -1,6 +1,9 @@
 #include "app/worker.h"
 
 #include <algorithm>
+#include <cstdlib>
+
+#include "http/client/outbound_proxy.h"
 
 namespace kith::app {
 namespace {
@@ -9,16 +12,33 @@ namespace {
 // requests at a time; with fewer kept, a busy hour would open a new one for each request above that.
 constexpr size_t kKept = 1024;
 
+Result<std::shared_ptr<const http::OutboundProxy>> outbound_proxy() {
+  return http::OutboundProxy::from_environment([](const char* name) { return std::getenv(name); });
+}
+
+// A value that cannot be used stops no node: it may be meant for other programs.
+void log_outbound_proxy(const Log& log) {
+  const auto proxy = outbound_proxy();
+  if (!proxy) {
+    log.warn("identity providers are reached without a proxy", {{"error", proxy.error().message()}});
+  } else if (*proxy) {
+    log.info("identity providers are reached through a proxy",
+             {{"host", (*proxy)->host()}, {"port", (*proxy)->port()}});
+  }
+}
+
 }  // namespace
 
 Worker::Worker(runtime::Ports& ports, std::shared_ptr<const WorkerSetup> setup)
     : ports_(ports),
       setup_(std::move(setup)),
-      client_(http::make_client(ports, {.max_idle_per_host = kKept})) {}
+      client_(http::make_client(ports,
+                                {.max_idle_per_host = kKept, .proxy = outbound_proxy().value_or(nullptr)})) {}
 
 Result<std::unique_ptr<Worker>> Worker::make(runtime::Ports& ports, std::shared_ptr<const WorkerSetup> setup,
                                              const Serving& serving, bool is_first, const Endpoint& at) {
   std::unique_ptr<Worker> worker(new Worker(ports, std::move(setup)));
+  if (is_first) log_outbound_proxy(worker->setup_->log.named("identity"));
   KITH_TRY(auto gateway, worker->make_gateway(serving));
   worker->gateway_.begin(std::move(gateway));
   auto listener = ports.network.listen(at, {.shared = true});

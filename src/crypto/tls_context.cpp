@@ -196,6 +196,9 @@ Result<std::shared_ptr<const TlsContext>> make_client_context(const TlsProfile& 
   if (profile.system_cas) KITH_CHECK(SSL_CTX_set_default_verify_paths(ctx.get()) == 1);
   ERR_clear_error();
   if (!profile.ca_pem.empty()) KITH_TRY_VOID(add_authorities(ctx.get(), profile.ca_pem, "authorities file"));
+  // Whatever the operator lists is trusted, also an issuing CA without its root.
+  if (!profile.ca_pem.empty())
+    X509_STORE_set_flags(SSL_CTX_get_cert_store(ctx.get()), X509_V_FLAG_PARTIAL_CHAIN);
   SSL_CTX_set_verify(ctx.get(), SSL_VERIFY_PEER, nullptr);
   return std::make_shared<const TlsContext>(std::move(ctx), profile.server_name);
 }

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "http/client/client_response.h"
+#include "http/client/outbound_proxy.h"
 #include "http/http2/http2_upstream.h"
 #include "http/relay_buffer.h"
 #include "net/tls_stream.h"
@@ -78,7 +79,7 @@ Duration kept_by_server(const Headers& response) {
 class LoopClient final : public Client {
  public:
   LoopClient(runtime::Ports& ports, ClientOptions options)
-      : ports_(ports), options_(options), pool_(ports.loop, options_) {}
+      : ports_(ports), options_(std::move(options)), pool_(ports.loop, options_) {}
 
   runtime::Task<Result<std::unique_ptr<ClientResponse>>> send(ClientRequest& request) override {
     KITH_CHECK(!request.head.has_body() || request.body != nullptr);
@@ -86,6 +87,8 @@ class LoopClient final : public Client {
     MonoTime total = kNever;
     if (request.total_timeout != Duration::zero()) total = ports_.loop.now() + request.total_timeout;
     PoolKey key{request.url.host, request.url.port, request.tls.get()};
+    key.proxied = request.use_proxy && request.tls && options_.proxy &&
+                  !options_.proxy->is_bypassed(key.host, key.port);
     Progress own;
     Progress& progress = request.progress != nullptr ? *request.progress : own;
     progress = {};
@@ -211,11 +214,12 @@ class LoopClient final : public Client {
   runtime::Task<Result<std::unique_ptr<ClientConnection>>> connect(
       PoolKey key, std::shared_ptr<const crypto::TlsContext> tls, MonoTime total, bool http2 = false) {
     const MonoTime deadline = std::min(total, ports_.loop.now() + options_.connect_timeout);
-    Destination to = destination(key.host);
+    const std::string host = key.proxied ? options_.proxy->host() : key.host;
+    Destination to = destination(host);
     std::vector<IpAddress> addresses = {to.address};
     if (to.name) {
       auto found = co_await to.name->find(deadline);
-      if (!found) co_return upstream_error(found.error(), "resolving " + key.host);
+      if (!found) co_return upstream_error(found.error(), "resolving " + host);
       addresses = std::move(*found);
     }
     Error last(Code::unreachable, "no address", Side::upstream);
@@ -244,8 +248,16 @@ class LoopClient final : public Client {
   runtime::Task<Result<std::unique_ptr<runtime::Stream>>> open(IpAddress address, const PoolKey& key,
                                                                std::shared_ptr<const crypto::TlsContext> tls,
                                                                MonoTime deadline, bool http2) {
-    auto stream = co_await ports_.network.connect({address, key.port}, deadline);
+    const uint16_t port = key.proxied ? options_.proxy->port() : key.port;
+    auto stream = co_await ports_.network.connect({address, port}, deadline);
+    if (!stream && key.proxied)
+      co_return upstream_error(stream.error(),
+                               "connecting to the proxy " + options_.proxy->host() + " (HTTPS_PROXY)");
     if (!stream) co_return upstream_error(stream.error(), "connecting to " + key.host);
+    if (key.proxied) {
+      auto opening = options_.proxy->open_tunnel(**stream, key.host, key.port, deadline);
+      KITH_CO_TRY_VOID(co_await std::move(opening));
+    }
     if (!tls) co_return stream;
     std::vector<std::string_view> protocols;
     if (http2) protocols.push_back("h2");
@@ -417,7 +429,7 @@ runtime::Task<Result<Client::Whole>> Client::fetch(ClientRequest request, std::s
 }
 
 std::unique_ptr<Client> make_client(runtime::Ports& ports, ClientOptions options) {
-  return std::make_unique<LoopClient>(ports, options);
+  return std::make_unique<LoopClient>(ports, std::move(options));
 }
 
 }  // namespace kith::http

@@ -11,11 +11,14 @@
 
 namespace kith::http {
 
+class OutboundProxy;
+
 struct ClientOptions {
   size_t max_idle_per_host = 64;  // kept-alive connections; LIFO, so the surplus ages out
   Duration idle_timeout = 50s;    // below the 60 s most servers use
   Duration connect_timeout = 5s;
   size_t max_response_head_bytes = 32 << 10;
+  std::shared_ptr<const OutboundProxy> proxy = nullptr;  // see ClientRequest::use_proxy
 };
 
 // How far a request got: whether it may be made again, elsewhere perhaps.
@@ -38,6 +41,9 @@ struct ClientRequest {
   // Over HTTP/2, which the server has to speak: with TLS it is asked for in the handshake (ALPN), without it
   // is begun with (RFC 9113 section 3.3). An upgrade goes by HTTP/1.1 all the same.
   bool http2 = false;
+  // For services outside, not for upstreams: https goes through the client's proxy, unless NO_PROXY names the
+  // host.
+  bool use_proxy = false;
   // With http2: the body may still be read when send() has returned, by a task in this scope. Whoever closes
   // the scope makes the reader fail or end first.
   runtime::Scope* uploads = nullptr;

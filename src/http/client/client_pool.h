@@ -17,6 +17,7 @@ struct PoolKey {
   std::string host;
   uint16_t port = 0;
   const crypto::TlsContext* tls = nullptr;  // null: plain HTTP
+  bool proxied = false;                     // through a tunnel of the outbound proxy
   auto operator<=>(const PoolKey&) const = default;
 };
 
