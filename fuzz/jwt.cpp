@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "identity/jose/token.h"
+#include "identity/oidc/access_token.h"
 #include "identity/oidc/id_token.h"
 #include "identity/oidc/metadata.h"
 #include "identity/oidc/token_response.h"
@@ -25,6 +26,7 @@ void read_token(std::string_view text) {
   static const jose::KeySet keys = *jose::KeySet::parse(kKeys);
   Result<jose::Token> token = jose::verify_token(text, keys, jose::AlgorithmSet::all());
   KITH_CHECK(!token);
+  (void)jose::unverified_claims(text);
 }
 
 void read_claims(std::string_view text) {
@@ -34,6 +36,12 @@ void read_claims(std::string_view text) {
   token.claims = value->get_object();
   (void)oidc::check_id_token(token,
                              {"https://idp.example", "me", "no", "at", from_unix_ms(1'700'000'000'000)});
+  (void)oidc::check_access_token(token,
+                                 {.issuers = {"https://idp.example", "https://idp.example/{tenantid}/"},
+                                  .tenants = {.allowed = {"t"}},
+                                  .audiences = {"me"},
+                                  .max_age = std::chrono::hours(24),
+                                  .now = from_unix_ms(1'700'000'000'000)});
   (void)oidc::to_claims(token.claims, token.claims);
 }
 

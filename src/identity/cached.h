@@ -1,6 +1,7 @@
 // One value that lives elsewhere (a provider's metadata, its keys): fetched when first needed, by one
-// fetch however many ask meanwhile; refreshed after an hour; kept for a day while the other side is
-// down; after a failure asked for again with growing pauses. All on one loop.
+// fetch however many ask meanwhile; refreshed after an hour, or after its own `max_age` if it has one; kept
+// for a day while the other side is down; after a failure asked for again with growing pauses. All on one
+// loop.
 #pragma once
 
 #include <algorithm>
@@ -35,8 +36,10 @@ class Cached {
 
   // The value, fetched if need be. unavailable (side upstream) when there is none to be had.
   runtime::Task<Result<Value>> get() {
-    bool fresh = value_ && loop_.now() < fetched_at_ + times_.refresh;
-    if (!fresh && (fetching_ || loop_.now() >= retry_at_)) co_await update();
+    const bool fresh = value_ && loop_.now() < fetched_at_ + lifetime();
+    // While the other side is failing, one caller at a time waits for it and the rest use what there is.
+    const bool may_wait = !value_ || pause_ == Duration(0);
+    if (!fresh && (fetching_ ? may_wait : loop_.now() >= retry_at_)) co_await update();
     if (value_ && loop_.now() < fetched_at_ + times_.keep) co_return Result<Value>(value_);
     co_return Error(Code::unavailable, what_ + ": " + last_error_, Side::upstream);
   }
@@ -54,6 +57,11 @@ class Cached {
   }
 
  private:
+  Duration lifetime() const {
+    if constexpr (requires { value_->max_age; }) return std::min(times_.refresh, value_->max_age);
+    return times_.refresh;
+  }
+
   runtime::Task<void> update() {
     if (fetching_) {
       co_await done_.wait_until(loop_, kNever);

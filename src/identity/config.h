@@ -28,7 +28,8 @@ struct ConnectorSettings {
   virtual Duration bearer_max_age() const { return Duration(0); }
 
   std::string name;
-  std::string type;  // in lower case
+  std::string type;        // in lower case
+  std::string error_page;  // errorPage: where a browser goes when a login fails; "" = as the app says
 };
 
 // Null for an item whose type could not be read, which no valid configuration has.

@@ -27,32 +27,33 @@ struct ConnectorChecks {
   const std::vector<http::TlsProfileConfig>& profiles;
 };
 
-// The keys `name` and `type`, which come first in each table.
+// The keys `name` and `type`, which come first in each table. types: those that share the table.
 template <class Settings>
-config::Keys<Settings> connector_keys(const std::string& type, std::string doc) {
+config::Keys<Settings> connector_keys(const std::vector<std::string>& types, std::string doc) {
+  std::vector<std::pair<std::string, std::string>> words;
+  words.reserve(types.size());
+  for (const std::string& type : types) words.emplace_back(type, type);
   std::string Settings::*const name = &ConnectorSettings::name;
-  return {config::key("name", name, config::name("a name for the connector", false),
-                      "The name by which policies and templates refer to the connector.")
-              .required(),
-          config::fixed_word<Settings>("type", type, std::move(doc)).required()};
+  std::string Settings::*const type = &ConnectorSettings::type;
+  return {
+      config::key("name", name, config::name("a name for the connector", false),
+                  "The name by which policies and templates refer to the connector.")
+          .required(),
+      config::key("type", type, config::choice<std::string>(std::move(words)), std::move(doc)).required()};
 }
 
-// The keys are read over a copy of `defaults`.
 template <class Settings>
-ConnectorType connector_type(const std::string& type, const config::Codec<Settings>& codec,
-                             Settings defaults = {}) {
-  defaults.type = type;
-  return {
-      type,
-      {codec.shape,
-       [read = codec.read, defaults](config::Reader& reader, const config::Node& node, ConnectorConfig& out) {
-         auto settings = std::make_shared<Settings>(defaults);
-         read(reader, node, *settings);
-         out = std::move(settings);
-       },
-       [show = codec.show](const ConnectorConfig& value) {
-         return show(dynamic_cast<const Settings&>(*value));
-       }}};
+ConnectorType connector_type(const std::string& type, const config::Codec<Settings>& codec) {
+  return {type,
+          {codec.shape,
+           [read = codec.read](config::Reader& reader, const config::Node& node, ConnectorConfig& out) {
+             auto settings = std::make_shared<Settings>();
+             read(reader, node, *settings);
+             out = std::move(settings);
+           },
+           [show = codec.show](const ConnectorConfig& value) {
+             return show(dynamic_cast<const Settings&>(*value));
+           }}};
 }
 
 }  // namespace kith::identity

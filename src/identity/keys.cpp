@@ -34,9 +34,15 @@ config::Codec<std::vector<ConnectorConfig>> connectors_codec() {
   auto index_of = [names](const ConnectorConfig& value) {
     return static_cast<size_t>(std::find(names.begin(), names.end(), value->type) - names.begin());
   };
-  return config::list(config::by_type<ConnectorConfig>(
-                          std::move(types), {"saml", "ldap", "activedirectory", "continuity"}, index_of),
-                      "a list of connectors");
+  auto connector = config::by_type<ConnectorConfig>(
+      std::move(types), {"saml", "ldap", "activedirectory", "continuity"}, index_of);
+  // Types that share a table are described once.
+  std::vector<config::Shape>& tables = connector.shape.inner;
+  const auto is_same = [](const config::Shape& a, const config::Shape& b) {
+    return a.properties.at(1).shape.choices == b.properties.at(1).shape.choices;  // of `type`
+  };
+  tables.erase(std::unique(tables.begin(), tables.end(), is_same), tables.end());
+  return config::list(std::move(connector), "a list of connectors");
 }
 
 }  // namespace kith::identity

@@ -34,7 +34,27 @@ http::ClientRequest make_request(const Call& call, Duration timeout) {
   }
   request.tls = call.tls;
   request.head_timeout = timeout;
+  request.use_proxy = true;
   return request;
+}
+
+// The call outlives the task.
+runtime::Task<Result<std::unique_ptr<http::ClientResponse>>> send_call(runtime::Loop& loop,
+                                                                       http::Client& client, const Call& call,
+                                                                       MonoTime deadline) {
+  for (bool is_last = call.new_connection;; is_last = true) {
+    TextBody form(call.form);
+    http::Progress progress;
+    const Duration left = std::max<Duration>(deadline - loop.now(), 1ms);
+    http::ClientRequest request = make_request(call, left);
+    if (!call.form.empty()) request.body = &form;
+    if (is_last) request.keep_alive = 0s;
+    request.total_timeout = left + 1s;  // the caller's timer ends a slow body, with better words
+    request.progress = &progress;
+    Result<std::unique_ptr<http::ClientResponse>> sent = co_await client.send(request);
+    const bool was_cut = !sent && progress.sent && !progress.answered && sent.error().code() != Code::timeout;
+    if (is_last || call.form.empty() || !was_cut) co_return sent;
+  }
 }
 
 }  // namespace
@@ -42,10 +62,7 @@ http::ClientRequest make_request(const Call& call, Duration timeout) {
 runtime::Task<Result<Answer>> exchange(runtime::Loop& loop, http::Client& client, Call call,
                                        Duration timeout) {
   MonoTime deadline = loop.now() + timeout;
-  TextBody form(call.form);
-  http::ClientRequest request = make_request(call, timeout);
-  if (!call.form.empty()) request.body = &form;
-  Result<std::unique_ptr<http::ClientResponse>> sent = co_await client.send(request);
+  Result<std::unique_ptr<http::ClientResponse>> sent = co_await send_call(loop, client, call, deadline);
   if (!sent) co_return std::move(sent).error().within(call.url.origin());
   http::ClientResponse* response = sent->get();
 
@@ -65,6 +82,8 @@ runtime::Task<Result<Answer>> exchange(runtime::Loop& loop, http::Client& client
   Answer answer;
   answer.status = response->head().status;
   answer.content_type = std::string(response->head().headers.get("Content-Type"));
+  answer.location = response->head().headers.get("Location");
+  answer.cache_control = response->head().headers.get("Cache-Control");
   answer.body = std::move(*body);
   co_return answer;
 }

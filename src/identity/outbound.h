@@ -1,5 +1,6 @@
 // One small exchange with an identity provider: a deadline over all of it, a cap on the answer's size,
-// and no redirects (the status is handed back as it is; http::Client follows none).
+// and no redirects (the status is handed back as it is; http::Client follows none). It goes through
+// HTTPS_PROXY where one is set.
 #pragma once
 
 #include <string>
@@ -15,6 +16,8 @@ struct Answer {
   int status = 0;
   std::string content_type;
   std::string body;
+  std::string location;
+  std::string cache_control;
 };
 
 struct Call {
@@ -23,6 +26,9 @@ struct Call {
   std::string form;           // not empty: POST of this form; else GET
   size_t max_bytes = 0;       // of the answer's body
   std::shared_ptr<const crypto::TlsContext> tls;
+  // For a form that must not come twice. Any other is sent once more when its connection ends before a byte
+  // of the response, as a kept connection does that the provider has just closed.
+  bool new_connection = false;
 };
 
 // Failures: those of http::Client, limit (the answer is too large), timeout. Loop and client outlive

@@ -14,7 +14,11 @@ constexpr size_t kMaxExponentBytes = 8;
 constexpr size_t kMaxKidBytes = 512;
 
 std::optional<Bytes> member_bytes(const json::object& jwk, std::string_view name) {
-  std::string_view text = find_string(jwk, name);
+  // Some publish the padding, or the alphabet, of ordinary base64.
+  std::string text(find_string(jwk, name));
+  text.erase(text.find_last_not_of('=') + 1);
+  std::replace(text.begin(), text.end(), '+', '-');
+  std::replace(text.begin(), text.end(), '/', '_');
   if (text.empty()) return std::nullopt;
   return unbase64url(text);
 }
@@ -70,6 +74,8 @@ std::optional<Key> parse_okp(const json::object& jwk) {
   key.x = std::move(*x);
   return key;
 }
+
+bool is_same_key(const Key& a, const Key& b) { return a.n == b.n && a.e == b.e && a.x == b.x && a.y == b.y; }
 
 // use and key_ops (RFC 7517 sections 4.2, 4.3): absent, or they allow verifying.
 bool may_verify(const json::object& jwk) {
@@ -127,6 +133,7 @@ Result<const Key*> KeySet::select(std::string_view kid, Algorithm algorithm) con
     if (key.type != key_type_of(algorithm)) continue;
     if (key.algorithm && *key.algorithm != algorithm) continue;
     if (!kid.empty() && key.kid != kid) continue;
+    if (found != nullptr && is_same_key(*found, key)) continue;
     if (found != nullptr) return Error(Code::invalid, "the token's header fits several keys of the issuer");
     found = &key;
   }

@@ -35,7 +35,7 @@ class KeySet {
 
   const std::vector<Key>& keys() const { return keys_; }
   // The key a token's header points at. The header is only a hint: type and algorithm must fit too.
-  // not_found when there is none; invalid when several fit (no kid, or a kid given twice).
+  // not_found when there is none; invalid when different ones fit (no kid, or a kid given twice).
   Result<const Key*> select(std::string_view kid, Algorithm algorithm) const;
 
  private:

@@ -77,7 +77,7 @@ Result<json::object> parse_strict_object(std::string_view text, const JsonLimits
 
 Result<std::optional<std::string>> optional_text(const json::object& object, std::string_view name) {
   const json::value* value = find(object, name);
-  if (value == nullptr) return std::optional<std::string>();
+  if (value == nullptr || value->is_null()) return std::optional<std::string>();
   if (!value->is_string()) return wrong_type(name, "a text");
   return std::optional<std::string>(std::string(value->get_string()));
 }
@@ -85,7 +85,7 @@ Result<std::optional<std::string>> optional_text(const json::object& object, std
 Result<std::vector<std::string>> optional_texts(const json::object& object, std::string_view name) {
   std::vector<std::string> texts;
   const json::value* value = find(object, name);
-  if (value == nullptr) return texts;
+  if (value == nullptr || value->is_null()) return texts;
   if (!value->is_array()) return wrong_type(name, "a list");
   for (const json::value& entry : value->get_array()) {
     if (!entry.is_string()) return wrong_type(name, "a list of texts");
@@ -97,7 +97,7 @@ Result<std::vector<std::string>> optional_texts(const json::object& object, std:
 Result<std::optional<WallTime>> optional_date(const json::object& object, std::string_view name) {
   static constexpr double kEndOfTime = 253402300800.0;  // the year 10000
   const json::value* value = find(object, name);
-  if (value == nullptr) return std::optional<WallTime>();
+  if (value == nullptr || value->is_null()) return std::optional<WallTime>();
   double seconds = 0;
   if (value->is_int64()) {
     seconds = static_cast<double>(value->get_int64());

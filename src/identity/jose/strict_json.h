@@ -13,7 +13,7 @@ namespace kith::identity::jose {
 // invalid when it is not one object, or a name occurs twice; limit when too large or too deep.
 Result<json::object> parse_strict_object(std::string_view text, const JsonLimits& limits);
 
-// A required or optional member by type: nullopt when absent; invalid when it is of another type.
+// A required or optional member by type: nullopt when absent or null; invalid when it is of another type.
 Result<std::optional<std::string>> optional_text(const json::object& object, std::string_view name);
 // A list of texts, as metadata has them; empty when absent.
 Result<std::vector<std::string>> optional_texts(const json::object& object, std::string_view name);

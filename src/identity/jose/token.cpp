@@ -9,9 +9,9 @@ namespace {
 constexpr size_t kMaxHeaderBytes = 4 << 10;
 constexpr size_t kMaxKidBytes = 512;
 
-// Members that would change what the rest means (crit, b64, zip), or offer a key of the sender's
-// choice (RFC 8725 sections 3.9 and 3.10). No issuer needs them in the tokens we read.
-constexpr std::string_view kRefused[] = {"crit", "b64", "zip", "jwk", "jku", "x5u"};
+// Members that would change what the rest means. Those that offer a key of the sender's choice (jwk, jku,
+// x5u) are never read (RFC 8725 section 3.10), but not refused: SAP's XSUAA sends jku.
+constexpr std::string_view kRefused[] = {"crit", "b64", "zip"};
 
 Result<Header> parse_header(ByteView bytes, const AlgorithmSet& allowed) {
   JsonLimits limits;
@@ -44,7 +44,7 @@ Result<Header> parse_header(ByteView bytes, const AlgorithmSet& allowed) {
 }  // namespace
 
 Result<Unverified> parse_compact(std::string_view text, const AlgorithmSet& allowed) {
-  if (text.size() > kMaxTokenBytes) return Error(Code::limit, "token is larger than 16 KiB");
+  if (text.size() > kMaxTokenBytes) return Error(Code::limit, "token is larger than 96 KiB");
   size_t first = text.find('.');
   size_t second = first == std::string_view::npos ? first : text.find('.', first + 1);
   if (second == std::string_view::npos || text.find('.', second + 1) != std::string_view::npos) {
@@ -63,6 +63,16 @@ Result<Unverified> parse_compact(std::string_view text, const AlgorithmSet& allo
   token.payload = std::move(*payload);
   token.signature = std::move(*signature);
   return token;
+}
+
+Result<json::object> unverified_claims(std::string_view text) {
+  if (text.size() > kMaxTokenBytes) return Error(Code::limit, "token is larger than 96 KiB");
+  const size_t first = text.find('.');
+  const size_t last = text.rfind('.');
+  const std::optional<Bytes> payload =
+      first == last ? std::nullopt : unbase64url(text.substr(first + 1, last - first - 1));
+  if (!payload) return Error(Code::invalid, "token is not a signed JWT");
+  return parse_strict_object(as_text(*payload), {.max_bytes = kMaxTokenBytes});
 }
 
 Result<Token> verify_token(std::string_view text, const KeySet& keys, const AlgorithmSet& allowed) {

@@ -12,7 +12,7 @@
 
 namespace kith::identity::jose {
 
-inline constexpr size_t kMaxTokenBytes = 16 << 10;
+inline constexpr size_t kMaxTokenBytes = 96 << 10;  // 500 groups with names of 130 characters
 
 struct Header {
   Algorithm algorithm = Algorithm::rs256;
@@ -34,7 +34,7 @@ struct Token {
 };
 
 // Failures: limit (too large), invalid (not exactly three strict base64url parts, a header that is
-// not an object or asks for what we refuse: an algorithm not allowed, crit, b64, zip, jwk, jku, x5u).
+// not an object or asks for what we refuse: an algorithm not allowed, crit, b64, zip).
 Result<Unverified> parse_compact(std::string_view text, const AlgorithmSet& allowed);
 
 // Checks that key made the signature. unauthenticated when it did not.
@@ -44,5 +44,9 @@ Result<void> check_signature(std::string_view text, const Unverified& token, con
 // not_found when no key of the set fits: the set may be older than the token. A token without kid
 // whose signature fails is not_found too, for the same reason.
 Result<Token> verify_token(std::string_view text, const KeySet& keys, const AlgorithmSet& allowed);
+
+// The claims, of which nothing is proven: to learn whose keys to try, or of a token that was verified before.
+// Failures: limit, invalid.
+Result<json::object> unverified_claims(std::string_view text);
 
 }  // namespace kith::identity::jose

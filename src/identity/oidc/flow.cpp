@@ -4,12 +4,15 @@
 
 #include "base/text.h"
 #include "crypto/hash.h"
+#include "identity/oidc/issuer.h"
 
 namespace kith::identity::oidc {
 namespace {
 
-constexpr size_t kMaxCodeBytes = 4096;
-constexpr size_t kMaxHintBytes = 4096;  // servers commonly take request lines of 8 KiB
+constexpr size_t kMaxCodeBytes = 32 << 10;  // some providers seal the user's claims into the code
+// NGINX has 4 KiB for the whole head of our response. Shorter ones stay redirects, since a form that is
+// posted across sites comes without the provider's SameSite=Lax cookies.
+constexpr size_t kMaxLogoutUrl = 3000;
 
 // Ours, and those that could carry ours past us (request objects, RFC 9101).
 constexpr std::string_view kReserved[] = {
@@ -32,11 +35,6 @@ class UrlBuilder {
   bool first_;
 };
 
-bool has_scope(std::string_view scopes, std::string_view wanted) {
-  std::vector<std::string_view> parts = split(scopes, ' ');
-  return std::find(parts.begin(), parts.end(), wanted) != parts.end();
-}
-
 std::string_view param(const Params& params, const char* name) {
   auto it = params.find(name);
   return it == params.end() ? std::string_view() : std::string_view(it->second);
@@ -54,7 +52,19 @@ Error provider_error(std::string_view error, std::string_view description) {
   return Error(code, std::move(message), Side::upstream);
 }
 
+std::optional<http::Url> logout_endpoint(const Metadata& metadata, LogoutStyle style) {
+  if (metadata.end_session_endpoint || style == LogoutStyle::standard) return metadata.end_session_endpoint;
+  http::Url url = metadata.authorization_endpoint;
+  url.target = http::parse_target(style == LogoutStyle::cognito ? "/logout" : "/v2/logout").value();
+  return url;
+}
+
 }  // namespace
+
+bool has_word(std::string_view blank_separated, std::string_view word) {
+  const std::vector<std::string_view> words = split(blank_separated, ' ');
+  return std::find(words.begin(), words.end(), word) != words.end();
+}
 
 std::string pkce_challenge(std::string_view verifier) {
   return base64url(crypto::sha256(as_bytes(verifier)));
@@ -62,7 +72,7 @@ std::string pkce_challenge(std::string_view verifier) {
 
 std::string authorization_url(const Metadata& metadata, const AuthorizationRequest& request) {
   std::string scopes = request.scopes;
-  if (!has_scope(scopes, "openid")) scopes = scopes.empty() ? "openid" : "openid " + scopes;
+  if (!has_word(scopes, "openid")) scopes = scopes.empty() ? "openid" : "openid " + scopes;
   UrlBuilder url(metadata.authorization_endpoint);
   url.add("response_type", "code");
   url.add("client_id", request.client_id);
@@ -88,7 +98,7 @@ Result<std::string> read_callback(const Metadata& metadata, const Params& params
     return Error(Code::protocol, "the callback's state is not the one that was sent", Side::client);
   }
   // RFC 9207 section 2.4: compare whenever it is there; insist when the provider promised it.
-  if (params.contains("iss") ? param(params, "iss") != metadata.issuer : metadata.sends_issuer) {
+  if (params.contains("iss") ? !is_issuer(metadata.issuer, param(params, "iss")) : metadata.sends_issuer) {
     return wrong("the callback is not from issuer '" + printable(metadata.issuer) + "'");
   }
   if (params.contains("error")) {
@@ -100,18 +110,33 @@ Result<std::string> read_callback(const Metadata& metadata, const Params& params
   return std::string(code);
 }
 
-std::optional<std::string> logout_url(const Metadata& metadata, const LogoutRequest& request) {
-  if (!metadata.end_session_endpoint) return std::nullopt;
-  UrlBuilder url(*metadata.end_session_endpoint);
-  if (!request.id_token.empty() && request.id_token.size() <= kMaxHintBytes) {
-    url.add("id_token_hint", request.id_token);
+std::optional<Navigation> logout_navigation(const Metadata& metadata, const LogoutRequest& request) {
+  const std::optional<http::Url> endpoint = logout_endpoint(metadata, request.style);
+  if (!endpoint) return std::nullopt;
+  std::vector<std::pair<std::string, std::string>> params;
+  const auto add = [&](const char* name, const std::string& value) {
+    if (!value.empty() && !request.extra.contains(name)) params.emplace_back(name, value);
+  };
+  const bool is_cognito = request.style == LogoutStyle::cognito;
+  if (is_cognito || (request.style == LogoutStyle::auth0 && endpoint->target.path.ends_with("/v2/logout"))) {
+    // Cognito has no page of its own to show.
+    if (is_cognito && request.redirect_uri.empty() && !request.extra.contains("logout_uri"))
+      return std::nullopt;
+    add("client_id", request.client_id);
+    add(is_cognito ? "logout_uri" : "returnTo", request.redirect_uri);
+  } else {
+    add("id_token_hint", request.id_token);
+    add("client_id", request.client_id);
+    add("post_logout_redirect_uri", request.redirect_uri);
+    if (!request.redirect_uri.empty()) add("state", request.state);
   }
-  url.add("client_id", request.client_id);
-  if (!request.redirect_uri.empty()) {
-    url.add("post_logout_redirect_uri", request.redirect_uri);
-    url.add("state", request.state);
-  }
-  return std::move(url).take();
+  params.insert(params.end(), request.extra.begin(), request.extra.end());
+
+  UrlBuilder builder(*endpoint);
+  for (const auto& [name, value] : params) builder.add(name, value);
+  std::string url = std::move(builder).take();
+  if (url.size() <= kMaxLogoutUrl) return Navigation{std::move(url)};
+  return Navigation{endpoint->text(), std::move(params)};
 }
 
 }  // namespace kith::identity::oidc

@@ -8,11 +8,14 @@
 #include <string>
 #include <string_view>
 
+#include "identity/connector.h"
 #include "identity/oidc/metadata.h"
 
 namespace kith::identity::oidc {
 
 using Params = std::map<std::string, std::string>;
+
+bool has_word(std::string_view blank_separated, std::string_view word);
 
 // BASE64URL(SHA256(verifier)), RFC 7636 section 4.2.
 std::string pkce_challenge(std::string_view verifier);
@@ -32,12 +35,21 @@ std::string authorization_url(const Metadata& metadata, const AuthorizationReque
 // (the provider cannot now), protocol (another error, no code, or it is not from this issuer).
 Result<std::string> read_callback(const Metadata& metadata, const Params& params, std::string_view state);
 
+enum class LogoutStyle : uint8_t {
+  standard,  // RP-Initiated Logout
+  cognito,   // /logout beside the authorization endpoint, with logout_uri; it returns no state
+  auth0,     // as the standard where the tenant has that switched on; else /v2/logout with returnTo
+};
+
 struct LogoutRequest {
   std::string client_id;
-  std::string id_token;      // the hint; left out when "" or too long for a URL
+  std::string id_token;      // the hint; left out when ""
   std::string redirect_uri;  // "" = the provider shows its own page
   std::string state;
+  LogoutStyle style = LogoutStyle::standard;
+  Params extra{};  // they replace ours of the same name
 };
-std::optional<std::string> logout_url(const Metadata& metadata, const LogoutRequest& request);
+// A redirect; a form when the hint is too long for that. nullopt when the provider has no such endpoint.
+std::optional<Navigation> logout_navigation(const Metadata& metadata, const LogoutRequest& request);
 
 }  // namespace kith::identity::oidc

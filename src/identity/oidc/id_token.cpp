@@ -13,24 +13,17 @@ namespace {
 constexpr size_t kMaxSubjectBytes = 255;  // Core section 2
 
 Error refused(std::string message) {
-  return Error(Code::unauthenticated, "ID token: " + std::move(message), Side::upstream);
+  return Error(Code::unauthenticated, std::move(message), Side::upstream);
 }
 
-// Section 2: one text or a list. Several audiences are fine only when azp says that we are meant.
+// Section 3.1.3.7: azp is optional even with several audiences, but where it is, it must be us.
 Result<void> check_audience(const json::object& claims, const std::string& client_id) {
-  const json::value* aud = find(claims, "aud");
-  std::vector<std::string> audiences;
-  if (aud != nullptr && aud->is_string()) {
-    audiences.emplace_back(aud->get_string());
-  } else {
-    KITH_TRY(audiences, jose::optional_texts(claims, "aud"));
-  }
+  KITH_TRY(const std::vector<std::string> audiences, audiences_of(claims));
   if (std::find(audiences.begin(), audiences.end(), client_id) == audiences.end()) {
     return refused("the audience is not this client");
   }
   KITH_TRY(std::optional<std::string> azp, jose::optional_text(claims, "azp"));
-  if (azp ? *azp != client_id : audiences.size() > 1)
-    return refused("the authorized party is not this client");
+  if (azp && *azp != client_id) return refused("the authorized party is not this client");
   return {};
 }
 
@@ -47,44 +40,29 @@ Result<void> check_times(const json::object& claims, WallTime now) {
 
 Result<void> check_binding(const jose::Token& token, const Expectation& expected) {
   KITH_TRY(std::optional<std::string> nonce, jose::optional_text(token.claims, "nonce"));
-  if (expected.nonce.empty() || !nonce ||
-      !crypto::equal_constant_time(as_bytes(*nonce), as_bytes(expected.nonce))) {
+  const bool is_ours = !expected.nonce.empty() && nonce &&
+                       crypto::equal_constant_time(as_bytes(*nonce), as_bytes(expected.nonce));
+  if (!is_ours && !expected.is_refreshed) {
     return refused("the nonce is not the one that was sent");
   }
   KITH_TRY(std::optional<std::string> at_hash, jose::optional_text(token.claims, "at_hash"));
-  if (at_hash && *at_hash != jose::half_hash(token.header.algorithm, expected.access_token)) {
+  if (at_hash && !expected.access_token.empty() &&
+      *at_hash != jose::half_hash(token.header.algorithm, expected.access_token)) {
     return refused("at_hash is not that of the access token");
   }
   return {};
 }
 
-Result<Subject> read_subject(const json::object& claims, WallTime now) {
-  KITH_TRY(std::optional<std::string> sub, jose::optional_text(claims, "sub"));
-  KITH_TRY(std::optional<std::string> sid, jose::optional_text(claims, "sid"));
-  KITH_TRY(std::optional<std::string> acr, jose::optional_text(claims, "acr"));
-  KITH_TRY(std::optional<WallTime> auth_time, jose::optional_date(claims, "auth_time"));
-  auto control = [](char c) { return static_cast<uint8_t>(c) < 0x20 || c == 0x7f; };
-  if (!sub || sub->empty() || sub->size() > kMaxSubjectBytes ||
-      std::any_of(sub->begin(), sub->end(), control)) {
-    return refused("the subject is missing or malformed");
-  }
-  Subject subject;
-  subject.subject = std::move(*sub);
-  subject.sid = sid.value_or("");
-  subject.acr = acr.value_or("");
-  subject.authenticated = std::min(auth_time.value_or(now), now);
-  return subject;
-}
-
 Result<Subject> check_all(const jose::Token& token, const Expectation& expected) {
   // RFC 8725 section 3.11: a token made for another purpose says so in typ.
   if (!token.header.typ.empty() && !iequals(token.header.typ, "JWT")) return refused("typ is not JWT");
-  KITH_TRY(std::optional<std::string> iss, jose::optional_text(token.claims, "iss"));
-  if (!iss || *iss != expected.issuer) return refused("the issuer is another");
+  KITH_TRY(std::string issuer, check_issuer(token.claims, expected.issuer, expected.tenants));
   KITH_TRY_VOID(check_audience(token.claims, expected.client_id));
   KITH_TRY_VOID(check_times(token.claims, expected.now));
   KITH_TRY_VOID(check_binding(token, expected));
-  return read_subject(token.claims, expected.now);
+  KITH_TRY(Subject subject, read_subject(token.claims, expected.now));
+  subject.issuer = std::move(issuer);
+  return subject;
 }
 
 std::string to_text(const json::value& value) {
@@ -113,10 +91,35 @@ void add_claims(ClaimMap& to, const json::object& from) {
 
 }  // namespace
 
+Result<std::vector<std::string>> audiences_of(const json::object& claims) {
+  const json::value* aud = find(claims, "aud");
+  if (aud != nullptr && aud->is_string()) return std::vector<std::string>{std::string(aud->get_string())};
+  return jose::optional_texts(claims, "aud");
+}
+
+Result<Subject> read_subject(const json::object& claims, WallTime now, std::string_view subject_claim) {
+  KITH_TRY(std::optional<std::string> sub, jose::optional_text(claims, subject_claim));
+  KITH_TRY(std::optional<std::string> sid, jose::optional_text(claims, "sid"));
+  KITH_TRY(std::optional<std::string> acr, jose::optional_text(claims, "acr"));
+  KITH_TRY(std::optional<WallTime> auth_time, jose::optional_date(claims, "auth_time"));
+  auto control = [](char c) { return static_cast<uint8_t>(c) < 0x20 || c == 0x7f; };
+  if (!sub || sub->empty() || sub->size() > kMaxSubjectBytes ||
+      std::any_of(sub->begin(), sub->end(), control)) {
+    return refused("the subject is missing or malformed");
+  }
+  Subject subject;
+  subject.subject = std::move(*sub);
+  subject.sid = sid.value_or("");
+  subject.acr = acr.value_or("");
+  subject.authenticated = std::min(auth_time.value_or(now), now);
+  return subject;
+}
+
 Result<Subject> check_id_token(const jose::Token& token, const Expectation& expected) {
   Result<Subject> subject = check_all(token, expected);
-  if (!subject && subject.error().code() != Code::unauthenticated) return refused(subject.error().message());
-  return subject;
+  if (subject) return subject;
+  if (subject.error().code() == Code::denied) return std::move(subject).error().within("ID token");
+  return refused("ID token: " + subject.error().message());
 }
 
 ClaimMap to_claims(const json::object& id_token, const json::object& userinfo) {
@@ -124,6 +127,25 @@ ClaimMap to_claims(const json::object& id_token, const json::object& userinfo) {
   add_claims(claims, id_token);
   add_claims(claims, userinfo);
   return claims;
+}
+
+Identity to_identity(std::string connector, Subject subject, ClaimMap claims) {
+  Identity identity;
+  identity.connector = std::move(connector);
+  identity.issuer = std::move(subject.issuer);
+  identity.subject = std::move(subject.subject);
+  identity.sid = std::move(subject.sid);
+  identity.authenticated = subject.authenticated;
+  identity.claims = std::move(claims);
+  identity.acr = std::move(subject.acr);
+  return identity;
+}
+
+bool has_group_overage(const json::object& claims) {
+  if (find(claims, "groups") != nullptr) return false;
+  const json::value* elsewhere = find(claims, "_claim_names");
+  return find(claims, "hasgroups") != nullptr || (elsewhere != nullptr && elsewhere->is_object() &&
+                                                  find(elsewhere->get_object(), "groups") != nullptr);
 }
 
 }  // namespace kith::identity::oidc

@@ -8,6 +8,7 @@
 #include "base/time.h"
 #include "identity/connector.h"
 #include "identity/jose/token.h"
+#include "identity/oidc/issuer.h"
 
 namespace kith::identity::oidc {
 
@@ -19,6 +20,8 @@ struct Expectation {
   std::string nonce;
   std::string access_token;  // for at_hash
   WallTime now;
+  Tenants tenants{};
+  bool is_refreshed = false;  // then the nonce is not looked at (Core section 12.2)
 };
 
 struct Subject {
@@ -26,13 +29,26 @@ struct Subject {
   std::string sid;
   std::string acr;
   WallTime authenticated;
+  std::string issuer{};  // with its tenant
 };
 
-// token has a verified signature. unauthenticated when any check fails; the message names it.
+// token has a verified signature. unauthenticated when any check fails, and the message names it; denied for
+// a tenant that is not allowed.
 Result<Subject> check_id_token(const jose::Token& token, const Expectation& expected);
+
+// Parts of it, for other tokens. `aud` is one text or a list.
+Result<std::vector<std::string>> audiences_of(const json::object& claims);
+Result<Subject> read_subject(const json::object& claims, WallTime now,
+                             std::string_view subject_claim = "sub");
 
 // The claims of the ID token but for those that only bind the token itself (nonce, at_hash, exp ...),
 // filled up with those of userinfo; the signed ones win.
 ClaimMap to_claims(const json::object& id_token, const json::object& userinfo);
+
+Identity to_identity(std::string connector, Subject subject, ClaimMap claims);
+
+// Whether the provider left the groups out because they are too many, as Entra ID does above 200 (Core
+// section 5.6.2).
+bool has_group_overage(const json::object& claims);
 
 }  // namespace kith::identity::oidc

@@ -15,7 +15,7 @@ Error wrong(std::string message) { return Error(Code::protocol, std::move(messag
 bool busy(int status) { return status >= 500 || status == 429; }
 
 Result<json::object> read_object(std::string_view content_type, std::string_view body, size_t max_bytes) {
-  if (!iequals(trim(content_type.substr(0, content_type.find(';'))), "application/json")) {
+  if (!is_media_type(content_type, "application/json")) {
     return wrong("the answer is '" + printable(content_type, 80) + "', not application/json");
   }
   JsonLimits limits;
@@ -26,67 +26,125 @@ Result<json::object> read_object(std::string_view content_type, std::string_view
   return object;
 }
 
-Error token_error(int status, std::string_view error) {
-  std::string message =
-      "the token endpoint answered " + std::to_string(status) + " '" + printable(error, 80) + "'";
+Error token_error(int status, const Result<json::object>& body, bool is_refresh) {
+  const std::string_view error = body ? find_string(*body, "error") : "";
+  const std::string_view description = body ? find_string(*body, "error_description") : "";
+  std::string message = "the token endpoint answered " + std::to_string(status) + " '" +
+                        printable(error.empty() ? "no error code" : error, 80) + "'";
+  if (!description.empty()) message += ": " + printable(description);
+  if (error == "invalid_client" || error == "unauthorized_client" || error == "unsupported_grant_type")
+    return Error(Code::protocol, std::move(message), Side::config);
+  if (error == "temporarily_unavailable" || error == "server_error" || error == "slow_down")
+    return Error(Code::unavailable, std::move(message), Side::upstream);
+  // Providers refuse a refresh token in many words: invalid_grant, invalid_request, interaction_required,
+  // access_denied. A response without any is from something in front of the provider.
+  if (is_refresh && !error.empty() && (status == 400 || status == 401 || status == 403))
+    return Error(Code::denied, std::move(message), Side::upstream);
   if (error == "invalid_grant") return Error(Code::invalid, std::move(message), Side::client);
-  bool credentials = error == "invalid_client" || error == "unauthorized_client";
-  return Error(Code::protocol, std::move(message), credentials ? Side::config : Side::upstream);
+  return wrong(std::move(message));
 }
 
-}  // namespace
+void add_field(std::string& form, std::string_view name, std::string_view value) {
+  if (!form.empty()) form += '&';
+  form += std::string(name) + "=" + http::encode_component(value);
+}
 
-Result<TokenRequest> token_request(const Metadata& metadata, const std::string& client_id,
-                                   const crypto::Secret& secret, const std::string& code,
-                                   const std::string& redirect_uri, const std::string& pkce_verifier) {
-  TokenRequest request;
-  auto add = [&request](std::string_view name, std::string_view value) {
-    if (!request.form.empty()) request.form += '&';
-    request.form += std::string(name) + "=" + http::encode_component(value);
-  };
-  add("grant_type", "authorization_code");
-  add("code", code);
-  add("redirect_uri", redirect_uri);
-  if (!pkce_verifier.empty()) add("code_verifier", pkce_verifier);
-
+Result<ClientAuth> choose_method(const Metadata& metadata, const ClientCredentials& client) {
+  if (client.method != ClientAuth::automatic) return client.method;
   const std::vector<std::string>& methods = metadata.token_auth_methods;
   auto takes = [&methods](std::string_view method) {
     return std::find(methods.begin(), methods.end(), method) != methods.end();
   };
-  if (secret.empty()) {
-    add("client_id", client_id);
-  } else if (methods.empty() || takes("client_secret_basic")) {
+  if (client.secret.empty()) return ClientAuth::none;
+  if (methods.empty() || takes("client_secret_basic")) return ClientAuth::client_secret_basic;
+  if (takes("client_secret_post")) return ClientAuth::client_secret_post;
+  return Error(
+      Code::invalid,
+      "the provider lists neither client_secret_basic nor client_secret_post: set tokenEndpointAuthMethod",
+      Side::config);
+}
+
+// A number, or its digits as a text. Anything else says nothing.
+std::optional<std::chrono::seconds> read_expires_in(const json::object& object) {
+  const json::value* value = find(object, "expires_in");
+  if (value == nullptr) return std::nullopt;
+  double seconds = 0;
+  if (value->is_string())
+    seconds = static_cast<double>(parse_u64(find_string(object, "expires_in")).value_or(0));
+  if (value->is_int64()) seconds = static_cast<double>(value->get_int64());
+  if (value->is_double()) seconds = value->get_double();
+  if (!(seconds >= 1)) return std::nullopt;
+  return std::chrono::seconds(static_cast<int64_t>(std::min<double>(seconds, INT32_MAX)));
+}
+
+}  // namespace
+
+bool is_media_type(std::string_view content_type, std::string_view wanted) {
+  return iequals(trim(content_type.substr(0, content_type.find(';'))), wanted);
+}
+
+Grant code_grant(const std::string& code, const std::string& redirect_uri, const std::string& pkce_verifier) {
+  Grant grant;
+  add_field(grant.form, "grant_type", "authorization_code");
+  add_field(grant.form, "code", code);
+  add_field(grant.form, "redirect_uri", redirect_uri);
+  if (!pkce_verifier.empty()) add_field(grant.form, "code_verifier", pkce_verifier);
+  return grant;
+}
+
+Grant refresh_grant(const std::string& refresh_token) {
+  Grant grant;
+  grant.is_refresh = true;
+  add_field(grant.form, "grant_type", "refresh_token");
+  add_field(grant.form, "refresh_token", refresh_token);
+  return grant;
+}
+
+Result<TokenRequest> token_request(const Metadata& metadata, const ClientCredentials& client,
+                                   const Grant& grant) {
+  KITH_TRY(const ClientAuth method, choose_method(metadata, client));
+  TokenRequest request;
+  request.form = grant.form;
+  if (method == ClientAuth::client_secret_basic) {
     // RFC 6749 section 2.3.1: both are form-encoded before they are joined.
-    std::string pair = http::encode_component(client_id) + ":" + http::encode_component(secret.reveal_text());
+    const std::string pair =
+        http::encode_component(client.id) + ":" + http::encode_component(client.secret.reveal_text());
     request.authorization = "Basic " + base64(as_bytes(pair));
-  } else if (takes("client_secret_post")) {
-    add("client_id", client_id);
-    add("client_secret", secret.reveal_text());
-  } else {
-    return Error(Code::invalid, "the provider takes neither client_secret_basic nor client_secret_post",
-                 Side::config);
+    return request;
+  }
+  add_field(request.form, "client_id", client.id);
+  if (method == ClientAuth::client_secret_post)
+    add_field(request.form, "client_secret", client.secret.reveal_text());
+  if (method == ClientAuth::private_key_jwt) {
+    add_field(request.form, "client_assertion_type",
+              "urn:ietf:params:oauth:client-assertion-type:jwt-bearer");
+    add_field(request.form, "client_assertion", client.assertion);
   }
   return request;
 }
 
-Result<Tokens> read_token_response(int status, std::string_view content_type, std::string_view body) {
+Result<Tokens> read_token_response(int status, std::string_view content_type, std::string_view body,
+                                   bool is_refresh) {
   if (busy(status)) {
     return Error(Code::unavailable, "the token endpoint answered " + std::to_string(status), Side::upstream);
   }
   Result<json::object> object = read_object(content_type, body, kMaxTokenResponseBytes);
-  if (status != 200) return token_error(status, object ? find_string(*object, "error") : "no error code");
+  if (status != 200) return token_error(status, object, is_refresh);
   if (!object) return std::move(object).error().within("token endpoint");
+  const Result<std::optional<std::string>> access_token = jose::optional_text(*object, "access_token");
   Tokens tokens;
-  tokens.id_token = std::string(find_string(*object, "id_token"));
-  tokens.access_token = std::string(find_string(*object, "access_token"));
-  if (!iequals(find_string(*object, "token_type"), "Bearer")) return wrong("the token is not a bearer token");
-  if (tokens.id_token.empty()) return wrong("the token endpoint sent no ID token");
+  tokens.id_token = find_string(*object, "id_token");
+  tokens.refresh_token = find_string(*object, "refresh_token");
+  tokens.expires_in = read_expires_in(*object);
+  if (access_token) tokens.access_token = access_token->value_or("");
   // It is put into a header: RFC 6750 section 2.1 allows visible ASCII only.
   auto odd = [](char c) { return c <= ' ' || c > '~'; };
-  if (tokens.access_token.empty() ||
-      std::any_of(tokens.access_token.begin(), tokens.access_token.end(), odd)) {
-    return wrong("the token endpoint sent no access token, or a malformed one");
-  }
+  if (!access_token || std::any_of(tokens.access_token.begin(), tokens.access_token.end(), odd))
+    return wrong("the token endpoint sent a malformed access token");
+  if (!tokens.access_token.empty() && !iequals(find_string(*object, "token_type"), "Bearer"))
+    return wrong("the token is not a bearer token");
+  if (tokens.id_token.empty() && (!is_refresh || tokens.access_token.empty()))
+    return wrong("the token endpoint sent no ID token");
   return tokens;
 }
 

@@ -101,9 +101,9 @@ TEST(Token, NoKeyOrAddressInTheHeaderIsEverUsed) {
         std::string(R"("x5u":"https://evil.example/cert")")}) {
     std::string head = R"({"alg":"RS256","kid":"k",)" + member + "}";
     EXPECT_EQ(failure(make_token(evil, Algorithm::rs256, head, kPayload), keys(rsa_key().jwk("k"))),
-              Code::invalid);
-    EXPECT_EQ(failure(make_token(rsa_key(), Algorithm::rs256, head, kPayload), keys(rsa_key().jwk("k"))),
-              Code::invalid);
+              Code::unauthenticated);
+    EXPECT_TRUE(verify_token(make_token(rsa_key(), Algorithm::rs256, head, kPayload),
+                             keys(rsa_key().jwk("k")), AlgorithmSet::all()));
   }
   std::string chain = R"({"alg":"RS256","kid":"k","x5c":["MIIB"]})";
   EXPECT_EQ(failure(make_token(evil, Algorithm::rs256, chain, kPayload), keys(rsa_key().jwk("k"))),
@@ -160,7 +160,7 @@ TEST(Token, HasExactlyThreeStrictParts) {
   }
 }
 
-TEST(Token, IsRefusedAbove16KiBBeforeAnythingElse) {
+TEST(Token, IsRefusedAboveItsLimitBeforeAnythingElse) {
   std::string payload = R"({"a":")" + std::string(kMaxTokenBytes, 'a') + "\"}";
   std::string token = make_token(rsa_key(), Algorithm::rs256, header(Algorithm::rs256, "k"), payload);
   EXPECT_EQ(failure(token, keys(rsa_key().jwk("k"))), Code::limit);

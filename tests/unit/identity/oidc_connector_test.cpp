@@ -199,7 +199,7 @@ TEST_F(OidcConnectorTest, MetadataOfAnotherIssuerIsNotUsed) {
   EXPECT_EQ(start().error().code(), Code::unavailable);
 }
 
-TEST_F(OidcConnectorTest, FollowsNoRedirect) {
+TEST_F(OidcConnectorTest, ARedirectWithoutATargetFails) {
   client.pages[kDiscovery] = [](const SeenRequest&) { return FakeAnswer{302, "", "text/html"}; };
   EXPECT_EQ(start().error().code(), Code::unavailable);
   EXPECT_EQ(client.seen.size(), 1u);

@@ -36,9 +36,36 @@ TEST(Metadata, IsTakenFromTheIssuerWhoseUrlItWasFoundAt) {
   }
 }
 
+TEST(Metadata, HasAnotherIssuerOnlyWhereTheRulesSay) {
+  const std::string other = document("https://sts.example/1/");
+  EXPECT_THAT(parse_metadata(other, kWellKnown).error().message(), HasSubstr("set `issuer`"));
+  EXPECT_TRUE(parse_metadata(other, kWellKnown, {.issuer = "https://sts.example/1/"}));
+  EXPECT_TRUE(parse_metadata(other, kWellKnown, {.any_issuer = true}));
+  EXPECT_FALSE(parse_metadata(document(), kWellKnown, {.issuer = "https://sts.example/1/"}));
+
+  const std::string shared = document("https://idp.example/{tenantid}/v2.0");
+  EXPECT_FALSE(parse_metadata(shared, kWellKnown, {.any_issuer = true}));
+  EXPECT_TRUE(parse_metadata(shared, kWellKnown, {.has_tenants = true}));
+  EXPECT_EQ(parse_metadata(shared, kWellKnown, {.issuer = "https://idp.example/t/v2.0"})->issuer,
+            "https://idp.example/t/v2.0");
+}
+
+TEST(Issuer, APlaceholderStandsForOneSegment) {
+  constexpr std::string_view kShared = "https://idp.example/{tenantid}/v2.0";
+  EXPECT_TRUE(is_issuer(kShared, "https://idp.example/t/v2.0"));
+  for (const char* other :
+       {"https://idp.example//v2.0", "https://idp.example/v2.0", "https://idp.example/a/b/v2.0",
+        "https://evil.example/t/v2.0", "https://idp.example/t/v1.0", ""}) {
+    EXPECT_FALSE(is_issuer(kShared, other)) << other;
+  }
+  const json::object claims{{"iss", "https://idp.example/t/v2.0"}};
+  EXPECT_EQ(*check_issuer(claims, kShared, {.allowed = {"s", "T"}}), "https://idp.example/t/v2.0");
+  EXPECT_EQ(check_issuer(claims, kShared, {}).error().code(), Code::denied);
+}
+
 TEST(Metadata, NamesHttpsEndpointsOnly) {
   for (const char* url :
-       {"http://idp.example/out", "ftp://idp.example/out", "/out", "", "javascript:alert(1)",
+       {"http://idp.example/out", "ftp://idp.example/out", "/out", "javascript:alert(1)",
         "https://user@idp.example/out", "http://127.0.0.1/out", "https://idp.example/out#x"}) {
     std::string text =
         document("https://idp.example", R"(,"end_session_endpoint":")" + std::string(url) + "\"");
@@ -46,15 +73,20 @@ TEST(Metadata, NamesHttpsEndpointsOnly) {
   }
 }
 
-TEST(Metadata, MayBePlainHttpOnLoopbackOnly) {
+TEST(Metadata, MayBePlainHttpOffTheInternetOnly) {
   for (const char* good : {"http://127.0.0.1:3000/.well-known/openid-configuration",
                            "http://localhost:3000/.well-known/openid-configuration",
                            "http://[::1]:3000/t/.well-known/openid-configuration",
+                           "http://keycloak:8080/.well-known/openid-configuration",
+                           "http://172.31.0.1/.well-known/openid-configuration",
+                           "http://[fd00::1]/.well-known/openid-configuration",
+                           "https://idp.example/.well-known/openid-configuration?appid=1",
                            "https://idp.example/t/.well-known/openid-configuration"}) {
     EXPECT_TRUE(parse_well_known_url(good)) << good;
   }
   for (const char* bad : {"http://idp.example/.well-known/openid-configuration", "https://idp.example/",
-                          "https://idp.example/.well-known/openid-configuration?x=1",
+                          "https://idp.example/?x=/.well-known/openid-configuration",
+                          "http://172.32.0.1/.well-known/openid-configuration",
                           "http://localhost.evil.example/.well-known/openid-configuration",
                           "http://127.0.0.1.evil.example/.well-known/openid-configuration"}) {
     EXPECT_FALSE(parse_well_known_url(bad)) << bad;
@@ -121,7 +153,7 @@ TEST(Callback, GivesTheCodeWhenStateAndIssuerAreRight) {
                            {{"code", "c"}},
                            {{"state", "s"}},
                            {{"state", "s"}, {"code", ""}},
-                           {{"state", "s"}, {"code", std::string(5000, 'c')}},
+                           {{"state", "s"}, {"code", std::string(33'000, 'c')}},
                            {{"state", "s"}, {"code", "c"}, {"iss", "https://evil.example"}},
                            {{"state", "s"}, {"code", "c"}, {"iss", ""}}}) {
     EXPECT_EQ(read_callback(plain, bad, "s").error().code(), Code::protocol);
@@ -147,34 +179,36 @@ TEST(Callback, TellsARefusalFromAFailure) {
   EXPECT_EQ(code(""), Code::protocol);
 }
 
-TEST(LogoutUrl, CarriesTheHintUnlessItIsTooLong) {
+TEST(Logout, CarriesTheHintInTheUrlOrALongOneInAForm) {
   LogoutRequest logout{"me", "a.b.c", "https://app.example/out", "st"};
-  EXPECT_FALSE(logout_url(metadata(), logout));
+  EXPECT_FALSE(logout_navigation(metadata(), logout));
   Metadata with = metadata(R"(,"end_session_endpoint":"https://idp.example/end?t=1")");
-  EXPECT_EQ(*logout_url(with, logout),
+  EXPECT_EQ(logout_navigation(with, logout)->url,
             "https://idp.example/end?t=1&id_token_hint=a.b.c&client_id=me"
             "&post_logout_redirect_uri=https%3A%2F%2Fapp.example%2Fout&state=st");
   logout.id_token = std::string(5000, 'a');
   logout.redirect_uri = "";
-  EXPECT_EQ(*logout_url(with, logout), "https://idp.example/end?t=1&client_id=me");
+  const Navigation posted = *logout_navigation(with, logout);
+  EXPECT_EQ(posted.url, "https://idp.example/end?t=1");
+  EXPECT_EQ(posted.form, (decltype(posted.form){{"id_token_hint", logout.id_token}, {"client_id", "me"}}));
 }
 
 TEST(TokenRequest, AuthenticatesTheWayTheProviderTakes) {
   crypto::Secret secret(std::string_view("p:w d"));
-  TokenRequest basic = *token_request(metadata(), "me", secret, "c/1", "https://a/cb", "ver");
+  TokenRequest basic = *token_request(metadata(), {"me", secret}, code_grant("c/1", "https://a/cb", "ver"));
   EXPECT_EQ(basic.authorization, "Basic " + base64(as_bytes("me:p%3Aw%20d")));
   EXPECT_EQ(basic.form,
             "grant_type=authorization_code&code=c%2F1&redirect_uri=https%3A%2F%2Fa%2Fcb&code_verifier=ver");
   Metadata post_only = metadata(R"(,"token_endpoint_auth_methods_supported":["client_secret_post"])");
-  TokenRequest post = *token_request(post_only, "me", secret, "c", "u", "");
+  TokenRequest post = *token_request(post_only, {"me", secret}, code_grant("c", "u", ""));
   EXPECT_EQ(post.authorization, "");
   EXPECT_THAT(post.form, HasSubstr("&client_id=me&client_secret=p%3Aw%20d"));
-  TokenRequest open = *token_request(post_only, "me", {}, "c", "u", "ver");
+  TokenRequest open = *token_request(post_only, {"me", crypto::Secret()}, code_grant("c", "u", "ver"));
   EXPECT_EQ(open.authorization, "");
   EXPECT_THAT(open.form, HasSubstr("&client_id=me"));
   EXPECT_THAT(open.form, Not(HasSubstr("client_secret")));
   Metadata jwt_only = metadata(R"(,"token_endpoint_auth_methods_supported":["private_key_jwt"])");
-  EXPECT_EQ(token_request(jwt_only, "me", secret, "c", "u", "").error().side(), Side::config);
+  EXPECT_EQ(token_request(jwt_only, {"me", secret}, code_grant("c", "u", "")).error().side(), Side::config);
 }
 
 TEST(TokenResponse, IsReadStrictlyAndItsErrorsAreToldApart) {
@@ -186,7 +220,7 @@ TEST(TokenResponse, IsReadStrictlyAndItsErrorsAreToldApart) {
   for (const char* bad :
        {"", "[]", "{}", R"({"access_token":"at","id_token":"it"})",
         R"({"access_token":"at","id_token":"it","token_type":"mac"})",
-        R"({"access_token":"at","token_type":"Bearer"})", R"({"id_token":"it","token_type":"Bearer"})",
+        R"({"access_token":"at","token_type":"Bearer"})",
         R"({"access_token":1,"id_token":"it","token_type":"Bearer"})",
         R"({"access_token":"a\r\nX: y","id_token":"it","token_type":"Bearer"})",
         R"({"access_token":"at","access_token":"b","id_token":"it","token_type":"Bearer"})"}) {
@@ -201,6 +235,22 @@ TEST(TokenResponse, IsReadStrictlyAndItsErrorsAreToldApart) {
   EXPECT_EQ(read_token_response(503, "text/html", "").error().code(), Code::unavailable);
   EXPECT_EQ(read_token_response(429, json, "{}").error().code(), Code::unavailable);
   EXPECT_EQ(read_token_response(302, "text/html", "").error().code(), Code::protocol);
+}
+
+TEST(TokenResponse, OnlyTheProvidersOwnWordRefusesARefresh) {
+  const auto failure = [](int status, const std::string& error) {
+    return read_token_response(status, "application/json", R"({"error":")" + error + R"("})", true)
+        .error()
+        .code();
+  };
+  EXPECT_EQ(failure(400, "invalid_grant"), Code::denied);
+  EXPECT_EQ(failure(403, "invalid_grant"), Code::denied);
+  EXPECT_EQ(failure(400, "interaction_required"), Code::denied);
+  EXPECT_EQ(failure(401, "invalid_client"), Code::protocol);
+  EXPECT_EQ(failure(400, "temporarily_unavailable"), Code::unavailable);
+  EXPECT_EQ(failure(500, "invalid_grant"), Code::unavailable);
+  EXPECT_EQ(failure(404, "not_found"), Code::protocol);
+  EXPECT_EQ(read_token_response(403, "text/html", "<h1>Blocked", true).error().code(), Code::protocol);
 }
 
 TEST(Userinfo, SpeaksOfTheSameSubject) {
@@ -256,6 +306,8 @@ TEST(IdToken, IsAcceptedWhenEveryCheckHolds) {
   EXPECT_EQ(unix_ms(subject->authenticated), 900'000);
   EXPECT_EQ(unix_ms(good.check()->authenticated), 1'100'000);
   EXPECT_TRUE(good.with("aud", R"(["me"])").check());
+  EXPECT_TRUE(good.with("aud", R"(["me","other"])").with("acr", "null").check());
+  EXPECT_EQ(good.with("iss", R"("idp.example")").check()->issuer, "https://idp.example");
   EXPECT_TRUE(good.with("aud", R"(["me","other"])").with("azp", R"("me")").check());
   EXPECT_TRUE(good.with("at_hash", "\"" + jose::half_hash(jose::Algorithm::rs256, "at") + "\"").check());
   EXPECT_TRUE(good.check(1359));                  // exp + 60 s of skew, not a second more
@@ -275,7 +327,6 @@ TEST(IdToken, IsRefusedWhenAnyCheckFails) {
       {"aud empty list", good.with("aud", "[]")},
       {"aud prefix", good.with("aud", R"("me2")")},
       {"aud with a number", good.with("aud", R"(["me",1])")},
-      {"aud many without azp", good.with("aud", R"(["me","other"])")},
       {"azp other", good.with("azp", R"("other")")},
       {"azp number", good.with("azp", "1")},
       {"exp missing", good.without("exp")},
@@ -287,6 +338,8 @@ TEST(IdToken, IsRefusedWhenAnyCheckFails) {
       {"nbf text", good.with("nbf", R"("1")")},
       {"nonce missing", good.without("nonce")},
       {"nonce other", good.with("nonce", R"("on")")},
+      {"nonce null", good.with("nonce", "null")},
+      {"exp null", good.with("exp", "null")},
       {"nonce empty", good.with("nonce", R"("")")},
       {"at_hash other", good.with("at_hash", R"("AAAAAAAAAAAAAAAAAAAAAA")")},
       {"at_hash number", good.with("at_hash", "0")},

@@ -55,7 +55,7 @@ Keys<LocalConnectorConfig> local_keys() {
           "The user's claims, such as email, name and groups. Each is a text or a list of texts."),
   };
   return connector_keys<LocalConnectorConfig>(
-             "local", "Users listed in this file, for demonstrations and emergencies.") +
+             {"local"}, "Users listed in this file, for demonstrations and emergencies.") +
          Keys<LocalConnectorConfig>{
              key("enabled", &LocalConnectorConfig::enabled, flag(),
                  "Nobody can log in through this connector unless this is true."),

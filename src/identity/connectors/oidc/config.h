@@ -1,4 +1,4 @@
-// The keys of an OpenID Connect connector.
+// The keys of an OpenID Connect connector: `type: oidc` and the named providers of habits.h.
 #pragma once
 
 #include <map>
@@ -7,26 +7,64 @@
 
 #include "crypto/secret.h"
 #include "identity/config.h"
+#include "identity/oidc/token_response.h"
 
 namespace kith::identity {
 
-struct OidcConnectorConfig final : ConnectorSettings {  // type: oidc
-  std::string well_known_url;                           // oidcWellKnownURL
-  std::string client_id;                                // oauthClientID
-  crypto::Secret client_secret;                         // oauthClientSecret; empty = public client
-  std::vector<std::string> login_redirect_urls;         // oauthLoginRedirect.urls[] (or oauthRedirectURL)
-  std::vector<std::string> logout_redirect_urls;  // oauthLogoutRedirect.urls[] (or oidcLogoutCallbackURL)
+struct ClientAssertionConfig {  // clientAssertion
+  crypto::Secret private_key;   // PEM: privateKey, or what privateKeyFile holds
+  crypto::Secret certificate;   // likewise; empty = none
+  std::string private_key_file, certificate_file;
+  std::string key_id;     // keyID
+  std::string algorithm;  // "" = the key's default
+  std::string audience;   // "" = the token endpoint
+};
+
+struct BearerTokensConfig {  // bearerTokens
+  bool enabled = false;
+  std::vector<std::string> audiences;  // empty = the client id
+  std::vector<std::string> issuers;    // beside the provider's own
+  Duration max_age = 24h;              // maxAge
+};
+
+struct OidcConnectorConfig final : ConnectorSettings {
+  enum class Userinfo : uint8_t { automatic, required, off };
+
+  std::string well_known_url;  // oidcWellKnownURL; "" = it follows from the issuer or the type
+  std::string issuer;          // "" = it follows from the URL
+  std::vector<std::string> tenants;
+  oidc::Endpoints endpoints;      // with logoutURL
+  bool allow_plain_http = false;  // allowPlainHTTP
+  std::string tls;                // client profile name, "" = system authorities
+
+  std::string client_id;                                       // oauthClientID
+  crypto::Secret client_secret;                                // oauthClientSecret; empty = none
+  oidc::ClientAuth client_auth = oidc::ClientAuth::automatic;  // tokenEndpointAuthMethod
+  ClientAssertionConfig client_assertion;
+
+  std::vector<std::string> login_redirect_urls;  // oauthLoginRedirect.urls[] (or oauthRedirectURL)
   std::string scopes = "openid profile email";
   bool disable_pkce = false;                        // disablePKCE
-  bool offline_access = false;                      // offlineAccess.enabled
   std::map<std::string, std::string> extra_params;  // oauthExtraParams
-  std::string tls;                                  // client profile name, "" = system authorities
-  // idTokenSigningAlgs: what ID tokens may be signed with; empty = RS, PS, ES 256/384/512 and EdDSA
+  // idTokenSigningAlgs: what tokens may be signed with; empty = RS, PS, ES 256/384/512 and EdDSA
   std::vector<std::string> signing_algorithms;
+  Userinfo userinfo = Userinfo::automatic;
+
+  std::vector<std::string> logout_redirect_urls;     // oauthLogoutRedirect.urls[] (or its old spellings)
+  std::map<std::string, std::string> logout_params;  // oauthLogoutExtraParams
+  bool disable_provider_logout = false;              // disableProviderLogout
+
+  bool offline_access = false;     // offlineAccess.enabled
+  Duration refresh_interval = 1h;  // offlineAccess.refreshInterval
+  BearerTokensConfig bearer_tokens;
+  std::string domain;  // accepted for Auth0, and not used
 
   void check_keys(const ConnectorChecks& checks, const std::string& path) const override;
   Result<void> check() const override;
   Result<std::unique_ptr<Connector>> make(const ConnectorServices& services) const override;
+  Duration bearer_max_age() const override {
+    return bearer_tokens.enabled ? bearer_tokens.max_age : Duration(0);
+  }
 };
 
 }  // namespace kith::identity

@@ -1,0 +1,128 @@
+// Checks between the keys of an OpenID Connect connector.
+
+#include "base/text.h"
+#include "config/checks.h"
+#include "http/keys.h"
+#include "identity/connector_type.h"
+#include "identity/connectors/oidc/provider.h"
+
+namespace kith::identity {
+namespace {
+
+Error misconfigured(std::string message) { return {Code::invalid, std::move(message), Side::config}; }
+
+// The provider's URLs, by key.
+std::vector<std::pair<std::string, std::string>> provider_urls(const OidcConnectorConfig& config) {
+  const oidc::Endpoints& endpoints = config.endpoints;
+  std::vector<std::pair<std::string, std::string>> urls = {
+      {config.well_known_url.empty() ? "issuer" : "oidcWellKnownURL", oidc::discovery_url(config)},
+      {"endpoints.authorization", endpoints.authorization},
+      {"endpoints.token", endpoints.token},
+      {"endpoints.jwks", endpoints.jwks},
+      {"endpoints.userinfo", endpoints.userinfo},
+      {"logoutURL", endpoints.end_session}};
+  std::erase_if(urls, [](const auto& url) { return url.second.empty(); });
+  return urls;
+}
+
+Result<void> check_own_urls(const std::vector<std::string>& urls, std::string_view key) {
+  for (const std::string& text : urls) {
+    if (!http::parse_url(text))
+      return misconfigured(std::string(key) + ": '" + printable(text) + "' is not an absolute http(s) URL");
+  }
+  return {};
+}
+
+Result<void> check_provider(const OidcConnectorConfig& config) {
+  const std::string discovery = oidc::discovery_url(config);
+  if (discovery.empty()) return misconfigured("oidcWellKnownURL is missing");
+  for (const auto& [key, text] : provider_urls(config)) {
+    const Result<http::Url> url = oidc::parse_provider_url(text, config.allow_plain_http);
+    if (!url) return misconfigured(key + ": " + url.error().message());
+  }
+  const Result<http::Url> url = oidc::parse_well_known_url(discovery, oidc::metadata_rules(config));
+  if (!url) return misconfigured("oidcWellKnownURL: " + url.error().message());
+  if (config.tenants.empty() && config.issuer.find(oidc::kTenantPlaceholder) != std::string::npos)
+    return misconfigured("issuer: {tenantid} needs the list `tenants`");
+  for (const std::string& issuer : config.bearer_tokens.issuers) {
+    if (config.tenants.empty() && issuer.find(oidc::kTenantPlaceholder) != std::string::npos)
+      return misconfigured("bearerTokens.issuers: {tenantid} needs the list `tenants`");
+  }
+  return {};
+}
+
+Result<void> check_credentials(const OidcConnectorConfig& config) {
+  using oidc::ClientAuth;
+  if (config.client_id.empty()) return misconfigured("oauthClientID is missing");
+  const ClientAuth method = config.client_auth;
+  if ((method == ClientAuth::client_secret_basic || method == ClientAuth::client_secret_post) &&
+      config.client_secret.empty())
+    return misconfigured("tokenEndpointAuthMethod needs oauthClientSecret");
+  if (config.client_assertion.private_key.empty()) {
+    if (method != ClientAuth::private_key_jwt && config.client_assertion.certificate.empty()) return {};
+    return misconfigured(
+        "private_key_jwt needs clientAssertion.privateKey or clientAssertion.privateKeyFile");
+  }
+  const Result<oidc::ClientAssertion> assertion = oidc::ClientAssertion::make(config.client_assertion);
+  if (!assertion) return misconfigured("clientAssertion: " + assertion.error().message());
+  return {};
+}
+
+void warn_of_surprises(const OidcConnectorConfig& config, config::Reader& reader, const std::string& path) {
+  for (const auto& [key, text] : provider_urls(config)) {
+    const Result<http::Url> url = http::parse_url(text);
+    if (!url) continue;
+    if (!config.allow_plain_http && url->scheme == "http" &&
+        oidc::reach_of(url->host) == oidc::Reach::inside) {
+      reader.warn_at(
+          path + "." + key,
+          "the provider is reached without TLS, so whoever is in that network can log in as anybody: "
+          "use https, or set allowPlainHTTP: true if you trust the network");
+    }
+    const std::string& at = url->target.path;
+    const bool is_shared = at.starts_with("/common/") || at.starts_with("/organizations/");
+    if (key == "oidcWellKnownURL" && is_shared && oidc::habits_of(config).is_entra &&
+        config.tenants.empty() && config.issuer.empty())
+      reader.warn_at(path + "." + key,
+                     "this endpoint serves all tenants: nobody can log in without `tenants`");
+  }
+  if (config.type == "cognito" && config.logout_redirect_urls.empty() && !config.disable_provider_logout &&
+      !config.logout_params.contains("logout_uri"))
+    reader.warn_at(path, "without oauthLogoutRedirect.urls a logout leaves the user logged in at Cognito");
+}
+
+}  // namespace
+
+void OidcConnectorConfig::check_keys(const ConnectorChecks& checks, const std::string& path) const {
+  config::Reader& reader = checks.reader;
+  http::check_tls_reference(reader, checks.profiles, path + ".tls", tls);
+  config::check_twice(reader, path + ".oauthLoginRedirect", path + ".oauthRedirectURL");
+  config::check_twice(reader, path + ".oauthLogoutRedirect", path + ".oidcLogoutCallbackURL");
+  config::check_twice(reader, path + ".oauthLogoutRedirect", path + ".logoutCallbackURL");
+  for (const char* key : {".clientAssertion.privateKey", ".clientAssertion.certificate"}) {
+    if (reader.has(path + key) && reader.has(path + key + "File"))
+      reader.error_at(path + key + "File", "give the file or its content, not both");
+  }
+  if (oidc::discovery_url(*this).empty() && !reader.has(path + ".oidcWellKnownURL") &&
+      !reader.has(path + ".issuer"))
+    reader.error_at(path + ".oidcWellKnownURL",
+                    "expected the URL of the provider's discovery document, found nothing");
+  if (login_redirect_urls.empty() && !reader.failed(path + ".oauthLoginRedirect") &&
+      !reader.has(path + ".oauthRedirectURL")) {
+    reader.error_at(path + ".oauthLoginRedirect.urls", "expected at least one URL, found none");
+  }
+  warn_of_surprises(*this, reader, path);
+}
+
+Result<void> OidcConnectorConfig::check() const {
+  KITH_TRY_VOID(check_provider(*this));
+  KITH_TRY_VOID(check_credentials(*this));
+  if (login_redirect_urls.empty()) return misconfigured("oauthLoginRedirect.urls is empty");
+  KITH_TRY_VOID(check_own_urls(login_redirect_urls, "oauthLoginRedirect.urls"));
+  KITH_TRY_VOID(check_own_urls(logout_redirect_urls, "oauthLogoutRedirect.urls"));
+  const Result<jose::AlgorithmSet> algorithms = jose::AlgorithmSet::named(signing_algorithms);
+  if (!algorithms) return misconfigured("idTokenSigningAlgs: " + algorithms.error().message());
+  return {};
+}
+
+}  // namespace kith::identity

@@ -1,0 +1,263 @@
+#include "identity/connectors/oidc/provider.h"
+
+#include <algorithm>
+#include <array>
+
+#include "base/text.h"
+#include "identity/jose/strict_json.h"
+
+namespace kith::identity::oidc {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr int kMaxRedirects = 3;
+// A key set that forbids caching is still not fetched for each token: that would let clients flood it.
+constexpr Duration kUncachedKeysAge = 30s;
+constexpr milliseconds kRefreshAhead = 30s;  // so that an application gets no token in its last moment
+constexpr milliseconds kShortestRefresh = 1s;
+constexpr Duration kBetweenWarnings = 10min;
+
+// RFC 9111 section 5.2.2.
+Duration max_age_of(std::string_view cache_control) {
+  constexpr std::string_view kMaxAge = "max-age=";
+  Duration age = CacheTimes().refresh;
+  for (const std::string_view item : split(cache_control, ',')) {
+    const std::string directive = lower(trim(item));
+    if (directive == "no-cache" || directive == "no-store") age = std::min(age, kUncachedKeysAge);
+    if (!directive.starts_with(kMaxAge)) continue;
+    const auto seconds = parse_u64(std::string_view(directive).substr(kMaxAge.size()));
+    if (!seconds || *seconds > INT32_MAX) continue;
+    age = std::min<Duration>(age, *seconds == 0 ? kUncachedKeysAge : std::chrono::seconds(*seconds));
+  }
+  return age;
+}
+
+bool is_redirect(int status) { return (status >= 301 && status <= 303) || status == 307 || status == 308; }
+
+// The target has to be a URL that the metadata could have named itself.
+Result<http::Url> redirect_target(const http::Url& from, const std::string& location, bool plain_http) {
+  std::string target = location;
+  if (location.starts_with("//")) {
+    target = from.scheme + ":" + location;
+  } else if (location.starts_with('/')) {
+    target = from.origin() + location;
+  } else if (location.find("://") == std::string::npos) {
+    target = from.origin() + from.target.path.substr(0, from.target.path.rfind('/') + 1) + location;
+  }
+  KITH_TRY(http::Url url, parse_provider_url(target, plain_http));
+  if (from.scheme == "https" && url.scheme != "https")
+    return Error(Code::invalid, "it leads from https to http");
+  return url;
+}
+
+}  // namespace
+
+std::string discovery_url(const OidcConnectorConfig& config) {
+  if (!config.well_known_url.empty()) return config.well_known_url;
+  if (config.issuer.empty()) return std::string(habits_of(config.type, "").well_known_url);
+  std::string_view issuer = config.issuer;
+  if (issuer.ends_with('/')) issuer.remove_suffix(1);
+  return std::string(issuer) + std::string(kWellKnownSuffix);
+}
+
+const Habits& habits_of(const OidcConnectorConfig& config) {
+  const Result<http::Url> url = http::parse_url(discovery_url(config));
+  return habits_of(config.type, url ? url->host : std::string());
+}
+
+MetadataRules metadata_rules(const OidcConnectorConfig& config) {
+  return {.issuer = config.issuer,
+          .any_issuer = habits_of(config).is_entra,
+          .has_tenants = !config.tenants.empty(),
+          .plain_http = config.allow_plain_http,
+          .endpoints = config.endpoints};
+}
+
+std::string random_text(runtime::Entropy& entropy) {
+  std::array<uint8_t, 32> bytes{};
+  entropy.fill(bytes);
+  return base64url(bytes);
+}
+
+Provider::Provider(const OidcConnectorConfig& config, const ConnectorServices& services,
+                   std::shared_ptr<const crypto::TlsSlot> tls)
+    : config_(config),
+      habits_(habits_of(config)),
+      algorithms_(jose::AlgorithmSet::named(config.signing_algorithms).value()),
+      ports_(services.ports),
+      client_(services.client),
+      tls_(std::move(tls)),
+      log_(services.log),
+      metadata_(ports_.loop, "metadata of connector '" + config.name + "'", log_,
+                [this] { return fetch_metadata(); }),
+      keys_(ports_.loop, "keys of connector '" + config.name + "'", log_, [this] { return fetch_keys(); }) {
+  const bool may_sign =
+      config.client_auth == ClientAuth::automatic || config.client_auth == ClientAuth::private_key_jwt;
+  if (may_sign && !config.client_assertion.private_key.empty())
+    assertion_ = ClientAssertion::make(config.client_assertion).value();
+}
+
+Call Provider::call_to(http::Url url, size_t max_bytes) const {
+  Call call;
+  call.url = std::move(url);
+  call.max_bytes = max_bytes;
+  if (tls_) call.tls = tls_->get();
+  return call;
+}
+
+runtime::Task<Result<Metadata>> Provider::fetch_metadata() {
+  const std::string from = discovery_url(config_);
+  http::Url url = http::parse_url(from).value();
+  KITH_CO_TRY(const Answer answer, co_await get_document(std::move(url), kMaxMetadataBytes));
+  co_return parse_metadata(answer.body, from, metadata_rules(config_));
+}
+
+runtime::Task<Result<Provider::Keys>> Provider::fetch_keys() {
+  KITH_CO_TRY(const MetadataPtr known, co_await metadata_.get());
+  http::Url url = known->jwks_uri;
+  KITH_CO_TRY(const Answer answer, co_await get_document(std::move(url), jose::kMaxKeySetBytes));
+  KITH_CO_TRY(jose::KeySet set, jose::KeySet::parse(answer.body));
+  co_return Keys{std::move(set), max_age_of(answer.cache_control)};
+}
+
+runtime::Task<Result<Answer>> Provider::get_document(http::Url url, size_t max_bytes) {
+  const MonoTime deadline = ports_.loop.now() + kCallTimeout;
+  for (int redirects = 0;; ++redirects) {
+    Call call = call_to(url, max_bytes);
+    const Duration left = std::max<Duration>(deadline - ports_.loop.now(), 1ms);
+    KITH_CO_TRY(Answer answer, co_await exchange(ports_.loop, client_, std::move(call), left));
+    if (answer.status == 200) co_return answer;
+    const std::string answered = url.text() + " answered " + std::to_string(answer.status);
+    if (!is_redirect(answer.status) || answer.location.empty() || redirects == kMaxRedirects)
+      co_return Error(Code::unavailable, answered, Side::upstream);
+    Result<http::Url> next = redirect_target(url, answer.location, config_.allow_plain_http);
+    if (!next) co_return std::move(next).error().within(answered);
+    url = std::move(*next);
+  }
+}
+
+runtime::Task<Result<jose::Token>> Provider::verify(std::string token) {
+  KITH_CO_TRY(const KeysPtr known, co_await keys_.get());
+  Result<jose::Token> verified = jose::verify_token(token, known->set, algorithms_);
+  if (!verified && verified.error().code() == Code::not_found) {  // the provider may have new keys
+    const KeysPtr newer = co_await keys_.renewed(known);
+    if (newer != known) verified = jose::verify_token(token, newer->set, algorithms_);
+  }
+  co_return verified;
+}
+
+runtime::Task<Result<std::string>> Provider::sign_assertion(std::string audience) {
+  if (!config_.client_assertion.audience.empty()) audience = config_.client_assertion.audience;
+  std::function<std::string()> sign = [signer = *assertion_, client = config_.client_id, audience,
+                                       id = random_text(ports_.entropy),
+                                       at = now()] { return signer.sign(client, audience, id, at); };
+  std::optional<std::string> assertion =
+      co_await runtime::run_in_pool<std::string>(ports_.loop, ports_.pool, std::move(sign));
+  if (!assertion) co_return Error(Code::unavailable, "too busy to sign the client assertion");
+  co_return std::move(*assertion);
+}
+
+runtime::Task<Result<Tokens>> Provider::request_tokens(MetadataPtr metadata, Grant grant) {
+  std::string assertion;
+  if (assertion_) {
+    std::string audience = metadata->token_audience;
+    KITH_CO_TRY(assertion, co_await sign_assertion(std::move(audience)));
+  }
+  const ClientCredentials client{config_.client_id, config_.client_secret,
+                                 assertion_ ? ClientAuth::private_key_jwt : config_.client_auth, assertion};
+  KITH_CO_TRY(TokenRequest request, token_request(*metadata, client, grant));
+  Call call = call_to(metadata->token_endpoint, kMaxTokenResponseBytes);
+  call.authorization = std::move(request.authorization);
+  call.form = std::move(request.form);
+  // A refresh token that comes twice makes providers revoke the grant, so it is never sent again.
+  call.new_connection = grant.is_refresh;
+  KITH_CO_TRY(const Answer answer, co_await exchange(ports_.loop, client_, std::move(call)));
+  co_return read_token_response(answer.status, answer.content_type, answer.body, grant.is_refresh);
+}
+
+runtime::Task<Result<std::optional<json::object>>> Provider::userinfo(MetadataPtr metadata,
+                                                                      std::string access_token,
+                                                                      std::string subject) {
+  using Mode = OidcConnectorConfig::Userinfo;
+  using Claims = std::optional<json::object>;
+  const bool required = config_.userinfo == Mode::required;
+  if (config_.userinfo == Mode::off || (!required && !habits_.has_userinfo)) co_return Claims();
+  if (!metadata->userinfo_endpoint || access_token.empty()) {
+    if (!required) co_return Claims();
+    const std::string missing = access_token.empty() ? "sent no access token" : "names no userinfo_endpoint";
+    co_return Error(Code::protocol, "`userinfo` is required, and the provider " + missing, Side::upstream);
+  }
+  Call call = call_to(*metadata->userinfo_endpoint, kMaxUserinfoBytes);
+  call.authorization = "Bearer " + access_token;
+  KITH_CO_TRY(Answer answer, co_await exchange(ports_.loop, client_, std::move(call)));
+  if (!required && (answer.status == 401 || answer.status == 403)) {
+    if (ports_.loop.now() >= next_userinfo_warning_) {
+      next_userinfo_warning_ = ports_.loop.now() + kBetweenWarnings;
+      log_.warn("the userinfo endpoint refuses the access token, so users have the ID token's claims alone",
+                {{"connector", config_.name}, {"status", answer.status}, {"hint", "set `userinfo: off`"}});
+    }
+    co_return Claims();
+  }
+  json::object claims;
+  if (answer.status == 200 && is_media_type(answer.content_type, "application/jwt")) {
+    KITH_CO_TRY(claims, co_await read_signed_userinfo(metadata, std::move(answer.body), std::move(subject)));
+  } else {
+    KITH_CO_TRY(claims, read_userinfo(answer.status, answer.content_type, answer.body, subject));
+  }
+  co_return Claims(std::move(claims));
+}
+
+// Core section 5.3.2: `iss` and `aud` should be there, and must then be right.
+runtime::Task<Result<json::object>> Provider::read_signed_userinfo(MetadataPtr metadata, std::string text,
+                                                                   std::string subject) {
+  text.erase(text.find_last_not_of(" \r\n") + 1);
+  Result<jose::Token> token = co_await verify(std::move(text));
+  const auto refusal = [](const std::string& why) {
+    return Error(Code::protocol, "signed userinfo: " + why, Side::upstream);
+  };
+  if (!token) co_return refusal(token.error().message());
+  const json::object& claims = token->claims;
+  if (find_string(claims, "sub") != subject)
+    co_return refusal("it speaks of another subject than the ID token");
+  if (find(claims, "iss") != nullptr && !is_issuer(metadata->issuer, find_string(claims, "iss")))
+    co_return refusal("the issuer is another");
+  const auto audiences = audiences_of(claims);
+  const bool for_us = audiences && (audiences->empty() || std::find(audiences->begin(), audiences->end(),
+                                                                    config_.client_id) != audiences->end());
+  if (!for_us) co_return refusal("the audience is not this client");
+  co_return std::move(token->claims);
+}
+
+Expectation Provider::expectation(const Metadata& metadata, const Tokens& tokens) const {
+  return {.issuer = metadata.issuer,
+          .client_id = config_.client_id,
+          .nonce = {},
+          .access_token = tokens.access_token,
+          .now = now(),
+          .tenants = tenants()};
+}
+
+ProviderTokens Provider::tokens_to_keep(const Tokens& tokens, const json::object* id_claims) const {
+  const WallTime at = now();
+  ProviderTokens kept;
+  kept.access_token = tokens.access_token;
+  if (tokens.expires_in) kept.expires = at + *tokens.expires_in;
+  if (!config_.offline_access) return kept;
+  kept.refresh_token = tokens.refresh_token;
+
+  // Applications may get either token, so the one that ends first decides. A lifetime is taken from the
+  // token's own two times, which makes the provider's clock irrelevant.
+  milliseconds lifetime = tokens.expires_in ? milliseconds(*tokens.expires_in) : milliseconds::max();
+  if (id_claims != nullptr) {
+    const auto iat = jose::optional_date(*id_claims, "iat").value_or(std::nullopt);
+    const auto exp = jose::optional_date(*id_claims, "exp").value_or(std::nullopt);
+    if (iat && exp && *exp > *iat) lifetime = std::min(lifetime, *exp - *iat);
+  }
+  lifetime = std::max(lifetime, kShortestRefresh);
+  kept.refresh_at = at + std::min(lifetime - std::min(kRefreshAhead, lifetime / 10),
+                                  std::chrono::duration_cast<milliseconds>(config_.refresh_interval));
+  return kept;
+}
+
+}  // namespace kith::identity::oidc

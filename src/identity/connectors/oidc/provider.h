@@ -1,0 +1,85 @@
+// The back channel to one OpenID provider, for one loop: its metadata and keys (read when first needed, see
+// cached.h), its token endpoint and its userinfo endpoint. Logins, refreshes and bearer tokens share it.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "identity/cached.h"
+#include "identity/connectors.h"
+#include "identity/connectors/oidc/client_assertion.h"
+#include "identity/connectors/oidc/config.h"
+#include "identity/connectors/oidc/habits.h"
+#include "identity/oidc/id_token.h"
+#include "identity/outbound.h"
+
+namespace kith::identity::oidc {
+
+// What follows from the keys together. "" when the configuration names no provider.
+std::string discovery_url(const OidcConnectorConfig& config);
+const Habits& habits_of(const OidcConnectorConfig& config);
+MetadataRules metadata_rules(const OidcConnectorConfig& config);
+
+// 256 bits, as base64url.
+std::string random_text(runtime::Entropy& entropy);
+
+class Provider {
+ public:
+  struct Keys {
+    jose::KeySet set;
+    Duration max_age;  // by Cache-Control
+  };
+  using MetadataPtr = std::shared_ptr<const Metadata>;
+  using KeysPtr = std::shared_ptr<const Keys>;
+
+  // config has passed check() and outlives this. tls may be null: the system's CAs.
+  Provider(const OidcConnectorConfig& config, const ConnectorServices& services,
+           std::shared_ptr<const crypto::TlsSlot> tls);
+
+  const OidcConnectorConfig& config() const { return config_; }
+  const Habits& habits() const { return habits_; }
+  const Log& log() const { return log_; }
+  WallTime now() const { return ports_.loop.wall_now(); }
+  Tenants tenants() const { return {config_.tenants, std::string(habits_.tenant_claim)}; }
+
+  // Both fail with unavailable.
+  runtime::Task<Result<MetadataPtr>> metadata() { return metadata_.get(); }
+  runtime::Task<Result<KeysPtr>> keys() { return keys_.get(); }
+
+  // Checks the signature. Fails as keys() and jose::verify_token() do.
+  runtime::Task<Result<jose::Token>> verify(std::string token);
+  // Fails as exchange() and read_token_response() do.
+  runtime::Task<Result<Tokens>> request_tokens(MetadataPtr metadata, Grant grant);
+  // nullopt: it was not asked, or it refused the access token, and the key `userinfo` allows that.
+  runtime::Task<Result<std::optional<json::object>>> userinfo(MetadataPtr metadata, std::string access_token,
+                                                              std::string subject);
+
+  // What an ID token among these tokens has to say, but for its nonce.
+  Expectation expectation(const Metadata& metadata, const Tokens& tokens) const;
+  // What a session keeps of them. id_claims: of the ID token among them, or null.
+  ProviderTokens tokens_to_keep(const Tokens& tokens, const json::object* id_claims) const;
+
+ private:
+  runtime::Task<Result<Metadata>> fetch_metadata();
+  runtime::Task<Result<Keys>> fetch_keys();
+  runtime::Task<Result<Answer>> get_document(http::Url url, size_t max_bytes);
+  runtime::Task<Result<std::string>> sign_assertion(std::string audience);
+  runtime::Task<Result<json::object>> read_signed_userinfo(MetadataPtr metadata, std::string text,
+                                                           std::string subject);
+  Call call_to(http::Url url, size_t max_bytes) const;
+
+  const OidcConnectorConfig& config_;
+  const Habits& habits_;
+  const jose::AlgorithmSet algorithms_;
+  std::optional<ClientAssertion> assertion_;
+  runtime::Ports& ports_;
+  http::Client& client_;
+  const std::shared_ptr<const crypto::TlsSlot> tls_;
+  const Log log_;
+  Cached<Metadata> metadata_;
+  Cached<Keys> keys_;
+  MonoTime next_userinfo_warning_ = MonoTime::min();
+};
+
+}  // namespace kith::identity::oidc

@@ -1,0 +1,88 @@
+#include "identity/connectors/oidc/refresher.h"
+
+#include <algorithm>
+
+namespace kith::identity::oidc {
+namespace {
+
+constexpr std::chrono::milliseconds kAfterIncomplete = 60s;
+
+// The claims that the ID token did not bring: they came from userinfo.
+ClaimMap beyond(ClaimMap claims, const json::object& id_claims) {
+  std::erase_if(claims, [&](const auto& claim) { return find(id_claims, claim.first) != nullptr; });
+  return claims;
+}
+
+}  // namespace
+
+runtime::Task<Result<Identity>> OidcRefresher::refresh(Identity identity) {
+  // What can fail without spending the token comes first.
+  KITH_CO_TRY(const Provider::MetadataPtr metadata, co_await provider_.metadata());
+  KITH_CO_TRY([[maybe_unused]] const Provider::KeysPtr keys, co_await provider_.keys());
+  if (!is_issuer(metadata->issuer, identity.issuer))
+    co_return Error(Code::denied, "the connector has another issuer than at the login", Side::config);
+  Grant grant = refresh_grant(identity.tokens.refresh_token);
+  KITH_CO_TRY(Tokens tokens, co_await provider_.request_tokens(metadata, std::move(grant)));
+  if (tokens.refresh_token.empty()) tokens.refresh_token = identity.tokens.refresh_token;  // not rotated
+
+  // Verified when it came.
+  const json::object old_claims = jose::unverified_claims(identity.id_token).value_or(json::object());
+  std::optional<jose::Token> id_token;
+  std::optional<Error> incomplete;
+  if (!tokens.id_token.empty()) {
+    Expectation expected = provider_.expectation(*metadata, tokens);
+    std::string text = tokens.id_token;
+    std::string issuer = identity.issuer;
+    std::string subject = identity.subject;
+    Result<jose::Token> checked = co_await check_new_id_token(std::move(text), std::move(expected),
+                                                              std::move(issuer), std::move(subject));
+    if (!checked && checked.error().code() == Code::denied) co_return std::move(checked).error();
+    if (checked) {
+      id_token = std::move(*checked);
+      identity.id_token = tokens.id_token;
+    } else {
+      incomplete = std::move(checked).error();
+    }
+  }
+  identity.tokens = provider_.tokens_to_keep(tokens, id_token ? &id_token->claims : nullptr);
+
+  std::string subject = identity.subject;
+  auto more = co_await provider_.userinfo(metadata, std::move(tokens.access_token), std::move(subject));
+  if (!more) incomplete = more.error();
+  if (more && *more) {
+    // Without a new ID token, userinfo is the newer of the two.
+    identity.claims = id_token ? to_claims(id_token->claims, **more) : to_claims(**more, old_claims);
+  } else if (id_token) {
+    ClaimMap rest = beyond(std::move(identity.claims), old_claims);
+    identity.claims = to_claims(id_token->claims, {});
+    identity.claims.merge(rest);
+  }
+  if (incomplete) note_incomplete(identity, *incomplete);
+  co_return identity;
+}
+
+runtime::Task<Result<jose::Token>> OidcRefresher::check_new_id_token(std::string text, Expectation expected,
+                                                                     std::string issuer,
+                                                                     std::string subject) {
+  Result<jose::Token> token = co_await provider_.verify(std::move(text));
+  if (!token) {
+    const Code code = token.error().code();
+    co_return Error(code == Code::not_found || code == Code::unavailable ? Code::unavailable : Code::denied,
+                    "refreshed ID token: " + token.error().message(), Side::upstream);
+  }
+  expected.is_refreshed = true;
+  const Result<Subject> found = check_id_token(*token, expected);
+  if (!found) co_return Error(Code::denied, "refreshed " + found.error().message(), Side::upstream);
+  if (found->subject != subject || found->issuer != issuer)
+    co_return Error(Code::denied, "the refreshed ID token speaks of another user", Side::upstream);
+  co_return token;
+}
+
+void OidcRefresher::note_incomplete(Identity& identity, const Error& error) const {
+  identity.tokens.refresh_at = std::min(identity.tokens.refresh_at, provider_.now() + kAfterIncomplete);
+  provider_.log().warn(
+      "tokens were refreshed, but not all claims",
+      {{"connector", identity.connector}, {"user_id", identity.subject}, {"error", error.message()}});
+}
+
+}  // namespace kith::identity::oidc

@@ -1,0 +1,30 @@
+// Who a JWT that an API client sent speaks of: the checks of RFC 9068 section 4, widened to the access tokens
+// that providers issued before that profile, and to ID tokens.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "identity/oidc/id_token.h"
+
+namespace kith::identity::oidc {
+
+struct AccessExpectation {
+  std::vector<std::string> issuers;  // any of them
+  Tenants tenants{};
+  std::vector<std::string> audiences;  // any of them
+  bool client_is_audience = false;     // a token without `aud` is for the client in `client_id`
+  Duration max_age{};
+  WallTime now;
+};
+
+struct AccessSubject {
+  Subject subject;
+  WallTime issued;   // zero when the token does not say
+  WallTime expires;  // at most max_age after `issued`
+};
+
+// token has a verified signature. unauthenticated when any check fails; the message names it.
+Result<AccessSubject> check_access_token(const jose::Token& token, const AccessExpectation& expected);
+
+}  // namespace kith::identity::oidc

@@ -1,0 +1,28 @@
+// Whether a token or a callback is of the issuer that we expect. Mostly that is a comparison of two texts
+// (OpenID Connect Core section 3.1.3.7). An issuer that serves several tenants has a placeholder in its name,
+// as Microsoft Entra ID's endpoints `common` and `organizations` do.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/json.h"
+
+namespace kith::identity::oidc {
+
+inline constexpr std::string_view kTenantPlaceholder = "{tenantid}";
+
+struct Tenants {
+  std::vector<std::string> allowed{};  // empty: an issuer of one tenant, which needs no list
+  std::string claim = "tid";           // that names a token's tenant
+};
+
+// Whether `named` is the issuer, for any tenant. The issuer without its scheme counts: Google sends both.
+bool is_issuer(std::string_view issuer, std::string_view named);
+
+// The issuer of a token with these claims, its tenant filled in. unauthenticated when it is another issuer,
+// denied for a tenant that is not allowed.
+Result<std::string> check_issuer(const json::object& claims, std::string_view issuer, const Tenants& tenants);
+
+}  // namespace kith::identity::oidc
