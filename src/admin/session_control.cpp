@@ -147,6 +147,10 @@ class Sessions {
     if ((request.get("everybody") == "true") != filter.is_any())
       co_return control_failure(400, "give either everybody=true, or user, connector or both");
     WallTime keep_until = control_.loop.wall_now() + control_.longest;
+    if (control_.token_age) {
+      const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(control_.token_age());
+      keep_until = std::max(keep_until, control_.loop.wall_now() + age);
+    }
     uint64_t live = 0;
     People people;
     auto visit = [&](const state::SessionListing& each) {

@@ -21,6 +21,7 @@ struct SessionControl {
   std::shared_ptr<const state::CookieKeys> cookie_keys;
   std::function<std::vector<std::string>()> connectors;  // as they are now
   std::chrono::milliseconds longest;                     // that a session may live
+  std::function<Duration()> token_age = nullptr;         // up to which some connector accepts bearer tokens
   Log log;
 };
 

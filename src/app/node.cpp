@@ -369,6 +369,12 @@ Result<void> Node::build() {
   KITH_TRY_VOID(build_workers());
   KITH_TRY_VOID(build_admin());
   if (control_) {
+    auto token_age = [this] {
+      Duration longest(0);
+      for (const identity::ConnectorConfig& entry : config_.gateway.connectors)
+        longest = std::max(longest, entry->bearer_max_age());
+      return longest;
+    };
     auto connectors = [this] {
       std::vector<std::string> names;
       for (const identity::ConnectorConfig& entry : config_.gateway.connectors)
@@ -382,6 +388,7 @@ Result<void> Node::build() {
                     .cookie_keys = cookie_keys_,
                     .connectors = connectors,
                     .longest = std::chrono::duration_cast<std::chrono::milliseconds>(session.max_timeout),
+                    .token_age = token_age,
                     .log = log_.named("sessions")});
     admin::serve_grants(*control_,
                         {runtime_.control(), sessions(), session_cluster_, log_.named("sessions")});

@@ -23,6 +23,16 @@ class LoginFlow;
 // What we answer ourselves, beside health.
 enum class OwnPlace : uint8_t { none, login_callback, logout_callback, logout };
 
+// What became of `Authorization: Bearer`: tokens/bearer_phase.h.
+enum class Bearer : uint8_t {
+  ignored,  // the app takes no bearer tokens
+  absent,
+  valid,     // `session` holds its identity
+  invalid,   // it claims to be of one of the app's providers, or is revoked
+  foreign,   // it does not
+  unjudged,  // a provider's keys, or the revocations, are not to be had
+};
+
 // A reason for the access log.
 inline constexpr std::string_view kClientGone = "client went away";
 
@@ -51,6 +61,8 @@ struct RequestContext {
   LoginFlow* login = nullptr;                // for links on our pages
   Assertions* assertions = nullptr;          // for the application's headers
   SessionView session;
+  Bearer bearer = Bearer::ignored;
+  std::string bearer_error;  // why it is not valid, for the log
   std::stop_source client_gone{
       std::nostopstate};  // asked to stop when the client has left, where we hear of it
 

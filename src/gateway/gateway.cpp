@@ -14,6 +14,9 @@
 #include "gateway/request_metrics.h"
 #include "gateway/session/session_manager.h"
 #include "gateway/session/session_phase.h"
+#include "gateway/tokens/bearer_phase.h"
+#include "gateway/tokens/refresh_phase.h"
+#include "gateway/tokens/token_watch.h"
 #include "gateway/upstream/headers.h"
 #include "gateway/upstream/paths.h"
 #include "gateway/upstream/upstream.h"
@@ -86,6 +89,11 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
   logout_ = std::make_unique<LogoutFlow>(*routes_, services_.ports, scope_, *sessions_, services_.connectors,
                                          keys, log_);
   assertions_ = std::make_unique<Assertions>(*routes_, keys, log_);
+  refresh_phase_ = std::make_unique<RefreshPhase>(services_, *routes_, *sessions_, scope_, log_);
+  sessions_->watch_tokens_with([this](std::shared_ptr<const VerifiedToken> token,
+                                      std::function<void()> on_end) {
+    return watch_token(services_.ports.loop, services_.store, scope_, std::move(token), std::move(on_end));
+  });
   limits_ = std::make_unique<RateLimits>(services_.ports.loop, services_.limits, services_.strict_limits);
   upstream_ = std::make_unique<Upstream>(
       services_.ports, services_.client, *sessions_, services_.tls, services_.node_name,
@@ -93,6 +101,7 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
   for (const App& app : routes_->apps)
     modes_.push_back(
         app.mode->make({services_, *routes_, app, *sessions_, *login_, *logout_, *upstream_, scope_}));
+  bearer_phase_ = std::make_unique<BearerPhase>(services_, *routes_, modes_, log_);
 }
 
 Gateway::~Gateway() = default;
@@ -171,7 +180,10 @@ runtime::Task<void> Gateway::run_phases(RequestContext& context) {
     }
     if (sessions_->has_former(context.session)) co_await sessions_->end_former(context.session);
     answer = endpoint_phase(context);
+    if (!answer && refresh_phase_->is_due(context)) co_await refresh_phase_->run(context);
   }
+  if (!answer && bearer_phase_->applies(context) && !bearer_phase_->recognize(context))
+    co_await bearer_phase_->verify(context);
   if (!answer) answer = access_phase(context);
   if (!answer && !context.app->config.rate_limits.empty()) answer = co_await limits_phase(context);
   if (!answer) {
@@ -337,6 +349,7 @@ Gateway::Answer Gateway::policy_phase(RequestContext& context) {
     return std::nullopt;
   }
   if (verdict.decision == Decision::login) {
+    if (Answer refusal = bearer_phase_->refuse(context)) return refusal;
     LoginRequest login;
     login.connectors = verdict.policy->idps;
     return login_->begin(context, std::move(login));

@@ -3,7 +3,8 @@
 //
 //   health -> readiness -> standing (a standby forwards one hop, or answers 503) -> route ->
 //   session (behind? wait, pull, or forward one hop) -> endpoint (login callback,
-//   logout) or policy (authentication, authorization) -> rate limits -> the app's mode -> access log
+//   logout) or token refresh -> bearer token -> policy (authentication, authorization) -> rate limits ->
+//   the app's mode -> access log
 //
 // Order matters: health is answered before anything that could fail, and no header or cookie of a
 // client changes what is judged before the session phase.
@@ -41,6 +42,8 @@ class LoginFlow;
 class LogoutFlow;
 class Upstream;
 class SessionPhase;
+class RefreshPhase;
+class BearerPhase;
 class RateLimits;
 class RequestMetrics;
 
@@ -126,6 +129,8 @@ class Gateway final : public http::Handler {
   std::vector<Callback> callbacks_;
   std::unique_ptr<SessionManager> sessions_;
   std::unique_ptr<SessionPhase> session_phase_;
+  std::unique_ptr<RefreshPhase> refresh_phase_;
+  std::unique_ptr<BearerPhase> bearer_phase_;
   std::unique_ptr<LoginFlow> login_;
   std::unique_ptr<LogoutFlow> logout_;
   std::unique_ptr<Assertions> assertions_;

@@ -38,6 +38,8 @@ class Mode {
   virtual void routed(RequestContext& /*context*/) {}
   // After the route and the session are known, before policies and rate limits.
   virtual Access access(const RequestContext& context) const = 0;
+  // Whether a JWT of a connector that the app's policies name may take the place of a session.
+  virtual bool accepts_bearer_tokens() const { return false; }
   // After policies and rate limits: sends the response.
   virtual runtime::Task<void> serve(RequestContext& context) = 0;
 };

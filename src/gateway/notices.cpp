@@ -79,8 +79,12 @@ std::string error_page_url(const RequestContext& context, const Notice& notice) 
   if (notice.kind != PageKind::error || !(is_login || notice.status >= 500)) return {};
   if (!is_navigation(context.request()) && context.own_place != OwnPlace::login_callback) return {};
   const App* app = context.app == nullptr && is_login ? app_of_url(context, notice.return_url) : context.app;
-  if (app == nullptr || app->config.error_page.empty()) return {};
-  const auto page = http::parse_url(app->config.error_page);
+  std::string target = app != nullptr ? app->config.error_page : std::string();
+  for (const identity::ConnectorConfig& connector : context.routes.config.connectors) {
+    const bool has_failed = context.connector != nullptr && connector->name == context.connector->name();
+    if (has_failed && !connector->error_page.empty()) target = connector->error_page;
+  }
+  const auto page = http::parse_url(target);
   if (!page) return {};
   // The error page itself may be behind what has failed.
   const std::string& asked = is_login ? notice.return_url : context.request().target.path;
@@ -88,8 +92,8 @@ std::string error_page_url(const RequestContext& context, const Notice& notice) 
   if (path == page->origin() + page->target.path) return {};
   if (path == page->target.path && host_name(page->authority()) == host_name(context.client.authority))
     return {};
-  return app->config.error_page + (page->target.has_query ? "&" : "?") +
-         "status=" + std::to_string(notice.status) + "&request_id=" + context.request_id;
+  return target + (page->target.has_query ? "&" : "?") + "status=" + std::to_string(notice.status) +
+         "&request_id=" + context.request_id;
 }
 
 }  // namespace kith::gateway

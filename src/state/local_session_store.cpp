@@ -79,9 +79,15 @@ class LocalSessionStore final : public SessionStore {
       std::lock_guard lock(mutex_);
       marks_.sweep(now);
       marks_.merge(scope, {++clock_, unix_ms(keep_until)});
+      mark_times_.sweep(now);
+      mark_times_.merge(scope, {replication::hlc_from(now), unix_ms(keep_until)});
     }
     watches().ended_if([&](const SessionKey& watched) { return is_revoked(watched, now); });
     co_return SessionWrite{};
+  }
+
+  WallTime marked_at(std::span<const store::Key> scopes, WallTime now) override {
+    return from_unix_ms(replication::hlc_ms(mark_times_.latest(scopes, now)));
   }
 
   void touch(const SessionKey& key, WallTime now) override {
@@ -158,6 +164,7 @@ class LocalSessionStore final : public SessionStore {
   mutable std::mutex mutex_;
   uint64_t clock_ = 0;  // counts creations and marks
   store::Marks marks_;
+  store::Marks mark_times_;  // the same, stamped by the wall clock
   std::list<Entry> by_use_;  // the most recently used first
   using Part = std::unordered_map<SessionKey, std::list<Entry>::iterator, IdHash>;
   Part& part_of(const SessionKey& key) { return index_[key.bytes[0]]; }

@@ -4,6 +4,7 @@
 //   node idp.js PORT CLIENTS.json      client metadata; serves http://127.0.0.1:PORT
 //
 //   POST /test/rotate-keys             a new signing key; the old one stays in the JWKS
+//   POST /test/settings                JSON: accessTokenSeconds, and disabled, a list of users
 //   GET  /test/counts                  how often things happened: logins, logouts, JWKS reads
 import { createServer } from 'node:http';
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
@@ -14,7 +15,18 @@ const [port, clientsFile] = process.argv.slice(2);
 const issuer = `http://127.0.0.1:${port}`;
 const clients = JSON.parse(readFileSync(clientsFile, 'utf8'));
 const password = 'correct horse battery';
-const counts = { logins: 0, logouts: 0, jwks: 0, discovery: 0, tokens: 0 };
+const counts = {
+  logins: 0,
+  logouts: 0,
+  jwks: 0,
+  discovery: 0,
+  tokens: 0,
+  tokenErrors: 0
+};
+const settings = {
+  accessTokenSeconds: 600,
+  disabled: []
+};
 
 const makeKey = () => ({
   ...generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ format: 'jwk' }),
@@ -47,16 +59,17 @@ const cookieKey = randomUUID();
 function makeProvider() {
   const provider = new Provider(issuer, {
     clients,
-    jwks: { keys },
+    jwks: {keys},
     adapter: Memory,
-    cookies: { keys: [cookieKey] },
+    cookies: {keys: [cookieKey]},
     clientAuthMethods: ['client_secret_basic', 'client_secret_post', 'none'],
-    claims: { openid: ['sub'], profile: ['name', 'preferred_username'], email: ['email'] },
-    conformIdTokenClaims: false, // profile claims in the ID token too
+    claims: {openid: ['sub'], profile: ['name', 'preferred_username'], email: ['email']},
+    conformIdTokenClaims: false,  // profile claims in the ID token too
     scopes: ['openid', 'profile', 'email', 'offline_access'],
-    pkce: { required: () => true },
+    rotateRefreshToken: true,
+    pkce: {required: () => true},
     features: {
-      devInteractions: { enabled: false },
+      devInteractions: {enabled: false},
       rpInitiatedLogout: {
         enabled: true,
         logoutSource: async (ctx, form) => {
@@ -65,10 +78,11 @@ function makeProvider() {
         },
       },
     },
-    interactions: { url: (_, interaction) => `/interaction/${interaction.uid}` },
-    findAccount: async (_, id) => ({
+    interactions: {url: (_, interaction) => `/interaction/${interaction.uid}`},
+    findAccount: async (_, id) => (settings.disabled.includes(id) ? undefined : {
       accountId: id,
-      claims: async () => ({ sub: id, name: `Person ${id}`, preferred_username: id, email: `${id}@example.test` }),
+      claims: async () =>
+          ({sub: id, name: `Person ${id}`, preferred_username: id, email: `${id}@example.test`}),
     }),
     loadExistingGrant: async (ctx) => {
       const grant = new ctx.oidc.provider.Grant({
@@ -78,7 +92,15 @@ function makeProvider() {
       await grant.save();
       return grant;
     },
-    ttl: { Session: 3600, Interaction: 600, Grant: 3600, IdToken: 600, AccessToken: 600, AuthorizationCode: 60 },
+    ttl: {
+      Session: 3600,
+      Interaction: 600,
+      Grant: 3600,
+      IdToken: 600,
+      RefreshToken: 3600,
+      AuthorizationCode: 60,
+      AccessToken: () => settings.accessTokenSeconds,
+    },
     renderError: async (ctx, out) => {
       ctx.type = 'text';
       ctx.body = `${out.error}: ${out.error_description ?? ''}\n`;
@@ -89,6 +111,9 @@ function makeProvider() {
   provider.on('grant.error', (_, error) => console.error('grant.error', error.message, error.error_description));
   provider.on('end_session.success', () => { counts.logouts += 1; });
   provider.on('grant.success', () => { counts.tokens += 1; });
+  provider.on('grant.error', () => {
+    counts.tokenErrors += 1;
+  });
   return provider;
 }
 
@@ -97,6 +122,11 @@ let handle = provider.callback();
 
 async function interact(request, response) {
   if (request.method === 'GET') {
+    const {prompt, grantId} = await provider.interactionDetails(request, response);
+    if (prompt.name === 'consent') {  // asked for with prompt=consent
+      await provider.interactionFinished(request, response, {consent: {grantId}});
+      return;
+    }
     response.setHeader('Content-Type', 'text/html');
     response.end(`<!doctype html><title>Sign in</title><form method="post" action="${request.url}">
       <input name="username" autofocus><input name="password" type="password"><button>Sign in</button></form>`);
@@ -118,6 +148,11 @@ createServer(async (request, response) => {
   try {
     if (request.url.startsWith('/interaction/')) return await interact(request, response);
     if (request.url === '/test/counts') return response.end(JSON.stringify(counts));
+    if (request.url === '/test/settings' && request.method === 'POST') {
+      let body = '';
+      for await (const piece of request) body += piece;
+      return response.end(JSON.stringify(Object.assign(settings, JSON.parse(body))));
+    }
     if (request.url === '/test/rotate-keys' && request.method === 'POST') {
       keys = [makeKey(), ...keys];
       provider = makeProvider();

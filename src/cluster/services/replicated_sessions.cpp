@@ -16,6 +16,10 @@ state::SessionLookup ReplicatedSessions::get(const state::SessionKey& key, WallT
   return cluster_.tables().sessions().get(key, now);
 }
 
+WallTime ReplicatedSessions::marked_at(std::span<const store::Key> scopes, WallTime now) {
+  return cluster_.tables().sessions().marked_at(scopes, now);
+}
+
 bool ReplicatedSessions::covers(const Dot& position) { return cluster_.writes().applied().covers(position); }
 
 size_t ReplicatedSessions::size() const { return cluster_.tables().sessions().size(); }

@@ -33,6 +33,9 @@ std::optional<ClaimValues> Claims::find(std::string_view name) const {
   if (!identity) return std::nullopt;
   const std::string_view claim = name.substr(dot + 1);
   if (claim == "authenticated") return one(yes);
+  if (claim == "access_token" && !identity->tokens.access_token.empty())
+    return one(identity->tokens.access_token);
+  if (claim == "id_token" && !identity->id_token.empty()) return one(identity->id_token);
   if (auto found = identity->claims.find(claim); found != identity->claims.end())
     return ClaimValues{.values = found->second.values, .list = found->second.list};
   if (claim == "sub") return one(identity->subject);

@@ -1,5 +1,6 @@
 // What policies and headers see of a session: attributes named <connector>.<claim>, and
-// <connector>.authenticated = "true" for each connector that proved an identity.
+// <connector>.authenticated = "true" for each connector that proved an identity. <connector>.access_token and
+// <connector>.id_token are the provider's tokens.
 #pragma once
 
 #include <memory>

@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "crypto/hash.h"
+#include "gateway/session/packed_tokens.h"
 
 namespace kith::gateway {
 
@@ -9,15 +10,25 @@ namespace {
 
 constexpr uint8_t kVersion = 2;
 
-Result<void> write_identity(Writer& writer, const identity::Identity& identity) {
-  if (identity.claims.size() > kMaxClaims) return Error(Code::limit, "too many claims");
-  for (const std::string* text : {&identity.connector, &identity.issuer, &identity.subject, &identity.sid,
-                                  &identity.acr, &identity.id_token}) {
+Result<void> write_identity(Writer& writer, const identity::Identity& identity, Packing packing) {
+  const std::string tokens = pack_tokens(identity, packing);
+  const size_t claims = identity.claims.size() - identity.claims.count("") + (tokens.empty() ? 0 : 1);
+  if (claims > kMaxClaims) return Error(Code::limit, "too many claims");
+  for (const std::string* text :
+       {&identity.connector, &identity.issuer, &identity.subject, &identity.sid, &identity.acr}) {
     writer.string(*text);
   }
+  writer.string(packs_id_token(identity, packing) ? std::string_view() : identity.id_token);
   writer.u64(static_cast<uint64_t>(unix_ms(identity.authenticated)));
-  writer.varint(identity.claims.size());
+  writer.varint(claims);
+  if (!tokens.empty()) {
+    writer.string("");
+    writer.u8(0);
+    writer.varint(1);
+    writer.string(tokens);
+  }
   for (const auto& [name, claim] : identity.claims) {
+    if (name.empty()) continue;  // a provider's claim must not pass for tokens
     if (claim.values.size() > kMaxClaimValues) return Error(Code::limit, "too many values of a claim");
     writer.string(name);
     writer.u8(claim.list ? 1 : 0);
@@ -52,6 +63,8 @@ identity::Identity read_identity(Reader& reader) {
     for (size_t j = 0; j < values && reader.ok(); ++j) claim.values.push_back(reader.string(kMaxSessionBody));
     if (!identity.claims.emplace(std::move(name), std::move(claim)).second) reader.fail();
   }
+  if (auto packed = identity.claims.extract(""); packed && packed.mapped().values.size() == 1)
+    unpack_tokens(packed.mapped().values.front(), identity);
   return identity;
 }
 
@@ -72,18 +85,22 @@ store::Key scope_of(std::string_view connector) { return scope_of({"kith scope c
 
 Result<Bytes> encode_session_body(const SessionBody& body) {
   if (body.identities.size() > kMaxIdentities) return Error(Code::limit, "too many identities in a session");
-  Bytes bytes;
-  Writer writer(bytes);
-  writer.u8(kVersion);
-  writer.varint(body.identities.size());
-  for (const identity::Identity& identity : body.identities) KITH_TRY_VOID(write_identity(writer, identity));
-  writer.u8(!body.former ? 0 : !body.former->was_live ? 1 : 2);
-  if (body.former) {
-    writer.id(body.former->key);
-    writer.u64(static_cast<uint64_t>(unix_ms(body.former->expires)));
+  for (const Packing packing : {Packing::plain, Packing::deflated}) {
+    Bytes bytes;
+    Writer writer(bytes);
+    writer.u8(kVersion);
+    writer.varint(body.identities.size());
+    for (const identity::Identity& identity : body.identities)
+      KITH_TRY_VOID(write_identity(writer, identity, packing));
+    writer.u8(!body.former ? 0 : !body.former->was_live ? 1 : 2);
+    if (body.former) {
+      writer.id(body.former->key);
+      writer.u64(static_cast<uint64_t>(unix_ms(body.former->expires)));
+    }
+    if (bytes.size() <= kMaxSessionBody) return bytes;
   }
-  if (bytes.size() > kMaxSessionBody) return Error(Code::limit, "claims too large for a session");
-  return bytes;
+  return Error(Code::limit,
+               "claims too large for a session, which holds 64 KiB: let the provider send fewer groups");
 }
 
 Result<SessionBody> decode_session_body(ByteView bytes) {

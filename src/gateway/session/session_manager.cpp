@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "gateway/session/sealer.h"
+#include "gateway/tokens/token_use.h"
 #include "runtime/sync.h"
 
 namespace kith::gateway {
@@ -112,7 +113,12 @@ void SessionManager::take(SessionView& view, const state::SessionLookup& found, 
     view.known->forget_body();
     return;
   }
-  auto body = view.known->body(found.record);
+  LargeBody* large = nullptr;
+  if (found.record->body.size() > KnownSession::kMaxKept)
+    large = &large_bodies_[IdHash()(view.known->key()) % large_bodies_.size()];
+  auto body =
+      large != nullptr && large->record == found.record ? large->body : view.known->body(found.record);
+  if (body && large != nullptr) *large = {found.record, *body};
   if (!body) {
     log_.warn("session record not readable",
               {{"session_ref", view.known->reference()}, {"error", body.error().message()}});
@@ -143,6 +149,7 @@ runtime::Task<Result<SessionManager::Created>> SessionManager::create(const Sess
     still = found.state == state::SessionState::live;
   }
   const SessionView nobody;
+  drop_unused_tokens(identity, routes_.config);
   SessionBody body{.identities = merged(still ? old : nobody, std::move(identity)), .former = {}};
   if (old.known) body.former = {.key = old.known->key(), .expires = latest_end(old, now), .was_live = still};
   const Identities& identities = body.identities;
@@ -245,6 +252,12 @@ runtime::Task<Result<void>> SessionManager::end(state::SessionKey key, state::En
 }
 
 SessionWatch SessionManager::watch(const SessionView& view, std::function<void()> on_end) {
+  if (view.token != nullptr) {
+    SessionWatch of_token;
+    of_token.of_token =
+        watch_token_(std::shared_ptr<const VerifiedToken>(view.holds, view.token), std::move(on_end));
+    return of_token;
+  }
   state::SessionWatches& watches = store_.watches();
   const state::SessionKey key = view.known->key();
   SessionWatch watch{.revoked = watches.add(ports_.loop, key, std::move(on_end)), .expired = nullptr};

@@ -1,7 +1,9 @@
 // From cookie to session and back. Pairs the browser's random id with the store's record, which knows
-// only the id's hash; a session gets a new id at each login and is never changed in place.
+// only the id's hash; a session gets a new id at each login and only a refresh of its tokens changes it in
+// place.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <optional>
 #include <string>
@@ -20,11 +22,14 @@
 
 namespace kith::gateway {
 
+struct VerifiedToken;
+
 struct SessionView {
   std::shared_ptr<KnownSession> known;  // of a genuine cookie, whatever the store says of it; null: none
   bool live = false;
   WallTime expires{};
-  std::shared_ptr<const SessionBody> holds;  // when live
+  std::shared_ptr<const SessionBody> holds;  // when live, or with a token
+  const VerifiedToken* token = nullptr;      // a bearer token in place of a session; `holds` keeps it
 
   const Identities& identities() const {
     static const Identities nobody;
@@ -36,6 +41,7 @@ struct SessionView {
 struct SessionWatch {
   state::SessionWatches::Watch revoked;
   runtime::Timer expired;
+  std::shared_ptr<void> of_token = nullptr;
 };
 
 class SessionManager {
@@ -94,6 +100,10 @@ class SessionManager {
   // Calls on_end later, on this loop and at most once, when the live session is revoked or reaches
   // its absolute expiry.
   [[nodiscard]] SessionWatch watch(const SessionView& view, std::function<void()> on_end);
+  // How watch() does that for a view that has a token.
+  using WatchToken =
+      std::function<std::shared_ptr<void>(std::shared_ptr<const VerifiedToken>, std::function<void()>)>;
+  void watch_tokens_with(WatchToken watch) { watch_token_ = std::move(watch); }
 
  private:
   enum class Former : uint8_t { live /* the store refused */, over, logged_out /* what it held, too */ };
@@ -113,6 +123,13 @@ class SessionManager {
   Counters& counters_;
   Log log_;
   SessionMemo memo_;
+  WatchToken watch_token_;
+  // The few bodies that are too large for the memo, by a hash of their key.
+  struct LargeBody {
+    std::shared_ptr<const state::SessionRecord> record;
+    std::shared_ptr<const SessionBody> body;
+  };
+  std::array<LargeBody, 128> large_bodies_;
 };
 
 }  // namespace kith::gateway

@@ -134,7 +134,7 @@ runtime::Task<void> Upstream::serve(RequestContext& context, runtime::Scope* upl
   }
   // What is still on its way to the application ends with the session, as what comes from there does.
   std::optional<SessionWatch> upload;
-  if (context.session.live && context.request().has_body() && !context.body.is_all_here()) {
+  if (context.session.holds && context.request().has_body() && !context.body.is_all_here()) {
     upload.emplace(sessions_.watch(context.session, [&context] {
       context.reason = kSessionEnded;
       std::stop_source gone = context.client_gone;  // the request may end within the call
@@ -276,11 +276,11 @@ runtime::Task<void> Upstream::relay(RequestContext& context, http::ClientRespons
   std::shared_ptr<Cut> cut;
   std::optional<SessionWatch> watch;
   std::optional<std::stop_callback<std::function<void()>>> restart;
-  if ((context.session.live || endless) && !is_all_here(response)) {
+  if ((context.session.holds || endless) && !is_all_here(response)) {
     cut = std::make_shared<Cut>(Cut{response, context.exchange});
     // With a reference of its own: the relay may end within the call, and with it this function.
     const std::function<void()> make = [cut] { std::shared_ptr(cut)->make(); };
-    if (context.session.live) watch.emplace(sessions_.watch(context.session, make));
+    if (context.session.holds) watch.emplace(sessions_.watch(context.session, make));
     if (endless) restart.emplace(streams_end_, make);
   }
   if (endless) context.place.unlink();
@@ -318,7 +318,7 @@ runtime::Task<void> Upstream::relay_upgraded(RequestContext& context, http::Clie
     browser->close();
   });
   std::optional<SessionWatch> watch;
-  if (context.session.live) {
+  if (context.session.holds) {
     watch.emplace(sessions_.watch(context.session, [&context, &browser] {
       context.reason = kSessionEnded;
       browser->close();

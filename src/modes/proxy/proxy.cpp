@@ -20,6 +20,7 @@ class Proxy final : public gateway::Mode {
   gateway::Access access(const gateway::RequestContext& /*context*/) const override {
     return gateway::Access::policy;
   }
+  bool accepts_bearer_tokens() const override { return true; }
   runtime::Task<void> serve(gateway::RequestContext& context) override {
     return upstream_.run(context, pool_);
   }

@@ -68,6 +68,26 @@ Result<Generations> read_generations(const Reply& reply, size_t count) {
   return all;
 }
 
+// The generation of a mark says when it was set: this tag, 6 bytes of Unix milliseconds, 4 random ones. To
+// sessions it is a generation like any other.
+constexpr std::string_view kMarkTag = "marked";
+constexpr size_t kMarkTimeBytes = 6;
+
+Generation with_mark_time(Generation random, WallTime now) {
+  std::copy(kMarkTag.begin(), kMarkTag.end(), random.bytes.begin());
+  for (size_t i = 0; i < kMarkTimeBytes; ++i)
+    random.bytes[kMarkTag.size() + i] = static_cast<uint8_t>(unix_ms(now) >> (8 * i));
+  return random;
+}
+
+WallTime mark_time_of(const Generation& generation) {
+  if (!as_text(generation.view()).starts_with(kMarkTag)) return {};
+  int64_t time = 0;
+  for (size_t i = 0; i < kMarkTimeBytes; ++i)
+    time |= int64_t{generation.bytes[kMarkTag.size() + i]} << (8 * i);
+  return from_unix_ms(time);
+}
+
 class Sessions final : public RedisSessions {
  public:
   Sessions(std::span<runtime::Ports* const> loops, RedisConfig config, Duration idle_timeout, Log log)
@@ -95,6 +115,14 @@ class Sessions final : public RedisSessions {
     auto found = co_await find(here, key, now, deadline);
     if (!found) co_return std::move(found).error();
     co_return std::move(found->view);
+  }
+  Task<Result<WallTime>> look_marked(Loop& here, std::vector<store::Key> scopes, MonoTime deadline) override {
+    KITH_CO_TRY(const Generations in_force, co_await generations(here, std::move(scopes), deadline));
+    WallTime latest{};
+    for (const auto& generation : in_force) {
+      if (generation) latest = std::max(latest, mark_time_of(*generation));
+    }
+    co_return latest;
   }
   Task<Result<void>> visit(Loop& here, Seen seen) override;
 
@@ -332,7 +360,7 @@ Task<Result<SessionWrite>> Sessions::mark(Loop& here, store::Key scope, WallTime
                                           MonoTime deadline) {
   const std::string name = name_of_scope(scope);
   const std::string life = milliseconds(here.wall_now(), keep_until);
-  const Generation fresh = fresh_generation();
+  const Generation fresh = with_mark_time(fresh_generation(), here.wall_now());
   Bytes command = resp::command({"SET", name, as_text(fresh.view()), "PX", life});
   auto reply = co_await redis_.call(here, name, std::move(command), deadline);
   if (!reply) co_return std::move(reply).error();

@@ -1,0 +1,185 @@
+#include "gateway/tokens/bearer_phase.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "gateway/answers.h"
+
+namespace kith::gateway {
+namespace {
+
+constexpr std::string_view kBearerChallenge = "Bearer realm=\"kith\"";
+constexpr size_t kMaxNamesOfUser = 4;  // for each claim that `kith sessions revoke --user` looks at
+
+struct Credentials {
+  std::optional<std::string_view> token;  // of the scheme Bearer
+  bool ambiguous = false;                 // the application might read another Authorization field than we do
+};
+
+Credentials credentials_of(const http::Headers& headers) {
+  constexpr std::string_view kScheme = "Bearer";
+  Credentials found;
+  size_t fields = 0;
+  for (const http::Header& header : headers) {
+    if (!header.is("Authorization")) continue;
+    ++fields;
+    const std::string_view value = header.value;
+    const std::string_view scheme = value.substr(0, value.find_first_of(" \t"));
+    if (iequals(scheme, kScheme)) found.token = trim(value.substr(kScheme.size()));
+  }
+  found.ambiguous = found.token && fields > 1;
+  return found;
+}
+
+bool names_connector(const AppConfig& app, const std::string& connector) {
+  return std::any_of(app.policies.begin(), app.policies.end(), [&](const PolicyConfig& policy) {
+    return std::find(policy.idps.begin(), policy.idps.end(), connector) != policy.idps.end();
+  });
+}
+
+// An administrator names a user by subject, user name or address. A client without a session is unknown to
+// the command, which then marks the name as it was given.
+void add_scopes(std::vector<store::Key>& scopes, const identity::Identity& who) {
+  scopes.push_back(scope_of(who.connector));
+  scopes.push_back(scope_of(who.connector, who.subject));
+  for (const char* name : {"preferred_username", "email"}) {
+    const auto claim = who.claims.find(name);
+    if (claim == who.claims.end()) continue;
+    const std::vector<std::string>& values = claim->second.values;
+    for (size_t i = 0; i < std::min(values.size(), kMaxNamesOfUser); ++i)
+      scopes.push_back(scope_of(who.connector, values[i]));
+  }
+}
+
+// Of the failures of several connectors, the one that says most.
+int rank_of(const Error& error) {
+  if (error.code() == Code::not_found) return 0;
+  return error.code() == Code::unauthenticated ? 2 : 1;
+}
+
+}  // namespace
+
+BearerPhase::BearerPhase(const Services& services, const Routes& routes,
+                         const std::vector<std::unique_ptr<Mode>>& modes, Log log)
+    : loop_(services.ports.loop),
+      store_(services.store),
+      routes_(routes),
+      log_(std::move(log)),
+      verifiers_(routes.apps.size()) {
+  for (size_t app = 0; app < routes.apps.size(); ++app) {
+    if (!modes[app]->accepts_bearer_tokens()) continue;
+    for (const auto& connector : services.connectors) {
+      identity::BearerVerifier* verifier = connector->bearer_verifier();
+      if (verifier == nullptr || !names_connector(routes.apps[app].config, connector->name())) continue;
+      verifiers_[app].push_back(verifier);
+      is_used_ = true;
+    }
+  }
+}
+
+bool BearerPhase::recognize(RequestContext& context) {
+  const Credentials credentials = credentials_of(context.request().headers);
+  context.bearer = Bearer::absent;
+  if (!credentials.token) return true;
+  if (credentials.ambiguous) {
+    reject(context,
+           Error(Code::unauthenticated, "the request has several Authorization fields", Side::client));
+    return true;
+  }
+  if (store_.is_elsewhere()) return false;
+  const auto token = memo_.find(*credentials.token, index_of(context), context.now);
+  if (!token) return false;
+  admit(context, token, store_.marked_at(token->scopes, context.now));
+  return true;
+}
+
+runtime::Task<void> BearerPhase::verify(RequestContext& context) {
+  std::string text(credentials_of(context.request().headers).token.value_or(""));
+  std::shared_ptr<const VerifiedToken> token = memo_.find(text, index_of(context), context.now);
+  if (!token) {
+    auto verified = co_await ask_connectors(std::move(text), index_of(context));
+    if (!verified) {
+      reject(context, verified.error());
+      co_return;
+    }
+    token = std::move(*verified);
+  }
+  std::vector<store::Key> scopes = token->scopes;
+  const Result<WallTime> marked =
+      co_await store_.look_marked(loop_, std::move(scopes), loop_.now() + SessionManager::kStoreTimeout);
+  if (marked) {
+    admit(context, token, *marked);
+  } else {
+    context.session = {};
+    reject(context, Error(Code::unavailable, "revocations are not known: " + marked.error().message()));
+  }
+}
+
+runtime::Task<Result<std::shared_ptr<const VerifiedToken>>> BearerPhase::ask_connectors(std::string text,
+                                                                                        size_t app) {
+  auto token = std::make_shared<VerifiedToken>();
+  token->app = app;
+  token->verify_again = WallTime::max();
+  std::optional<Error> failure;
+  for (identity::BearerVerifier* verifier : verifiers_[app]) {
+    auto verifying = verifier->verify(text);
+    Result<identity::BearerIdentity> found = co_await std::move(verifying);
+    if (!found) {
+      if (!failure || rank_of(found.error()) > rank_of(*failure)) failure = std::move(found).error();
+      continue;
+    }
+    // A provider whose clock is ahead must not lift a token that we have seen over a later revocation.
+    token->issued = std::min(found->issued, loop_.wall_now());
+    token->verify_again = std::min(token->verify_again, found->verify_again);
+    add_scopes(token->scopes, found->identity);
+    token->body.identities.push_back(std::move(found->identity));
+  }
+  if (token->body.identities.empty()) co_return *failure;
+  token->text = std::move(text);
+  memo_.note(token);
+  co_return std::shared_ptr<const VerifiedToken>(std::move(token));
+}
+
+void BearerPhase::admit(RequestContext& context, const std::shared_ptr<const VerifiedToken>& token,
+                        WallTime marked) {
+  context.session = {};
+  if (is_revoked(*token, marked)) {
+    context.bearer = Bearer::invalid;
+    context.bearer_error = "it was issued before a revocation";
+    return;
+  }
+  context.bearer = Bearer::valid;
+  context.session.holds = std::shared_ptr<const SessionBody>(token, &token->body);
+  context.session.token = token.get();
+}
+
+void BearerPhase::reject(RequestContext& context, const Error& error) {
+  context.bearer = error.code() == Code::not_found ? Bearer::foreign : Bearer::unjudged;
+  context.bearer_error = error.message();
+  if (error.code() != Code::unauthenticated) return;
+  context.bearer = Bearer::invalid;
+  context.session = {};
+}
+
+std::optional<runtime::Task<void>> BearerPhase::refuse(RequestContext& context) const {
+  if (context.bearer == Bearer::absent && !is_navigation(context.request())) {
+    context.exchange.response_headers().add("WWW-Authenticate",
+                                            std::string(kBearerChallenge) + ", Cookie realm=\"kith\"");
+  }
+  if (context.bearer == Bearer::ignored || context.bearer == Bearer::absent) return std::nullopt;
+  if (context.bearer == Bearer::valid) context.bearer_error = "the policy names another connector";
+  log_.info("bearer token refused", {{"request_id", context.request_id}, {"error", context.bearer_error}});
+  context.decision = "deny";
+  http::Headers extra;
+  if (context.bearer == Bearer::unjudged) {
+    context.reason = "token not verified";
+    extra.add("Retry-After", "5");
+    return answer_error(context, 503, "Your token cannot be verified right now. Try again in a moment.",
+                        std::move(extra));
+  }
+  context.reason = "invalid token";
+  extra.add("WWW-Authenticate", std::string(kBearerChallenge) + ", error=\"invalid_token\"");
+  return answer_error(context, 401, "The bearer token is not valid here.", std::move(extra));
+}
+
+}  // namespace kith::gateway

@@ -1,0 +1,60 @@
+// API clients: a JWT in `Authorization: Bearer` (RFC 6750) takes the place of a session. Afterwards
+// context.claims() has its identity, so policies, headers, limits and modes need no second form. A mode takes
+// part with Mode::accepts_bearer_tokens(); the connectors are those that the app's policies name.
+//
+//   a valid token               is the request's identity, whatever cookie came with it
+//   an invalid one of ours      leaves the request without any identity
+//   any other token             is the application's own business: the cookie counts, if there is one
+//
+// The phase itself answers nothing, so that open locations stay open. Where a policy then asks for a login,
+// refuse() answers in its place.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "gateway/context.h"
+#include "gateway/mode.h"
+#include "gateway/tokens/token_memo.h"
+#include "identity/tokens.h"
+
+namespace kith::gateway {
+
+class BearerPhase {
+ public:
+  // modes: as routes.apps. Services and routes outlive it.
+  BearerPhase(const Services& services, const Routes& routes, const std::vector<std::unique_ptr<Mode>>& modes,
+              Log log);
+
+  bool applies(const RequestContext& context) const {
+    return is_used_ && context.app != nullptr && !verifiers_[index_of(context)].empty();
+  }
+  // Fills in context.bearer and context.session. False when that takes IO: then verify() is to follow.
+  bool recognize(RequestContext& context);
+  runtime::Task<void> verify(RequestContext& context);
+
+  // For a request that a policy sends to log in. With a token that is 401, or 503 when it could not be
+  // judged. nullopt: a login is to begin, and its 401 will name bearer tokens too where the app takes them.
+  std::optional<runtime::Task<void>> refuse(RequestContext& context) const;
+
+ private:
+  size_t index_of(const RequestContext& context) const {
+    return static_cast<size_t>(context.app - routes_.apps.data());
+  }
+  // Fails as BearerVerifier::verify does.
+  runtime::Task<Result<std::shared_ptr<const VerifiedToken>>> ask_connectors(std::string text, size_t app);
+  static void admit(RequestContext& context, const std::shared_ptr<const VerifiedToken>& token,
+                    WallTime marked);
+  static void reject(RequestContext& context, const Error& error);
+
+  runtime::Loop& loop_;
+  state::SessionStore& store_;
+  const Routes& routes_;
+  Log log_;
+  std::vector<std::vector<identity::BearerVerifier*>> verifiers_;  // by app
+  bool is_used_ = false;
+  TokenMemo memo_;
+};
+
+}  // namespace kith::gateway
