@@ -9,6 +9,7 @@ import time
 from harness.cluster import new_psk
 from harness.process import wait_until
 from harness.testing import ProcessTest, seen_headers
+from harness.tiers import heavy
 
 FULL = bool(os.environ.get("KITH_E2E_FULL"))
 ROTATIONS = 100 if FULL else 10
@@ -66,6 +67,7 @@ class Rotation(ProcessTest):
             wait_until(lambda node=node: self.retired(node) > before[node.name], 40,
                        lambda node=node: f"{node} retires the old key\n{node.process.tail()}")
 
+    @heavy("makes load")
     def test_many_rotations_under_load_lose_no_request_no_session_and_no_member(self):
         cluster = self.rotating_cluster()
         idle = self.login(cluster, cluster.a)  # asks nothing meanwhile

@@ -225,6 +225,7 @@ class Slow(ProcessTest):
                            "lines in the access log")
         self.assertEqual({(line["status"], line["reason"]) for line in lines}, {(499, "client went away")})
 
+    @heavy("the node asks glibc's allocator, which the address sanitizer replaces")
     def test_a_node_that_is_short_of_memory_takes_no_large_uploads(self):
         def customize(config, _):
             config["http"]["limits"] = {"memoryMiB": 1}
