@@ -35,6 +35,7 @@ Result<std::unique_ptr<Listener>> Listener::open(runtime::Ports& ports, const Li
   KITH_TRY(out->socket_, ports.network.listen({address, config.port}, {.shared = true}));
   http::ServerOptions options;
   options.max_connections = kMaxAdminConnections;
+  options.ambiguous_paths = http::AmbiguousPaths::taken;  // ids of rows have slashes
   out->server_ = http::make_server(ports, std::move(options), *out, std::move(tls), std::move(log));
   return out;
 }

@@ -1,5 +1,6 @@
 // The management listener (`admin.address`): /metrics and the probes of an orchestrator, apart from the port
-// that users reach. None of it needs authentication or names a user. Runs on the control loop.
+// that users reach. None of it needs authentication or names a user. Runs on the control
+// loop, or on the first worker when it also serves the admin API, which needs a gateway for logins.
 #pragma once
 
 #include <functional>

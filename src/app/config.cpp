@@ -2,6 +2,7 @@
 
 #include "app/config.h"
 
+#include "app/control_plane_config.h"
 #include "app/keys.h"
 #include "base/text.h"
 #include "config/typing.h"
@@ -47,13 +48,16 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
     std::erase_if(document.root.entries,
                   [](const config::Entry& entry) { return entry.key.starts_with("x-"); });
     take_server_files(document.root, around);
+    const Overrides overrides = take_control_plane_variables(document.root, file, around, loaded.problems);
     config::Reader reader(file, around, secrets, loaded.problems);
     config_codec().read(reader, document.root, loaded.config);
+    complete_control_plane(loaded.config, file, reader);
     check_config(loaded.config, reader);
+    blame_variables(overrides, loaded.problems);
     loaded.config.secrets = reader.secret_digests();
     // Said of a file that is good otherwise: in a broken one they may be there and misspelt.
     if (loaded.config.gateway.apps.empty() && loaded.config.gateway.blocks.empty() &&
-        !config::has_errors(loaded.problems)) {
+        !loaded.config.control_plane.enabled && !config::has_errors(loaded.problems)) {
       reader.warn_at("apps", "there are no applications, so every request is answered 404");
     }
     if (!loaded.config.clusters_enabled) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/config.h"
 #include "admin/listener.h"
 #include "cluster/config.h"
 #include "config/problem.h"
@@ -36,6 +37,7 @@ struct Config {
   bool clusters_enabled = false;  // features: {experimental.clusters: true}
   NodeConfig node;
   ControlConfig control;
+  admin::ControlPlaneConfig control_plane;
   admin::ListenerConfig admin;
   gateway::GatewayConfig gateway;
   std::vector<cluster::ClusterConfig> clusters;  // empty unless clusters_enabled; may hold disabled ones

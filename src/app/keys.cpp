@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "admin/keys.h"
 #include "base/text.h"
 #include "cluster/keys.h"
 #include "gateway/assertion/keys.h"
@@ -65,6 +66,35 @@ Key<Config> clusters_key() {
   base.read = [read = base.read](config::Reader& reader, const Node& node, Config& out) {
     if (out.clusters_enabled) read(reader, node, out);
   };
+  base.show = [](const Config& value) {  // without the one that the block `cluster` stands for
+    std::vector<cluster::ClusterConfig> listed = value.clusters;
+    if (value.control_plane.cluster.enabled)
+      std::erase_if(listed, [](const auto& one) { return one.name == admin::kDefaultCluster; });
+    return if_worth_showing(cluster::clusters_codec().show(listed));
+  };
+  return base;
+}
+
+// A configuration that does not use the control plane is shown without its keys.
+Keys<Config> of_control_plane(Keys<admin::ControlPlaneConfig> keys) {
+  for (Key<admin::ControlPlaneConfig>& one : keys) {
+    one.show = [show = one.show](const admin::ControlPlaneConfig& value) {
+      auto shown = show(value);
+      return value.enabled || shown != show({}) ? shown : std::nullopt;
+    };
+  }
+  return of(&Config::control_plane, std::move(keys));
+}
+
+Key<Config> admin_key() {
+  auto base = group<Config>("admin", "The management listener, and who may call the admin API.",
+                            of(&Config::admin, admin::listener_keys()) +
+                                of_control_plane(of(&admin::ControlPlaneConfig::admin, admin::access_keys())))
+                  .needs_restart(&Config::admin);
+  base.hold = [](const Config& running, Config& next) {
+    next.admin = running.admin;
+    next.control_plane.admin = running.control_plane.admin;
+  };
   return base;
 }
 
@@ -86,10 +116,9 @@ Keys<Config> top_keys() {
                     "The Unix socket through which commands such as `kith members` reach the running node.",
                     of(&Config::control, control_keys()))
           .needs_restart(&Config::control),
-      group<Config>("admin", "The management listener, for Prometheus and for probes.",
-                    of(&Config::admin, admin::listener_keys()))
-          .needs_restart(&Config::admin),
+      admin_key(),
   };
+  keys = std::move(keys) + of_control_plane(admin::control_plane_keys());
   keys = std::move(keys) + section("http", "The HTTP listener.", of(&GatewayConfig::http, http::http_keys()));
   keys = std::move(keys) +
          in_gateway({key("tls", &GatewayConfig::tls, http::tls_codec(),

@@ -7,6 +7,7 @@
 #include <csignal>
 #include <cstdlib>
 
+#include "admin/api/front.h"
 #include "admin/cache_control.h"
 #include "admin/event_control.h"
 #include "admin/grant_control.h"
@@ -107,6 +108,9 @@ class Node final : public gateway::HealthSource {
   Result<void> build_caches();
   Result<void> build_control();
   Result<void> build_admin();
+  void attach_control_plane();
+  runtime::Ports& admin_ports() { return front_ ? runtime_.worker_ports(0) : runtime_.control_ports(); }
+  runtime::Task<bool> stop_admin_listener();
   void collect_metrics(metrics::Samples& out);
   runtime::Task<std::string> scrape();
   Result<void> add_stream_server(const net::StreamOptions& options,
@@ -152,6 +156,8 @@ class Node final : public gateway::HealthSource {
   const std::shared_ptr<cluster::Doorkeeper> doorkeeper_ = std::make_shared<cluster::Doorkeeper>();
   store::Counters counters_;  // of the session cluster, where there is one
   std::vector<std::unique_ptr<cluster::Cluster>> clusters_;
+  std::unique_ptr<admin::ControlPlane> plane_;  // null: the node keeps no rows
+  std::unique_ptr<admin::Front> front_;         // null: there is no admin API
   NodeRedis redis_;
   cluster::Cluster* session_cluster_ = nullptr;            // null: sessions are in Redis or local
   std::unique_ptr<state::SessionStore> local_sessions_;    // null: they are not
@@ -168,7 +174,7 @@ class Node final : public gateway::HealthSource {
   std::unique_ptr<Heartbeat> heartbeat_;
   const std::shared_ptr<std::atomic<bool>> is_short_of_memory_ = std::make_shared<std::atomic<bool>>(false);
   std::optional<MemoryWatch> memory_watch_;
-  std::unique_ptr<admin::ControlServer> control_;  // null: nobody can ask
+  std::unique_ptr<admin::ControlServer> control_;
   std::unique_ptr<admin::Listener> admin_;         // null: none is configured
   runtime::Scope control_scope_;
   runtime::Scope reload_scope_;  // what goes on beside serving, and ends before this node drains
@@ -255,15 +261,12 @@ Result<void> Node::build_caches() {
 // Without the customary place for its socket a node still serves; a place that was chosen has to work.
 Result<void> Node::build_control() {
   const ControlConfig& config = config_.control;
-  if (!config.enabled || config.socket.empty()) return {};
-  auto opened = admin::ControlServer::open(runtime_, config.socket, log_.named("control"));
+  control_ = std::make_unique<admin::ControlServer>(runtime_, log_.named("control"));
+  auto opened = config.enabled && !config.socket.empty() ? control_->listen(config.socket) : Result<void>();
   if (!opened && !config.is_default) return std::move(opened).error().within("control.socket");
-  if (!opened) {
+  if (!opened)
     log_.warn("no control socket: kith members and its like cannot reach this node",
               {{"error", opened.error().message()}});
-    return {};
-  }
-  control_ = std::move(*opened);
   serve_node(
       *control_,
       {.name = name_,
@@ -281,12 +284,30 @@ Result<void> Node::build_control() {
   return {};
 }
 
+void Node::attach_control_plane() {
+  const admin::ControlPlaneConfig& config = config_.control_plane;
+  plane_->attach(find_cluster(config.storage.cluster), *control_, [this] {
+    uint64_t requests = 0;
+    for (const auto& worker : workers_) requests += worker->counters().requests.value();
+    return requests;
+  });
+  metrics_.add_collector([this](metrics::Samples& out) { plane_->collect(out); });
+  if (config_.admin.enabled || !config.server.master_key.empty())
+    front_ = std::make_unique<admin::Front>(*plane_, *control_, *this, config_.admin.enabled);
+}
+
 Result<void> Node::build_admin() {
   metrics_.add_collector([this](metrics::Samples& out) { collect_metrics(out); });
   if (!config_.admin.enabled) return {};
+  auto scrape_there = [this] {
+    return runtime::run_on<std::string>(admin_ports().loop, runtime_.control(), [this] { return scrape(); });
+  };
   auto opened =
-      admin::Listener::open(runtime_.control_ports(), config_.admin, tls_.server(config_.admin.tls),
-                            {.health = *this, .scrape = [this] { return scrape(); }}, log_.named("admin"));
+      admin::Listener::open(admin_ports(), config_.admin, tls_.server(config_.admin.tls),
+                            {.health = *this,
+                             .scrape = scrape_there,
+                             .other_paths = front_ ? &workers_.front()->management_handler() : nullptr},
+                            log_.named("admin"));
   if (!opened) return std::move(opened).error().within("admin.address");
   admin_ = std::move(*opened);
   return {};
@@ -354,8 +375,13 @@ Result<std::shared_ptr<const state::CookieKeys>> Node::build_sessions() {
 }
 
 Result<void> Node::build() {
+  if (config_.control_plane.enabled) {  // first: the socket and the node key may be in the database's folder
+    KITH_TRY(plane_, admin::ControlPlane::open(config_.control_plane, name_, runtime_.control_ports(),
+                                               log_.named("admin")));
+  }
   KITH_TRY_VOID(build_control());
   KITH_TRY_VOID(build_clusters());
+  if (plane_) attach_control_plane();
   KITH_TRY_VOID(tls_.load(config_));
   KITH_TRY_VOID(build_caches());
   KITH_TRY(redis_, build_redis(config_, runtime_, tls_.clients(), log_));
@@ -365,7 +391,8 @@ Result<void> Node::build() {
   });
   KITH_TRY(cookie_keys_, build_sessions());
   observed_sessions_ = std::make_unique<gateway::ObservedSessions>(session_store());
-  stores_ = build_stores(config_, clusters_, redis_, runtime_.control_ports().entropy);
+  stores_ = build_stores(config_, clusters_, redis_, plane_ ? &plane_->store() : nullptr,
+                         runtime_.control_ports().entropy);
   KITH_TRY_VOID(build_workers());
   KITH_TRY_VOID(build_admin());
   if (control_) {
@@ -417,23 +444,25 @@ Result<void> Node::build_workers() {
   KITH_TRY(routes_, gateway::make_routes(config_.gateway, place(), nullptr, stores_));
   sessions().observe(*routes_);
   const Serving serving{routes_, std::make_shared<const gateway::TlsContexts>(tls_.clients())};
-  const auto setup =
-      std::make_shared<const WorkerSetup>(WorkerSetup{.node_name = name_,
-                                                      .workers = runtime_.worker_count(),
-                                                      .sessions = sessions(),
-                                                      .stores = *stores_,
-                                                      .session_cluster = session_cluster_,
-                                                      .routing_cluster = routing_cluster_,
-                                                      .cookie_keys = cookie_keys_,
-                                                      .limits = counters_,
-                                                      .attempts = attempts_,
-                                                      .health = *this,
-                                                      .tls = tls_.http(),
-                                                      .clients = std::make_shared<http::ClientConnections>(),
-                                                      .is_short_of_memory = is_short_of_memory_,
-                                                      .metrics = metrics_,
-                                                      .files = platform::raise_file_limit(),
-                                                      .log = log_});
+  const auto setup = std::make_shared<const WorkerSetup>(
+      WorkerSetup{.node_name = name_,
+                  .workers = runtime_.worker_count(),
+                  .sessions = sessions(),
+                  .stores = *stores_,
+                  .session_cluster = session_cluster_,
+                  .routing_cluster = routing_cluster_,
+                  .cookie_keys = cookie_keys_,
+                  .limits = counters_,
+                  .attempts = attempts_,
+                  .health = *this,
+                  .tls = tls_.http(),
+                  .clients = std::make_shared<http::ClientConnections>(),
+                  .is_short_of_memory = is_short_of_memory_,
+                  .metrics = metrics_,
+                  .management = front_.get(),
+                  .has_management_on_main = front_ && !config_.admin.enabled,
+                  .files = platform::raise_file_limit(),
+                  .log = log_});
   const http::HttpConfig& http = config_.gateway.http;
   auto address = IpAddress::parse(http.host.empty() ? "::" : http.host);
   if (!address) return std::move(address).error().within("http.address");
@@ -460,6 +489,7 @@ gateway::Health Node::health() const {
     }
     if (cluster->has_wrong_clock()) return gateway::Health::wrong_clock;
   }
+  if (plane_ && !plane_->is_ready()) return gateway::Health::syncing;
   switch (standing().kind) {
     case cluster::Standing::Kind::serves: break;
     case cluster::Standing::Kind::standby: return gateway::Health::standby;
@@ -492,8 +522,9 @@ bool Node::degraded() const {
 
 void Node::start() {
   for (auto& cluster : clusters_) cluster->start();
-  if (control_) control_->start();
-  if (admin_) admin_->start();
+  if (plane_) plane_->start();
+  control_->start();
+  if (admin_) admin_ports().loop.post([this] { admin_->start(); });
   start_heartbeat();
   watch_memory();
   reloader_.watch(reload_scope_, config_);
@@ -725,11 +756,17 @@ runtime::Task<bool> Node::drain_worker(size_t index, MonoTime deadline) {
   co_return true;
 }
 
+runtime::Task<bool> Node::stop_admin_listener() {
+  co_await admin_->stop(admin_ports().loop.now() + kLeaveTimeout);
+  co_return true;
+}
+
 runtime::Task<void> Node::shut_down() {
   runtime::Loop& loop = runtime_.control();
   // The status is down already; balancers get a moment to see it before connections are turned away.
   for (auto& cluster : clusters_) cluster->set_draining();
   co_await reload_scope_.close();
+  control_->end_api_streams();
   const http::HttpConfig& http = config_.gateway.http;
   runtime_.worker(0).post([worker = workers_.front().get()] { worker->stop_checks(); });
   for (size_t i = 0; i < workers_.size(); ++i)
@@ -757,8 +794,10 @@ runtime::Task<void> Node::shut_down() {
     left_.memory = pack_sessions(*local_sessions_, cookie_keys_->current()->front(), loop.wall_now());
   heartbeat_.reset();
   memory_watch_.reset();
-  if (admin_) co_await admin_->stop(loop.now() + kLeaveTimeout);
-  if (control_) co_await control_->stop(loop.now() + kLeaveTimeout);
+  auto stop_listener = [this] { return stop_admin_listener(); };
+  if (admin_) (void)co_await runtime::run_on<bool>(loop, admin_ports().loop, stop_listener);
+  co_await control_->stop(loop.now() + kLeaveTimeout);
+  if (plane_) co_await plane_->stop();
   if (redis_.sessions) co_await redis_.sessions->stop();
   log_.info("stopped");
   runtime_.stop();
@@ -770,6 +809,7 @@ int run_node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSourc
   Log log(sink, "node");
   // Until the node listens to them, and between two lives of this process, they must not end it.
   for (int signal : {SIGHUP, SIGUSR2}) std::signal(signal, SIG_IGN);
+  std::signal(SIGXFSZ, SIG_IGN);  // a limit on the size of files fails the write, as a full disk does
   // The first process of a container would not even see those that it does not listen to.
   hold_signals_to_end(SIG_BLOCK);
   // Strangers may hold cluster::Doorkeeper::kMaxKnocking connections; the rest must be enough for all others.

@@ -22,10 +22,12 @@ state::Store cluster_store(cluster::Cluster& cluster, std::string space, state::
 
 std::shared_ptr<const state::Stores> build_stores(const Config& config,
                                                   std::span<const std::unique_ptr<cluster::Cluster>> clusters,
-                                                  const NodeRedis& redis, runtime::Entropy& entropy) {
+                                                  const NodeRedis& redis, state::Rows* rows,
+                                                  runtime::Entropy& entropy) {
   using Sessions = gateway::SessionConfig::Store;
   const gateway::SessionConfig& session = config.gateway.session;
   auto stores = std::make_shared<state::Stores>();
+  stores->set_rows(rows);
   for (const auto& [name, cache] : redis.caches) {
     state::CasStore& values = *redis.values.at(name);
     const NodeRedis::Records& records = redis.records.at(name);

@@ -16,6 +16,7 @@ namespace kith::app {
 // A cache of a cluster that this node does not run is left out. The arguments but config outlive the result.
 std::shared_ptr<const state::Stores> build_stores(const Config& config,
                                                   std::span<const std::unique_ptr<cluster::Cluster>> clusters,
-                                                  const NodeRedis& redis, runtime::Entropy& entropy);
+                                                  const NodeRedis& redis, state::Rows* rows,
+                                                  runtime::Entropy& entropy);
 
 }  // namespace kith::app

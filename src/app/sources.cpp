@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "app/control_plane_config.h"
 #include "base/text.h"
 #include "http/keys.h"
 
@@ -109,7 +110,7 @@ void apply_environment(Loaded& loaded, const SourceOptions& options, const confi
 
 Result<std::string> choose_config(const SourceOptions& options, const config::Surroundings& around) {
   if (!options.config.empty()) return options.config;
-  static constexpr const char* kFiles[] = {"KITH_CONFIG", "MAVERICS_CONFIG"};
+  static constexpr const char* kFiles[] = {"KITH_CONFIG", "MAVERICS_CONFIG", "AURORA_CONFIG_PATH"};
   static constexpr const char* kRemote[] = {"MAVERICS_AWS_CONFIG", "MAVERICS_AZURE_CONFIG",
                                             "MAVERICS_GCP_CONFIG", "MAVERICS_GITHUB_CONFIG",
                                             "MAVERICS_GITLAB_CONFIG"};
@@ -133,6 +134,7 @@ Result<std::string> choose_config(const SourceOptions& options, const config::Su
     return Error(Code::invalid, remote + " is not supported by this version of kith", Side::config);
   if (!chosen.empty()) return chosen;
   if (around.files->exists(kDefaultConfig)) return std::string(kDefaultConfig);
+  if (configures_node(around)) return std::string();
   return Error(Code::not_found,
                "no configuration: give -c FILE, set KITH_CONFIG, or write " + std::string(kDefaultConfig),
                Side::config);
@@ -160,6 +162,9 @@ Loaded load_from_sources(const SourceOptions& options, config::Surroundings arou
     add_error(loaded.problems, *file, "configuration bundles are not supported by this version of kith");
     return loaded;
   }
+  const crypto::Secret no_file(std::string_view("{}"));
+  if (file->empty()) known = &no_file;
+  const std::string shown = file->empty() ? kEnvironmentOnly : *file;
   Result<std::string> text = known != nullptr ? Result<std::string>(std::string(known->reveal_text()))
                                               : around.files->read(*file, kMaxConfigBytes + 1);
   if (!text) {
@@ -177,12 +182,14 @@ Loaded load_from_sources(const SourceOptions& options, config::Surroundings arou
     secrets = config::open_secret_provider(*url, around, of_provider);
     if (!secrets) secrets = std::make_unique<BrokenProvider>();
   }
-  loaded = load_config(*text, *file == "-" ? "stdin" : *file, around, secrets.get());
+  loaded = load_config(*text, *file == "-" ? "stdin" : shown, around, secrets.get());
   loaded.problems.insert(loaded.problems.begin(), of_provider.begin(), of_provider.end());
   loaded.config.text = crypto::Secret(std::string_view(*text));
   apply_environment(loaded, options, around);
   ControlConfig& control = loaded.config.control;
-  if (control.is_default) control.socket = default_socket(*file);
+  // Without a file the socket is named after the database, which is the node's own.
+  if (control.is_default)
+    control.socket = default_socket(file->empty() ? loaded.config.control_plane.storage.path : *file);
   return loaded;
 }
 
@@ -217,7 +224,7 @@ std::function<std::string()> watch_config_file(const SourceOptions& options,
     return iequals(trim(value), "true") || value == "1";
   };
   const auto file = choose_config(options, around);
-  if (!around.stamp || !file || *file == "-") return nullptr;
+  if (!around.stamp || !file || file->empty() || *file == "-") return nullptr;
   if (!is_on("KITH_RELOAD_CONFIG") && !is_on("MAVERICS_RELOAD_CONFIG")) return nullptr;
   return [stamp = around.stamp, path = *file] { return stamp(path); };
 }

@@ -19,7 +19,7 @@ struct SourceOptions {
 inline constexpr const char* kDefaultConfig = "/etc/kith/kith.yaml";
 
 // The file to load. Fails when two are set in the environment, when a kind is not supported, or when
-// there is none at all.
+// there is none at all. Empty when there is none and the environment is enough (configures_node).
 Result<std::string> choose_config(const SourceOptions& options, const config::Surroundings& around);
 
 // Where the node that runs from this file can be asked, unless control.socket says another place; "" for

@@ -5,6 +5,8 @@
 
 #include "http/client/outbound_proxy.h"
 
+#include "admin/route_table.h"
+
 namespace kith::app {
 namespace {
 
@@ -89,6 +91,7 @@ Result<std::unique_ptr<gateway::Gateway>> Worker::make_gateway(const Serving& se
           .limits = setup.limits,
           .strict_limits = cluster != nullptr ? &cluster->counters() : nullptr,
           .tls = serving.tls,
+          .management = setup.management,
           .under_way = &under_way_,
           .metrics = metrics_,
           .log = setup.log.named("gateway"),
@@ -110,6 +113,7 @@ http::ServerOptions Worker::server_options(const Serving& serving) const {
   };
   for (const gateway::App& app : serving.routes->apps)  // the gateway looks whose a path is
     if (app.config.ambiguous_paths) options.ambiguous_paths = http::AmbiguousPaths::taken;
+  if (setup_->has_management_on_main) options.ambiguous_paths = http::AmbiguousPaths::taken;  // ids of rows
   if (http.proxy_protocol) options.is_announced = options.is_proxy;
   return options;
 }
@@ -117,6 +121,12 @@ http::ServerOptions Worker::server_options(const Serving& serving) const {
 std::unique_ptr<gateway::HealthChecks> Worker::make_checks(const Serving& serving) {
   return std::make_unique<gateway::HealthChecks>(ports_.loop, *client_, serving.routes, serving.tls,
                                                  setup_->log.named("health checks"));
+}
+
+runtime::Task<void> Worker::ManagementHandler::handle(http::Exchange& exchange) {
+  if (gateway != nullptr) return gateway->handle(exchange, gateway::ListenerKind::management);
+  return admin::send_failure(exchange, admin::control_failure(503, "the node is stopping"),
+                             admin::ErrorStyle::typed);
 }
 
 void Worker::start() {
@@ -168,6 +178,7 @@ runtime::Task<void> Worker::drain(MonoTime deadline) {
   co_await server_->drain(deadline);
   if (checks_) co_await checks_->close();
   co_await scope_.close();  // forwarded requests among them
+  management_.gateway = nullptr;
   co_await gateway_.close();
   server_.reset();
   checks_.reset();

@@ -32,6 +32,8 @@ struct WorkerSetup {
   std::shared_ptr<http::ClientConnections> clients;
   std::shared_ptr<const std::atomic<bool>> is_short_of_memory;
   metrics::Registry& metrics;
+  gateway::Management* management;  // null: there is no admin API
+  bool has_management_on_main;
   size_t files;  // that this process may have open
   Log log;
 };
@@ -50,6 +52,7 @@ class Worker {
 
   Endpoint address() const { return address_; }
   http::Handler& handler() { return gateway_; }
+  http::Handler& management_handler() { return management_; }  // for a listener on this loop
   const gateway::Counters& counters() const { return counters_; }
   runtime::Scope& scope() { return scope_; }  // of what is served beside; closed by drain()
 
@@ -82,6 +85,13 @@ class Worker {
     std::unique_ptr<gateway::Gateway> gateway;
   };
 
+  // The management listener outlives the gateway, since probes go on while the node stops.
+  struct ManagementHandler final : http::Handler {
+    explicit ManagementHandler(gateway::CurrentGateway& current) : gateway(&current) {}
+    runtime::Task<void> handle(http::Exchange& exchange) override;
+    gateway::CurrentGateway* gateway;  // null once it closes
+  };
+
   Worker(runtime::Ports& ports, std::shared_ptr<const WorkerSetup> setup);
   Result<std::unique_ptr<gateway::Gateway>> make_gateway(const Serving& serving);
   http::ServerOptions server_options(const Serving& serving) const;
@@ -94,6 +104,7 @@ class Worker {
   const std::shared_ptr<metrics::Cells> metrics_ = setup_->metrics.add_cells();
   std::unique_ptr<http::Client> client_;
   gateway::CurrentGateway gateway_;
+  ManagementHandler management_{gateway_};
   std::unique_ptr<gateway::HealthChecks> checks_;  // of the first alone: what it finds holds for all
   std::unique_ptr<http::Server> server_;
   std::unique_ptr<runtime::Listener> listener_;  // until it is served

@@ -17,6 +17,9 @@ class CurrentGateway final : public http::Handler {
   void start() { gateway_->start(); }
 
   runtime::Task<void> handle(http::Exchange& exchange) override { return gateway_->handle(exchange); }
+  runtime::Task<void> handle(http::Exchange& exchange, ListenerKind listener) {
+    return gateway_->handle(exchange, listener);
+  }
 
   // On the loop of both. Requests from now on are for the next one.
   void replace(std::unique_ptr<Gateway> next) {

@@ -132,12 +132,12 @@ runtime::Task<void> Gateway::close() {
   co_await scope_.close();
 }
 
-runtime::Task<void> Gateway::handle(http::Exchange& exchange) {
+runtime::Task<void> Gateway::handle(http::Exchange& exchange, ListenerKind listener) {
   const Visit visit(*this);
   RequestContext context(exchange, *routes_);
   prepare(context);
   metrics_->begin();
-  co_await run_phases(context);
+  co_await run_phases(context, listener);
   const MonoTime finished = services_.ports.loop.now();
   metrics_->end(context, finished);
   if (routes_->config.http.access_log) {
@@ -167,8 +167,9 @@ void Gateway::prepare(RequestContext& context) {
   counters_.requests.add();
 }
 
-runtime::Task<void> Gateway::run_phases(RequestContext& context) {
+runtime::Task<void> Gateway::run_phases(RequestContext& context, ListenerKind listener) {
   Answer answer = health_phase(context);
+  if (!answer) answer = management_phase(context, listener);
   if (!answer) answer = readiness_phase(context);
   if (!answer && assertions_->is_jwks(context)) answer = assertions_->answer_jwks(context);
   if (!answer) answer = standing_phase(context);

@@ -21,6 +21,7 @@
 #include "cluster/services/shared_counters.h"
 #include "gateway/counters.h"
 #include "gateway/health.h"
+#include "gateway/management.h"
 #include "gateway/routes.h"
 #include "gateway/session/position_token.h"
 #include "gateway/under_way.h"
@@ -71,6 +72,7 @@ struct Services {
   store::Counters& limits;                           // for rate limits
   cluster::SharedCounters* strict_limits = nullptr;  // null: there is no cluster
   std::shared_ptr<const TlsContexts> tls;            // for https upstreams; may be null when no app names one
+  Management* management = nullptr;                  // null: there is no admin API
   UnderWay* under_way = nullptr;                     // of this loop; null: nobody wants to know
   std::shared_ptr<metrics::Cells> metrics = std::make_shared<metrics::Cells>();  // of this loop
   Log log;                                           // components "gateway" and "access" are named from it
@@ -83,7 +85,10 @@ class Gateway final : public http::Handler {
 
   // On its loop, when it becomes the one that gets requests: the modes begin their work beside requests.
   void start();
-  runtime::Task<void> handle(http::Exchange& exchange) override;
+  runtime::Task<void> handle(http::Exchange& exchange) override {
+    return handle(exchange, ListenerKind::main);
+  }
+  runtime::Task<void> handle(http::Exchange& exchange, ListenerKind listener);
 
   // Waits for the requests that are under way, however long they take, and for connector calls that outlived
   // theirs (http.endpointTimeoutSeconds). Awaited once, when no request comes any more and before the Gateway
@@ -105,8 +110,10 @@ class Gateway final : public http::Handler {
   // What a phase answers the request with; nothing: the next phase has it.
   using Answer = std::optional<runtime::Task<void>>;
 
-  runtime::Task<void> run_phases(RequestContext& context);
+  runtime::Task<void> run_phases(RequestContext& context, ListenerKind listener);
   Answer health_phase(RequestContext& context);
+  Answer management_phase(RequestContext& context, ListenerKind listener);  // management.cpp
+  runtime::Task<void> serve_management(RequestContext& context, bool is_taken);
   Answer readiness_phase(RequestContext& context);
   Answer standing_phase(RequestContext& context);
   void route_phase(RequestContext& context);

@@ -982,6 +982,56 @@ paths:
           description: OK
           content: {application/json: {schema: {type: object}}}
         default: {$ref: "#/components/responses/Error"}
+  /clients:
+    get:
+      operationId: listClients
+      summary: The clients of the OpenID provider.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /grants:
+    get:
+      operationId: listGrants
+      summary: The grants of the OpenID provider.
+      x-role: viewer
+      parameters:
+        - {name: client, in: query, schema: {type: string}}
+        - {name: user, in: query, schema: {type: string}}
+        - {name: connector, in: query, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: revokeGrants
+      summary: Revokes the grants of a client.
+      x-role: operator
+      parameters:
+        - {name: client, in: query, schema: {type: string}}
+        - {name: user, in: query, schema: {type: string}}
+        - {name: connector, in: query, schema: {type: string}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /grants/{id}:
+    delete:
+      operationId: revokeGrant
+      summary: Revokes one grant.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
   /caches:
     get:
       operationId: listCaches

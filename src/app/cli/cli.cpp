@@ -290,6 +290,17 @@ void declare_node_commands(CLI::App& app, const Declare& command, NodeOptions& o
   for (CLI::App* sub : {members, leave, reload, restart, forget, health}) add_node_options(*sub, options);
 }
 
+void declare_admin(CLI::App& app, const Declare& command, NodeOptions& options, NodeCommands& node) {
+  CLI::App* admin =
+      command(app, "admin", "Manage auth keys, models and the other rows; export, import, back up",
+              [&] { return node.admin(); });
+  admin->add_option("words", options.admin.words, "A resource, a verb, an id and fields")->required();
+  admin->add_option("-d,--data", options.admin.data, "The body: JSON, @FILE, or - for standard input");
+  admin->add_flag("--overwrite", options.admin.overwrite, "Let an import replace later edits");
+  add_node_options(*admin, options);
+  admin->footer(kAdminUsage + ("\n" + config_footer()));
+}
+
 void declare_monitor(CLI::App& app, const Declare& command, NodeOptions& options, NodeCommands& node) {
   CLI::App* monitor =
       command(app, "monitor", "Stream the events of the node's clusters", [&] { return node.monitor(); });
@@ -358,6 +369,7 @@ void declare(CLI::App& app, Options& options, Commands& commands, NodeCommands& 
   declare_session_commands(app, command, options.node, node_commands);
   declare_cache_commands(app, command, options.node, node_commands);
   declare_monitor(app, command, options.node, node_commands);
+  declare_admin(app, command, options.node, node_commands);
 }
 
 // A line of standard input; a terminal does not show what is typed.

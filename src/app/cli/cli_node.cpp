@@ -204,6 +204,13 @@ int NodeCommands::members() {
   return kDone;
 }
 
+int NodeCommands::admin() {
+  const auto at = socket();
+  if (at) return run_admin(shell_, options_.admin, *at, std::chrono::seconds(options_.timeout_seconds));
+  shell_.err << "kith: " << at.error().message() << '\n';
+  return kFailed;
+}
+
 int NodeCommands::leave() {
   auto asked = ask("POST", "/v1/leave");
   if (!asked) return kFailed;

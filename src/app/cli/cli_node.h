@@ -3,6 +3,7 @@
 #pragma once
 
 #include "app/cli/cli.h"
+#include "app/cli/cli_admin.h"
 #include "app/sources.h"
 
 namespace kith::app {
@@ -22,6 +23,7 @@ struct NodeOptions {
   std::string level = "info";      // monitor: the least
   std::string since;               // monitor: a duration; "": what happens from now on
   bool no_follow = false;          // monitor: only what has happened
+  AdminOptions admin;
   int timeout_seconds = 30;
 };
 
@@ -45,6 +47,7 @@ class NodeCommands {
   int get_from_cache();
   int remove_from_cache();
   int flush_cache();
+  int admin();
   int monitor();  // cli_monitor.cpp
 
  private:

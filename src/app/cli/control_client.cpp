@@ -20,8 +20,10 @@ Result<ControlAnswer> answer_of(int status, std::string_view text) {
   return ControlAnswer{status, std::move(body->as_object())};
 }
 
-runtime::Task<Result<ControlAnswer>> ask(http::Client& client, http::ClientRequest request) {
-  KITH_CO_TRY(const http::Client::Whole whole, co_await client.fetch(std::move(request), "", kMaxAnswer));
+runtime::Task<Result<ControlAnswer>> ask(http::Client& client, http::ClientRequest request,
+                                         std::string body) {
+  KITH_CO_TRY(const http::Client::Whole whole,
+              co_await client.fetch(std::move(request), std::move(body), kMaxAnswer));
   co_return answer_of(whole.head.status, whole.body);
 }
 
@@ -60,7 +62,8 @@ Result<ControlAnswer> talk_to(const std::string& socket, http::ClientRequest req
   runtime::Ports& real = runtime.control_ports();
   runtime::Ports ports{real.loop, *network, real.resolver, real.entropy, real.files, real.pool};
   auto client = http::make_client(ports, {});
-  KITH_TRY(request.url, http::parse_url("http://127.0.0.1" + path));  // the network knows one place
+  KITH_TRY(request.url, http::parse_url("http://127.0.0.1/"));  // the network knows one place
+  KITH_TRY(request.url.target, http::parse_target(path, http::AmbiguousPaths::taken));
   request.host_header = "kith";
 
   std::optional<Result<ControlAnswer>> answer;
@@ -74,11 +77,18 @@ Result<ControlAnswer> talk_to(const std::string& socket, http::ClientRequest req
 
 Result<ControlAnswer> ask_node(const std::string& socket, const std::string& method, const std::string& path,
                                Duration timeout) {
+  return send_to_node(socket, method, path, "", timeout);
+}
+
+Result<ControlAnswer> send_to_node(const std::string& socket, const std::string& method,
+                                   const std::string& path, std::string body, Duration timeout) {
   http::ClientRequest request;
   request.head.method = method;
   request.total_timeout = timeout;
   request.head_timeout = timeout;
-  return talk_to(socket, std::move(request), path, ask);
+  return talk_to(socket, std::move(request), path, [&body](http::Client& client, http::ClientRequest asked) {
+    return ask(client, std::move(asked), std::move(body));
+  });
 }
 
 Result<ControlAnswer> listen_to_node(const std::string& socket, const std::string& path, HearLine hear) {

@@ -21,6 +21,10 @@ struct ControlAnswer {
 Result<ControlAnswer> ask_node(const std::string& socket, const std::string& method, const std::string& path,
                                Duration timeout);
 
+// Likewise, with a body.
+Result<ControlAnswer> send_to_node(const std::string& socket, const std::string& method,
+                                   const std::string& path, std::string body, Duration timeout);
+
 // Hands over each line of an answer of lines, and blocks until it has ended in order or hear says false; then
 // the body is empty. An answer of another status than 200 is as ask_node gives it. Fails likewise, and with
 // reset or timeout when the node went away or fell silent.

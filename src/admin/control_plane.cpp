@@ -1,0 +1,110 @@
+#include "admin/control_plane.h"
+
+#include "admin/api/kinds.h"
+#include "admin/api/routes.h"
+
+namespace kith::admin {
+
+Result<std::unique_ptr<ControlPlane>> ControlPlane::open(ControlPlaneConfig config, std::string node_name,
+                                                         runtime::Ports& ports, Log log) {
+  const StorageBlock& storage = config.storage;
+  RowStore::Options options{storage.path, {}, storage.audit_retention};
+  if (!storage.key.empty()) options.sealing_keys.push_back(storage.key);
+  if (!config.server.master_key.empty())
+    options.sealing_keys.push_back(
+        crypto::hkdf(config.server.master_key.reveal(), {}, "kith row credentials", 32));
+  options.sealing_keys.insert(options.sealing_keys.end(), storage.old_keys.begin(), storage.old_keys.end());
+  std::unique_ptr<ControlPlane> plane(new ControlPlane(std::move(config), std::move(node_name), ports, log));
+  auto store = RowStore::open(std::move(options), ports, log.named("storage"));
+  if (!store) return std::move(store).error().within("storage.sqlite.path (SQLITE_PATH)");
+  plane->store_ = std::move(*store);
+  return plane;
+}
+
+void ControlPlane::attach(cluster::Cluster* cluster, RouteTable& routes, std::function<uint64_t()> requests) {
+  cluster_ = cluster;
+  requests_ = std::move(requests);
+  if (cluster != nullptr)
+    replicator_ = std::make_unique<Replicator>(
+        *store_, *cluster, ports_.loop, std::chrono::seconds(config_.cluster.heartbeat_seconds),
+        [this] { return node_info(); }, log_.named("rows"));
+  serve_rows(routes, *this);
+  serve_transfers(routes, *this);
+  serve_status(routes, *this);
+  serve_audit(routes, *this);
+}
+
+void ControlPlane::start() {
+  store_->start();
+  if (replicator_) replicator_->start();
+}
+
+runtime::Task<void> ControlPlane::stop() {
+  if (replicator_) co_await replicator_->stop();
+  co_await store_->stop();
+}
+
+const std::string& ControlPlane::node_id() const {
+  return config_.cluster.enabled ? config_.cluster.node_id : node_name_;
+}
+
+json::object ControlPlane::node_info() const {
+  return {{"node_id", node_id()},
+          {"node_name", config_.cluster.enabled ? config_.cluster.node_name : node_name_},
+          {"advertise_url", config_.cluster.advertise_url},
+          {"requests", requests_()}};
+}
+
+void ControlPlane::collect(metrics::Samples& out) const {
+  for (const RowKind& kind : row_kinds())
+    out.gauge("rows", "Administrative rows, without tombstones.", {{"kind", rows::name_of(kind.kind)}},
+              store_->table().count(kind.kind));
+  out.gauge("rows_unsaved", "Rows from other members that are not on the disk yet.", {}, store_->unsaved());
+  out.gauge("rows_database_failing", "1 if the last write to the database failed.", {},
+            store_->failure().empty() ? 0 : 1);
+  if (!replicator_) return;
+  Duration lag{};
+  for (const auto& [id, peer] : replicator_->peers())
+    if (peer.is_member && peer.differs_since) lag = std::max(lag, ports_.loop.now() - *peer.differs_since);
+  out.gauge("rows_lag_seconds", "The longest time for which a member's rows have differed from this node's.",
+            {}, std::chrono::duration<double>(lag).count());
+  out.counter("rows_repaired_total", "Rows that were fetched because digests differed.", {},
+              replicator_->repaired_rows());
+}
+
+void ControlPlane::announce(const AuditEntry& entry) {
+  log_.info("audit", {{"actor", entry.actor},
+                      {"client_ip", entry.client_ip},
+                      {"action", entry.action},
+                      {"target", entry.target}});
+  if (cluster_ == nullptr || cluster_->phase() == cluster::Phase::left) return;
+  cluster_->events().tell(Level::info, "admin.changed",
+                          {{"actor", entry.actor}, {"action", entry.action}, {"target", entry.target}});
+}
+
+runtime::Task<Result<json::object>> ControlPlane::write(std::vector<rows::RowPtr> rows, Caller caller,
+                                                        std::string action, std::string target) {
+  const AuditEntry entry = store_->audit_entry(caller.name, caller.client_ip, action, target);
+  runtime::Task<Result<void>> writing = store_->write(rows, entry);
+  KITH_CO_TRY_VOID(co_await std::move(writing));
+  std::vector<std::string> waiting_for;
+  if (replicator_ && !rows.empty()) {
+    runtime::Task<std::vector<std::string>> spreading = replicator_->spread(std::move(rows));
+    waiting_for = co_await std::move(spreading);
+  }
+  announce(entry);
+  json::object confirmation;
+  confirmation["confirmed"] = waiting_for.empty();
+  confirmation["waiting_for"] = json::array(waiting_for.begin(), waiting_for.end());
+  co_return confirmation;
+}
+
+runtime::Task<void> ControlPlane::audit(Caller caller, std::string action, std::string target) {
+  const AuditEntry entry = store_->audit_entry(caller.name, caller.client_ip, action, target);
+  announce(entry);
+  // The store logs a failure, and the log has the entry then.
+  runtime::Task<Result<void>> writing = store_->write({}, entry);
+  (void)co_await std::move(writing);
+}
+
+}  // namespace kith::admin

@@ -1,0 +1,258 @@
+// `cluster:`, `server:`, `storage:`, and the access keys of `admin:`.
+
+#include <algorithm>
+
+#include "admin/keys.h"
+#include "crypto/hash.h"
+#include "http/message.h"
+#include "lease/voters.h"
+#include "membership/record.h"
+
+namespace kith::admin {
+namespace {
+
+using config::Codec;
+using config::Key;
+using config::Keys;
+using config::Shape;
+
+constexpr size_t kShortestMasterKey = 32;
+
+Codec<std::string> node_label() {
+  return config::text("a text of at most 64 bytes", membership::kMaxLabelBytes);
+}
+
+Codec<std::string> bind_address() {
+  return config::leaf<std::string>(
+      {Shape::Kind::text, "an IP address such as 0.0.0.0"},
+      [](const std::string& text) -> Result<std::string> {
+        const auto address = IpAddress::parse(text == "localhost" ? "127.0.0.1" : text);
+        if (!address) return config::plain_mismatch();
+        return address->text();
+      },
+      [](const std::string& value) { return json::value(value); });
+}
+
+Result<Multiaddr> parse_seed(std::string_view text) {
+  HostPort seed{std::string(text), ClusterBlock().bind_port};
+  if (!IpAddress::parse(text) && !is_host_name(text)) {
+    auto parsed = parse_host_port(text);
+    if (!parsed || parsed->port == 0) return config::plain_mismatch();
+    seed = *parsed;
+  }
+  if (const auto address = IpAddress::parse(seed.host)) return Multiaddr::from({*address, seed.port});
+  if (!is_host_name(seed.host)) return config::plain_mismatch();
+  return Multiaddr{Multiaddr::Host::dns, lower(seed.host), seed.port};
+}
+
+Key<ClusterBlock> seeds_key() {
+  using Seeds = std::vector<Multiaddr>;
+  const auto line = config::leaf<Seeds>(
+      {Shape::Kind::text, "HOST:PORT, or several with commas between them"},
+      [](const std::string& text) -> Result<Seeds> {
+        Seeds seeds;
+        for (const std::string_view part : split(text, ',')) {
+          if (trim(part).empty()) continue;
+          KITH_TRY(Multiaddr seed, parse_seed(trim(part)));
+          seeds.push_back(std::move(seed));
+        }
+        return seeds;
+      },
+      [](const Seeds& seeds) {
+        std::string text;
+        for (const Multiaddr& seed : seeds) {
+          const bool is_v6 = seed.kind == Multiaddr::Host::ip6;
+          text += (text.empty() ? "" : ",") + (is_v6 ? "[" + seed.host + "]" : seed.host) + ":" +
+                  std::to_string(seed.port);
+        }
+        return json::value(text);
+      });
+  const auto lines = config::list(line, line.shape.expected + ", or a list of those", true);
+  return {config::Property{
+              "seed_nodes",
+              "The gossip addresses of nodes to join through; the port is 7946 unless given. They are "
+              "dialled for ever, and a name is resolved each time. The node's own is ignored.",
+              lines.shape},
+          [lines](config::Reader& reader, const config::Node& node, ClusterBlock& out) {
+            std::vector<Seeds> read;
+            lines.read(reader, node, read);
+            for (const Seeds& seeds : read) out.seeds.insert(out.seeds.end(), seeds.begin(), seeds.end());
+          },
+          [line](const ClusterBlock& block) { return config::if_worth_showing(line.show(block.seeds)); }};
+}
+
+Codec<std::string> public_url() {
+  return config::leaf<std::string>(
+      {Shape::Kind::text, "a URL such as https://gateway.example.com"},
+      [](const std::string& text) -> Result<std::string> {
+        if (text.size() > 1024 || !http::parse_url(text)) return config::plain_mismatch();
+        return text;
+      },
+      [](const std::string& value) { return json::value(value); });
+}
+
+Keys<ClusterBlock> cluster_block_keys() {
+  using config::key;
+  using Mode = cluster::FailoverConfig::Mode;
+  const auto port = config::number<uint16_t>(1, 65'535);
+  const auto modes = config::choice<Mode>({{"single_node", Mode::single_node},
+                                           {"active_passive", Mode::active_passive},
+                                           {"active_active", Mode::active_active}});
+  return {
+      key("enabled", &ClusterBlock::enabled, config::flag(), "Joins the cluster. Needs no feature flag."),
+      key("node_id", &ClusterBlock::node_id, node_label(), "The node's unique id in the admin API."),
+      key("node_name", &ClusterBlock::node_name, node_label(), "The node's display name."),
+      key("region", &ClusterBlock::region, node_label(),
+          "The node's region. Takes the place of node.region."),
+      key("zone", &ClusterBlock::zone, node_label(), "The node's zone. Takes the place of node.zone."),
+      key("bind_addr", &ClusterBlock::bind_addr, bind_address(), "Where gossip listens. By default 0.0.0.0."),
+      key("bind_port", &ClusterBlock::bind_port, port, "The gossip port (TCP)."),
+      key("sync_bind_addr", &ClusterBlock::sync_bind_addr, bind_address(),
+          "Where state sync listens. By default bind_addr."),
+      key("sync_bind_port", &ClusterBlock::sync_bind_port, port, "The state sync port (TCP)."),
+      seeds_key(),
+      key("advertise_url", &ClusterBlock::advertise_url, public_url(),
+          "The node's public URL, as the admin API shows it."),
+      key("heartbeat_interval_seconds", &ClusterBlock::heartbeat_seconds, config::number<int64_t>(1, 86'400),
+          "The longest time between two exchanges of status and digests with a member. Failures are detected "
+          "much sooner, whatever this says."),
+      key("failover_mode", &ClusterBlock::failover_mode, modes,
+          "single_node: every node serves and no leader is elected. active_passive: only the leader serves "
+          "apps. active_active: every node serves and one is the leader."),
+      key("quorum", &ClusterBlock::quorum, config::number<size_t>(1, lease::kMaxVoters),
+          "How many nodes must agree on a leader. With more than half of the nodes, those that start apart "
+          "cannot each elect their own."),
+      key("psk", &ClusterBlock::psks,
+          config::list(config::random_key(), config::random_key().shape.expected + ", or a list of such keys",
+                       true),
+          "Encrypts the mesh. By default a key is derived from server.master_key. Of a list the first is "
+          "offered and all are accepted.")
+          .reloads(),
+  };
+}
+
+Keys<ServerBlock> server_block_keys() {
+  Shape shape{Shape::Kind::text, "a secret of at least 32 characters, such as `kith keygen psk` makes"};
+  shape.secret = true;
+  const auto master_key = config::leaf<crypto::Secret>(
+      shape,
+      [](const std::string& untrimmed) -> Result<crypto::Secret> {
+        // A file or a Kubernetes secret often ends in a newline, which no header could carry.
+        std::string_view text = untrimmed;
+        text = trim(text.substr(0, text.find_last_not_of("\r\n") + 1));
+        const bool has_control =
+            std::any_of(text.begin(), text.end(), [](char c) { return c >= 0 && c < ' '; });
+        if (text.size() < kShortestMasterKey || text.size() > 4096 || has_control)
+          return config::plain_mismatch();
+        return crypto::Secret(text);
+      },
+      [](const crypto::Secret& value) {
+        return value.empty() ? json::value() : json::value(config::kMasked);
+      });
+  return {config::key("port", &ServerBlock::port, config::number<uint16_t>(1, 65'535),
+                      "The port of the main listener, on 0.0.0.0, when http.address is not set."),
+          config::key("master_key", &ServerBlock::master_key, master_key,
+                      "Turns the admin API on and authenticates its callers. The same on every node.")};
+}
+
+Key<StorageBlock> database_path_key() {
+  const Shape shape{Shape::Kind::text, "the path of a file"};
+  return {config::Property{"path",
+                           "The node's database; its folder is created. By default data/NAME.db beside the "
+                           "configuration NAME.yaml, and /var/lib/kith/NAME.db for one in /etc/kith. In a "
+                           "cluster the node_id is added to the name.",
+                           shape},
+          [shape](config::Reader& reader, const config::Node& node, StorageBlock& out) {
+            config::read_scalar(reader, node, shape, [&](const std::string& text) -> Result<void> {
+              if (text.empty() || text.size() > 4000 || text.ends_with('/')) return config::plain_mismatch();
+              out.path = reader.absolute(text);
+              return {};
+            });
+          },
+          [](const StorageBlock& block) { return config::if_worth_showing(json::value(block.path)); }};
+}
+
+Keys<StorageBlock> storage_block_keys() {
+  using config::group;
+  using config::key;
+  return {
+      config::fixed_word<StorageBlock>("type", "sqlite", "Each node has a SQLite database of its own."),
+      group<StorageBlock>("sqlite", "The durable copy of the rows, and the audit log.",
+                          {database_path_key()}),
+      group<StorageBlock>(
+          "cluster", "The cluster that shares the rows.",
+          {key("name", &StorageBlock::cluster, config::name("the name of a cluster"),
+               "By default that of the cluster block, else the only one of clusters, else that of "
+               "the sessions.")}),
+      group<StorageBlock>(
+          "keys", "Seal the API keys of providers, with AES-256-GCM.",
+          {key("current", &StorageBlock::key, config::random_key(),
+               "Seals what is written. By default a key is derived from server.master_key."),
+           key("old", &StorageBlock::old_keys, config::list(config::random_key(), "a list of such keys"),
+               "Unseal what was written before.")}),
+      key("audit_retention", &StorageBlock::audit_retention, config::duration(),
+          "How long entries of the audit log are kept. 0s keeps them for ever."),
+  };
+}
+
+Multiaddr listening_on(const std::string& host, uint16_t port) {
+  return Multiaddr::from({IpAddress::parse(host).value_or(IpAddress::v4(0, 0, 0, 0)), port});
+}
+
+}  // namespace
+
+config::Keys<ControlPlaneConfig> control_plane_keys() {
+  using Config = ControlPlaneConfig;
+  auto cluster = config::group<Config>("cluster",
+                                       "One cluster, named default. Each key can also be set by the variable "
+                                       "CLUSTER_ and its name in capitals, which wins.",
+                                       config::of(&Config::cluster, cluster_block_keys()))
+                     .needs_restart(&Config::cluster);
+  cluster.hold = [](const Config& running, Config& next) {
+    auto psks = std::exchange(next.cluster, running.cluster).psks;
+    next.cluster.psks = std::move(psks);
+  };
+  return {
+      std::move(cluster),
+      config::group<Config>("server", "The main listener and the master key.",
+                            config::of(&Config::server, server_block_keys()))
+          .needs_restart(&Config::server),
+      config::group<Config>("storage", "Where auth keys, models and the other administrative rows are kept.",
+                            config::of(&Config::storage, storage_block_keys()))
+          .needs_restart(&Config::storage, &Config::enabled, &Config::failover)};
+}
+
+config::Keys<AdminAccess> access_keys() {
+  using config::key;
+  const auto values = config::list(config::text(), "a list of claim values", true);
+  return {
+      key("connector", &AdminAccess::connector, config::name("the name of a connector"),
+          "Its users may call the admin API, according to their role."),
+      key("roleClaim", &AdminAccess::role_claim, config::text("the name of a claim"),
+          "The claim of that connector that decides the role, such as groups or email."),
+      config::group<AdminAccess>(
+          "roles", "The values of the claim that grant each role.",
+          {key("admin", &AdminAccess::admins, values, "May do everything."),
+           key("operator", &AdminAccess::operators, values,
+               "May change rows other than providers, end sessions and empty caches."),
+           key("viewer", &AdminAccess::viewers, values, "May read, except for exports and cached values.")})};
+}
+
+cluster::ClusterConfig cluster_of(const ControlPlaneConfig& config) {
+  const ClusterBlock& block = config.cluster;
+  cluster::ClusterConfig out;
+  out.name = kDefaultCluster;
+  out.membership = listening_on(block.bind_addr, block.bind_port);
+  out.data = listening_on(block.sync_bind_addr.empty() ? block.bind_addr : block.sync_bind_addr,
+                          block.sync_bind_port);
+  out.seeds = block.seeds;
+  out.psks = block.psks;
+  if (out.psks.empty() && !config.server.master_key.empty())
+    out.psks.push_back(crypto::hkdf(config.server.master_key.reveal(), {}, "kith mesh psk", 32));
+  out.node_key_file = config.storage.path + ".node-key";
+  out.failover.mode = block.failover_mode;
+  out.failover.quorum = block.quorum;
+  return out;
+}
+
+}  // namespace kith::admin

@@ -1,0 +1,294 @@
+#include "admin/storage/replicator.h"
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+
+namespace kith::admin {
+namespace {
+
+constexpr Duration kTick = 200ms, kTickWhileJoining = 20ms;
+constexpr Duration kSweepEvery = 2s;    // one member, whatever the heartbeat: the one not asked for longest
+constexpr Duration kRecheckAfter = 1s;  // a difference or a failure
+constexpr Duration kRowsCallTimeout = 5s;  // a hung member is given up sooner, which ends the call too
+constexpr Duration kConfirmPatience = 1s;  // without progress, before a write's response goes out
+constexpr Duration kLinkPatience = 10s;    // of a starting node, for a member that it has no link to
+constexpr size_t kMaxExchanges = 16;
+
+// Calls has no code of its own for this; every version since 0.1.0 uses these words.
+bool is_unknown_service(const Error& error) {
+  return error.code() == Code::unavailable && error.message() == "this member does not answer such questions";
+}
+
+}  // namespace
+
+std::string Replicator::Peer::node_id() const {
+  const std::string_view told = find_string(info, "node_id");
+  return told.empty() ? record.name : std::string(told);
+}
+
+Replicator::Replicator(RowStore& store, cluster::Cluster& cluster, runtime::Loop& loop, Duration heartbeat,
+                       std::function<json::object()> info, Log log)
+    : store_(store),
+      cluster_(cluster),
+      loop_(loop),
+      heartbeat_(heartbeat),
+      info_(std::move(info)),
+      log_(std::move(log)) {
+  cluster_.calls().answer(cluster::Service::rows,
+                          [this](NodeId from, Bytes message) { return respond(from, std::move(message)); });
+}
+
+void Replicator::start() {
+  started_ = loop_.now();
+  tick();
+}
+
+runtime::Task<void> Replicator::stop() {
+  timer_.reset();
+  return scope_.close();
+}
+
+void Replicator::tick() {
+  refresh();
+  start_exchanges();
+  check_readiness();
+  timer_ = loop_.call_after(is_ready_ ? kTick : kTickWhileJoining, [this] { tick(); });
+}
+
+void Replicator::refresh() {
+  const std::vector<NodeId> present = cluster_.replication().present();
+  const std::set<NodeId> linked(present.begin(), present.end());
+  for (auto& [id, peer] : peers_) peer.is_member = false;
+  for (membership::Member& member : cluster_.membership().members()) {
+    if (member.self) continue;
+    Peer& peer = peers_[member.record.id];
+    const bool has_restarted = peer.record.incarnation != member.record.incarnation;
+    const bool was_linked = std::exchange(peer.is_linked, linked.contains(member.record.id));
+    if (has_restarted) peer.heard = loop_.wall_now();
+    if (has_restarted || (peer.is_linked && !was_linked)) {
+      peer.keeps_rows = peer.owes_notice = true;
+      peer.due = loop_.now();
+    }
+    peer.is_member = true;
+    peer.record = std::move(member.record);
+  }
+  for (auto& [id, peer] : peers_) peer.is_linked = peer.is_linked && peer.is_member;
+  std::erase_if(peers_, [this](const auto& entry) {
+    const auto& [id, peer] = entry;
+    return !peer.is_member && !peer.is_exchanging && !cluster_.absences().nodes().contains(id);
+  });
+}
+
+std::vector<const Replicator::Peer*> Replicator::gone() const {
+  std::set<std::string> present{std::string(find_string(info_(), "node_id"))};
+  std::map<std::string, const Peer*> latest;
+  for (const auto& [id, peer] : peers_)
+    if (peer.is_member) present.insert(peer.node_id());
+  for (const auto& [id, peer] : peers_) {
+    if (present.contains(peer.node_id()) || !cluster_.absences().nodes().contains(id)) continue;
+    const Peer*& known = latest[peer.node_id()];
+    if (known == nullptr || known->heard < peer.heard) known = &peer;
+  }
+  std::vector<const Peer*> found;
+  found.reserve(latest.size());
+  for (const auto& [node_id, peer] : latest) found.push_back(peer);
+  return found;
+}
+
+void Replicator::start_exchanges() {
+  const MonoTime now = loop_.now();
+  Peer* stalest = nullptr;
+  std::vector<NodeId> due;
+  for (auto& [id, peer] : peers_) {
+    if (!peer.is_linked || peer.is_exchanging) continue;
+    if (peer.due <= now && exchanges_ + due.size() < kMaxExchanges) due.push_back(id);
+    if (peer.keeps_rows && (stalest == nullptr || peer.last_exchange < stalest->last_exchange))
+      stalest = &peer;
+  }
+  if (stalest != nullptr && now >= next_sweep_) {
+    next_sweep_ = now + kSweepEvery;
+    stalest->due = std::min(stalest->due, now);
+  }
+  for (const NodeId& id : due) scope_.spawn(exchange(id));
+}
+
+// The cluster's own readiness says that the members have been found, and nothing about rows.
+void Replicator::check_readiness() {
+  if (is_ready_ || cluster_.phase() == cluster::Phase::syncing) return;
+  const bool waits_for_links = loop_.now() - started_ < kLinkPatience;
+  size_t skipped = 0;
+  for (const auto& [id, peer] : peers_) {
+    if (!peer.is_member || peer.was_pulled) continue;
+    if (peer.is_linked || waits_for_links) return;
+    ++skipped;
+  }
+  is_ready_ = true;
+  log_.info("rows caught up", {{"fetched", repaired_rows_}, {"unreachable_members", skipped}});
+}
+
+rows::Summary Replicator::summary(bool is_reaction) const {
+  return {is_reaction, store_.table().digests(), json::serialize(info_())};
+}
+
+// Whether its rows differ from ours.
+bool Replicator::note_summary(Peer& peer, const rows::Summary& theirs) {
+  auto info = parse_json(theirs.node_info);
+  if (info && info->is_object()) peer.info = std::move(info->as_object());
+  peer.heard = loop_.wall_now();
+  peer.keeps_rows = true;
+  const bool differs = theirs.digests != store_.table().digests();
+  if (!differs) peer.differs_since.reset();
+  if (differs && !peer.differs_since) peer.differs_since = loop_.now();
+  return differs;
+}
+
+runtime::Task<Result<Bytes>> Replicator::ask(NodeId id, Bytes request) {
+  return cluster_.calls().ask(id, cluster::Service::rows, std::move(request), loop_.now() + kRowsCallTimeout);
+}
+
+runtime::Task<void> Replicator::exchange(NodeId id) {
+  Peer& peer = peers_.at(id);  // stays while is_exchanging is set
+  peer.is_exchanging = true;
+  peer.last_exchange = loop_.now();
+  peer.due = loop_.now() + heartbeat_;
+  ++exchanges_;
+  const Result<void> pulled = co_await compare_and_pull(id);
+  --exchanges_;
+  peer.is_exchanging = false;
+  if (!pulled && is_unknown_service(pulled.error())) {
+    peer.keeps_rows = false;
+    peer.differs_since.reset();
+    peer.heard = loop_.wall_now();
+  } else if (!pulled && pulled.error().code() == Code::protocol) {
+    log_.warn("a member's rows cannot be read",
+              {{"peer", peer.record.name}, {"error", pulled.error().message()}});
+  }
+  peer.was_pulled = peer.was_pulled || pulled || !peer.keeps_rows;
+  if (peer.keeps_rows && (!pulled || peer.differs_since))
+    peer.due = std::min(peer.due, loop_.now() + kRecheckAfter);
+}
+
+runtime::Task<Result<void>> Replicator::compare_and_pull(NodeId id) {
+  Peer& peer = peers_.at(id);
+  runtime::Task<Result<Bytes>> asking =
+      ask(id, rows::encode(summary(!std::exchange(peer.owes_notice, false))));
+  KITH_CO_TRY(const Bytes response, co_await std::move(asking));
+  KITH_CO_TRY(const rows::Summary theirs, rows::decode_summary(response));
+  if (!note_summary(peer, theirs)) co_return Result<void>();
+
+  const std::stop_token stop = scope_.stop_token();
+  while (is_pulling_ && !stop.stop_requested()) (void)co_await pull_ended_.wait_until(loop_, kNever, stop);
+  if (stop.stop_requested()) co_return Error(Code::cancelled, "the node is stopping");
+  is_pulling_ = true;
+  const uint64_t before = repaired_rows_;
+  rows::Pull pull(store_.table(), rows::differing_kinds(store_.table().digests(), theirs.digests));
+  const Result<void> pulled = co_await run_pull(id, pull, true);
+  if (theirs.digests == store_.table().digests()) peer.differs_since.reset();
+  // What was missing here may be missing elsewhere, on a member that has no link to this peer.
+  if (repaired_rows_ > before && is_ready_) {
+    for (auto& [other_id, other] : peers_) {
+      other.owes_notice = true;
+      other.due = std::min(other.due, loop_.now() + kRecheckAfter);
+    }
+  }
+  is_pulling_ = false;
+  pull_ended_.notify_all();
+  co_return pulled;
+}
+
+runtime::Task<Result<void>> Replicator::run_pull(NodeId id, rows::Pull& pull, bool is_repair) {
+  for (;;) {
+    std::optional<Bytes> request = pull.next_request();
+    if (!request) break;
+    runtime::Task<Result<Bytes>> asking = ask(id, std::move(*request));
+    KITH_CO_TRY(const Bytes response, co_await std::move(asking));
+    const Result<void> handled = pull.handle_response(response);
+    const std::vector<rows::RowPtr> merged = pull.take_merged();
+    if (is_repair) repaired_rows_ += merged.size();
+    store_.note_merged(merged);
+    if (!handled) co_return handled;
+  }
+  if (!pull.is_complete()) co_return Error(Code::conflict, "a row changed while it was fetched");
+  co_return Result<void>();
+}
+
+runtime::Task<Result<Bytes>> Replicator::respond(NodeId from, Bytes message) {
+  KITH_CO_TRY(rows::Request request, rows::decode_request(message));
+  const rows::Table& table = store_.table();
+  if (const auto* leaves = std::get_if<rows::LeavesRequest>(&request))
+    co_return rows::respond(table, *leaves);
+  if (const auto* fetch = std::get_if<rows::FetchRequest>(&request)) co_return rows::respond(table, *fetch);
+  if (const auto* piece = std::get_if<rows::PieceRequest>(&request)) co_return rows::respond(table, *piece);
+  if (auto* pushed = std::get_if<rows::Push>(&request)) {
+    runtime::Task<Result<Bytes>> taking = take_push(from, std::move(*pushed));
+    co_return co_await std::move(taking);
+  }
+  const rows::Summary& theirs = std::get<rows::Summary>(request);
+  if (!peers_.contains(from)) refresh();
+  if (const auto peer = peers_.find(from); peer != peers_.end()) {
+    const bool differs = note_summary(peer->second, theirs);
+    if (differs)
+      peer->second.due = std::min(peer->second.due, loop_.now() + (theirs.is_reaction ? kRecheckAfter : 0s));
+  }
+  co_return rows::encode(summary(true));
+}
+
+runtime::Task<Result<Bytes>> Replicator::take_push(NodeId from, rows::Push pushed) {
+  std::vector<std::pair<rows::Kind, std::string>> names;
+  names.reserve(pushed.entries.size());
+  for (const rows::Entry& entry : pushed.entries) names.emplace_back(entry.row.kind, entry.row.id);
+  rows::Pull pull(store_.table(), std::move(pushed));
+  store_.notify(pull.take_merged());
+  const Result<void> fetched = co_await run_pull(from, pull, false);
+  // Also what did not change the table: a pull may have brought it, and then it still waits to be saved.
+  std::vector<rows::RowPtr> held;
+  for (const auto& [kind, id] : names)
+    if (rows::RowPtr row = store_.table().find(kind, id).row) held.push_back(std::move(row));
+  runtime::Task<Result<void>> saving = store_.save(std::move(held));
+  KITH_CO_TRY_VOID(co_await std::move(saving));
+  KITH_CO_TRY_VOID(fetched);
+  co_return Bytes();
+}
+
+runtime::Task<void> Replicator::push(NodeId id, std::shared_ptr<Spreading> spreading) {
+  bool is_confirmed = true;
+  for (size_t i = 0; i < spreading->messages.size() && is_confirmed; ++i) {
+    if (i > 0) spreading->progress.notify_all();
+    runtime::Task<Result<Bytes>> asking = ask(id, spreading->messages[i]);
+    const Result<Bytes> response = co_await std::move(asking);
+    is_confirmed = response.has_value();
+  }
+  if (is_confirmed) {
+    spreading->confirmed.insert(id);
+  } else if (const auto peer = peers_.find(id); peer != peers_.end() && peer->second.keeps_rows) {
+    peer->second.owes_notice = true;
+    peer->second.due = loop_.now();
+    if (!peer->second.differs_since) peer->second.differs_since = loop_.now();
+  }
+  --spreading->in_flight;
+  spreading->progress.notify_all();
+}
+
+runtime::Task<std::vector<std::string>> Replicator::spread(std::vector<rows::RowPtr> written) {
+  auto spreading = std::make_shared<Spreading>();
+  spreading->messages = rows::encode_pushes(written);
+  const std::vector<NodeId> linked =
+      scope_.stopping() ? std::vector<NodeId>() : cluster_.replication().present();
+  spreading->in_flight = linked.size();
+  for (const NodeId& id : linked) scope_.spawn(push(id, spreading));
+  for (bool progresses = true; progresses && spreading->in_flight > 0;)
+    progresses = co_await spreading->progress.wait_until(loop_, loop_.now() + kConfirmPatience);
+
+  refresh();
+  std::vector<std::string> waiting_for;
+  for (const auto& [id, peer] : peers_)
+    if (peer.is_member && !spreading->confirmed.contains(id)) waiting_for.push_back(peer.node_id());
+  for (const Peer* peer : gone()) {
+    const bool has_left = cluster_.absences().nodes().at(peer->record.id).why == "left";
+    if (!has_left && !spreading->confirmed.contains(peer->record.id)) waiting_for.push_back(peer->node_id());
+  }
+  std::sort(waiting_for.begin(), waiting_for.end());
+  co_return waiting_for;
+}
+
+}  // namespace kith::admin

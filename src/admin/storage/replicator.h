@@ -1,0 +1,94 @@
+// Keeps this node's rows equal to those of the other members (docs/formats/rows.md). On the control loop.
+//
+// A write is pushed to every linked member. Anti-entropy repairs whatever that missed: two members exchange
+// summaries when their link comes up, at each heartbeat and after a failed push, and pull what differs. It
+// never relies on the replication vector, in which a member that keeps no rows claims to have everything.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "admin/storage/row_store.h"
+#include "cluster/cluster.h"
+#include "rows/pull.h"
+
+namespace kith::admin {
+
+class Replicator {
+ public:
+  struct Peer {
+    membership::NodeRecord record;  // the latest that was seen
+    json::object info;              // from its latest summary
+    WallTime heard{};               // when that came, or when it was first seen
+    bool is_member = false, is_linked = false;
+    bool keeps_rows = true;                 // false: it said that it does not know the service
+    bool was_pulled = false;                // this node has once had all that the peer had
+    std::optional<MonoTime> differs_since;  // its rows from ours
+
+    MonoTime due{}, last_exchange{};
+    bool is_exchanging = false;
+    bool owes_notice = false;  // the next summary invites the peer to pull
+
+    std::string node_id() const;
+  };
+
+  // info: what this node tells of itself in each summary. The store and the cluster outlive this.
+  Replicator(RowStore& store, cluster::Cluster& cluster, runtime::Loop& loop, Duration heartbeat,
+             std::function<json::object()> info, Log log);
+
+  void start();
+  runtime::Task<void> stop();  // after the cluster's, which fails the calls in flight
+
+  // From any thread. Whether this node has taken everything from the members that it found when it started.
+  bool is_ready() const { return is_ready_.load(); }
+
+  // Pushes rows that the table has, and waits while members keep confirming. Returns the node ids of those
+  // that have not: slow, unreachable, gone without leaving, or keeping no rows.
+  runtime::Task<std::vector<std::string>> spread(std::vector<rows::RowPtr> written);
+
+  // Members, and nodes that the cluster remembers as gone.
+  const std::map<NodeId, Peer>& peers() const { return peers_; }
+  // The nodes that are gone, but for those that have come back with another mesh id.
+  std::vector<const Peer*> gone() const;
+  void refresh();  // brings both up to date with the cluster's view
+  uint64_t repaired_rows() const { return repaired_rows_; }
+
+ private:
+  struct Spreading {
+    std::vector<Bytes> messages;
+    std::set<NodeId> confirmed;
+    size_t in_flight = 0;
+    runtime::Event progress;
+  };
+
+  void tick();
+  void start_exchanges();
+  void check_readiness();
+  rows::Summary summary(bool is_reaction) const;
+  bool note_summary(Peer& peer, const rows::Summary& theirs);
+  runtime::Task<void> exchange(NodeId id);
+  runtime::Task<Result<void>> compare_and_pull(NodeId id);
+  runtime::Task<Result<void>> run_pull(NodeId id, rows::Pull& pull, bool is_repair);
+  runtime::Task<void> push(NodeId id, std::shared_ptr<Spreading> spreading);
+  runtime::Task<Result<Bytes>> respond(NodeId from, Bytes message);
+  runtime::Task<Result<Bytes>> take_push(NodeId from, rows::Push pushed);
+  runtime::Task<Result<Bytes>> ask(NodeId id, Bytes request);
+
+  RowStore& store_;
+  cluster::Cluster& cluster_;
+  runtime::Loop& loop_;
+  const Duration heartbeat_;
+  const std::function<json::object()> info_;
+  Log log_;
+  std::map<NodeId, Peer> peers_;
+  size_t exchanges_ = 0;
+  bool is_pulling_ = false;  // from one peer at a time, or a joining node would get every row from each
+  runtime::Event pull_ended_;
+  MonoTime started_{}, next_sweep_{};
+  uint64_t repaired_rows_ = 0;
+  std::atomic<bool> is_ready_{false};
+  runtime::Timer timer_;
+  runtime::Scope scope_;
+};
+
+}  // namespace kith::admin

@@ -1,0 +1,223 @@
+#include "admin/storage/row_store.h"
+
+#include <algorithm>
+#include <set>
+
+#include "base/text.h"
+#include "crypto/aead.h"
+
+namespace kith::admin {
+namespace {
+
+constexpr size_t kMaxDatabaseJobs = 64;    // one transaction, and reads of the audit log
+constexpr size_t kBacklogRows = 8192;      // in one transaction, behind which a request may have to wait
+constexpr size_t kRowsPerTurn = 1024;      // merged before the control loop gets to do something else
+constexpr size_t kMaxAuditText = 600;      // of each field of an entry
+constexpr Duration kRetryWriteAfter = 1s;  // while the disk refuses the backlog
+constexpr Duration kExpireAuditEvery = 1h;
+
+std::string audit_id_at(uint64_t clock) {
+  std::array<uint8_t, 8> bytes{};
+  for (size_t i = 0; i < bytes.size(); ++i) bytes[i] = static_cast<uint8_t>(clock >> (56 - (8 * i)));
+  return hex(bytes);
+}
+
+// Names come from identity providers and paths from clients: cut at a character, control characters blanked.
+std::string audit_text(std::string text) {
+  size_t size = std::min(text.size(), kMaxAuditText);
+  while (size > 0 && size < text.size() && (static_cast<uint8_t>(text[size]) & 0xc0) == 0x80) --size;
+  text.resize(size);
+  std::replace_if(
+      text.begin(), text.end(), [](char c) { return static_cast<uint8_t>(c) < 0x20; }, ' ');
+  return text;
+}
+
+}  // namespace
+
+RowStore::RowStore(Options options, runtime::Ports& ports, Log log)
+    : options_(std::move(options)), ports_(ports), log_(std::move(log)), thread_(1, kMaxDatabaseJobs) {
+  std::array<uint8_t, 4> random{};
+  ports.entropy.fill(random);
+  audit_suffix_ = hex(random);
+}
+
+RowStore::~RowStore() = default;
+
+Result<std::unique_ptr<RowStore>> RowStore::open(Options options, runtime::Ports& ports, Log log) {
+  std::unique_ptr<RowStore> store(new RowStore(std::move(options), ports, log));
+  KITH_TRY(store->database_, Database::open(store->path(), store->table_, ports.loop.wall_now(), log));
+  size_t count = 0;
+  for (const auto& [kind, digest] : store->table_.digests()) count += store->table_.count(kind);
+  log.info("database opened", {{"path", store->path()}, {"rows", count}});
+  return store;
+}
+
+void RowStore::start() {
+  scope_.spawn(write_loop());
+  if (options_.audit_retention > 0s) scope_.spawn(expire_audit());
+}
+
+runtime::Task<void> RowStore::stop() { return scope_.close(); }
+
+rows::RowPtr RowStore::find(rows::Kind kind, std::string_view id) const {
+  rows::RowPtr row = table_.find(kind, id).row;
+  if (row && row->state == rows::State::deleted) row.reset();
+  return row;
+}
+
+std::vector<rows::RowPtr> RowStore::list(rows::Kind kind) const {
+  std::vector<rows::RowPtr> found = table_.all(kind);
+  std::erase_if(found, [](const rows::RowPtr& row) { return row->state == rows::State::deleted; });
+  return found;
+}
+
+RowStore::Subscription RowStore::subscribe(Listener listener) {
+  auto subscription = std::make_shared<const Listener>(std::move(listener));
+  const std::lock_guard lock(listeners_mutex_);
+  std::erase_if(listeners_, [](const auto& one) { return one.expired(); });
+  listeners_.push_back(subscription);
+  return subscription;
+}
+
+void RowStore::notify(const std::vector<rows::RowPtr>& changed) {
+  std::set<rows::Kind> kinds;
+  for (const rows::RowPtr& row : changed) kinds.insert(row->kind);
+  std::unique_lock lock(listeners_mutex_);
+  const auto listeners = listeners_;
+  lock.unlock();
+  for (const auto& weak : listeners)
+    if (const Subscription listener = weak.lock())
+      for (const rows::Kind kind : kinds) (*listener)(kind);
+}
+
+// The provider's name is associated data, so a sealed key cannot be moved to another provider.
+Result<std::string> RowStore::seal(std::string_view provider, const crypto::Secret& credential) const {
+  if (options_.sealing_keys.empty())
+    return Error(Code::conflict, "there is no key to seal it with: set storage.keys.current", Side::config);
+  crypto::AeadNonce nonce{};
+  ports_.entropy.fill(nonce);
+  return base64(
+      crypto::aead_seal(options_.sealing_keys.front(), nonce, credential.reveal(), as_bytes(provider)));
+}
+
+Result<crypto::Secret> RowStore::credential(const rows::Row& provider) const {
+  const json::object fields = state::fields_of(provider);
+  const std::string_view text = find_string(fields, "sealed_api_key");
+  if (text.empty()) return crypto::Secret();
+  const Bytes sealed = unbase64(text).value_or(Bytes());
+  for (const crypto::Secret& key : options_.sealing_keys)
+    if (auto opened = crypto::aead_open(key, sealed, as_bytes(provider.id)))
+      return crypto::Secret(std::move(*opened));
+  return Error(Code::unauthenticated,
+               "the API key of " + printable(provider.id) + " was sealed with a key that this node lacks",
+               Side::config);
+}
+
+runtime::Task<Result<void>> RowStore::write(std::vector<rows::RowPtr> rows, AuditEntry entry) {
+  runtime::Task<Result<void>> committing = commit(rows, std::move(entry));
+  KITH_CO_TRY_VOID(co_await std::move(committing));
+  for (size_t i = 0; i < rows.size(); ++i) {
+    if (i % kRowsPerTurn == kRowsPerTurn - 1) (void)co_await runtime::sleep(ports_.loop, 1us);
+    table_.merge(rows[i]);
+  }
+  notify(rows);
+  co_return Result<void>();
+}
+
+void RowStore::note_merged(const std::vector<rows::RowPtr>& merged) {
+  if (merged.empty()) return;
+  notify(merged);
+  const bool was_idle = unsaved_.empty();
+  unsaved_.insert(unsaved_.end(), merged.begin(), merged.end());
+  if (was_idle) has_work_.notify_all();
+}
+
+runtime::Task<Result<void>> RowStore::save(std::vector<rows::RowPtr> rows) {
+  runtime::Task<Result<void>> committing = commit(rows, std::nullopt);
+  Result<void> saved = co_await std::move(committing);
+  if (!saved) unsaved_.insert(unsaved_.end(), rows.begin(), rows.end());
+  co_return saved;
+}
+
+runtime::Task<Result<void>> RowStore::flush() {
+  return commit(std::vector<rows::RowPtr>(unsaved_.begin(), unsaved_.end()), std::nullopt);
+}
+
+runtime::Task<Result<void>> RowStore::commit(std::vector<rows::RowPtr> rows,
+                                             std::optional<AuditEntry> entry) {
+  if (scope_.stopping()) co_return Error(Code::unavailable, "the node is stopping");
+  runtime::OneShot<Result<void>> done;
+  next_.rows.insert(next_.rows.end(), rows.begin(), rows.end());
+  if (entry) next_.entries.push_back(std::move(*entry));
+  next_.waiters.push_back(&done);
+  has_work_.notify_all();
+  co_return co_await done.wait();
+}
+
+runtime::Task<void> RowStore::write_loop() {
+  const std::stop_token stop = scope_.stop_token();
+  for (bool succeeded = true;;) {
+    if (next_.waiters.empty() && (unsaved_.empty() || !succeeded)) {
+      if (stop.stop_requested()) co_return;
+      const MonoTime until = unsaved_.empty() ? kNever : ports_.loop.now() + kRetryWriteAfter;
+      (void)co_await has_work_.wait_until(ports_.loop, until, stop);
+    }
+    if (!next_.waiters.empty() || !unsaved_.empty()) succeeded = co_await write_next();
+  }
+}
+
+// What somebody waits for goes first, and alone: the backlog must not make it slow or too large for the disk.
+runtime::Task<bool> RowStore::write_next() {
+  auto transaction = std::make_shared<Transaction>(std::exchange(next_, {}));
+  const auto backlog =
+      static_cast<ptrdiff_t>(transaction->waiters.empty() ? std::min(unsaved_.size(), kBacklogRows) : 0);
+  transaction->rows.insert(transaction->rows.end(), unsaved_.begin(), unsaved_.begin() + backlog);
+  std::function<Result<void>()> job = [this, transaction, now = ports_.loop.wall_now()] {
+    return database_->write(transaction->rows, transaction->entries, now);
+  };
+  std::optional<Result<void>> written =
+      co_await runtime::run_in_pool<Result<void>>(ports_.loop, thread_, job);
+  if (!written) written.emplace(Error(Code::unavailable, "the database is busy"));
+  if (*written) unsaved_.erase(unsaved_.begin(), unsaved_.begin() + backlog);
+  const std::string former = std::exchange(failure_, *written ? "" : written->error().message());
+  if (former.empty() && !failure_.empty()) log_.error("a write was refused", {{"error", failure_}});
+  if (!former.empty() && failure_.empty()) log_.info("the database can be written again");
+  for (runtime::OneShot<Result<void>>* waiter : transaction->waiters) waiter->set(*written);
+  co_return written->has_value();
+}
+
+AuditEntry RowStore::audit_entry(std::string actor, std::string client_ip, std::string action,
+                                 std::string target) {
+  const int64_t now_ms = unix_ms(ports_.loop.wall_now());
+  audit_clock_ = std::max(audit_clock_ + 1, static_cast<uint64_t>(now_ms) << 16);
+  return {audit_id_at(audit_clock_) + audit_suffix_,
+          now_ms,
+          audit_text(std::move(actor)),
+          std::move(client_ip),
+          std::move(action),
+          audit_text(std::move(target))};
+}
+
+runtime::Task<Result<std::vector<AuditEntry>>> RowStore::read_audit(AuditQuery query) {
+  using Entries = Result<std::vector<AuditEntry>>;
+  std::function<Entries()> job = [this, query] { return database_->read_audit(query); };
+  std::optional<Entries> entries = co_await runtime::run_in_pool<Entries>(ports_.loop, thread_, job);
+  if (!entries) co_return Error(Code::unavailable, "the database is busy");
+  co_return std::move(*entries);
+}
+
+runtime::Task<void> RowStore::expire_audit() {
+  const std::stop_token stop = scope_.stop_token();
+  for (bool goes_on = true; goes_on;) {
+    const int64_t oldest_ms = unix_ms(ports_.loop.wall_now()) - (options_.audit_retention / 1ms);
+    const std::string first_kept = audit_id_at(static_cast<uint64_t>(std::max<int64_t>(oldest_ms, 0)) << 16);
+    std::function<Result<void>()> job = [this, first_kept] {
+      return database_->drop_audit_before(first_kept);
+    };
+    const auto dropped = co_await runtime::run_in_pool<Result<void>>(ports_.loop, thread_, job);
+    if (dropped && !*dropped) log_.warn("old audit entries stay", {{"error", dropped->error().message()}});
+    goes_on = co_await runtime::sleep(ports_.loop, kExpireAuditEvery, stop);
+  }
+}
+
+}  // namespace kith::admin

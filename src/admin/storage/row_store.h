@@ -1,0 +1,92 @@
+// The rows of one node: in memory for readers, in SQLite for the next start.
+//
+// A write of this node reaches the disk first and the memory afterwards, so one that the disk refuses never
+// happened. A row from a peer takes effect at once and is saved afterwards, so a full disk cannot hold up a
+// revocation. One thread does all the writing, and writes that arrive meanwhile share the next transaction.
+//
+// The methods of state::Rows, table() and seal() are for any thread; the others for the control loop.
+#pragma once
+
+#include <deque>
+#include <mutex>
+
+#include "admin/storage/database.h"
+#include "platform/pool.h"
+#include "runtime/scope.h"
+#include "runtime/sync.h"
+#include "state/rows.h"
+
+namespace kith::admin {
+
+class RowStore final : public state::Rows {
+ public:
+  struct Options {
+    std::string path;
+    std::vector<crypto::Secret> sealing_keys;  // the first seals, all unseal; may be empty
+    Duration audit_retention{};                // 0: for ever
+  };
+  // Blocks until all rows are loaded. Errors as of Database::open.
+  static Result<std::unique_ptr<RowStore>> open(Options options, runtime::Ports& ports, Log log);
+  ~RowStore() override;
+
+  void start();
+  runtime::Task<void> stop();  // saves what the disk still takes
+
+  rows::RowPtr find(rows::Kind kind, std::string_view id) const override;
+  std::vector<rows::RowPtr> list(rows::Kind kind) const override;
+  uint64_t revision(rows::Kind kind) const override { return table_.revision(kind); }
+  Subscription subscribe(Listener listener) override;
+  Result<crypto::Secret> credential(const rows::Row& provider) const override;
+  // For the field sealed_api_key of that provider. Fails when there is no key to seal with.
+  Result<std::string> seal(std::string_view provider, const crypto::Secret& credential) const;
+
+  rows::Table& table() { return table_; }
+  const rows::Table& table() const { return table_; }
+
+  // Saves the rows and the entry in one transaction, then merges the rows. Fails with io, changing nothing.
+  runtime::Task<Result<void>> write(std::vector<rows::RowPtr> rows, AuditEntry entry);
+  // Of rows that were merged into the table: tells the listeners, and saves them soon.
+  void note_merged(const std::vector<rows::RowPtr>& merged);
+  // Saves rows of the table now, ahead of what note_merged has queued.
+  runtime::Task<Result<void>> save(std::vector<rows::RowPtr> rows);
+  runtime::Task<Result<void>> flush();  // saves all of that queue now
+  void notify(const std::vector<rows::RowPtr>& changed);
+
+  AuditEntry audit_entry(std::string actor, std::string client_ip, std::string action, std::string target);
+  runtime::Task<Result<std::vector<AuditEntry>>> read_audit(AuditQuery query);
+
+  const std::string& path() const { return options_.path; }
+  const std::string& failure() const { return failure_; }  // of the last transaction; empty: it succeeded
+  size_t unsaved() const { return unsaved_.size(); }
+
+ private:
+  struct Transaction {
+    std::vector<rows::RowPtr> rows;
+    std::vector<AuditEntry> entries;
+    std::vector<runtime::OneShot<Result<void>>*> waiters;
+  };
+
+  RowStore(Options options, runtime::Ports& ports, Log log);
+  runtime::Task<Result<void>> commit(std::vector<rows::RowPtr> rows, std::optional<AuditEntry> entry);
+  runtime::Task<void> write_loop();
+  runtime::Task<bool> write_next();
+  runtime::Task<void> expire_audit();
+
+  const Options options_;
+  runtime::Ports& ports_;
+  Log log_;
+  rows::Table table_;
+  std::unique_ptr<Database> database_;
+  platform::ThreadPool thread_;  // ends before the database that it uses
+  Transaction next_;
+  std::deque<rows::RowPtr> unsaved_;
+  runtime::Event has_work_;
+  runtime::Scope scope_;
+  std::string failure_;
+  uint64_t audit_clock_ = 0;
+  std::string audit_suffix_;  // tells this process's entries from those of other nodes
+  std::mutex listeners_mutex_;
+  std::vector<std::weak_ptr<const Listener>> listeners_;
+};
+
+}  // namespace kith::admin

@@ -1,0 +1,219 @@
+#include "app/cli/cli_admin.h"
+
+#include <algorithm>
+#include <array>
+#include <boost/json/serialize.hpp>
+#include <fstream>
+#include <iostream>
+
+#include "base/text.h"
+#include "http/message.h"
+
+namespace kith::app {
+
+const char* const kAdminUsage = R"(Usage:
+  kith admin RESOURCE [list] [search=TEXT] [limit=N] [offset=N]
+  kith admin RESOURCE get|delete|deactivate ID
+  kith admin RESOURCE create [FIELD=TEXT] [FIELD:=JSON] [--data JSON|@FILE|-]
+  kith admin RESOURCE put ID [FIELD=TEXT] [FIELD:=JSON] [--data JSON|@FILE|-]
+  kith admin status|nodes|storage|reseal
+  kith admin audit [search=TEXT] [limit=N] [before=ID]
+  kith admin export [kind=KIND] > FILE
+  kith admin import FILE|- [--overwrite]
+  kith admin backups [list] | create | restore NAME | delete NAME
+
+Resources: auth-keys, models, aliases, combos, model-overrides, guardrails, workflows, model-pricing,
+providers, pools, budgets. The output is JSON.
+)";
+
+namespace {
+
+constexpr int kAdminDone = 0, kAdminFailed = 1, kAdminUsageError = 2, kAdminUnconfirmed = 3;
+constexpr size_t kImportPartBytes = 8 << 20;
+constexpr size_t kMaxDataBytes = 4 << 20;
+
+struct AdminCall {
+  std::string method = "GET";
+  std::string path;  // with the query
+  std::string body;
+};
+
+struct Verb {
+  std::string_view name, method;
+  bool takes_id;
+  std::string_view suffix;
+};
+constexpr std::array<Verb, 8> kVerbs = {{{"list", "GET", false, ""},
+                                         {"get", "GET", true, ""},
+                                         {"create", "POST", false, ""},
+                                         {"put", "PUT", true, ""},
+                                         {"delete", "DELETE", true, ""},
+                                         {"deactivate", "POST", true, "/deactivate"},
+                                         {"validate", "POST", true, "/validate"},
+                                         {"restore", "POST", true, "/restore"}}};
+
+// Words that stand for a whole call.
+std::optional<AdminCall> shortcut(std::string_view word) {
+  if (word == "status" || word == "nodes") return AdminCall{"GET", "/v1/cluster/" + std::string(word), ""};
+  if (word == "audit") return AdminCall{"GET", "/v1/audit/log", ""};
+  if (word == "backup") return AdminCall{"POST", "/v1/backups", ""};
+  if (word == "reseal") return AdminCall{"POST", "/v1/providers/reseal", ""};
+  return std::nullopt;
+}
+
+Result<json::object> read_data(Shell& shell, const std::string& data) {
+  if (data.empty()) return json::object();
+  Result<std::string> text = data;
+  if (data == "-") text = shell.read_input();
+  if (data.starts_with('@')) text = shell.files.read(data.substr(1), kMaxDataBytes);
+  if (!text) return std::move(text).error();
+  if (text->starts_with("\xEF\xBB\xBF")) text->erase(0, 3);
+  auto parsed = parse_json(*text, {.max_bytes = kMaxDataBytes});
+  if (!parsed) return std::move(parsed).error().within("--data");
+  if (!parsed->is_object()) return Error(Code::invalid, "--data: expected a JSON object");
+  return std::move(parsed->as_object());
+}
+
+// FIELD=TEXT and FIELD:=JSON, as HTTPie has them: into the query of a GET, else into the body.
+Result<void> add_fields(AdminCall& call, std::span<const std::string> words, json::object body) {
+  std::string query;
+  for (const std::string& word : words) {
+    const size_t equals = word.find('=');
+    if (equals == std::string::npos || equals == 0)
+      return Error(Code::invalid, "expected FIELD=TEXT or FIELD:=JSON, found " + printable(word));
+    const bool is_json = word[equals - 1] == ':';
+    const std::string name = word.substr(0, equals - (is_json ? 1 : 0)), text = word.substr(equals + 1);
+    auto value = is_json ? parse_json(text) : Result<json::value>(json::string(text));
+    if (!value) return std::move(value).error().within(printable(name));
+    body[name] = std::move(*value);
+    query += (query.empty() ? "?" : "&") + http::encode_component(name) + "=" + http::encode_component(text);
+  }
+  if (call.method == "GET") call.path += query;
+  if (call.method != "GET" && (!body.empty() || call.method == "PUT")) call.body = json::serialize(body);
+  return {};
+}
+
+Result<AdminCall> call_of(Shell& shell, const AdminOptions& options) {
+  std::span<const std::string> words = options.words;
+  std::optional<AdminCall> call = shortcut(words.front());
+  const std::string resource = "/v1/" + http::encode_component(words.front());
+  words = words.subspan(1);
+  if (!call && (words.empty() || words.front().find('=') != std::string::npos))
+    call = AdminCall{"GET", resource, ""};
+  if (!call) {
+    const auto* verb = std::find_if(kVerbs.begin(), kVerbs.end(),
+                                    [&](const Verb& one) { return one.name == words.front(); });
+    if (verb == kVerbs.end()) return Error(Code::invalid, "unknown verb " + printable(words.front()));
+    if (verb->takes_id && (words.size() < 2 || words[1].empty()))
+      return Error(Code::invalid, words.front() + " needs an id");
+    const std::string id = verb->takes_id ? "/" + http::encode_component(words[1]) : "";
+    call = AdminCall{std::string(verb->method), resource + id + std::string(verb->suffix), ""};
+    words = words.subspan(verb->takes_id ? 2 : 1);
+  }
+  KITH_TRY(json::object body, read_data(shell, options.data));
+  KITH_TRY_VOID(add_fields(*call, words, std::move(body)));
+  return std::move(*call);
+}
+
+class AdminClient {
+ public:
+  AdminClient(Shell& shell, const std::string& socket, Duration timeout)
+      : shell_(shell), socket_(socket), timeout_(timeout) {}
+
+  // A list or an export goes to standard output as it comes.
+  int read(const std::string& path) {
+    auto answer = listen_to_node(socket_, path, [this](std::string_view line) {
+      shell_.out << line << '\n';
+      return shell_.out.good();
+    });
+    if (!succeeded(answer)) return kAdminFailed;
+    if (shell_.out.flush().good()) return kAdminDone;
+    shell_.err << "kith: the output could not be written\n";
+    return kAdminFailed;
+  }
+
+  int write(const AdminCall& call) {
+    const auto answer = send_to_node(socket_, call.method, call.path, call.body, timeout_);
+    return succeeded(answer) ? report(answer->body) : kAdminFailed;
+  }
+
+  // In parts, each of which is written as a whole or not at all. Importing again is harmless.
+  int import_rows(std::istream& in, bool overwrite) {
+    const std::string path = overwrite ? "/v1/import?overwrite=true" : "/v1/import";
+    int64_t written = 0, unchanged = 0;
+    json::object last;
+    size_t lines = 0;
+    do {
+      const size_t lines_before = lines;
+      std::string part;
+      for (std::string line; part.size() < kImportPartBytes && std::getline(in, line); ++lines)
+        part += line + "\n";
+      auto answer = send_to_node(socket_, "POST", path, std::move(part), timeout_);
+      if (!succeeded(answer)) {
+        if (lines_before > 0)
+          shell_.err << "kith: the first " << lines_before
+                     << " lines were imported; line numbers count from there\n";
+        return kAdminFailed;
+      }
+      last = std::move(answer->body);
+      written += last["written"].is_int64() ? last["written"].as_int64() : 0;
+      unchanged += last["unchanged"].is_int64() ? last["unchanged"].as_int64() : 0;
+    } while (in.peek() != std::istream::traits_type::eof());
+    if (in.bad()) {
+      shell_.err << "kith: the input could not be read to its end\n";
+      return kAdminFailed;
+    }
+    last["written"] = written;
+    last["unchanged"] = unchanged;
+    return report(last);
+  }
+
+ private:
+  bool succeeded(const Result<ControlAnswer>& answer) {
+    if (answer && answer->status / 100 == 2) return true;
+    shell_.err << "kith: ";
+    if (answer) {
+      shell_.err << find_string(answer->body, "error") << '\n';
+    } else if (answer.error().code() == Code::not_found || answer.error().code() == Code::refused) {
+      shell_.err << "no node is running there: nobody serves " << socket_ << '\n';
+    } else {
+      shell_.err << "cannot ask the node: " << answer.error().message() << '\n';
+    }
+    return false;
+  }
+
+  int report(const json::object& body) {
+    shell_.out << json::serialize(body) << '\n';
+    const json::value* waiting = find(body, "waiting_for");
+    if (waiting == nullptr || !waiting->is_array() || waiting->as_array().empty()) return kAdminDone;
+    shell_.err << "kith: written, but not confirmed by " << json::serialize(*waiting) << '\n';
+    return kAdminUnconfirmed;
+  }
+
+  Shell& shell_;
+  const std::string& socket_;
+  const Duration timeout_;
+};
+
+}  // namespace
+
+int run_admin(Shell& shell, const AdminOptions& options, const std::string& socket, Duration timeout) {
+  AdminClient client(shell, socket, timeout);
+  if (options.words.front() == "import") {
+    if (options.words.size() != 2) {
+      shell.err << "kith: import needs one file, or - for standard input\n";
+      return kAdminUsageError;
+    }
+    if (options.words[1] == "-") return client.import_rows(std::cin, options.overwrite);
+    std::ifstream file(options.words[1], std::ios::binary);
+    if (file) return client.import_rows(file, options.overwrite);
+    shell.err << "kith: cannot open " << options.words[1] << '\n';
+    return kAdminFailed;
+  }
+  const auto call = call_of(shell, options);
+  if (call) return call->method == "GET" ? client.read(call->path) : client.write(*call);
+  shell.err << "kith: " << call.error().message() << '\n';
+  return kAdminUsageError;
+}
+
+}  // namespace kith::app

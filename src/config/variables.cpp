@@ -1,0 +1,56 @@
+#include "config/variables.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+
+namespace kith::config {
+namespace {
+
+bool is_shell_name(std::string_view name) {
+  auto is_part = [](char c) { return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '_'; };
+  return !name.empty() && !is_digit(name.front()) && std::all_of(name.begin(), name.end(), is_part);
+}
+
+// What a variable holds is not expanded again. unset: gets the names that had no value and no default.
+std::string with_variables(std::string_view text, const Surroundings& around,
+                           std::vector<std::string>& unset) {
+  std::string out;
+  for (;;) {
+    const size_t begin = text.find("${");
+    const size_t end = text.find('}', begin);
+    if (end == std::string_view::npos) return out += text;
+    const std::string_view inner = text.substr(begin + 2, end - begin - 2);
+    const size_t fallback = inner.find(":-");
+    const std::string name(inner.substr(0, fallback));
+    if (is_shell_name(name)) {
+      const std::optional<std::string> value = around.env(name);
+      const bool takes_default = fallback != std::string_view::npos && value.value_or("").empty();
+      if (!value && !takes_default) unset.push_back(name);
+      out += text.substr(0, begin);
+      out += takes_default ? std::string(inner.substr(fallback + 2)) : value.value_or("");
+    } else {
+      out += text.substr(0, end + 1);
+    }
+    text.remove_prefix(end + 1);
+  }
+}
+
+}  // namespace
+
+void expand_variables(Node& node, const std::string& path, const std::string& file,
+                      const Surroundings& around, Problems& problems) {
+  std::vector<std::string> unset;
+  node.text = with_variables(node.text, around, unset);
+  for (const std::string& name : unset)
+    problems.push_back({Severity::warning, file, node.place, path,
+                        "the environment variable " + name + " is not set and counts as empty", "", "", ""});
+  for (Node& item : node.items) expand_variables(item, path, file, around, problems);
+  for (Entry& entry : node.entries)
+    expand_variables(entry.value, path + "." + entry.key, file, around, problems);
+  std::erase_if(node.entries, [](const Entry& entry) {
+    return entry.value.kind == Node::Kind::scalar && entry.value.text.empty();
+  });
+}
+
+}  // namespace kith::config

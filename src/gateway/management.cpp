@@ -1,0 +1,52 @@
+// The phase of the gateway that serves the management endpoints.
+
+#include "gateway/management.h"
+
+#include "gateway/answers.h"
+#include "gateway/gateway.h"
+#include "gateway/login/login.h"
+#include "gateway/session/session_phase.h"
+
+namespace kith::gateway {
+
+// A request that a member forwarded was meant for an app: that member would have served it otherwise.
+Gateway::Answer Gateway::management_phase(RequestContext& context, ListenerKind listener) {
+  const bool is_taken = services_.management != nullptr && context.forwarded_by().empty() &&
+                        services_.management->takes(context.request(), listener);
+  if (!is_taken && listener == ListenerKind::main) return std::nullopt;
+  return serve_management(context, is_taken);
+}
+
+runtime::Task<void> Gateway::serve_management(RequestContext& context, bool is_taken) {
+  // SessionPhase::come_level might forward the request, which is about this node.
+  if (!session_phase_->recognise(context)) {
+    if (sessions_->is_elsewhere()) {
+      (void)co_await sessions_->look(context.session, context.now);
+    } else {
+      const http::RoutingConfig& routing = routes_->config.http.routing;
+      const state::CatchUp found = co_await sessions_->catch_up(context.session, routing.wait, true,
+                                                                context.started + routing.timeout);
+      if (found.kind == state::CatchUp::Kind::here) sessions_->load(context.session, context.now);
+    }
+  }
+  if (sessions_->has_former(context.session)) co_await sessions_->end_former(context.session);
+
+  // An event stream ends with the session that opened it.
+  const bool is_watched = is_taken && context.session.live && context.is_safe_method();
+  const SessionWatch watch = is_watched
+                                 ? sessions_->watch(context.session, [&context] { context.exchange.abort(); })
+                                 : SessionWatch();
+  Answer answer;
+  if (!is_taken) {
+    route_phase(context);
+    answer = endpoint_phase(context);
+    if (!answer) answer = answer_error(context, 404, "There is nothing here.");
+  } else if (auto* connector = find_connector(std::string(services_.management->login_connector(context)))) {
+    answer = login_->begin(context, *connector);
+  } else {
+    answer = services_.management->serve(context, services_.ports.loop);
+  }
+  co_await *std::move(answer);
+}
+
+}  // namespace kith::gateway

@@ -1,0 +1,47 @@
+"""Rows in a cluster that still has a node of release 0.1.0, which keeps none. Needs KITH_OLD_BIN."""
+
+import pathlib
+import sys
+import unittest
+
+from harness.admin import MASTER_KEY, Api
+from harness.testing import program
+from harness.tiers import heavy
+from release import Node, ReleaseTest, old_program
+
+sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "integration"))
+from admin_rows import KINDS, expected, values  # noqa: E402
+
+
+@heavy("needs the program of the release")
+class RowsBesideAnOldNode(ReleaseTest):
+    def new_node(self, name, seed):
+        node = Node(self.scene, name, program(), seed=seed)
+        node.environment["KITH_MASTER_KEY"] = MASTER_KEY
+        node.api = Api(node.http_port)
+        return node.start()
+
+    def test_a_node_that_joins_through_an_old_one_has_every_row_when_it_is_ready(self):
+        old = Node(self.scene, "old", old_program(), with_state=True).start()
+        first = self.new_node("first", old)
+        kept = [kind.create(first.api, "kept") for kind in KINDS]
+        removed = [kind.create(first.api, "removed") for kind in KINDS]
+        for kind, row in zip(KINDS, removed):
+            self.assertEqual(kind.remove(first.api, row)["waiting_for"], ["old"])
+
+        second = self.new_node("second", old)
+        self.assertEqual((values(second.api, kept), values(second.api, removed)), (expected(0), expected(None)))
+        self.assertEqual(second.api.digests(), first.api.digests())
+        self.assertEqual(
+            [(one["node_id"], one["status"], one["rows_lag_ms"]) for one in second.api.get("/cluster/nodes")],
+            [("first", "online", 0), ("old", "online", None), ("second", "online", 0)],
+        )
+        self.assertEqual(old.who(second.login("alice")), self.alice)
+
+        self.assertEqual(old.process.stop(), 0)
+        old.environment["KITH_MASTER_KEY"] = MASTER_KEY
+        self.assertEqual(values(Api(old.start(program()).http_port), kept), expected(0), "upgraded, it takes them too")
+
+
+def load_tests(_loader, tests, _pattern):
+    return tests if old_program() else unittest.TestSuite()
