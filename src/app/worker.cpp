@@ -74,6 +74,11 @@ Result<std::unique_ptr<gateway::Gateway>> Worker::make_gateway(const Serving& se
       auto found = cluster->find_node(prefix.view());
       return found || routing == nullptr ? found : routing->find_node(prefix.view());
     };
+  decltype(gateway::Services::tell) tell;
+  if (cluster != nullptr)
+    tell = [cluster](Level level, std::string_view kind, json::object fields) {
+      cluster->events().tell(level, kind, std::move(fields));
+    };
   return std::make_unique<gateway::Gateway>(
       gateway::Services{
           .ports = ports_,
@@ -94,6 +99,7 @@ Result<std::unique_ptr<gateway::Gateway>> Worker::make_gateway(const Serving& se
           .management = setup.management,
           .under_way = &under_way_,
           .metrics = metrics_,
+          .tell = std::move(tell),
           .log = setup.log.named("gateway"),
       },
       serving.routes);

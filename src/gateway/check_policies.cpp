@@ -143,6 +143,10 @@ class PolicyChecker {
       reader_.warn_at(path, "neither authorization.allowAll nor rules are given, so every request is denied");
     }
     if (policy.fail_closed) check_fails_closed(path + ".failClosed");
+    check_rules(path, policy);
+  }
+
+  void check_rules(const std::string& path, const PolicyConfig& policy) {
     if (policy.allow_all && !policy.rules.empty()) {
       reader_.warn_at(path + ".authorization.allowAll", "with allowAll the rules never matter");
     }
@@ -185,6 +189,10 @@ class PolicyChecker {
 
 void check_policies(const Checks& checks, const std::string& path, const AppConfig& app) {
   PolicyChecker(checks).check_policies(path, app);
+}
+
+void check_rules(const Checks& checks, const std::string& path, const PolicyConfig& policy) {
+  PolicyChecker(checks).check_rules(path, policy);
 }
 
 void check_template(const Checks& checks, const std::string& path, const Template& value) {

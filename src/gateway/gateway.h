@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "base/json.h"
 #include "base/log.h"
 #include "cluster/forward/forwarder.h"
 #include "cluster/services/shared_counters.h"
@@ -75,6 +76,8 @@ struct Services {
   Management* management = nullptr;                  // null: there is no admin API
   UnderWay* under_way = nullptr;                     // of this loop; null: nobody wants to know
   std::shared_ptr<metrics::Cells> metrics = std::make_shared<metrics::Cells>();  // of this loop
+  // Publishes an event to the cluster (docs/reference/events.md). Null: there is none.
+  std::function<void(Level, std::string_view kind, json::object fields)> tell = nullptr;
   Log log;                                           // components "gateway" and "access" are named from it
 };
 

@@ -103,6 +103,8 @@ void check(const Checks& checks);
 // path: of the app.
 void check_policies(const Checks& checks, const std::string& path, const AppConfig& app);
 void check_upstream(const Checks& checks, const std::string& path, const UpstreamConfig& upstream);
+// path: of what has the key `authorization`.
+void check_rules(const Checks& checks, const std::string& path, const PolicyConfig& policy);
 // path: of the template.
 void check_template(const Checks& checks, const std::string& path, const Template& value);
 
