@@ -151,7 +151,6 @@ Keys<Config> top_keys() {
   Keys<Config> missing = {
       unsupported<Config>("telemetry", "export of metrics and traces"),
       unsupported<Config>("apis", "endpoints of service extensions"),
-      unsupported<Config>("oidcProvider", "the OpenID provider"),
       unsupported<Config>("samlProvider", "the SAML provider"),
       unsupported<Config>("ldapProvider", "the LDAP provider"),
       unsupported<Config>("mcpProvider", "the AI gateway"),

@@ -15,7 +15,7 @@
     promtool=prometheus)
   netns_packages=(python3=python3 ip=iproute2 nft=nftables)
   e2e_packages=(python3=python3 haproxy=haproxy nginx=nginx-light caddy=caddy node=nodejs npm=npm chromium=chromium
-    openssl=openssl curl=curl)
+    openssl=openssl curl=curl apache2=apache2-bin libapache2-mod-auth-openidc redis-server=redis-server)
   fuzz_packages=(python3=python3 clang++=clang libclang-rt-14-dev libjemalloc-dev node-llhttp)
   bench_packages=(python3=python3 nginx=nginx-light haproxy=haproxy wrk=wrk ip=iproute2 go=golang-go
     golang-github-hashicorp-memberlist-dev redis-server=redis-server redis-benchmark=redis-tools openssl=openssl

@@ -1,5 +1,5 @@
 caches: [ { name: c, type: cluster, cluster: { name: eu } } ]
-oidcProvider: {}
+ldapProvider: {}
 samlProvider: {}
 telemetry: {}
 http: {}
@@ -9,5 +9,5 @@ connectors:
   - { name: q, type: openid }
   - { name: n }
 apps:
-  - { name: o, type: oidc, clientID: x }
+  - { name: o, type: saml, audience: x }
   - { name: m, type: mcpBridge }

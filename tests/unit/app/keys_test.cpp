@@ -7,9 +7,14 @@
 #include <set>
 
 #include "app/keys.h"
+#include "gateway/keys.h"
 #include "identity/connectors/local/config.h"
 #include "identity/connectors/oidc/config.h"
 #include "support.h"
+
+namespace kith::modes::oidc {
+gateway::ModeType mode_type();
+}
 
 namespace kith::app {
 namespace {
@@ -1256,9 +1261,9 @@ std::vector<Row> cache_rows() {
 
 std::vector<Row> later_rows() {
   std::vector<Row> out;
-  for (const char* key : {"telemetry", "apis", "oidcProvider", "samlProvider", "ldapProvider", "mcpProvider",
-                          "serviceExtensions", "orchestratorGroups", "appgateways", "authProviders",
-                          "attrproviders", "include"}) {
+  for (const char* key :
+       {"telemetry", "apis", "samlProvider", "ldapProvider", "mcpProvider", "serviceExtensions",
+        "orchestratorGroups", "appgateways", "authProviders", "attrproviders", "include"}) {
     out.push_back({key,
                    "",
                    {},
@@ -1550,8 +1555,11 @@ TEST(Keys, a_key_file_that_others_may_read_is_refused) {
 TEST(Keys, no_key_of_the_schema_is_without_a_row_here) {
   std::set<std::string> tested;
   for (const Row& row : all_rows()) tested.insert(row.key);
+  // The OpenID provider's have theirs in tests/integration/test_oidc_keys.py.
+  for (const std::string& key : all_keys(modes::oidc::mode_type().apps.front().second.shape))
+    tested.insert("apps[]." + key);
   for (const std::string& key : all_keys(config_codec().shape)) {
-    EXPECT_TRUE(tested.contains(key)) << key;
+    EXPECT_TRUE(tested.contains(key) || key.starts_with("oidcProvider")) << key;
   }
 }
 

@@ -1,0 +1,155 @@
+// Checks between the keys of `oidcProvider:`, its clients and the rest of the configuration.
+
+#include "config/checks.h"
+#include "gateway/keys.h"
+#include "http/keys.h"
+#include "identity/keys.h"
+#include "modes/oidc/config.h"
+
+namespace kith::modes::oidc {
+namespace {
+
+// The provider sets these itself.
+constexpr std::string_view kProtocolClaims[] = {"iss",    "aud",       "exp", "iat",   "nbf",
+                                                "jti",    "azp",       "sid", "nonce", "at_hash",
+                                                "c_hash", "auth_time", "cnf", "act",   "events"};
+
+void check_signing_keys(config::Reader& reader, const std::string& path, const std::vector<KeyConfig>& keys) {
+  if (reader.failed(path)) return;
+  std::map<std::pair<std::string, jose::Algorithm>, size_t> seen;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const KeyConfig& entry = keys[i];
+    const std::string here = config::item(path, i);
+    if (entry.key() == nullptr) {
+      reader.error_at(here, "needs privateKey, or publicKey for a key that is only published");
+      continue;
+    }
+    const std::string thumbprint = jose::thumbprint(*entry.key());
+    if (entry.public_key && jose::thumbprint(*entry.public_key) != thumbprint)
+      reader.error_at(here + ".publicKey", "does not belong to privateKey");
+    if (jose::key_type_of(entry.effective_algorithm()) != entry.key()->type)
+      reader.error_at(here + ".algorithm", "the key is of another type than this algorithm needs");
+    const auto [first, fresh] = seen.emplace(std::pair(thumbprint, entry.effective_algorithm()), i);
+    if (!fresh)
+      reader.error_at(here, "has the key and the algorithm of " + config::item(path, first->second));
+  }
+  const auto signs = [](const KeyConfig& entry) { return entry.private_key.has_value(); };
+  if (!keys.empty() && !reader.failed(path) && std::none_of(keys.begin(), keys.end(), signs))
+    reader.error_at(path, "no entry has a privateKey, so nothing can be signed");
+}
+
+void check_urls(config::Reader& reader, const std::string& path, const ProviderConfig& provider) {
+  const Result<http::Url> issuer = http::parse_url(provider.issuer);
+  if (!issuer || reader.failed(path)) return;
+  const Result<IpAddress> address = IpAddress::parse(issuer->host);
+  if (issuer->scheme != "https" && issuer->host != "localhost" && !(address && address->is_loopback()))
+    reader.warn_at(path + ".issuer",
+                   "without https, tokens travel unencrypted and most clients refuse the issuer");
+  std::map<std::string, Endpoint> paths;
+  for (const auto& [endpoint, text] : provider.served_urls()) {
+    const Result<http::Url> url = http::parse_url(text);
+    if (!url) continue;
+    const auto [first, fresh] = paths.emplace(url->target.path, endpoint);
+    if (fresh || first->second == endpoint) continue;
+    reader.error_at(
+        path + ".endpoints." + kEndpoints[static_cast<size_t>(endpoint)].key,
+        std::string("has the path of the ") + kEndpoints[static_cast<size_t>(first->second)].title);
+  }
+}
+
+void check_credentials(config::Reader& reader, const std::string& path, const ClientConfig& client) {
+  if (reader.failed(path + ".credentials") || reader.failed(path + ".public")) return;
+  const bool has_credentials =
+      !client.secrets.empty() || !client.public_keys.empty() || !client.jwks_url.empty();
+  if (client.is_public && has_credentials)
+    reader.error_at(path + ".public", "a public client has no credentials");
+  if (!client.is_public && !has_credentials)
+    reader.error_at(
+        path, "needs credentials.secrets, credentials.publicKeys or credentials.jwksURL, or public: true");
+  for (GrantType type : {GrantType::client_credentials, GrantType::token_exchange})
+    if (client.is_public && client.allows(type))
+      reader.error_at(path + ".grantTypes", std::string(name_of(type)) + " is not for a public client");
+}
+
+void check_grant_types(const gateway::Checks& checks, const std::string& path, const ClientConfig& client) {
+  config::Reader& reader = checks.reader;
+  if (reader.failed(path + ".grantTypes")) return;
+  if (client.uses_redirects() && client.redirect_urls.empty() && !reader.failed(path + ".redirectURLs"))
+    reader.error_at(path, "needs redirectURLs, or grantTypes without a redirect, such as client_credentials");
+  if (client.has_users() && client.policy.idps.empty() && !reader.failed(path + ".authentication"))
+    reader.error_at(path,
+                    "needs authentication.idps, or grantTypes without a user, such as client_credentials");
+  if (client.require_dpop && client.allows(GrantType::implicit_token))
+    reader.error_at(path + ".dpop.enabled", "an access token of the implicit grant cannot be bound to a key");
+}
+
+void check_users(const gateway::Checks& checks, const std::string& path, const ClientConfig& client) {
+  config::Reader& reader = checks.reader;
+  for (size_t i = 0; i < client.policy.idps.size(); ++i) {
+    if (client.policy.idps[i].empty()) continue;
+    identity::check_reference(reader, checks.gateway.connectors,
+                              config::item(path + ".authentication.idps", i), client.policy.idps[i]);
+  }
+  if (client.has_authorization && !client.policy.allow_all && client.policy.rules.empty() &&
+      !reader.failed(path + ".authorization"))
+    reader.warn_at(path + ".authorization", "neither allowAll nor rules are given, so every user is denied");
+  gateway::check_rules(checks, path, client.policy);
+  for (const auto& [name, value] : client.claims) {
+    const std::string here = path + ".claimsMapping." + name;
+    if (reader.failed(here)) continue;
+    if (contains(kProtocolClaims, name)) reader.error_at(here, "the provider sets this claim itself");
+    gateway::check_template(checks, here, value);
+  }
+}
+
+void check_algorithm(config::Reader& reader, const std::string& path, const ProviderConfig& provider,
+                     std::optional<jose::Algorithm> algorithm) {
+  if (!algorithm || reader.failed("oidcProvider.jwks")) return;
+  if (provider.keys.empty()) {
+    if (jose::key_type_of(*algorithm) != jose::KeyType::rsa && *algorithm != jose::Algorithm::es256)
+      reader.error_at(path, "this algorithm needs a key in oidcProvider.jwks");
+    return;
+  }
+  const auto signs = [&](const KeyConfig& key) {
+    return key.private_key && key.effective_algorithm() == *algorithm;
+  };
+  if (std::none_of(provider.keys.begin(), provider.keys.end(), signs))
+    reader.error_at(path, "oidcProvider.jwks has no private key with this algorithm");
+}
+
+}  // namespace
+
+void ProviderConfig::check(const gateway::Checks& checks, const std::string& path,
+                           const gateway::AppConfig& /*app*/) const {
+  config::Reader& reader = checks.reader;
+  check_urls(reader, path + ".discovery", *this);
+  check_signing_keys(reader, path + ".jwks", keys);
+  if (!cache.empty() && cache != kLocalCache && !contains(checks.caches, cache))
+    config::unknown_name(reader, path + ".cache", "cache", cache, checks.caches);
+  if (!correlate_session)
+    reader.warn_at(path + ".correlateSession", "has no effect: tokens always end with a logout");
+  std::map<std::string, std::string> ids;
+  for (size_t i = 0; i < checks.gateway.apps.size(); ++i) {
+    const auto* client = gateway::find_mode<ClientConfig>(checks.gateway.apps[i]);
+    if (client == nullptr || client->client_id.empty()) continue;
+    const auto [first, fresh] = ids.emplace(client->client_id, config::item("apps", i));
+    if (!fresh)
+      reader.error_at(config::item("apps", i) + ".clientID", "the client ID is taken by " + first->second);
+  }
+}
+
+void ClientConfig::check(const gateway::Checks& checks, const std::string& path,
+                         const gateway::AppConfig& /*app*/) const {
+  config::Reader& reader = checks.reader;
+  check_credentials(reader, path, *this);
+  check_grant_types(checks, path, *this);
+  check_users(checks, path, *this);
+  http::check_tls_reference(reader, checks.gateway.tls, path + ".tls", tls);
+  const ProviderConfig* provider = find_provider(checks.gateway);
+  if (provider == nullptr)
+    return reader.error_at(path + ".type", "an app of this type needs the top-level key oidcProvider");
+  check_algorithm(reader, path + ".accessToken.signingAlgorithm", *provider, access_token_algorithm);
+  check_algorithm(reader, path + ".idToken.signingAlgorithm", *provider, id_token_algorithm);
+}
+
+}  // namespace kith::modes::oidc

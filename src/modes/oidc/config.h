@@ -1,0 +1,174 @@
+// `oidcProvider:` and `apps[]` of the type oidc, which are the provider's clients.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "gateway/mode_config.h"
+#include "identity/jose/signing_key.h"
+
+namespace kith::modes::oidc {
+
+namespace jose = identity::jose;
+
+enum class Endpoint : uint8_t {
+  well_known,
+  jwks,
+  authorization,
+  token,
+  userinfo,
+  introspection,
+  revocation,
+  end_session,
+  pushed_authorization,
+  device_authorization,
+  device_verification,
+};
+
+struct EndpointInfo {
+  Endpoint endpoint;
+  const char* key;           // below discovery.endpoints
+  const char* default_path;  // below the issuer
+  const char* metadata;      // its member of the discovery document, or ""
+  const char* title;
+};
+inline constexpr std::array<EndpointInfo, 11> kEndpoints = {{
+    {Endpoint::well_known, "wellKnown", "/.well-known/openid-configuration", "", "discovery document"},
+    {Endpoint::jwks, "jwks", "/oauth2/jwks", "jwks_uri", "public keys"},
+    {Endpoint::authorization, "auth", "/oauth2/auth", "authorization_endpoint", "authorization endpoint"},
+    {Endpoint::token, "token", "/oauth2/token", "token_endpoint", "token endpoint"},
+    {Endpoint::userinfo, "userinfo", "/oauth2/userinfo", "userinfo_endpoint", "userinfo endpoint"},
+    {Endpoint::introspection, "introspect", "/oauth2/introspect", "introspection_endpoint",
+     "introspection endpoint"},
+    {Endpoint::revocation, "revoke", "/oauth2/revoke", "revocation_endpoint", "revocation endpoint"},
+    {Endpoint::end_session, "endSession", "/oauth2/logout", "end_session_endpoint", "logout endpoint"},
+    {Endpoint::pushed_authorization, "par", "/oauth2/par", "pushed_authorization_request_endpoint",
+     "pushed authorization request endpoint"},
+    {Endpoint::device_authorization, "deviceAuth", "/oauth2/device/auth", "device_authorization_endpoint",
+     "device authorization endpoint"},
+    {Endpoint::device_verification, "deviceVerification", "/oauth2/device", "",
+     "page where users enter a device's code"},
+}};
+
+enum class GrantType : uint8_t {
+  authorization_code,
+  refresh_token,
+  client_credentials,
+  password,
+  token_exchange,
+  device_code,
+  implicit,        // both of the next two
+  implicit_id,     // an ID token from the authorization endpoint
+  implicit_token,  // an access token from there
+};
+// By GrantType.
+inline constexpr std::array<std::string_view, 9> kGrantTypeNames = {
+    "authorization_code",
+    "refresh_token",
+    "client_credentials",
+    "password",
+    "urn:ietf:params:oauth:grant-type:token-exchange",
+    "urn:ietf:params:oauth:grant-type:device_code",
+    "implicit",
+    "implicit_id",
+    "implicit_token"};
+inline std::string_view name_of(GrantType type) { return kGrantTypeNames[static_cast<size_t>(type)]; }
+
+template <class List, class Value>
+bool contains(const List& list, const Value& value) {
+  return std::find(std::begin(list), std::end(list), value) != std::end(list);
+}
+
+struct KeyConfig {  // oidcProvider.jwks[]
+  std::optional<jose::Algorithm> algorithm;
+  std::optional<jose::SigningKey> private_key;  // none: the key is only published
+  std::optional<jose::Key> public_key;
+
+  // Null when neither could be read.
+  const jose::Key* key() const {
+    return private_key ? &private_key->public_key() : public_key ? &*public_key : nullptr;
+  }
+  jose::Algorithm effective_algorithm() const;  // key() is not null
+};
+
+struct ProviderConfig final : gateway::ModeConfig {
+  static constexpr std::string_view kType = "oidcProvider";
+  static constexpr std::string_view kLocalCache = "local_default";  // as `cache`, the same as none
+
+  std::string issuer;
+  std::array<std::string, kEndpoints.size()> endpoints;  // by Endpoint; "" = the default
+  std::vector<KeyConfig> keys;                           // none: derived (key_ring.h)
+  Duration key_rotation = 24h * 90;
+  std::string cache;
+  Duration code_lifetime = 60s;
+  Duration device_code_lifetime = 10min;
+  Duration device_interval = 5s;
+  bool correlate_session = true;
+
+  std::string url_of(Endpoint endpoint) const;
+  // Every URL that is served: those of kEndpoints, and the discovery document where the standards look for
+  // it.
+  std::vector<std::pair<Endpoint, std::string>> served_urls() const;
+  // What a client that names no algorithm gets.
+  jose::Algorithm default_algorithm() const;
+
+  std::string_view type() const override { return kType; }
+  void check(const gateway::Checks& checks, const std::string& path,
+             const gateway::AppConfig& app) const override;
+  bool needs_policies() const override { return false; }
+  std::vector<std::string> route_patterns(const gateway::AppConfig& app) const override;
+  Result<std::shared_ptr<gateway::ModeFactory>> build(const gateway::ModeSetup& setup) const override;
+};
+
+// Null when the configuration has none.
+const ProviderConfig* find_provider(const gateway::GatewayConfig& gateway);
+
+struct ScopeConfig {  // customScopes.scopes[]
+  std::string name;
+  std::string description;
+};
+
+struct ClientConfig final : gateway::ModeConfig {
+  std::string client_id;
+  bool is_public = false;
+  std::vector<crypto::Secret> secrets;
+  std::vector<jose::Key> public_keys;  // for private_key_jwt ...
+  std::string jwks_url;                // ... or where they are published
+  std::string tls;                     // a client profile, for jwks_url and backchannel_logout_url
+
+  std::vector<GrantType> grant_types = {GrantType::authorization_code, GrantType::refresh_token};
+  std::vector<std::string> redirect_urls, logout_redirect_urls, allowed_audiences, allowed_origins;
+  std::string backchannel_logout_url;
+  std::vector<ScopeConfig> custom_scopes;
+  std::map<std::string, gateway::Template> claims;  // claimsMapping
+
+  gateway::PolicyConfig policy;    // authentication.idps and authorization
+  bool has_authorization = false;  // without that key, all users of the idps are allowed
+
+  bool jwt_access_tokens = false;
+  std::optional<jose::Algorithm> access_token_algorithm, id_token_algorithm;
+  Duration access_token_lifetime = 1h;
+  Duration id_token_lifetime = 1h;
+  Duration refresh_token_lifetime = 24h * 30;
+  bool allow_offline_access = true;
+
+  bool require_pkce = false, require_par = false, require_dpop = false, require_consent = false;
+
+  bool allows(GrantType type) const;
+  bool uses_redirects() const;
+  bool has_users() const;  // whether one of its grants logs a user in
+
+  std::string_view type() const override { return "oidc"; }
+  void check(const gateway::Checks& checks, const std::string& path,
+             const gateway::AppConfig& app) const override;
+  bool needs_policies() const override { return false; }
+  Result<std::shared_ptr<gateway::ModeFactory>> build(const gateway::ModeSetup& /*setup*/) const override {
+    return std::shared_ptr<gateway::ModeFactory>();
+  }
+};
+
+}  // namespace kith::modes::oidc

@@ -1,0 +1,203 @@
+// The provider on a node: what its loops share, and how the rest of the node ends its tokens.
+
+#include "gateway/token_issuer.h"
+#include "modes/oidc/endpoints.h"
+#include "platform/limits.h"
+#include "platform/pool.h"
+
+namespace kith::modes::oidc {
+namespace {
+
+// About four seconds of work for one thread. Beyond that, clients are told to come again.
+constexpr size_t kMaxWaitingSignatures = 4096;
+
+// A pool of its own, so that a burst of tokens keeps neither name lookups nor password checks waiting. It
+// leaves one processor to the loops.
+std::shared_ptr<NodeState> make_node_state() {
+  auto state = std::make_shared<NodeState>();
+  const size_t threads = std::max<size_t>(platform::usable_processors(), 2) - 1;
+  state->signing_pool = std::make_unique<platform::ThreadPool>(threads, kMaxWaitingSignatures);
+  return state;
+}
+
+// Null when the node's cookie keys will do, since all nodes that share the store have them.
+Result<std::shared_ptr<const state::CookieKeys>> shared_secrets(const Provider& provider,
+                                                                const gateway::SessionConfig& session) {
+  const state::Store& store = *provider.store;
+  if (store.keys || !store.records.is_elsewhere() || session.store != gateway::SessionConfig::Store::local)
+    return store.keys;
+  state::CookieKeys::List secrets;
+  for (const KeyConfig& entry : provider.config.keys)
+    if (entry.private_key)
+      secrets.push_back(crypto::hkdf(entry.private_key->to_pem().reveal(), {}, "kith oidc secret 1", 32));
+  if (secrets.empty()) {
+    return Error(Code::invalid,
+                 "the nodes share no secret to derive keys from: give oidcProvider.jwks, or "
+                 "encryption.keys.current of the cache",
+                 Side::config);
+  }
+  return std::make_shared<const state::CookieKeys>(std::move(secrets));
+}
+
+gateway::GrantSummary summarize(const state::SessionKey& key, const state::SessionRecord& record,
+                                Grant grant) {
+  gateway::GrantSummary summary{.id = key.hex(),
+                                .client_id = std::move(grant.authorization.client_id),
+                                .scopes = std::move(grant.authorization.scopes),
+                                .has_refresh_token = grant.family.has_value(),
+                                .created = record.created,
+                                .refreshed = grant.family ? grant.family->rotated : record.created,
+                                .expires = record.expires};
+  if (std::optional<User>& user = grant.authorization.user) {
+    summary.connector = std::move(user->connector);
+    summary.user = std::move(user->connector_subject);
+    summary.names = std::move(user->names);
+  }
+  return summary;
+}
+
+json::object describe_client(const Client& client) {
+  Strings grant_types, scopes;
+  for (GrantType type : client.config.grant_types) grant_types.emplace_back(name_of(type));
+  for (const ScopeConfig& scope : client.config.custom_scopes) scopes.push_back(scope.name);
+  json::object described{
+      {"client_id", client.id()}, {"name", client.name}, {"public", client.config.is_public}};
+  described["grant_types"] = to_array(grant_types);
+  described["redirect_urls"] = to_array(client.config.redirect_urls);
+  described["scopes"] = to_array(scopes);
+  described["idps"] = to_array(client.config.policy.idps);
+  described["access_token_type"] = client.config.jwt_access_tokens ? "jwt" : "opaque";
+  described["backchannel_logout"] = !client.config.backchannel_logout_url.empty();
+  return described;
+}
+
+class ProviderFactory final : public gateway::ModeFactory, public gateway::TokenIssuer {
+  using Written = Task<Result<state::SessionWrite>>;
+
+ public:
+  ProviderFactory(std::shared_ptr<const Provider> provider, std::shared_ptr<const state::CookieKeys> secrets,
+                  const ProviderFactory* former)
+      : provider_(std::move(provider)),
+        secrets_(std::move(secrets)),
+        state_(former != nullptr ? former->state_ : make_node_state()) {}
+
+  std::unique_ptr<gateway::Mode> make(const gateway::ModeServices& services) override {
+    return make_endpoints(services, *provider_, *state_, secrets_ ? secrets_ : services.node.cookie_keys);
+  }
+
+  // If this fails the new session is a login of its own, and the tokens of the old one outlive its logout.
+  Task<void> session_replaced(runtime::Loop& here, state::SessionKey former, state::SessionKey successor,
+                              WallTime expires) override {
+    GrantStore grants(*provider_, here);
+    (void)co_await grants.continue_login(former, successor, expires);
+  }
+
+  Task<Result<void>> session_ending(runtime::Loop& here, state::SessionKey session) override {
+    GrantStore grants(*provider_, here);
+    KITH_CO_TRY(const LoginId login, co_await grants.login_of(session));
+    co_return co_await end_login(*provider_, grants, state_->logouts, here, login);
+  }
+
+  Task<Result<void>> scope_ending(runtime::Loop& here, store::Key scope) override {
+    const Selector of_scope = [scope](const Participation&, const state::SessionRecord& record) {
+      return scope == store::everybody() || contains(record.scopes, scope);
+    };
+    KITH_CO_TRY_VOID(co_await revoke_and_notify(here, scope, of_scope));
+    co_return Result<void>();
+  }
+
+  Written revoke_client(runtime::Loop& here, std::string client_id) override {
+    const Selector of_client = [&client_id](const Participation& one, const state::SessionRecord&) {
+      return one.client_id == client_id;
+    };
+    co_return co_await revoke_and_notify(here, GrantStore::scope_of_client(client_id), of_client);
+  }
+
+  Written revoke_grant(runtime::Loop& here, std::string id) override {
+    GrantStore grants(*provider_, here);
+    const state::SessionKey key =
+        state::SessionKey::from(unhex(id).value_or(Bytes())).value_or(state::SessionKey());
+    KITH_CO_TRY(const auto record, co_await grants.look(key));
+    const std::optional<Grant> grant = record ? decode_grant(record->body) : std::nullopt;
+    if (!grant) co_return Error(Code::not_found, "there is no such grant");
+    KITH_CO_TRY(const state::SessionWrite written, co_await grants.revoke(key, record->expires));
+    if (!grant->authorization.user) co_return written;
+    KITH_CO_TRY(const auto participation, co_await grants.find_participation(grant->authorization.user->login,
+                                                                             grant->authorization.client_id));
+    if (participation) KITH_CO_TRY_VOID(notify(*participation, here.now()));
+    co_return written;
+  }
+
+  json::array clients() const override {
+    json::array described;
+    for (const auto& [id, client] : provider_->clients) described.push_back(describe_client(client));
+    return described;
+  }
+
+  // A store in memory is asked for each login at once. Redis is asked afterwards, once for each.
+  Task<Result<void>> visit_grants(runtime::Loop& here, GrantVisitor visitor) override {
+    GrantStore grants(*provider_, here);
+    std::multimap<LoginId, gateway::GrantSummary> unsure;
+    const GrantStore::Visitor each = [&](const state::SessionKey& key, const state::SessionRecord& record) {
+      std::optional<Grant> grant = decode_grant(record.body);
+      if (!grant) return;
+      const LoginId login = grant->authorization.user ? grant->authorization.user->login : LoginId();
+      gateway::GrantSummary summary = summarize(key, record, *std::move(grant));
+      if (!login.is_zero() && provider_->store->records.is_elsewhere()) {
+        unsure.emplace(login, std::move(summary));
+      } else if (!grants.is_known_to_have_ended(login)) {
+        visitor(summary);
+      }
+    };
+    KITH_CO_TRY_VOID(co_await grants.visit(each));
+    for (auto at = unsure.begin(); at != unsure.end();) {
+      const LoginId login = at->first;
+      KITH_CO_TRY(const bool has_ended, co_await grants.has_login_ended(login));
+      for (; at != unsure.end() && at->first == login; ++at)
+        if (!has_ended) visitor(at->second);
+    }
+    co_return Result<void>();
+  }
+
+ private:
+  using Selector = std::function<bool(const Participation&, const state::SessionRecord&)>;
+
+  Result<void> notify(Participation participation, MonoTime now) {
+    if (state_->logouts.push({std::move(participation), 0}, now)) return {};
+    return Error(Code::limit, "too many logouts wait for their clients");
+  }
+
+  // The participations are read first, since the mark may end them too.
+  Written revoke_and_notify(runtime::Loop& here, store::Key scope, const Selector& selects) {
+    GrantStore grants(*provider_, here);
+    std::vector<Participation> selected;
+    const GrantStore::Visitor collect = [&](const state::SessionKey&, const state::SessionRecord& record) {
+      std::optional<Participation> one = decode_participation(record.body);
+      if (one && selects(*one, record)) selected.push_back(*std::move(one));
+    };
+    const auto is_notified = [](const auto& entry) {
+      return !entry.second.config.backchannel_logout_url.empty();
+    };
+    if (std::ranges::any_of(provider_->clients, is_notified))
+      KITH_CO_TRY_VOID(co_await grants.visit(collect));
+    KITH_CO_TRY(const state::SessionWrite written, co_await grants.revoke_scope(scope));
+    for (Participation& one : selected) KITH_CO_TRY_VOID(notify(std::move(one), here.now()));
+    co_return written;
+  }
+
+  const std::shared_ptr<const Provider> provider_;
+  const std::shared_ptr<const state::CookieKeys> secrets_;
+  const std::shared_ptr<NodeState> state_;
+};
+
+}  // namespace
+
+Result<std::shared_ptr<gateway::ModeFactory>> ProviderConfig::build(const gateway::ModeSetup& setup) const {
+  KITH_TRY(std::shared_ptr<const Provider> provider, make_provider(*this, setup));
+  KITH_TRY(std::shared_ptr<const state::CookieKeys> secrets,
+           shared_secrets(*provider, setup.gateway.session));
+  return std::shared_ptr<gateway::ModeFactory>(std::make_shared<ProviderFactory>(
+      std::move(provider), std::move(secrets), dynamic_cast<const ProviderFactory*>(setup.former)));
+}
+
+}  // namespace kith::modes::oidc

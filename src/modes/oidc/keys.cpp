@@ -1,0 +1,316 @@
+// The keys of `oidcProvider:` and of apps of the type oidc.
+
+#include "gateway/keys.h"
+
+#include <boost/json/serialize.hpp>
+
+#include "http/keys.h"
+#include "modes/oidc/config.h"
+#include "modes/oidc/uris.h"
+
+namespace kith::modes::oidc {
+
+using namespace config;
+
+namespace {
+
+constexpr int64_t kDaySeconds = 86'400;
+
+template <class T>
+Codec<std::optional<T>> optional_leaf(Shape shape, std::function<Result<T>(const std::string&)> parse,
+                                      std::function<json::value(const T&)> show) {
+  return leaf<std::optional<T>>(
+      std::move(shape),
+      [parse](const std::string& text) -> Result<std::optional<T>> {
+        KITH_TRY(T value, parse(text));
+        return std::optional<T>(std::move(value));
+      },
+      [show](const std::optional<T>& value) { return value ? show(*value) : json::value(); });
+}
+
+Codec<std::string> text_if(std::string expected, bool (*is_good)(std::string_view)) {
+  return leaf<std::string>(
+      {Shape::Kind::text, std::move(expected)},
+      [is_good](const std::string& value) -> Result<std::string> {
+        if (!is_good(value)) return plain_mismatch();
+        return value;
+      },
+      [](const std::string& value) { return json::value(value); });
+}
+
+Codec<std::optional<jose::Algorithm>> signature_algorithm() {
+  const std::vector<std::string> names = {"RS256", "RSA256", "RS384", "RS512", "PS256", "PS384",
+                                          "PS512", "ES256",  "ES384", "ES512", "EdDSA"};
+  return optional_leaf<jose::Algorithm>(
+      choice_shape(names),
+      [names](const std::string& text) -> Result<jose::Algorithm> {
+        for (const std::string& name : names)
+          if (iequals(name, text)) return jose::algorithm_named(name).value_or(jose::Algorithm::rs256);
+        return not_a_choice(text, names);
+      },
+      [](const jose::Algorithm& value) { return json::value(jose::name_of(value)); });
+}
+
+Codec<Duration> positive_seconds(int64_t max) {
+  return leaf<Duration>(
+      number<int64_t>(1, max).shape,
+      [max](const std::string& text) -> Result<Duration> {
+        KITH_TRY(const int64_t count, parse_number(text, 1, max));
+        return Duration(std::chrono::seconds(count));
+      },
+      [](const Duration& value) { return json::value(static_cast<int64_t>(value / 1s)); });
+}
+
+// A private key that is pasted here by mistake must not show in a message, hence `secret`.
+Shape key_shape(std::string expected) {
+  Shape shape{Shape::Kind::text, std::move(expected)};
+  shape.secret = true;
+  return shape;
+}
+
+Result<jose::Key> parse_public_key(const std::string& text) {
+  if (!trim(text).starts_with('{')) return jose::public_key_from_pem(text);
+  const Result<json::value> jwk = parse_json(text);
+  std::optional<jose::Key> key = jwk && jwk->is_object() ? jose::parse_key(jwk->get_object()) : std::nullopt;
+  if (!key) return Error(Code::invalid, "not a JWK of a public key for signatures", Side::config);
+  return *std::move(key);
+}
+
+json::value show_public_key(const jose::Key& key) { return json::value(json::serialize(jose::to_jwk(key))); }
+
+Shape public_key_shape() { return key_shape("a public key or a certificate in PEM form, or a JWK"); }
+
+Keys<KeyConfig> signing_key_keys() {
+  return {
+      key("algorithm", &KeyConfig::algorithm, signature_algorithm(),
+          "The signature algorithm. RSA256 means RS256. By default it follows from the key, and is RS256 for "
+          "RSA."),
+      key("privateKey", &KeyConfig::private_key,
+          optional_leaf<jose::SigningKey>(
+              key_shape("a private key in PEM form, not encrypted: RSA of 2048 bits or more, P-256, P-384, "
+                        "P-521 or Ed25519"),
+              [](const std::string& text) { return jose::SigningKey::from_pem(text); },
+              [](const jose::SigningKey&) { return json::value(kMasked); }),
+          "The private key. An entry without it is only published."),
+      key("publicKey", &KeyConfig::public_key,
+          optional_leaf<jose::Key>(public_key_shape(), parse_public_key, show_public_key),
+          "The public key. It is optional beside privateKey, which it must match."),
+  };
+}
+
+bool is_endpoint_url(std::string_view text) {
+  const Result<http::Url> url = http::parse_url(text);
+  return url && !url->target.has_query;
+}
+
+Keys<ProviderConfig> endpoint_keys() {
+  Keys<ProviderConfig> keys;
+  for (const EndpointInfo& info : kEndpoints) {
+    const auto index = static_cast<size_t>(info.endpoint);
+    keys.push_back(key_with<ProviderConfig>(
+        info.key, {Shape::Kind::text, "an absolute URL without a query"},
+        [index](const std::string& text, ProviderConfig& out) -> Result<void> {
+          if (!is_endpoint_url(text)) return plain_mismatch();
+          out.endpoints[index] = text;
+          return {};
+        },
+        [index](const ProviderConfig& value) { return json::value(value.endpoints[index]); },
+        std::string("The URL of the ") + info.title + ". The default is " + info.default_path +
+            " below the issuer."));
+  }
+  return keys;
+}
+
+Keys<ProviderConfig> provider_keys() {
+  using P = ProviderConfig;
+  return {
+      group<P>(
+          "discovery", "The provider's name and URLs.",
+          {key("issuer", &P::issuer,
+               text_if("an absolute URL without a query, such as https://id.example.test", is_endpoint_url),
+               "The issuer identifier, exactly as clients have it.")
+               .required(),
+           group<P>("endpoints", "URLs that differ from the defaults.", endpoint_keys())})
+          .required(),
+      key("jwks", &P::keys, list(object<KeyConfig>(signing_key_keys()), "a list of keys"),
+          "Signing keys. All are published, and the first private key of each algorithm signs. Without them "
+          "the "
+          "nodes derive keys from the secret that they share."),
+      key("keyRotation", &P::key_rotation, duration(1s),
+          "How long a derived key signs before the next one does."),
+      key("cache", &P::cache, name("the name of a cache"),
+          "The cache whose cluster or Redis holds codes and grants. By default they are where the sessions "
+          "are."),
+      key("codeLifetimeSeconds", &P::code_lifetime, positive_seconds(600),
+          "How long an authorization code is valid."),
+      group<P>("deviceCode", "The device authorization grant.",
+               {key("lifetimeSeconds", &P::device_code_lifetime, positive_seconds(1800),
+                    "How long the user has to enter the code."),
+                key("intervalSeconds", &P::device_interval, positive_seconds(60),
+                    "How long a device must wait between polls.")}),
+      key("correlateSession", &P::correlate_session, flag(),
+          "Accepted for compatibility. Tokens are always tied to the session that they were issued in."),
+      unsupported<P>("buildUserInfoClaimsSE", "service extensions"),
+  };
+}
+
+template <class T>
+Key<T> key_named(Keys<T> keys, std::string_view name) {
+  const auto found =
+      std::find_if(keys.begin(), keys.end(), [name](const Key<T>& key) { return key.property.name == name; });
+  KITH_CHECK(found != keys.end());
+  return std::move(*found);
+}
+
+// `authorization` as policies have it, and a note that it was given.
+Key<ClientConfig> authorization_key() {
+  Key<ClientConfig> key = key_named(of(&ClientConfig::policy, gateway::policy_keys()), "authorization");
+  key.property.doc = "Which users get tokens. Without this key, all users of authentication.idps do.";
+  key.read = [read = key.read](config::Reader& reader, const Node& node, ClientConfig& out) {
+    out.has_authorization = true;
+    read(reader, node, out);
+  };
+  key.show = [show = key.show](const ClientConfig& value) {
+    return value.has_authorization ? show(value) : std::nullopt;
+  };
+  return key;
+}
+
+// A text without braces is the name of one claim.
+Codec<gateway::Template> mapped_claim() {
+  Codec<gateway::Template> codec = gateway::template_text();
+  codec.shape.expected = "a claim as connector.claim, or a text with claims as \"{{ connector.claim }}\"";
+  codec.read = [read = codec.read, expected = codec.shape.expected](config::Reader& reader, const Node& node,
+                                                                    gateway::Template& out) {
+    read(reader, node, out);
+    if (out.parts.size() != 1 || out.parts.front().is_claim) return;
+    const std::string& text = out.parts.front().text;
+    const size_t dot = text.find('.');
+    if (dot == std::string::npos || dot == 0 || dot + 1 == text.size())
+      return reader.mismatch(node, expected);
+    out.parts.front().is_claim = true;
+  };
+  return codec;
+}
+
+Codec<GrantType> grant_type() {
+  std::vector<std::pair<std::string, GrantType>> words;
+  for (size_t i = 0; i < kGrantTypeNames.size(); ++i)
+    words.emplace_back(kGrantTypeNames[i], static_cast<GrantType>(i));
+  words.emplace_back("token_exchange", GrantType::token_exchange);
+  words.emplace_back("device_code", GrantType::device_code);
+  return choice<GrantType>(std::move(words));
+}
+
+Keys<ClientConfig> registration_keys() {
+  using C = ClientConfig;
+  const auto redirects =
+      list(text_if("an absolute URI without a fragment or wildcards", is_redirect_uri), "a list of URIs");
+  return {
+      key("clientID", &C::client_id, text("a client ID", 255), "The client's identifier.").required(),
+      key("public", &C::is_public, flag(),
+          "The client has no credentials, as a browser or native app. It must use PKCE."),
+      group<C>("credentials", "How a confidential client authenticates.",
+               {key("secrets", &C::secrets, list(secret("a client secret"), "a list of secrets"),
+                    "Client secrets. Each is accepted, in the Authorization header or in the form."),
+                key("publicKeys", &C::public_keys,
+                    list(leaf<jose::Key>(public_key_shape(), parse_public_key, show_public_key),
+                         "a list of public keys"),
+                    "Keys that may sign the client's assertions (private_key_jwt)."),
+                key("jwksURL", &C::jwks_url, http::url(), "Where the client publishes such keys.")}),
+      key("grantTypes", &C::grant_types, list(grant_type(), "a list of grant types"),
+          "The grants that the client may use. A hybrid flow needs authorization_code and an implicit one."),
+      key("redirectURLs", &C::redirect_urls, redirects,
+          "The redirect URIs. They must match exactly, but for the port of a loopback address."),
+      key("logoutRedirectURLs", &C::logout_redirect_urls, redirects,
+          "Where the client may have the browser sent after a logout."),
+      key("backchannelLogoutURL", &C::backchannel_logout_url, http::url(),
+          "Receives a logout token when a user's session ends."),
+      key("tls", &C::tls, name("the name of a TLS profile"),
+          "The TLS profile for requests to jwksURL and backchannelLogoutURL."),
+      group<C>("cors", "Requests of scripts in browsers.",
+               {key("allowedOrigins", &C::allowed_origins,
+                    list(text_if("an origin such as https://app.example.test, or *", is_allowed_origin),
+                         "a list of origins"),
+                    "Origins that may call the endpoints. A public client's default is the origins of its "
+                    "redirectURLs.")}),
+      key("requirePKCE", &C::require_pkce, flag(), "Requires PKCE of a confidential client, too."),
+      key("requirePAR", &C::require_par, flag(), "Accepts pushed authorization requests only."),
+      key("requireConsent", &C::require_consent, flag(),
+          "Asks each user to allow the client and its scopes."),
+      group<C>("dpop", "Sender-constrained tokens, which any client may ask for.",
+               {key("enabled", &C::require_dpop, flag(), "Requires a DPoP proof with every token request.")}),
+  };
+}
+
+Keys<ClientConfig> user_keys() {
+  using C = ClientConfig;
+  const Keys<C> idps =
+      of(&C::policy, Keys<gateway::PolicyConfig>{
+                         key("idps", &gateway::PolicyConfig::idps,
+                             list(name("the name of a connector", false), "a list of connectors' names"),
+                             "The connectors that users log in with. With several, the user chooses.")});
+  return {
+      group<C>("authentication", "How users authenticate. A client without users needs none.",
+               idps + Keys<C>{unsupported<C>("isAuthenticatedSE", "service extensions"),
+                              unsupported<C>("authenticateSE", "service extensions"),
+                              unsupported<C>("backchannel", "service extensions")}),
+      authorization_key(),
+      key("claimsMapping", &C::claims, map_of(mapped_claim(), "a map from claim names to connector.claim"),
+          "Claims for the ID token and userinfo, whatever the scopes. A mapping of sub also applies to "
+          "access tokens."),
+      unsupported<C>("attrProviders", "attribute providers"),
+      unsupported<C>("loadAttrsSE", "service extensions"),
+      unsupported<C>("buildIDTokenClaimsSE", "service extensions"),
+      unsupported<C>("buildAccessTokenClaimsSE", "service extensions"),
+  };
+}
+
+Keys<ClientConfig> token_keys() {
+  using C = ClientConfig;
+  const Keys<ScopeConfig> scope = {
+      key("name", &ScopeConfig::name,
+          text_if("a scope without spaces, quotes and backslashes", is_scope_token), "The scope.")
+          .required(),
+      key("description", &ScopeConfig::description, text(), "What the consent page says of it.")};
+  const std::string algorithm =
+      "The signature algorithm. The default is RS256, or the first key's if jwks has none for that.";
+  return {
+      group<C>("customScopes", "Scopes beside those of OpenID Connect.",
+               {key("scopes", &C::custom_scopes, list(object<ScopeConfig>(scope), "a list of scopes"),
+                    "The scopes that the client may request.")}),
+      key("allowedAudiences", &C::allowed_audiences, list(text("an audience", 255), "a list of audiences"),
+          "What the client may name as resource or audience. A token without one is for the issuer."),
+      group<C>("accessToken", "Access tokens.",
+               {key("type", &C::jwt_access_tokens, choice<bool>({{"opaque", false}, {"jwt", true}}),
+                    "An opaque token needs introspection. A JWT (RFC 9068) can be verified offline."),
+                key("lifetimeSeconds", &C::access_token_lifetime, positive_seconds(30 * kDaySeconds),
+                    "How long one is valid."),
+                key("signingAlgorithm", &C::access_token_algorithm, signature_algorithm(), algorithm)}),
+      group<C>("idToken", "ID tokens and logout tokens.",
+               {key("lifetimeSeconds", &C::id_token_lifetime, positive_seconds(30 * kDaySeconds),
+                    "How long an ID token is valid."),
+                key("signingAlgorithm", &C::id_token_algorithm, signature_algorithm(), algorithm)}),
+      group<C>("refreshToken", "Refresh tokens, for a client with the grant type refresh_token.",
+               {key("allowOfflineAccess", &C::allow_offline_access, flag(),
+                    "Grants the scope offline_access, with which refresh tokens outlive the session's "
+                    "maxTimeout."),
+                key("lifetimeSeconds", &C::refresh_token_lifetime, positive_seconds(3650 * kDaySeconds),
+                    "How long after the login a client may refresh. Rotation does not extend it.")}),
+  };
+}
+
+}  // namespace
+
+gateway::ModeType mode_type() {
+  auto client = gateway::app_keys("oidc", "A client of the OpenID provider.") +
+                gateway::mode_keys(registration_keys() + user_keys() + token_keys());
+  auto provider = gateway::mode_keys(provider_keys());
+  provider.push_back(key_named(gateway::access_keys(), "rateLimits"));
+  return {
+      .apps = {gateway::app_type<ClientConfig>(std::move(client))},
+      .blocks = {gateway::block_key<ProviderConfig>(
+          "The OpenID Connect provider. Its clients are the apps of the type oidc.", std::move(provider))}};
+}
+
+}  // namespace kith::modes::oidc
