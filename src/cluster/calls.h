@@ -33,6 +33,7 @@ enum class Service : uint8_t {
   clock = 8,           // told: clock_watch.h
   rows = 9,            // asked: src/admin/storage/replicator.h
   audit = 10,          // asked: src/admin/api/audit_routes.cpp
+  subscribers = 16,    // asked: src/redis/server/pubsub.h
 };
 
 class Calls {

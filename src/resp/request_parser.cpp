@@ -194,6 +194,8 @@ RequestParser::State RequestParser::parse_count() {
   if (!count) return refuse("Protocol error: invalid multibulk length");
   at_ = 1 + line.size() + 2;
   if (*count <= 0) return complete();
+  if (limits_.authenticated && static_cast<uint64_t>(*count) > limits_.max_args && *count <= INT32_MAX)
+    limit_ = "a command may have " + std::to_string(limits_.max_args) + " arguments";
   if (static_cast<uint64_t>(*count) > limits_.max_args)
     return refuse(limits_.authenticated ? "Protocol error: invalid multibulk length"
                                         : "Protocol error: unauthenticated multibulk length");
@@ -214,7 +216,12 @@ RequestParser::State RequestParser::parse_bulk_header() {
   if (!size || *size < 0) return refuse("Protocol error: invalid bulk length");
   const size_t after = at_ + 1 + line.size() + 2;
   const auto bytes = static_cast<uint64_t>(*size);
-  if (bytes > limits_.max_bulk_bytes || after + bytes + 2 > limits_.max_command_bytes)
+  const bool is_too_large = bytes > limits_.max_bulk_bytes || after + bytes + 2 > limits_.max_command_bytes;
+  constexpr uint64_t kRedisMaxBulk = 512 << 20;
+  if (is_too_large && limits_.authenticated && bytes <= kRedisMaxBulk)
+    limit_ = "an argument may have " + std::to_string(limits_.max_bulk_bytes >> 10) + " KiB, and a command " +
+             std::to_string(limits_.max_command_bytes >> 10) + " KiB";
+  if (is_too_large)
     return refuse(limits_.authenticated ? "Protocol error: invalid bulk length"
                                         : "Protocol error: unauthenticated bulk length");
   bulk_ = static_cast<size_t>(bytes);

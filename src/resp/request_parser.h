@@ -62,6 +62,8 @@ class RequestParser {
   // In Redis's own words, to be sent as the text of an error: "Protocol error: invalid bulk length". May hold
   // one byte of what was received.
   const std::string& error() const { return error_; }
+  // Where Redis would have taken the command: the limit of ours that it is beyond, for people. Else "".
+  const std::string& limit() const { return limit_; }
 
   // Whether nothing of a further command has come. After next() gave one, that one does not count.
   bool idle() const { return input_.size() == size_; }
@@ -93,7 +95,7 @@ class RequestParser {
   size_t seen_ = 0;            // how far its present line was looked through
   size_t left_ = 0;            // arguments still to come; 0: the array's own line
   size_t bulk_ = kNoBulk;      // bytes of the argument at at_, when its length is known
-  std::string error_;
+  std::string error_, limit_;
 
   static constexpr size_t kNoBulk = ~size_t{0};
   static constexpr size_t kRead = 16 << 10;  // one read, as Redis

@@ -49,7 +49,8 @@ inline constexpr size_t kMaxReply = 16 << 20;  // of one command
 inline constexpr std::string_view kReplyTooLarge = "ERR the reply would be larger than 16 MiB";
 // When Keyspace::steps() were not enough.
 inline constexpr std::string_view kTooManyKeys =
-    "ERR this command was not carried out: it looks at too many keys at a time. SCAN looks at some of them";
+    "ERR this command was not carried out: it looks at too many keys at a time (about 2000000, or 500000 in "
+    "a transaction). SCAN looks at some of them";
 inline constexpr size_t kMaxKeys = 4096;  // that one command writes
 inline constexpr std::string_view kSyntaxError = "ERR syntax error";
 

@@ -113,7 +113,7 @@ runtime::Task<bool> Connection::serve_arrived() {
     if (state == resp::RequestParser::State::incomplete) break;
     if (state == resp::RequestParser::State::refused) {
       co_await run_batch();
-      reply().error("ERR " + parser_.error());
+      reply().error("ERR " + parser_.error() + (parser_.limit().empty() ? "" : ": " + parser_.limit()));
       co_return false;
     }
     Step step = take(parser_.args());
@@ -125,6 +125,7 @@ runtime::Task<bool> Connection::serve_arrived() {
     if (step == Step::pause) (void)co_await runtime::sleep(loop_, Duration{0});
     if (step == Step::transact) co_await transact();
     if (step == Step::wait) co_await wait_for_nodes(parser_.args());
+    if (step == Step::count) co_await count_subscribers(parser_.args());
     if (step == Step::close || wrong_passwords_ >= kMaxWrongPasswords) co_return false;
     const bool full =
         batch_.count() >= kMaxBatch || batch_.writes() >= kMaxBatch || batch_.bytes() >= Batch::kMaxBytes;
@@ -332,7 +333,7 @@ bool Connection::has_room_for(Args kept) {
   size_t bytes = kQueuedArg;
   for (std::string_view arg : kept) bytes += kQueuedArg + arg.size();
   if (queued_bytes_ + bytes > kMaxQueued) {
-    reply().error("ERR the transaction is too large");
+    reply().error("ERR the transaction is too large: its commands and watched keys may take 4 MiB");
     return false;
   }
   queued_bytes_ += bytes;

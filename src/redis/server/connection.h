@@ -68,6 +68,7 @@ class Connection final : public net::StreamConnection {
     batch,     // carry out the batch first, then look at this command again
     transact,  // carry out what MULTI has gathered
     wait,      // ... for other nodes to hold what is written
+    count,     // ask the other nodes for their subscribers
     close,     // ... after what is written has been sent
   };
   struct Queued {
@@ -130,6 +131,7 @@ class Connection final : public net::StreamConnection {
   void on_psubscribe(Args args);
   void on_publish(Args args);
   void on_pubsub(Args args);
+  runtime::Task<void> count_subscribers(Args args);
   void on_punsubscribe(Args args);
   void on_subscribe(Args args);
   void on_unsubscribe(Args args);

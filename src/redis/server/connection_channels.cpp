@@ -86,6 +86,18 @@ void Connection::on_publish(Args args) {
   reply().integer(static_cast<int64_t>(count));
 }
 
+runtime::Task<void> Connection::count_subscribers(Args args) {
+  const std::vector<std::string> channels(args.begin() + 2, args.end());
+  const std::vector<uint64_t> counts =
+      co_await shared_.pubsub.count_everywhere(loop_, shared_.executor.name(), channels);
+  ReplyWriter out = reply();
+  out.array(2 * channels.size());
+  for (size_t i = 0; i < channels.size(); ++i) {
+    out.bulk(std::string_view(channels[i]));
+    out.integer(static_cast<int64_t>(counts[i]));
+  }
+}
+
 void Connection::on_pubsub(Args args) {
   const std::string& cache = shared_.executor.name();
   ReplyWriter out = reply();

@@ -127,6 +127,8 @@ Connection::Step Connection::on_connection_command(const Command& command, Args 
     return Step::done;
   }
   if (command.name == "wait") return on_wait(args);
+  // The replies of a transaction are written in one go, so there it counts this node alone.
+  if (command.name == "pubsub" && iequals(args[1], "NUMSUB") && !transacting_) return Step::count;
   if (command.name == "quit") {
     reply().simple("OK");
     return Step::close;

@@ -32,7 +32,9 @@ constexpr size_t kMaxReplyOfWrite = (60 << 10) + 64;
 constexpr size_t kMaxSteps = 16 << 20;
 constexpr size_t kShort = 16 << 10;  // likewise, of one command on a worker's loop: others need not wait
 
-constexpr std::string_view kTooMuch = "ERR too much to reply at a time; this command was not carried out";
+constexpr std::string_view kTooMuch =
+    "ERR too much to reply at a time; this command was not carried out. The limit is 32 MiB, or 576 KiB from "
+    "the node that decides";
 const Error kChanged(Code::conflict, "a watched key has changed");
 constexpr std::string_view kNotDone = "TRYAGAIN not carried out: commands before it took too long";
 
@@ -293,7 +295,8 @@ runtime::Task<Result<Bytes>> answer(ReplicatedCache& cache, Bytes request) {
   if (!in.ok() || !parsed || terms.ack > AckLevel::all) co_return Error(Code::protocol, "malformed commands");
   const Items items = parsed->items;
   terms.watched = parsed->watched;
-  if (writes_of(items) > Batch::kMaxWrites) co_return Error(Code::limit, "too many writes at a time");
+  if (writes_of(items) > Batch::kMaxWrites)
+    co_return Error(Code::limit, "too many writes at a time: the limit is 10000");
   if (!cache.ready())
     co_return Error(Code::limit, "the node that decides has yet to catch up; nothing was done");
   // What the client wrote before, there, is known here before it is decided.

@@ -4,11 +4,14 @@
 
 #include "base/codec.h"
 #include "redis/server/glob.h"
+#include "runtime/scope.h"
+#include "runtime/sync.h"
 
 namespace kith::redis {
 namespace {
 
 constexpr size_t kMaxName = 128;  // of a cache
+constexpr Duration kCountTimeout = 1s;
 
 void drop(std::map<std::string, std::set<PubSub::Box>>& from, const std::string& name,
           const PubSub::Box& box) {
@@ -29,6 +32,8 @@ PubSub::PubSub(cluster::ReplicatedCache& cluster) : cluster_(cluster) {
     publication->payload = in.string(kMaxPayload);
     if (in.ok()) deliver(cache, publication);
   });
+  cluster_.calls().answer(cluster::Service::subscribers,
+                          [this](NodeId, Bytes request) { return answer_count(std::move(request)); });
 }
 
 void PubSub::subscribe(const std::string& cache, const std::string& channel, const Box& box) {
@@ -124,6 +129,50 @@ size_t PubSub::patterns(const std::string& cache) const {
   std::lock_guard lock(mutex_);
   auto found = caches_.find(cache);
   return found == caches_.end() ? 0 : found->second.patterns.size();
+}
+
+// ---------------------------------------------------------------- counting in the whole cluster
+
+runtime::Task<std::vector<uint64_t>> PubSub::count_everywhere(runtime::Loop& here, std::string cache,
+                                                              std::vector<std::string> channels) {
+  std::vector<uint64_t> counts;
+  Bytes request;
+  Writer out(request);
+  out.string(cache);
+  for (const std::string& channel : channels) {
+    counts.push_back(subscribers(cache, channel));
+    out.string(channel);
+  }
+  auto ask = [this, &request, &counts] { return ask_members(request, counts); };
+  (void)co_await runtime::run_on<bool>(here, cluster_.loop(), ask);
+  co_return counts;
+}
+
+runtime::Task<bool> PubSub::ask_members(const Bytes& request, std::vector<uint64_t>& counts) {
+  runtime::Scope calls;
+  for (const NodeId& member : cluster_.others()) calls.spawn(ask_member(member, request, counts));
+  co_await calls.close();
+  co_return true;
+}
+
+runtime::Task<void> PubSub::ask_member(NodeId member, const Bytes& request, std::vector<uint64_t>& counts) {
+  const MonoTime deadline = cluster_.loop().now() + kCountTimeout;
+  const auto answer = co_await cluster_.calls().ask(member, cluster::Service::subscribers, request, deadline);
+  if (!answer) co_return;
+  Reader in(*answer);
+  for (uint64_t& count : counts) count += in.u32();  // 0 once the answer has run out
+}
+
+runtime::Task<Result<Bytes>> PubSub::answer_count(Bytes request) const { co_return count_here(request); }
+
+Result<Bytes> PubSub::count_here(ByteView request) const {
+  Reader in(request);
+  const std::string cache = in.string(kMaxName);
+  Bytes answer;
+  while (in.remaining() > 0 && answer.size() < cluster::Calls::kMaxAnswer)
+    Writer(answer).u32(static_cast<uint32_t>(subscribers(cache, in.string(cluster::Calls::kMaxRequest))));
+  if (!in.done()) return Error(Code::protocol, "malformed question about subscribers");
+  return answer;
 }
 
 }  // namespace kith::redis

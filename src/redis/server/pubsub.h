@@ -62,6 +62,10 @@ class PubSub {
   std::vector<std::string> channels(const std::string& cache) const;
   size_t subscribers(const std::string& cache, const std::string& channel) const;
   size_t patterns(const std::string& cache) const;
+  // The subscribers of each channel on all linked members together. A member that does not respond within a
+  // second, or is of release 0.1.0, counts as none. From any loop; completes there.
+  runtime::Task<std::vector<uint64_t>> count_everywhere(runtime::Loop& here, std::string cache,
+                                                        std::vector<std::string> channels);
 
  private:
   using Boxes = std::set<Box>;
@@ -69,6 +73,10 @@ class PubSub {
     std::map<std::string, Boxes> channels, patterns;
   };
   size_t deliver(const std::string& cache, const std::shared_ptr<const Publication>& publication);
+  Result<Bytes> count_here(ByteView request) const;
+  runtime::Task<Result<Bytes>> answer_count(Bytes request) const;
+  runtime::Task<bool> ask_members(const Bytes& request, std::vector<uint64_t>& counts);
+  runtime::Task<void> ask_member(NodeId member, const Bytes& request, std::vector<uint64_t>& counts);
 
   cluster::ReplicatedCache& cluster_;
   const std::shared_ptr<std::atomic<size_t>> waiting_ = std::make_shared<std::atomic<size_t>>(0);
