@@ -203,6 +203,7 @@ Result<void> Node::build_clusters() {
     store::SessionLimits limits{.idle_timeout = session.idle_timeout};
     if (session.store == gateway::SessionConfig::Store::cluster && session.cluster == entry.name) {
       limits.max_entries = session.cluster_capacity;
+      limits.indexes_scopes = session.max_per_user > 0;
       limits.max_bytes = session.cluster_memory_mib << 20;
     }
     size_t cache_mib = 0;
@@ -341,7 +342,8 @@ Result<std::shared_ptr<const state::CookieKeys>> Node::build_sessions() {
   if (session.store == Store::redis)
     return std::make_shared<const state::CookieKeys>(std::move(redis_.cookie_keys));
   if (session.store == Store::local) {
-    local_sessions_ = state::make_local_session_store(session.local_capacity, session.idle_timeout);
+    local_sessions_ = state::make_local_session_store(session.local_capacity, session.idle_timeout,
+                                                      session.max_per_user > 0);
     if (auto former = unpack_sessions(memory.reveal())) {
       log_.info("sessions are taken over", {{"count", former->sessions.size()}});
       state::CookieKeys::List keys = {former->cookie_key};

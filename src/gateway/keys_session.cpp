@@ -123,6 +123,11 @@ Keys<SessionConfig> session_keys() {
   return {
       group<SessionConfig>("cookie", "The session cookie.", of(&SessionConfig::cookie, cookie_keys())),
       group<SessionConfig>("lifetime", "When sessions expire.", std::move(lifetime)),
+      key("maxPerUser", &SessionConfig::max_per_user, number<size_t>(0, 1000),
+          "The maximum number of live sessions of one user. A login beyond it ends that user's oldest "
+          "session. 0 "
+          "means no limit.")
+          .needs_restart(&SessionConfig::max_per_user),
       group<SessionConfig>("store", "The session store.", std::move(store)),
       key("maxLifetimeSeconds", &SessionConfig::max_timeout, seconds(315'360'000),
           "lifetime.maxTimeout in seconds")

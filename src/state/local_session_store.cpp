@@ -13,8 +13,10 @@ namespace {
 
 class LocalSessionStore final : public SessionStore {
  public:
-  LocalSessionStore(size_t capacity, Duration idle_timeout)
-      : capacity_(std::max<size_t>(capacity, 1)), idle_timeout_(idle_timeout) {}
+  LocalSessionStore(size_t capacity, Duration idle_timeout, bool indexes_scopes)
+      : capacity_(std::max<size_t>(capacity, 1)),
+        idle_timeout_(idle_timeout),
+        indexes_scopes_(indexes_scopes) {}
 
   SessionLookup get(const SessionKey& key, WallTime now) override {
     std::lock_guard lock(mutex_);
@@ -38,6 +40,7 @@ class LocalSessionStore final : public SessionStore {
     Entry& entry = insert(key);
     entry.created = ++clock_;
     entry.record = std::make_shared<const SessionRecord>(std::move(record));
+    if (indexes_scopes_) by_scope_.replace(key, nullptr, entry.record.get());
     co_return SessionWrite{};
   }
 
@@ -66,7 +69,11 @@ class LocalSessionStore final : public SessionStore {
         entry->reason = reason;
       }
       entry->reason = entry->record ? reason : std::min(entry->reason, reason);
+      if (indexes_scopes_) by_scope_.replace(key, entry->record.get(), nullptr);
       entry->record = nullptr;
+      // The first to go, so that a user who logs in without end pushes out nobody else.
+      if (indexes_scopes_ && entry->reason == EndReason::replaced)
+        by_use_.splice(by_use_.end(), by_use_, by_use_.begin());
     }
     watches().ended(key);
     co_return SessionWrite{};
@@ -114,6 +121,15 @@ class LocalSessionStore final : public SessionStore {
   }
 
  private:
+  std::vector<SessionKey> candidates_of(const store::Key& scope) override {
+    return by_scope_.candidates(scope);
+  }
+  SessionLookup peek(const SessionKey& key, WallTime now) override {
+    std::lock_guard lock(mutex_);
+    const auto found = part_of(key).find(key);
+    return found == part_of(key).end() ? SessionLookup{} : view_of(*found->second, now);
+  }
+
   struct Entry {
     SessionKey key;
     std::shared_ptr<const SessionRecord> record{};  // null when revoked
@@ -131,6 +147,7 @@ class LocalSessionStore final : public SessionStore {
   }
   Entry& insert(const SessionKey& key) {
     if (by_use_.size() >= capacity_) {
+      if (indexes_scopes_) by_scope_.replace(by_use_.back().key, by_use_.back().record.get(), nullptr);
       part_of(by_use_.back().key).erase(by_use_.back().key);
       by_use_.pop_back();
     }
@@ -161,6 +178,8 @@ class LocalSessionStore final : public SessionStore {
 
   const size_t capacity_;
   const Duration idle_timeout_;
+  const bool indexes_scopes_;
+  store::ScopeIndex by_scope_;
   mutable std::mutex mutex_;
   uint64_t clock_ = 0;  // counts creations and marks
   store::Marks marks_;
@@ -173,8 +192,9 @@ class LocalSessionStore final : public SessionStore {
 
 }  // namespace
 
-std::unique_ptr<SessionStore> make_local_session_store(size_t capacity, Duration idle_timeout) {
-  return std::make_unique<LocalSessionStore>(capacity, idle_timeout);
+std::unique_ptr<SessionStore> make_local_session_store(size_t capacity, Duration idle_timeout,
+                                                       bool indexes_scopes) {
+  return std::make_unique<LocalSessionStore>(capacity, idle_timeout, indexes_scopes);
 }
 
 }  // namespace kith::state

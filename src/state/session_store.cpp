@@ -1,5 +1,7 @@
 #include "state/session_store.h"
 
+#include <algorithm>
+
 #include "runtime/sync.h"
 
 namespace kith::state {
@@ -17,6 +19,24 @@ runtime::Task<Result<SessionLookup>> SessionStore::look(runtime::Loop&, SessionK
 runtime::Task<Result<WallTime>> SessionStore::look_marked(runtime::Loop& here, std::vector<store::Key> scopes,
                                                           MonoTime) {
   co_return marked_at(scopes, here.wall_now());
+}
+
+runtime::Task<Result<std::vector<SessionListing>>> SessionStore::sessions_of(runtime::Loop& here,
+                                                                             store::Key scope, MonoTime) {
+  std::vector<SessionListing> live;
+  for (const SessionKey& key : candidates_of(scope)) {
+    SessionLookup view = peek(key, here.wall_now());
+    if (view.state != SessionState::live) continue;
+    const std::vector<store::Key>& scopes = view.record->scopes;
+    if (std::find(scopes.begin(), scopes.end(), scope) != scopes.end())
+      live.push_back({key, std::move(view)});
+  }
+  co_return live;
+}
+
+runtime::Task<Result<void>> SessionStore::index_session(runtime::Loop&, store::Key, SessionKey, WallTime,
+                                                        MonoTime) {
+  co_return Result<void>();
 }
 
 runtime::Task<Result<void>> SessionStore::visit(runtime::Loop& here, Seen seen) {

@@ -107,14 +107,28 @@ class SessionStore {
   using Seen = std::function<Walk(SessionListing&)>;
   virtual runtime::Task<Result<void>> visit(runtime::Loop& here, Seen seen);
 
+  // For session.maxPerUser. The live sessions of a scope, in no order. A store in memory knows them if it was
+  // made with an index of scopes; one that is elsewhere knows those that index_session() was told of. Fail as
+  // look().
+  virtual runtime::Task<Result<std::vector<SessionListing>>> sessions_of(runtime::Loop& here,
+                                                                         store::Key scope, MonoTime deadline);
+  virtual runtime::Task<Result<void>> index_session(runtime::Loop& here, store::Key scope, SessionKey key,
+                                                    WallTime expires, MonoTime deadline);
+
   // Tells when a session is revoked, here or on another node. Not of expiry: the record says when.
   virtual SessionWatches& watches() { return watches_; }
+
+ protected:
+  // For sessions_of(): the keys that may be of the scope, and a get() that does not count as a use.
+  virtual std::vector<SessionKey> candidates_of(const store::Key& /*scope*/) { return {}; }
+  virtual SessionLookup peek(const SessionKey& key, WallTime now) { return get(key, now); }
 
  private:
   SessionWatches watches_;
 };
 
 // Bounded by count; the least recently used session is dropped when full.
-std::unique_ptr<SessionStore> make_local_session_store(size_t capacity, Duration idle_timeout);
+std::unique_ptr<SessionStore> make_local_session_store(size_t capacity, Duration idle_timeout,
+                                                       bool indexes_scopes = false);
 
 }  // namespace kith::state

@@ -193,6 +193,8 @@ Merged SessionTable::merge_locked(Shard& home, const Key& key, SessionEntry&& ch
     ++entries_;
     ++home.added;
   }
+  if (limits_.indexes_scopes)
+    by_scope_.replace(key, known == nullptr ? nullptr : known->record.get(), entry.record.get());
   const bool ends = entry.ended && !was_ended;
   const size_t before = home.entries.bytes();
   home.entries.put(key, std::move(entry));
@@ -302,8 +304,9 @@ size_t SessionTable::sweep(WallTime now, size_t shards) {
     home.sum = {move_horizon(now), 0};
     const size_t count = home.entries.size(), bytes = home.entries.bytes();
     home.entries.sweep([&](const Key& key, SessionEntry& entry) {
-      if (expired(entry, now)) return SessionMap::Fate::goes;
-      const bool marked = is_marked(entry, now);
+      const bool goes = expired(entry, now), marked = !goes && is_marked(entry, now);
+      if (limits_.indexes_scopes && (goes || marked)) by_scope_.replace(key, entry.record.get(), nullptr);
+      if (goes) return SessionMap::Fate::goes;
       if (marked) entry.end(EndReason::administrator);
       tally(home.sum, entry.keep_until_ms, entry.number(key), 1);
       return marked ? SessionMap::Fate::ended : SessionMap::Fate::stays;

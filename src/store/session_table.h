@@ -33,6 +33,7 @@
 #include "replication/hlc.h"
 #include "replication/op.h"
 #include "store/marks.h"
+#include "store/scope_index.h"
 #include "store/session_map.h"
 #include "store/session_state.h"
 #include "store/sorted_keys.h"
@@ -43,6 +44,7 @@ struct SessionLimits {
   size_t max_entries = 2'000'000;
   size_t max_bytes = size_t{1} << 30;  // as bytes() counts
   Duration idle_timeout{0};            // 0 = sessions do not expire by idleness
+  bool indexes_scopes = false;         // for candidates_of(); about 80 bytes for each scope of each session
 };
 
 enum class SessionState : uint8_t { unknown, live, ended };  // ended: revoked or expired
@@ -117,6 +119,8 @@ class SessionTable final : public replication::Source {
   };
   static constexpr size_t kShards = 256;
   std::vector<Listing> list(size_t shard, WallTime now) const;
+  // As ScopeIndex::candidates; none unless the limits ask for the index.
+  std::vector<Key> candidates_of(const Key& scope) const { return by_scope_.candidates(scope); }
   // Bodies, entries and marks, with an estimate of the bookkeeping.
   size_t bytes() const { return bytes_ + marks_.size() * kMarkBytes; }
   // Equal on two nodes that hold the same content; what is expired at `now` does not count.
@@ -161,6 +165,7 @@ class SessionTable final : public replication::Source {
   const NodeId self_;
   std::array<Shard, kShards> shards_;
   Marks marks_;
+  ScopeIndex by_scope_;
   SortedKeys sorted_;                 // for walk()
   std::atomic<uint64_t> horizon_{0};  // of the marks' sum; shards follow when they are swept
   std::atomic<size_t> entries_{0};

@@ -28,6 +28,10 @@ std::vector<state::SessionListing> ReplicatedSessions::list(size_t part, WallTim
   return cluster_.tables().sessions().list(part, now);
 }
 
+std::vector<state::SessionKey> ReplicatedSessions::candidates_of(const store::Key& scope) {
+  return cluster_.tables().sessions().candidates_of(scope);
+}
+
 void ReplicatedSessions::touch(const state::SessionKey& key, WallTime now) {
   if (auto op = cluster_.tables().sessions().touch(key, now)) cluster_.writes().append(std::move(*op));
 }

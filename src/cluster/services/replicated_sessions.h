@@ -32,6 +32,8 @@ class ReplicatedSessions final : public state::SessionStore {
   std::vector<state::SessionListing> list(size_t part, WallTime now) override;
 
  private:
+  std::vector<state::SessionKey> candidates_of(const store::Key& scope) override;
+
   // These run on the control loop.
   runtime::Task<state::CatchUp> catch_up_there(state::SessionKey key, Dot position, Duration wait, bool pull,
                                                MonoTime deadline);

@@ -59,6 +59,14 @@ class ObservedSessions final : public state::SessionStore {
                                               MonoTime deadline) override {
     return store_.look_marked(here, std::move(scopes), deadline);
   }
+  runtime::Task<Result<std::vector<state::SessionListing>>> sessions_of(runtime::Loop& here, store::Key scope,
+                                                                        MonoTime deadline) override {
+    return store_.sessions_of(here, scope, deadline);
+  }
+  runtime::Task<Result<void>> index_session(runtime::Loop& here, store::Key scope, Key key, WallTime expires,
+                                            MonoTime deadline) override {
+    return store_.index_session(here, scope, key, expires, deadline);
+  }
   state::SessionWatches& watches() override { return store_.watches(); }
 
  private:

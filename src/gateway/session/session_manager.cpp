@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "gateway/session/sealer.h"
+#include "gateway/session/session_limit.h"
 #include "gateway/tokens/token_use.h"
 #include "runtime/sync.h"
 
@@ -148,6 +149,11 @@ runtime::Task<Result<SessionManager::Created>> SessionManager::create(const Sess
                 co_await store_.look(ports_.loop, old.known->key(), ports_.loop.wall_now(), deadline));
     still = found.state == state::SessionState::live;
   }
+  SessionLimit limit{
+      ports_.loop,  store_,  routes_.config.session, scope_of(identity.connector, identity.subject),
+      std::nullopt, deadline};
+  if (old.known) limit.replaced = old.known->key();
+  KITH_CO_TRY_VOID(co_await limit.admit());
   const SessionView nobody;
   drop_unused_tokens(identity, routes_.config);
   SessionBody body{.identities = merged(still ? old : nobody, std::move(identity)), .former = {}};
@@ -166,6 +172,7 @@ runtime::Task<Result<SessionManager::Created>> SessionManager::create(const Sess
   // An identity taken over does not live longer by another's login.
   if (identities.size() > 1) record.expires = std::min(record.expires, old.expires);
 
+  const WallTime expires = record.expires;
   SessionCookie cookie;
   ports_.entropy.fill(cookie.id.bytes);
   state::SessionKey key = session_key(cookie.id);
@@ -177,6 +184,11 @@ runtime::Task<Result<SessionManager::Created>> SessionManager::create(const Sess
     counters_.sessions_not_at_level.add();
     log_.warn("session not acknowledged in time", {{"session_ref", references_.of(key)}});
   }
+  const auto ended = co_await limit.enforce(key, expires);
+  if (!ended) co_return ended.error();
+  if (*ended > 0)
+    log_.info("the oldest sessions of a user were ended: session.maxPerUser",
+              {{"session_ref", references_.of(key)}, {"ended", *ended}});
   cookie.position = PositionToken::of(written->position);
   co_return Created{key, body.former,
                     routes_.cookies.set_session(encode_session_cookie(cookie, mac_keys_.get()))};
