@@ -34,6 +34,8 @@ std::string all_with(std::string_view prefix) {
 
 }  // namespace
 
+bool is_out_of_memory(const Error& failure) { return failure.message().starts_with("redis: OOM "); }
+
 RedisAccess::RedisAccess(std::span<runtime::Ports* const> loops, RedisConfig config, Log log)
     : log_(std::move(log)), sealer_(config, loops.front()->entropy) {
   const auto shared = std::make_shared<const RedisConfig>(std::move(config));

@@ -21,6 +21,9 @@ struct RedisStats {
   uint64_t unreadable = 0;  // values that could not be opened, and count as none
 };
 
+// Of a failure of RedisAccess::call: Redis is at its maxmemory, and refuses whatever could take more.
+bool is_out_of_memory(const Error& failure);
+
 class RedisAccess {
  public:
   // loops: all that calls will come from; they outlive this. The configuration has passed check().

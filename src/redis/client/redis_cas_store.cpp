@@ -54,6 +54,7 @@ Result<std::unique_ptr<state::CasStore>> make_redis_cas_store(std::span<runtime:
                                                               RedisConfig config, Log log) {
   KITH_CHECK(!loops.empty());
   KITH_TRY_VOID(check(config));
+  config.reads_from_replica = false;
   return std::unique_ptr<state::CasStore>(
       std::make_unique<RedisCasStore>(loops, std::move(config), std::move(log)));
 }

@@ -23,10 +23,16 @@ bool says_later(std::string_view code) {
   return code == "TRYAGAIN" || code == "LOADING" || code == "CLUSTERDOWN" || code == "MASTERDOWN";
 }
 
+// Redis 6 and earlier wrap the error of a command in a script: "ERR Error running script ... -READONLY ...".
+bool says_read_only(const Reply& reply) {
+  const std::string_view code = reply.error_code();
+  return code == "READONLY" || (code == "ERR" && reply.text.find("-READONLY ") != std::string::npos);
+}
+
 // An error that says where or when to ask, rather than answering.
 bool is_direction(const Reply& reply, const RedisAddress& asked) {
   const std::string_view code = reply.error_code();
-  return says_later(code) || code == "READONLY" || parse_redirect(reply, asked);
+  return says_later(code) || says_read_only(reply) || parse_redirect(reply, asked);
 }
 
 Bytes with_asking(ByteView command) {
@@ -63,9 +69,9 @@ runtime::Task<Result<Reply>> RedisClient::call(std::string key, Bytes command, M
     auto replies = co_await node->ask(sent, asking ? 2 : 1, trip.deadline);
     if (replies) {
       Reply& reply = replies->back();
-      const bool behind = !is_cluster() && is_replica_of_several(asked);
+      const bool behind = !is_cluster() && is_unfit_replica(asked);
       if (!behind && !is_direction(reply, asked)) co_return std::move(reply);
-      if (behind || reply.error_code() == "READONLY") node->forget_role();
+      if (behind || says_read_only(reply)) node->forget_role();
       const std::string words = behind ? "it is a replica" : printable(reply.text);
       last = Error(Code::unavailable, "redis " + asked.text() + ": " + words, Side::upstream);
       node = co_await after_reply(trip, reply, asked);
@@ -170,9 +176,10 @@ RedisNode& RedisClient::node_at(const RedisAddress& address) {
 }
 
 // Where several addresses are one data set, only the server that is written to has all of it.
-bool RedisClient::is_replica_of_several(const RedisAddress& asked) const {
+bool RedisClient::is_unfit_replica(const RedisAddress& asked) const {
   const auto node = nodes_.find(asked);
-  return config_->addresses.size() > 1 && node != nodes_.end() && node->second->is_replica();
+  const bool needs_primary = config_->addresses.size() > 1 || !config_->reads_from_replica;
+  return needs_primary && node != nodes_.end() && node->second->is_replica();
 }
 
 RedisNode& RedisClient::node_of(uint16_t slot) {

@@ -56,7 +56,7 @@ class RedisClient {
   RedisNode* follow(Trip& trip, const Redirect& redirect);
 
   bool is_cluster() const { return !owners_.empty(); }
-  bool is_replica_of_several(const RedisAddress& asked) const;
+  bool is_unfit_replica(const RedisAddress& asked) const;
   RedisNode& node_at(const RedisAddress& address);
   RedisNode& node_of(uint16_t slot);
   // Ends by the deadline, with the map or without. `suspect` is asked last.

@@ -48,6 +48,9 @@ struct RedisConfig {
   Duration connect_timeout = 1s;                // for one connection, TLS and login included
   Duration command_timeout = 3s;                // for one call, with connecting, redirections and retries
   size_t pool_size = 8;                         // connections to each node from each loop
+  Duration max_idle = 30s;  // of a kept connection: below what firewalls and load balancers forget in silence
+  Duration role_check = 1s;        // how old the knowledge may be that a server is no replica
+  bool reads_from_replica = true;  // where it is the only address; not for what may have been revoked
 };
 
 // Fails with invalid, side config, for what cannot work.

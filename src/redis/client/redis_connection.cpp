@@ -91,8 +91,7 @@ runtime::Task<Result<void>> RedisConnection::log_in(const RedisConfig& config, M
   if (!replies) co_return std::move(replies).error();
   const Reply& reply = replies->front();
   if (!reply.is_error()) {
-    const Reply* role = reply.find("role");
-    replica_ = role != nullptr && role->text == "replica";
+    take_role(reply);
     co_return Result<void>();
   }
   if (lacks_hello(reply)) co_return co_await log_in_old(config, deadline);
@@ -116,9 +115,35 @@ runtime::Task<Result<void>> RedisConnection::log_in_old(const RedisConfig& confi
   }
   Bytes name;
   resp::append_command(name, {"CLIENT", "SETNAME", config.client_name});
-  auto named = co_await exchange(name, 1, deadline);  // a server may refuse it: it is for people's eyes only
+  has_hello_ = false;
+  // A server may refuse the name: it is for people's eyes only.
+  auto named = co_await exchange_with_role(name, 1, deadline);
   if (!named) co_return std::move(named).error();
   co_return Result<void>();
+}
+
+// HELLO needs no right in an ACL, and a server that is too old for it has no ACLs that could forbid ROLE.
+runtime::Task<Result<RedisConnection::Replies>> RedisConnection::exchange_with_role(ByteView commands,
+                                                                                    size_t count,
+                                                                                    MonoTime deadline) {
+  Bytes both(commands.begin(), commands.end());
+  if (has_hello_) {
+    resp::append_command(both, {"HELLO", "3"});
+  } else {
+    resp::append_command(both, {"ROLE"});
+  }
+  auto replies = co_await exchange(both, count + 1, deadline);
+  if (!replies) co_return replies;
+  take_role(replies->back());
+  replies->pop_back();
+  co_return replies;
+}
+
+void RedisConnection::take_role(const Reply& reply) {
+  if (reply.is_error()) return;
+  const Reply* first = reply.items.empty() ? nullptr : &reply.items.front();
+  const Reply* role = has_hello_ ? reply.find("role") : first;
+  replica_ = role != nullptr && (role->text == "replica" || role->text == "slave");
 }
 
 runtime::Task<Result<RedisConnection::Replies>> RedisConnection::exchange(ByteView commands, size_t count,

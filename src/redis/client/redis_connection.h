@@ -27,8 +27,11 @@ class RedisConnection {
 
   // Whether it can be used again: nothing is pending, and nothing came that nobody asked for.
   bool fit() const { return fit_ && parser_.idle() && stream_->quiet(); }
-  // Whether the server said at login that it copies from another: it takes no writes, and may be behind.
+  // Whether the server last said that it copies from another: it takes no writes, and may be behind.
   bool is_replica() const { return replica_; }
+  // As exchange(), and asks for the server's role in the same round trip: a failover leaves connections open.
+  runtime::Task<Result<Replies>> exchange_with_role(ByteView commands, size_t count, MonoTime deadline);
+  MonoTime role_known_at;  // kept by the caller, which has the clock
   // Gives memory back before it is kept.
   void rest() { parser_.shrink(); }
 
@@ -38,6 +41,7 @@ class RedisConnection {
 
   runtime::Task<Result<void>> log_in(const RedisConfig& config, MonoTime deadline);
   runtime::Task<Result<void>> log_in_old(const RedisConfig& config, MonoTime deadline);
+  void take_role(const resp::Reply& reply);
   Error failed(const Error& cause, std::string_view doing) const;
 
   std::unique_ptr<runtime::Stream> stream_;
@@ -45,6 +49,7 @@ class RedisConnection {
   resp::ReplyParser parser_;
   bool fit_ = true;
   bool replica_ = false;
+  bool has_hello_ = true;
 };
 
 }  // namespace kith::redis

@@ -7,7 +7,6 @@ namespace {
 
 constexpr Duration kFirstBackoff = 50ms;  // a server that is down is tried again after this, doubled up to
 constexpr Duration kMaxBackoff = 1s;      // this: when it is back it is used again soon
-constexpr Duration kMaxIdle = 60s;        // of a kept connection, below what firewalls forget
 constexpr int kMaxStale = 3;              // dead connections that one call runs into
 
 }  // namespace
@@ -29,8 +28,20 @@ runtime::Task<Result<RedisNode::Replies>> RedisNode::ask_connected(ByteView comm
   for (int stale = 0;; ++stale) {
     auto lease = co_await acquire(deadline);
     if (!lease) co_return std::move(lease).error();
-    auto replies = co_await lease->connection->exchange(commands, count, deadline);
+    RedisConnection& connection = *lease->connection;
+    const bool was_replica = connection.is_replica();
+    const bool asks_role = ports_.loop.now() - connection.role_known_at >= config_.role_check;
+    if (asks_role) connection.role_known_at = ports_.loop.now();
+    auto exchange = asks_role ? connection.exchange_with_role(commands, count, deadline)
+                              : connection.exchange(commands, count, deadline);
+    auto replies = co_await std::move(exchange);
+    const bool was_demoted = connection.is_replica() && !was_replica;
+    replica_ = connection.is_replica();
     release(std::move(lease->connection));
+    if (was_demoted && stale < kMaxStale) {  // the server's name may lead to the new primary by now
+      drop_kept();
+      continue;
+    }
     if (replies) co_return replies;
     const Code code = replies.error().code();
     if (code == Code::limit || code == Code::protocol) co_return replies;
@@ -58,6 +69,7 @@ runtime::Task<Result<RedisNode::Lease>> RedisNode::connect(MonoTime deadline) {
   auto connection = co_await RedisConnection::open(ports_, config_, address_, std::min(deadline, own));
   if (connection) {
     replica_ = (*connection)->is_replica();
+    (*connection)->role_known_at = ports_.loop.now();
     note_up();
     co_return Lease{std::move(*connection), true};
   }
@@ -69,6 +81,10 @@ runtime::Task<Result<RedisNode::Lease>> RedisNode::connect(MonoTime deadline) {
 }
 
 std::unique_ptr<RedisConnection> RedisNode::take_kept() {
+  while (!kept_.empty() && ports_.loop.now() - kept_.front().since >= config_.max_idle) {
+    kept_.pop_front();
+    --open_;
+  }
   while (!kept_.empty()) {
     std::unique_ptr<RedisConnection> connection = std::move(kept_.back().connection);
     kept_.pop_back();
@@ -85,10 +101,6 @@ void RedisNode::release(std::unique_ptr<RedisConnection> connection) {
     kept_.push_back({std::move(connection), now});
   } else {
     connection.reset();
-    --open_;
-  }
-  while (!kept_.empty() && now - kept_.front().since >= kMaxIdle) {
-    kept_.pop_front();
     --open_;
   }
   freed_.notify_all();

@@ -29,7 +29,7 @@ class RedisNode {
   runtime::Task<Result<Replies>> ask(ByteView commands, size_t count, MonoTime deadline);
 
   const RedisAddress& address() const { return address_; }
-  // As it said when it was last connected with; forget_role() lets it say so again before it is next asked.
+  // As it said lately (RedisConfig::role_check); forget_role() lets it say so again before it is next asked.
   bool is_replica() const { return replica_; }
   void forget_role() { drop_kept(); }
   bool in_use() const { return users_ > 0; }

@@ -27,6 +27,7 @@ using state::SessionWrite;
 // Behind the configured prefix. In a Redis Cluster all of them are on one server, so that they are read at
 // once.
 constexpr std::string_view kScopes = "-scope:{all}:";
+constexpr std::string_view kUsers = "-user:";  // a set of session keys for each
 constexpr size_t kMaxStored = store::kMaxSessionBody + kMaxSessionFrame;
 
 constexpr Duration kLookAfter = 5s;   // between two looks at what is watched: two small commands for each
@@ -52,6 +53,16 @@ constexpr std::string_view kGenerations =
     "redis.call('SET', key, all[i], 'PX', ARGV[1] + 3600000) end "
     "end "
     "return all";
+// KEYS: a user's set. ARGV: a session, how long it lives.
+constexpr std::string_view kIndex =
+    "redis.call('SADD', KEYS[1], ARGV[1]) "
+    "if redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end "
+    "return 1";
+
+RedisConfig at_the_primary(RedisConfig config) {
+  config.reads_from_replica = false;
+  return config;
+}
 
 std::string milliseconds(WallTime from, WallTime to) {
   return std::to_string(std::max<int64_t>(1, (to - from).count()));
@@ -95,7 +106,7 @@ class Sessions final : public RedisSessions {
         entropy_(loops.front()->entropy),
         idle_timeout_(idle_timeout),
         prefix_(config.session_prefix),
-        redis_(loops, std::move(config), std::move(log)) {}
+        redis_(loops, at_the_primary(std::move(config)), std::move(log)) {}
   void start() {
     home_.post([this] { scope_.spawn(look_after()); });
   }
@@ -135,6 +146,10 @@ class Sessions final : public RedisSessions {
   Task<Result<SessionWrite>> mark(Loop& here, store::Key scope, WallTime keep_until, AckLevel,
                                   MonoTime deadline) override;
   void touch(const SessionKey& key, WallTime now) override;
+  Task<Result<std::vector<SessionListing>>> sessions_of(Loop& here, store::Key scope,
+                                                        MonoTime deadline) override;
+  Task<Result<void>> index_session(Loop& here, store::Key scope, SessionKey key, WallTime expires,
+                                   MonoTime deadline) override;
 
   RedisStats stats() const override { return redis_.stats(); }
   Task<void> settled() override {
@@ -150,6 +165,9 @@ class Sessions final : public RedisSessions {
   }
   std::string name_of_scope(const store::Key& scope) const {
     return prefix_ + std::string(kScopes) + base64url(scope.view());
+  }
+  std::string name_of_user(const store::Key& scope) const {
+    return prefix_ + std::string(kUsers) + base64url(scope.view());
   }
   // Of everybody, then of each of the scopes.
   std::vector<std::string> scope_names(std::span<const store::Key> scopes) const {
@@ -170,6 +188,7 @@ class Sessions final : public RedisSessions {
   Task<Result<bool>> replace(Loop& here, SessionKey key, Found found, SessionRecord record,
                              MonoTime deadline);
   Task<Result<Generations>> generations(Loop& here, std::vector<store::Key> scopes, MonoTime deadline);
+  Task<Result<void>> set_or_delete(Loop& here, std::string name, Bytes set, MonoTime deadline);
 
   Generation fresh_generation() {
     Generation made;
@@ -343,6 +362,17 @@ Task<Result<SessionWrite>> Sessions::update(Loop& here, SessionKey key, Bytes bo
   co_return Error(Code::conflict, "the session is written by others all the time");
 }
 
+// A full Redis refuses every SET and allows DEL. A session or a scope that is missing counts as ended, too.
+Task<Result<void>> Sessions::set_or_delete(Loop& here, std::string name, Bytes set, MonoTime deadline) {
+  auto reply = co_await redis_.call(here, name, std::move(set), deadline);
+  if (!reply && is_out_of_memory(reply.error())) {
+    Bytes remove = resp::command({"DEL", name});
+    reply = co_await redis_.call(here, name, std::move(remove), deadline);
+  }
+  if (!reply) co_return std::move(reply).error();
+  co_return Result<void>();
+}
+
 Task<Result<SessionWrite>> Sessions::revoke(Loop& here, SessionKey key, EndReason reason,
                                             WallTime expires_hint, AckLevel, MonoTime deadline) {
   const std::string name = name_of(key);
@@ -350,7 +380,7 @@ Task<Result<SessionWrite>> Sessions::revoke(Loop& here, SessionKey key, EndReaso
   const WallTime now = here.wall_now();
   const std::string life = milliseconds(now, std::max(expires_hint, now) + store::kTombstoneGrace);
   Bytes command = resp::command({"SET", name, as_text(stored), "PX", life});
-  auto reply = co_await redis_.call(here, name, std::move(command), deadline);
+  auto reply = co_await set_or_delete(here, name, std::move(command), deadline);
   if (!reply) co_return std::move(reply).error();
   watches().ended(key);
   co_return SessionWrite{};
@@ -362,12 +392,47 @@ Task<Result<SessionWrite>> Sessions::mark(Loop& here, store::Key scope, WallTime
   const std::string life = milliseconds(here.wall_now(), keep_until);
   const Generation fresh = with_mark_time(fresh_generation(), here.wall_now());
   Bytes command = resp::command({"SET", name, as_text(fresh.view()), "PX", life});
-  auto reply = co_await redis_.call(here, name, std::move(command), deadline);
+  auto reply = co_await set_or_delete(here, name, std::move(command), deadline);
   if (!reply) co_return std::move(reply).error();
   home_.post([this] {
     if (!scope_.stopping()) scope_.spawn(cut_what_has_ended());
   });
   co_return SessionWrite{};
+}
+
+// ---------------------------------------------------------------- the sessions of a user
+
+Task<Result<void>> Sessions::index_session(Loop& here, store::Key scope, SessionKey key, WallTime expires,
+                                           MonoTime deadline) {
+  const std::string name = name_of_user(scope), life = milliseconds(here.wall_now(), expires);
+  Bytes command = resp::command({"EVAL", kIndex, "1", name, as_text(key.view()), life});
+  auto reply = co_await redis_.call(here, name, std::move(command), deadline);
+  if (!reply) co_return std::move(reply).error();
+  co_return Result<void>();
+}
+
+// What has ended leaves the set here, so the set stays as small as the limit.
+Task<Result<std::vector<SessionListing>>> Sessions::sessions_of(Loop& here, store::Key scope,
+                                                                MonoTime deadline) {
+  const std::string name = name_of_user(scope);
+  Bytes list = resp::command({"SMEMBERS", name});
+  auto members = co_await redis_.call(here, name, std::move(list), deadline);
+  if (!members) co_return std::move(members).error();
+  std::vector<SessionListing> live;
+  for (const Reply& member : members->items) {
+    const auto key = SessionKey::from(as_bytes(member.text));
+    if (!key) continue;
+    auto found = co_await look(here, *key, here.wall_now(), deadline);
+    if (!found) co_return std::move(found).error();
+    if (found->state == SessionState::live) {
+      live.push_back({*key, std::move(*found)});
+      continue;
+    }
+    Bytes remove = resp::command({"SREM", name, member.text});
+    auto removed = co_await redis_.call(here, name, std::move(remove), deadline);
+    if (!removed) co_return std::move(removed).error();
+  }
+  co_return live;
 }
 
 // ---------------------------------------------------------------- on the first loop

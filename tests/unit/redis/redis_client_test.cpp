@@ -296,6 +296,40 @@ TEST(RedisClient, TakesNoMapThatMakesNoSense) {
   with_servers<2>({first, second}, Body::run);
 }
 
+TEST(RedisClient, LeavesAServerWhoseScriptSaysThatItIsAReplica) {
+  struct Body {
+    static Task<void> run(Ports& ports, Servers<2>& servers) {
+      RedisClient client(ports, config_for({servers[0]->address(), servers[1]->address()}), Log());
+      const std::string got = co_await get(client);
+      EXPECT_EQ(got, "new");
+    }
+  };
+  const FakeRedis::Answer redis6 = always(
+      "-ERR Error running script (call to f_8d5c): @user_script:1: @user_script: 1: -READONLY You can't "
+      "write "
+      "against a read only replica.\r\n");
+  const FakeRedis::Answer primary = always("$3\r\nnew\r\n");
+  with_servers<2>({redis6, primary}, Body::run);
+}
+
+TEST(RedisClient, DoesNotUseAConnectionThatAFirewallMayHaveForgotten) {
+  struct Body {
+    static Task<void> run(Ports& ports, Servers<1>& servers) {
+      auto config = std::make_shared<RedisConfig>(*config_for({servers[0]->address()}));
+      config->max_idle = 20ms;
+      RedisClient client(ports, config, Log());
+      (void)co_await get(client);
+      const int before = servers[0]->connections;
+      (void)co_await runtime::sleep(ports.loop, 20ms);
+      const std::string got = co_await get(client);
+      EXPECT_EQ(got, "one");
+      EXPECT_EQ(servers[0]->connections, before + 1);
+    }
+  };
+  const FakeRedis::Answer answer = always("$3\r\none\r\n");
+  with_servers<1>({answer}, Body::run);
+}
+
 TEST(RedisClient, KeepsAwayFromReplicasWhereThereIsAPrimary) {
   struct Body {
     static Task<void> run(Ports& ports, Servers<2>& servers) {
