@@ -483,6 +483,10 @@ gateway::Health Node::health() const {
   if (aim_ != Aim::serve) return gateway::Health::draining;
   if (!serving_) return gateway::Health::starting;
   for (const auto& cluster : clusters_) {
+    const mesh::Refusal refusal = cluster->refusal();
+    if (refusal == mesh::Refusal::unknown_key || refusal == mesh::Refusal::retired_key)
+      return gateway::Health::key_refused;
+    if (refusal != mesh::Refusal::none) return gateway::Health::refused;
     switch (cluster->phase()) {
       case cluster::Phase::syncing: return gateway::Health::syncing;
       case cluster::Phase::ready: break;

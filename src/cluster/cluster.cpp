@@ -38,13 +38,23 @@ membership::Config membership_config(const ClusterConfig& config) {
 
 // Null: none is configured. What it holds is in the table then.
 Result<std::unique_ptr<Journal>> open_journal(const ClusterConfig& config, const ClusterOptions& options,
-                                              runtime::Ports& ports, store::Tables& tables, Log& log) {
+                                              runtime::Ports& ports, store::Tables& tables, JournalGaps& gaps,
+                                              Log& log) {
   if (config.journal.directory.empty()) return std::unique_ptr<Journal>();
   const WallTime now = ports.loop.wall_now();
   return Journal::open(config.journal, *options.disk, ports.loop, ports.entropy,
-                       {[&tables, now](const replication::Op& op) { tables.apply(op, now); },
-                        [&tables, now](const replication::StateEntry& entry) { tables.apply(entry, now); }},
+                       {[&tables, &gaps, now](const replication::Op& op) {
+                          gaps.note(op);
+                          tables.apply(op, now);
+                        },
+                        [&tables, now](const replication::StateEntry& entry) { tables.apply(entry, now); },
+                        [&gaps] { gaps.note_gap(); }},
                        log.named("journal"));
+}
+
+std::vector<FormerMembers::Member> members_in(const Journal* journal) {
+  const journal::MembersRecord* record = journal != nullptr ? journal->recovered_members() : nullptr;
+  return record != nullptr ? record->members : std::vector<FormerMembers::Member>();
 }
 
 uint64_t random_u64(runtime::Entropy& entropy) {
@@ -81,7 +91,8 @@ Result<std::unique_ptr<Cluster>> Cluster::open(ClusterConfig config, ClusterOpti
   record.key = key->public_key();
   record.id = crypto::node_id(record.key);
   auto tables = std::make_unique<store::Tables>(options.limits, options.cache_limits, record.id);
-  auto journal = open_journal(config, options, ports, *tables, log);
+  JournalGaps gaps;
+  auto journal = open_journal(config, options, ports, *tables, gaps, log);
   if (!journal) return std::move(journal).error().within(context);
   // A clock that went back makes no earlier life of it.
   const auto by_clock = static_cast<uint64_t>(unix_ms(ports.loop.wall_now()));
@@ -94,14 +105,15 @@ Result<std::unique_ptr<Cluster>> Cluster::open(ClusterConfig config, ClusterOpti
   record.max_version = options.max_version;
   record.membership = advertised(config.advertise_membership, *listeners.membership);
   record.data = advertised(config.advertise_data, *listeners.data);
-  return std::unique_ptr<Cluster>(new Cluster(std::move(config), std::move(options), ports,
-                                              std::move(listeners), std::move(*key), record,
-                                              std::move(tables), std::move(*journal), std::move(log)));
+  return std::unique_ptr<Cluster>(
+      new Cluster(std::move(config), std::move(options), ports, std::move(listeners), std::move(*key), record,
+                  std::move(tables), std::move(*journal), std::move(gaps), std::move(log)));
 }
 
 Cluster::Cluster(ClusterConfig config, ClusterOptions options, runtime::Ports& ports,
                  LinkTable::Listeners listeners, crypto::SigningKey key, const membership::NodeRecord& record,
-                 std::unique_ptr<store::Tables> tables, std::unique_ptr<Journal> journal, Log log)
+                 std::unique_ptr<store::Tables> tables, std::unique_ptr<Journal> journal, JournalGaps gaps,
+                 Log log)
     : config_(std::move(config)),
       options_(std::move(options)),
       ports_(ports),
@@ -163,9 +175,13 @@ Cluster::Cluster(ClusterConfig config, ClusterOptions options, runtime::Ports& p
       events_(*this),
       counters_(*this),
       boot_nonce_(random_u64(ports.entropy)),
+      former_(members_in(journal_.get()), ports.loop.now() + options_.cookie_memory),
+      gaps_(std::move(gaps)),
       started_(ports.loop.now()),
       view_changed_(ports.loop.now()) {
   names_[self_.node] = options_.node_name;
+  for (const FormerMembers::Member& member : former_.missing())
+    absences_.gone(member.id, {member.name, member.address, "former", ports.loop.wall_now()});
   calls_.hear(Service::forget, [this](NodeId by, ByteView words) {
     const auto node = NodeId::from(words);
     if (!node) return;
@@ -203,11 +219,14 @@ void Cluster::start() {
                                 {"data", links_.data_endpoint().text()},
                                 {"discovery", by_dns ? "srvdns" : "static"},
                                 {"seeds", untried_.size()}});
+  Discovery::Owner& owner = *this;
   if (by_dns) {
     discovering_ = true;
-    Discovery::Owner& owner = *this;
     discovery_.emplace(config_.srv, ports_, *options_.dns, owner, log_);
     scope_.spawn(discovery_->run(scope_.stop_token()));
+  } else if (!seed_names_.emplace(config_.seeds, ports_, owner, log_).empty()) {
+    discovering_ = true;
+    scope_.spawn(seed_names_->run(scope_.stop_token()));
   }
   if (journal_) journal_->start(replication_, tables_, [this] { writes_.wake_journaled(); });
   watch_start();

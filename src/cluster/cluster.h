@@ -13,13 +13,17 @@
 #include "cluster/calls.h"
 #include "cluster/clock_watch.h"
 #include "cluster/config.h"
+#include "cluster/former_members.h"
 #include "cluster/forward/forward_hub.h"
 #include "cluster/journal.h"
+#include "cluster/journal_gaps.h"
 #include "cluster/leadership.h"
 #include "cluster/links/absences.h"
 #include "cluster/links/discovery.h"
 #include "cluster/links/key_store.h"
 #include "cluster/links/link_table.h"
+#include "cluster/links/rejections.h"
+#include "cluster/links/seed_names.h"
 #include "cluster/services/event_bus.h"
 #include "cluster/services/replicated_cache.h"
 #include "cluster/services/seen_ids.h"
@@ -78,10 +82,12 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   Phase phase() const { return phase_.load(); }
   // Ready because nobody who was ready is left, not because all that the others hold is here.
   bool degraded() const { return degraded_.load(); }
+  // Why this node is alone although members answer it; none: it is not so. It must not serve then.
+  mesh::Refusal refusal() const { return refusal_.load(); }
   // By the clocks of most members; what ends by time would be judged wrongly here.
   bool has_wrong_clock() const { return has_wrong_clock_.load(); }
   Standing standing(MonoTime now) const { return leadership_.standing(now); }
-  bool fresh(MonoTime now) const { return leadership_.fresh(now); }
+  bool fresh(MonoTime now) const { return !lacks_former_majority_ && leadership_.fresh(now); }
   state::SessionStore& sessions() { return *sessions_; }
   ReplicatedCache& cache() { return cache_; }
   SingleUse& single_use() { return single_use_; }
@@ -158,7 +164,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
  private:
   Cluster(ClusterConfig config, ClusterOptions options, runtime::Ports& ports, LinkTable::Listeners listeners,
           crypto::SigningKey key, const membership::NodeRecord& record, std::unique_ptr<store::Tables> tables,
-          std::unique_ptr<Journal> journal, Log log);
+          std::unique_ptr<Journal> journal, JournalGaps gaps, Log log);
 
   // LinkTable::Events
   void membership_link_up(const mesh::Established& peer, const IpAddress& local) override;
@@ -205,11 +211,18 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   struct Around {
     std::optional<std::string> ready;
     std::optional<std::string> unlinked;
+    FormerMembers::Present linked;
   };
   Around look_around() const;
   void watch_start();  // founding, sync deadline
   void sync_is_late(const Around& around, MonoTime now);
+  bool waits_for_former(const Around& around, MonoTime now);
+  void judge_refusals();
   void become_ready();
+  void settle_journal(const Around& around);
+  void end_sessions_in_doubt();
+  void tend_readiness();
+  void note_members();
   void housekeeping();
   void watch_limit();
   void tell_time();
@@ -249,6 +262,11 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   const uint64_t boot_nonce_;  // two processes with one node key differ in it
 
   Absences absences_;
+  Rejections rejections_;
+  FormerMembers former_;
+  JournalGaps gaps_;            // until this node is ready
+  bool found_running_ = false;  // a member was ready when this node first saw it
+  bool said_waiting_ = false;
   ClockWatch clocks_;
   MonoTime tell_time_at_{};
   std::vector<NodeId> homes_;  // ready members that can be asked, this node among them: ReplicatedCache
@@ -269,6 +287,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   MonoTime view_changed_;
   MonoTime next_sync_warning_{};
   std::optional<Discovery> discovery_;
+  std::optional<SeedNames> seed_names_;
   bool discovering_ = false;           // DNS has not answered yet
   std::set<Multiaddr> untried_;        // seeds whose first dial has not ended yet
   std::map<NodeId, MonoTime> silent_;  // members that membership calls unreachable, since when
@@ -286,6 +305,8 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
 
   std::atomic<Phase> phase_{Phase::syncing};
   std::atomic<bool> degraded_{false};
+  std::atomic<bool> lacks_former_majority_{false};
+  std::atomic<mesh::Refusal> refusal_{mesh::Refusal::none};
   std::atomic<bool> has_wrong_clock_{false};
   mutable std::mutex names_mutex_;
   std::map<NodeId, std::string> names_;  // of members, also past ones (bounded)

@@ -50,6 +50,7 @@ struct JournalConfig {
   std::string directory;                 // "": no journal
   crypto::Secret key;                    // keys.current: 32 bytes; seals, and opens
   std::vector<crypto::Secret> old_keys;  // keys.old: open
+  Duration wait_for_members = 15s;       // waitForMembers: at a start, for those that the journal names
 };
 
 struct ClusterConfig {

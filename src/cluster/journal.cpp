@@ -123,6 +123,10 @@ Result<void> Journal::load(journal::Recovery::Stores stores) {
     if (parsed && parsed->first == "journal") journals[parsed->second] = name;
     if (name.ends_with(".new")) (void)disk_.remove(config_.directory + "/" + name);
   }
+  stores.note_gap = [this, note = std::move(stores.note_gap)] {
+    rewrite_ = holds_snapshots_ = true;
+    if (note) note();
+  };
   journal::Recovery recovery(std::move(stores));
   uint64_t first = 1;
   if (!snapshots.empty()) {
@@ -142,6 +146,7 @@ Result<void> Journal::load(journal::Recovery::Stores stores) {
   for (const auto* files : {&snapshots, &journals})
     for (const auto& [generation, name] : *files) older_.push_back(config_.directory + "/" + name);
   summary_ = recovery.summary();
+  members_ = summary_.members;
   if (summary_.refused + summary_.claims_refused > 0) rewrite_ = true;
   recovered_ = recovery.finish();
   if (older_.empty()) return {};
@@ -157,8 +162,10 @@ Result<void> Journal::load(journal::Recovery::Stores stores) {
 
 // Damage is skipped and told. What may be whole and cannot be used ends the start: it would be thrown away.
 Result<void> Journal::load_file(const std::string& name, journal::Recovery& recovery, uint64_t& bytes) {
+  bool was_never_used = false;  // a journal whose header was cut short has had no frames
   auto unusable = [&](const std::string& why) -> Result<void> {
     rewrite_ = true;
+    if (!was_never_used) recovery.gap();
     recovery.end_of_file(false);
     log_.error("a file of the journal cannot be used", {{"file", name}, {"reason", why}});
     return {};
@@ -175,6 +182,7 @@ Result<void> Journal::load_file(const std::string& name, journal::Recovery& reco
     recovery.end_of_file(true);
     return {};
   }
+  was_never_used = named->first == "journal" && header->size() < journal::kHeaderBytes;
   std::vector<crypto::Secret> keys = config_.old_keys;
   keys.push_back(config_.key);
   auto scanner = journal::FrameScanner::open(*header, keys);
@@ -184,7 +192,9 @@ Result<void> Journal::load_file(const std::string& name, journal::Recovery& reco
   if (named != std::pair(std::string(is_snapshot ? "snapshot" : "journal"), scanner->header().generation))
     return unusable("it is another file, under this name");
 
+  uint64_t missing = 0;
   auto take = [&](std::optional<Bytes> frame) {
+    if (std::exchange(missing, scanner->missing_frames()) != scanner->missing_frames()) recovery.gap();
     if (frame) recovery.take(*frame, scanner->intact());
     return frame.has_value();
   };
@@ -200,6 +210,7 @@ Result<void> Journal::load_file(const std::string& name, journal::Recovery& reco
   }
   while (take(scanner->next_at_end())) {
   }
+  if (scanner->has_damaged_end()) recovery.gap();
   // What comes builds on it, and whoever wrote the end may have been killed before it was synced.
   if (!(*file)->sync()) lossy_ = true;
   recovery.end_of_file(scanner->intact(), scanner->last_frame());
@@ -257,6 +268,12 @@ void Journal::settled() {
   note([](Bytes& out) { journal::put(out, journal::SettledRecord{}); });
 }
 
+void Journal::members(journal::MembersRecord record) {
+  members_ = std::move(record);
+  note([&](Bytes& out) { journal::put(out, *members_); });
+  flush();
+}
+
 size_t Journal::waiting_bytes() const {
   size_t sum = 0;
   for (const Bytes& batch : batches_) sum += batch.size();
@@ -292,8 +309,8 @@ void Journal::submit(bool new_file) {
   };
   auto outcome = std::make_shared<Outcome>();
   journal::LifeRecord life{core_->self(), lossy_ || left_out_in_ != 0, 0};
-  auto work = [lane = lane_, disk = &disk_, frames, sync, outcome, fresh = std::move(fresh), fresh_path,
-               life]() mutable {
+  auto work = [lane = lane_, disk = &disk_, frames, sync, outcome, fresh = std::move(fresh), fresh_path, life,
+               members = new_file ? members_ : std::nullopt]() mutable {
     auto run = [&]() -> Result<void> {
       for (const Bytes& records : *frames) {
         if (!lane->file) break;  // there was none before
@@ -306,6 +323,7 @@ void Journal::submit(bool new_file) {
       if (lane->frames) life.frames_before = lane->frames->frames();
       Bytes first;
       journal::put(first, life);
+      if (members) journal::put(first, *members);
       lane->file.reset();
       KITH_TRY(lane->file, disk->create(fresh_path));
       lane->frames = std::move(*fresh);
@@ -417,7 +435,7 @@ Result<void> Journal::find_folder() {
 }
 
 bool Journal::due_for_snapshot() const {
-  if (snapshot_ || busy_ || !failing_.empty() || loop_.now() < snapshot_at_) return false;
+  if (holds_snapshots_ || snapshot_ || busy_ || !failing_.empty() || loop_.now() < snapshot_at_) return false;
   return lossy_ || left_out_in_ != 0 || rewrite_ || older_.size() > kMaxFiles ||
          journal_bytes_ > std::max(kSnapshotAfter, snapshot_bytes_);
 }

@@ -43,6 +43,14 @@ class Journal {
   uint64_t last_incarnation() const { return summary_.last_incarnation; }
   uint64_t recovered_ops() const { return summary_.ops; }
 
+  // Null: none was read, as from a journal of release 0.1.0.
+  const journal::MembersRecord* recovered_members() const {
+    return summary_.members ? &*summary_.members : nullptr;
+  }
+  // A snapshot replaces damaged files, and with them the evidence. So there is none before this call, by
+  // which the cluster says that it has dealt with the damage.
+  void allow_snapshots() { holds_snapshots_ = false; }
+
   // progressed: more is written, or nothing will be for now. core and source outlive the journal.
   void start(replication::Core& core, replication::Source& source, std::function<void()> progressed);
 
@@ -51,6 +59,7 @@ class Journal {
   void adopted(const Replica& origin, const replication::Coverage& coverage);
   void clipped(const Replica& origin, uint64_t last);
   void settled();
+  void members(journal::MembersRecord record);
   // After each round of these: hands on what has gathered.
   void flush();
   // A few times a second.
@@ -130,6 +139,8 @@ class Journal {
   MonoTime snapshot_at_{};  // none before
 
   bool rewrite_ = false;  // the files are damaged, or sealed with a former key
+  bool holds_snapshots_ = false;
+  std::optional<journal::MembersRecord> members_;  // the latest, with which each journal begins
   bool listed_ = false;   // what the folder had when it was first seen was read
   uint64_t generation_ = 0;
   bool begun_ = true;               // the journal of this generation is, or there is none yet

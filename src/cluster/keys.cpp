@@ -229,9 +229,13 @@ Keys<JournalConfig> journal_keys() {
           "Earlier keys, used only to decrypt. A node that needs one at startup rewrites its files with the "
           "current key."),
   };
-  return {journal_directory(),
-          group<JournalConfig>("keys", "The journal's AES-256-GCM keys. Do not reuse the pre-shared key.",
-                               std::move(keys))};
+  return {
+      journal_directory(),
+      key("waitForMembers", &JournalConfig::wait_for_members, duration(0s, 1h),
+          "How long a node that finds no running cluster waits for the members that its journal names. After "
+          "that it serves as degraded."),
+      group<JournalConfig>("keys", "The journal's AES-256-GCM keys. Do not reuse the pre-shared key.",
+                           std::move(keys))};
 }
 
 Keys<ClusterConfig> cluster_keys() {

@@ -33,6 +33,8 @@ std::string_view to_string(Health health) {
     case Health::no_majority: return "no_majority";
     case Health::draining: return "draining";
     case Health::left: return "left";
+    case Health::key_refused: return "key_refused";
+    case Health::refused: return "refused";
   }
   return "starting";
 }
@@ -224,7 +226,8 @@ runtime::Task<void> Gateway::answer_health(RequestContext& context) {
 Gateway::Answer Gateway::readiness_phase(RequestContext& context) {
   Health health = services_.health.health();
   const bool is_out = health == Health::starting || health == Health::syncing ||
-                      health == Health::wrong_clock || health == Health::left;
+                      health == Health::wrong_clock || health == Health::left ||
+                      health == Health::key_refused || health == Health::refused;
   if (!is_out || !context.forwarded_by().empty()) return std::nullopt;
   context.decision = "unready";
   context.reason = to_string(health);

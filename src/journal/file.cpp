@@ -111,6 +111,12 @@ Result<FrameScanner> FrameScanner::open(ByteView bytes, std::span<const crypto::
                "it is sealed with the key " + header.key.hex() + ", which is none of keys");
 }
 
+void FrameScanner::feed(ByteView piece) {
+  const auto last = std::find_if(piece.rbegin(), piece.rend(), [](uint8_t byte) { return byte != 0; });
+  zeros_ = static_cast<uint64_t>(last - piece.rbegin()) + (last == piece.rend() ? zeros_ : 0);
+  append(buffer_, piece);
+}
+
 std::optional<Bytes> FrameScanner::next() { return scan(false); }
 std::optional<Bytes> FrameScanner::next_at_end() { return scan(true); }
 
@@ -130,9 +136,11 @@ std::optional<Bytes> FrameScanner::scan(bool at_end) {
         number_ = head->number;
         at_ += kFrameHead + head->sealed;
         found = std::move(*records);
+        end_ = End::clean;
         break;
       }
     }
+    if (end_ == End::clean) end_ = head && !whole ? End::cut_short : End::bad_frame;
     ++at_;
     ++skipped_;
   }

@@ -57,7 +57,7 @@ class FrameScanner {
   static Result<FrameScanner> open(ByteView header, std::span<const crypto::Secret> keys);
   const Header& header() const { return header_; }
 
-  void feed(ByteView piece) { append(buffer_, piece); }
+  void feed(ByteView piece);
   // The next whole frame's records; nullopt: feed more, or the end.
   std::optional<Bytes> next();
   // After the last piece and the last next(): the rest is looked through once more.
@@ -68,8 +68,14 @@ class FrameScanner {
   uint64_t missing_frames() const { return missing_; }
   uint64_t last_frame() const { return number_; }      // its number; 0: there was none
   uint64_t skipped_bytes() const { return skipped_; }  // that are no frame; at the end of a file: torn
+  // After the last next_at_end(): whether bytes after the last frame are neither a frame that was cut short
+  // nor end in zeros. Those two are what a crash leaves; anything else was a frame once, and is damaged.
+  bool has_damaged_end() const { return end_ == End::bad_frame && !ends_in_zeros(); }
 
  private:
+  enum class End : uint8_t { clean, cut_short, bad_frame };  // by what follows the last frame
+  bool ends_in_zeros() const { return zeros_ >= 16; }
+
   FrameScanner(Header header, Bytes bytes, crypto::Secret data_key)
       : header_(header), header_bytes_(std::move(bytes)), data_key_(std::move(data_key)) {}
   std::optional<Bytes> scan(bool at_end);
@@ -82,6 +88,8 @@ class FrameScanner {
   uint64_t number_ = 0;  // of the last frame
   uint64_t missing_ = 0;
   uint64_t skipped_ = 0;
+  End end_ = End::clean;
+  uint64_t zeros_ = 0;  // at the end of what was fed
 };
 
 }  // namespace kith::journal

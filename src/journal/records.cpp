@@ -13,7 +13,8 @@ enum class Kind : uint8_t {
   life = 5,
   head = 6,
   end = 7,
-  clipped = 8
+  clipped = 8,
+  members = 9,
 };
 
 constexpr size_t kMaxBody = replication::kMaxMessage * 16;  // a head with the vector of a large cluster
@@ -34,6 +35,20 @@ Replica replica_of(Reader& in) {
   replica.node = in.id<NodeId>();
   replica.incarnation = in.u64();
   return replica;
+}
+
+std::optional<Record> members_of(Reader& in) {
+  constexpr size_t kMaxText = 512;
+  MembersRecord record;
+  const uint64_t count = in.varint();
+  if (count > MembersRecord::kMax) return std::nullopt;
+  for (uint64_t i = 0; i < count && in.ok(); ++i) {
+    MembersRecord::Member member{in.id<NodeId>(), in.string(kMaxText), {}};
+    if (auto address = Multiaddr::parse(in.string(kMaxText))) member.address = std::move(*address);
+    record.members.push_back(std::move(member));
+  }
+  if (!in.ok()) return std::nullopt;
+  return record;
 }
 
 }  // namespace
@@ -105,13 +120,25 @@ void put(Bytes& out, const EndRecord& record) {
   put_body(out, Kind::end, body);
 }
 
+void put(Bytes& out, const MembersRecord& record) {
+  Bytes body;
+  Writer writer(body);
+  writer.varint(record.members.size());
+  for (const MembersRecord::Member& member : record.members) {
+    writer.id(member.id);
+    writer.string(member.name);
+    writer.string(member.address.text());
+  }
+  put_body(out, Kind::members, body);
+}
+
 std::optional<Record> RecordReader::next() {
   while (ok_ && in_.remaining() > 0) {
     const uint8_t kind = in_.u8();
     const ByteView body = in_.bytes(kMaxBody);
     ok_ = in_.ok();
     if (!ok_) return std::nullopt;
-    if (kind < static_cast<uint8_t>(Kind::ops) || kind > static_cast<uint8_t>(Kind::clipped)) continue;
+    if (kind < static_cast<uint8_t>(Kind::ops) || kind > static_cast<uint8_t>(Kind::members)) continue;
     std::optional<Record> record = decode(kind, body);
     ok_ = record.has_value();
     return record;
@@ -176,6 +203,7 @@ std::optional<Record> RecordReader::decode(uint8_t kind, ByteView body) {
       if (!in.ok()) return std::nullopt;
       return clipped;
     }
+    case Kind::members: return members_of(in);
     case Kind::end: {
       const EndRecord end{in.varint()};
       if (!in.ok()) return std::nullopt;

@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/net.h"
 #include "replication/core.h"
 
 namespace kith::journal {
@@ -54,8 +55,19 @@ struct HeadRecord {
 struct EndRecord {
   uint64_t states = 0;
 };
+// The other members of the moment; the last such record counts (cluster/former_members.h).
+struct MembersRecord {
+  static constexpr size_t kMax = 2048;
+  struct Member {
+    NodeId id;
+    std::string name;
+    Multiaddr address;
+    bool operator==(const Member&) const = default;
+  };
+  std::vector<Member> members;
+};
 using Record = std::variant<OpsRecord, StateRecord, AdoptedRecord, SettledRecord, LifeRecord, HeadRecord,
-                            EndRecord, ClippedRecord>;
+                            EndRecord, ClippedRecord, MembersRecord>;
 
 // Appends one record.
 void put(Bytes& out, const replication::Record& record);
@@ -66,6 +78,7 @@ void put(Bytes& out, const SettledRecord& record);
 void put(Bytes& out, const LifeRecord& record);
 void put(Bytes& out, const HeadRecord& record);
 void put(Bytes& out, const EndRecord& record);
+void put(Bytes& out, const MembersRecord& record);
 
 // Takes the records of a frame one by one.
 class RecordReader {

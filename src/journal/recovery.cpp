@@ -14,13 +14,18 @@ void Recovery::end_of_file(bool intact, uint64_t frames) {
   frames_ = frames;
   if (!head_) return;
   head_.reset();
-  intact_ = false;
+  gap();
   believes_claims();
 }
 
 void Recovery::distrust() {
   ++summary_.refused;
+  gap();
+}
+
+void Recovery::gap() {
   intact_ = false;
+  if (stores_.note_gap) stores_.note_gap();
 }
 
 void Recovery::take(OpsRecord&& record) {
@@ -70,10 +75,10 @@ void Recovery::take(ClippedRecord&& clipped) {
 
 void Recovery::take(LifeRecord&& life) {
   summary_.last_incarnation = std::max(summary_.last_incarnation, life.self.incarnation);
-  if (life.lossy && !at_snapshot_) intact_ = false;  // the snapshot has what the disk did not take
+  if (life.lossy && !at_snapshot_) gap();  // the snapshot has what the disk did not take
   // What one life wrote to the file before, this file builds on. (What an earlier life left torn, it has read
   // as we did, and synced.)
-  if (life_ == life.self && life.frames_before != frames_ && !at_snapshot_) intact_ = false;
+  if (life_ == life.self && life.frames_before != frames_ && !at_snapshot_) gap();
   life_ = life.self;
 }
 
@@ -89,7 +94,7 @@ void Recovery::take(EndRecord&& end) {
   if (!head_) return distrust();
   const HeadRecord head = std::move(*head_);
   head_.reset();
-  if (end.states != states_in_snapshot_) intact_ = false;
+  if (end.states != states_in_snapshot_) gap();
   if (!believes_claims()) return;
   for (const auto& [origin, coverage] : head.vector) out_.applied[origin].merge(coverage);
 }

@@ -20,6 +20,7 @@ class Recovery {
   struct Stores {
     std::function<void(const replication::Op&)> apply_op;
     std::function<void(const replication::StateEntry&)> apply_state;
+    std::function<void()> note_gap{};  // writes may be missing here, between those before and those after
   };
   explicit Recovery(Stores stores) : stores_(std::move(stores)) {}
 
@@ -31,13 +32,16 @@ class Recovery {
   // snapshot that has no end is. frames: the number of the last one.
   void end_of_file(bool intact, uint64_t frames = 0);
   // A file that there must be is not, or cannot be read.
-  void missing_file() { intact_ = false; }
+  void missing_file() { gap(); }
+  // Something that was written at this place cannot be read.
+  void gap();
 
   struct Summary {
     uint64_t ops = 0, states = 0;
     uint64_t refused = 0;  // records that cannot be right
     uint64_t claims_refused = 0;
     uint64_t last_incarnation = 0;  // of the node that wrote it
+    std::optional<MembersRecord> members;  // the last that was read
   };
   const Summary& summary() const { return summary_; }
   // Once, at the end.
@@ -52,6 +56,7 @@ class Recovery {
   void take(LifeRecord&& life);
   void take(HeadRecord&& head);
   void take(EndRecord&& end);
+  void take(MembersRecord&& members) { summary_.members = std::move(members); }
   bool believes_claims();
   void distrust();
 

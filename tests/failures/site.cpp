@@ -162,6 +162,7 @@ Task<void> SiteNode::close_gateway() {
 }
 
 gateway::Health SiteNode::health() const {
+  if (cluster->refusal() != mesh::Refusal::none) return gateway::Health::refused;
   switch (cluster->phase()) {
     case cluster::Phase::syncing: return gateway::Health::syncing;
     case cluster::Phase::ready:

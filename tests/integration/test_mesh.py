@@ -144,9 +144,8 @@ class Strangers(ProcessTest):
     def assert_never_member(self, node, *words):
         for one in [node] + self.cluster.nodes:  # one clear line on both sides
             one.wait_log(*words)
-        time.sleep(2)
-        if node.status()[0] == 200:
-            self.assert_unknown(self.person, node)
+        wait_until(lambda: node.status() in ((503, "key_refused"), (503, "refused")), 20, lambda: node.status())
+        self.assertEqual(self.person.route(node.address).get("/echo").status, 503)
 
     def test_a_node_with_a_wrong_psk(self):
         self.assert_never_member(self.stranger(lambda _: None, {"mesh-psk": new_psk()}), "pre-shared key")

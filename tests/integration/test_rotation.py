@@ -123,7 +123,8 @@ class Rotation(ProcessTest):
         cluster.c.set_secrets({**old, "mesh-psk": new})
         cluster.c.wait_log("pre-shared keys reloaded")
         cluster.a.wait_log("member joined", '"c"')
-        person = self.login(cluster, cluster.c)  # until the data links are there it serves as an island
+        cluster.c.wait_status("up")
+        person = self.login(cluster, cluster.c)
 
         def known():
             person.route(cluster.a.address)

@@ -39,11 +39,15 @@ void Cluster::dial_done(const Multiaddr& address, membership::DialOutcome outcom
                         std::optional<NodeId> peer) {
   untried_.erase(address);
   absences_.dialled(address, outcome, ports_.loop.wall_now());
+  rejections_.dialled(address, outcome);
   membership_.dial_result(address, outcome, ports_.loop.now(), peer);
   pump();
 }
 
-void Cluster::link_refused(const Refused& refusal) { absences_.refused(refusal, ports_.loop.wall_now()); }
+void Cluster::link_refused(const Refused& refusal) {
+  absences_.refused(refusal, ports_.loop.wall_now());
+  rejections_.refused(refusal);
+}
 
 void Cluster::forget(NodeId node) {
   forget_here(node);
@@ -53,6 +57,7 @@ void Cluster::forget(NodeId node) {
 void Cluster::forget_here(NodeId node) {
   if (membership_.member(node) != nullptr) return;
   absences_.forget(node);
+  former_.forget(node);
   membership_.forget(node, ports_.loop.now());
   pump();
 }

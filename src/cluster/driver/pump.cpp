@@ -42,6 +42,7 @@ void Cluster::pump() {
     pump_replication();
     if (std::exchange(admission_changed_, false)) admit_anew();
     if (std::exchange(leadership_view_changed_, false)) note_reachable();
+    note_members();
     tend_keys();
   } while (pump_again_);
   pumping_ = false;

@@ -1,4 +1,8 @@
-// Cluster: from the start until this node is ready.
+// Cluster: from the start until this node is ready, and what it says of itself afterwards.
+//
+// A node that starts takes the state of the others first. When there is nobody older, all found the cluster
+// together; when nobody answers at all, it founds it alone. It does not while those who answer refuse it
+// (links/rejections.h), nor before it has waited for the members that its journal names (former_members.h).
 #include <algorithm>
 
 #include "cluster/cluster.h"
@@ -7,19 +11,31 @@ namespace kith::cluster {
 namespace {
 
 constexpr Duration kStartCheck = 50ms;
+constexpr size_t kMaxNamed = 8;               // former members in one line of the log
+constexpr size_t kMaxEndedOneByOne = 50'000;  // sessions in doubt; beyond, one mark ends all
+constexpr size_t kSmallCluster = 16;          // members that are written to the journal at each change
+
+std::string names_of(const std::vector<FormerMembers::Member>& members) {
+  std::string out;
+  for (size_t i = 0; i < std::min(members.size(), kMaxNamed); ++i)
+    out += (i == 0 ? "" : ", ") + members[i].name;
+  if (members.size() > kMaxNamed) out += " and " + std::to_string(members.size() - kMaxNamed) + " more";
+  return out;
+}
 
 }  // namespace
 
-// A node that starts takes the state of the others first. When there is nobody older, all found the
-// cluster together; when nobody answers at all, it founds it alone.
 Cluster::Around Cluster::look_around() const {
   Around around;
   const auto linked = replication_.present();
   for (const membership::Member& member : membership_.members()) {
     if (member.self) continue;
     if (member.record.state != membership::State::joining) around.ready = member.record.name;
-    if (std::find(linked.begin(), linked.end(), member.record.id) == linked.end())
+    if (std::find(linked.begin(), linked.end(), member.record.id) == linked.end()) {
       around.unlinked = member.record.name;
+    } else {
+      around.linked.push_back(member.record);
+    }
   }
   return around;
 }
@@ -30,13 +46,37 @@ void Cluster::watch_start() {
   for (const membership::Member& member : membership_.members())
     untried_.erase(member.record.membership);  // it found us first, and is not dialled any more
   const Around around = look_around();
+  judge_refusals();
+  const bool is_held = refusal_ != mesh::Refusal::none || (!around.ready && waits_for_former(around, now));
   bool quiet = now - view_changed_ >= options_.founding_grace;
-  if (!around.ready && !around.unlinked && quiet && !discovering_ && untried_.empty()) {
+  if (!is_held && !around.ready && !around.unlinked && quiet && !discovering_ && untried_.empty()) {
     replication_.allow_founding(now);
     pump();
   }
-  if (now - started_ >= options_.sync_deadline && phase_ == Phase::syncing) sync_is_late(around, now);
+  if (!is_held && now - started_ >= options_.sync_deadline && phase_ == Phase::syncing)
+    sync_is_late(around, now);
   if (phase_ == Phase::syncing) start_timer_ = ports_.loop.call_after(kStartCheck, [this] { watch_start(); });
+}
+
+bool Cluster::waits_for_former(const Around& around, MonoTime now) {
+  if (now - started_ >= config_.journal.wait_for_members) return false;
+  const auto missing = former_.missing(around.linked);
+  if (missing.empty()) return false;
+  if (now - started_ >= 2 * options_.founding_grace && !std::exchange(said_waiting_, true))
+    log_.info("waiting for former members, which may have writes that this node's journal lacks",
+              {{"members", names_of(missing)}, {"at_most_seconds", config_.journal.wait_for_members / 1s}});
+  return true;
+}
+
+void Cluster::judge_refusals() {
+  const size_t needed = phase_ == Phase::syncing ? 1 : 2;
+  const bool is_refused = membership_.live_members() == 1 && rejections_.nodes() >= needed;
+  const mesh::Refusal reason = is_refused ? rejections_.reason() : mesh::Refusal::none;
+  const mesh::Refusal before = refusal_.exchange(reason);
+  if (before == reason) return;
+  if (!is_refused) return log_.info("this node is no longer refused by all whom it reaches");
+  log_.error("not ready: every member that this node has reached refuses it",
+             {{"reason", to_string(reason)}, {"detail", mesh::explain(reason)}});
 }
 
 // While a member that is ready lives, it has what we lack, and we are not ready without that. Otherwise all
@@ -65,17 +105,87 @@ void Cluster::sync_is_late(const Around& around, MonoTime now) {
 
 void Cluster::become_ready() {
   if (phase_ != Phase::syncing) return;
+  const Around around = look_around();
+  const bool lacks_present = degraded_;
+  settle_journal(around);
   phase_ = Phase::ready;
   leadership_view_changed_ = true;
   membership_.set_state(membership::State::ready, ports_.loop.now());
-  if (degraded_) {
+  if (former_.has_missing())
+    log_.warn(
+        "ready, but degraded: former members are missing, and sessions that they revoked may be served here. "
+        "Start "
+        "them, or give them up with kith forget",
+        {{"members", names_of(former_.missing())}, {"sessions", table_.size()}});
+  if (lacks_present)
     log_.warn("ready, but degraded: nobody who was ready is left, and what others still hold has not come",
-              {{"no_data_link_to", look_around().unlinked.value_or("")}, {"sessions", table_.size()}});
-  } else {
+              {{"no_data_link_to", around.unlinked.value_or("")}, {"sessions", table_.size()}});
+  if (!degraded_)
     log_.info("ready: caught up with the cluster",
               {{"members", membership_.live_members()}, {"sessions", table_.size()}});
-  }
   pump();
+}
+
+// Before the first request: what the journal may lack is known now, as well as it will be.
+void Cluster::settle_journal(const Around& around) {
+  if (!journal_) return;
+  const size_t awaited = former_.missing().size();
+  bool has_witness = false;  // a member that holds what this node held
+  if (replication_.caught_up()) {
+    former_.caught_up_with(around.linked);
+    const bool has_joined = found_running_ && around.ready.has_value();
+    has_witness = has_joined || former_.missing().size() < awaited ||
+                  (!journal_->recovered_members() && !around.linked.empty());
+    if (has_joined) former_.await_nobody(ports_.loop.now());
+  }
+  lacks_former_majority_ = former_.lacks_majority();
+  degraded_ = degraded_ || former_.has_missing();
+  if (gaps_.is_damaged() && !has_witness) end_sessions_in_doubt();
+  gaps_ = {};
+  journal_->allow_snapshots();
+}
+
+void Cluster::end_sessions_in_doubt() {
+  const WallTime now = ports_.loop.wall_now();
+  std::vector<store::Key> in_doubt;
+  WallTime last_expiry = now;
+  for (size_t shard = 0; shard < store::SessionTable::kShards; ++shard) {
+    for (const auto& [key, view] : table_.list(shard, now)) {
+      if (view.state != store::SessionState::live) continue;
+      last_expiry = std::max(last_expiry, view.record->expires);
+      if (gaps_.is_in_doubt(key)) in_doubt.push_back(key);
+    }
+  }
+  if (in_doubt.empty()) return;
+  if (in_doubt.size() > kMaxEndedOneByOne) {
+    writes_.append(table_.mark(store::everybody(), last_expiry, now));
+  } else {
+    for (const store::Key& key : in_doubt)
+      writes_.append(table_.revoke(key, store::EndReason::unknown, now, now));
+  }
+  log_.error(
+      "the journal is damaged and no member makes up for it: sessions from before the damage are ended",
+      {{"sessions", in_doubt.size()}});
+}
+
+// A few times per second.
+void Cluster::tend_readiness() {
+  judge_refusals();
+  former_.expire(ports_.loop.now());
+  if (journal_ && former_.has_changed()) journal_->members(former_.take_record());
+  if (!degraded_) return;
+  const Around around = look_around();
+  if (replication_.is_current()) former_.caught_up_with(around.linked);
+  lacks_former_majority_ = former_.lacks_majority();
+  if (!replication_.caught_up() || around.unlinked || former_.has_missing()) return;
+  degraded_ = false;
+  log_.info("no longer degraded: all members are linked and nothing is missing");
+}
+
+// In a large cluster the list is long and changes often, and tend_readiness() is soon enough.
+void Cluster::note_members() {
+  if (journal_ && former_.has_changed() && former_.size() <= kSmallCluster)
+    journal_->members(former_.take_record());
 }
 
 }  // namespace kith::cluster

@@ -33,10 +33,7 @@ void Cluster::housekeeping() {
   counters_.tend();
   if (journal_) journal_->tend();
   writes_.tend();
-  if (degraded_ && replication_.caught_up() && !look_around().unlinked) {
-    degraded_ = false;
-    log_.info("no longer degraded: all members are linked and nothing is missing");
-  }
+  tend_readiness();
   // Who has given way hears of no end. Each time, for what was about to be served when it did.
   if (phase_ == Phase::left) sessions_->watches().ended_if([](const store::Key&) { return true; });
   MonoTime now = ports_.loop.now();

@@ -30,7 +30,7 @@ class Absences {
   struct Node {
     std::string name;
     Multiaddr address;
-    std::string why;  // crashed, hung, left, replaced, full
+    std::string why;  // crashed, hung, left, replaced, full; former: the journal names it
     WallTime since;
   };
   struct Address {
@@ -53,6 +53,7 @@ class Absences {
   void turned_away(const membership::NodeRecord& record, WallTime now);
   void dialled(const Multiaddr& address, membership::DialOutcome outcome, WallTime now);
   void refused(const Refused& refusal, WallTime now);
+  void gone(const NodeId& id, Node node);
   void forget(const NodeId& node);
 
   const std::map<NodeId, Node>& nodes() const { return nodes_; }
@@ -60,8 +61,6 @@ class Absences {
   const std::map<InboundKey, Inbound>& inbound() const { return inbound_; }
 
  private:
-  void gone(const NodeId& id, Node node);
-
   std::map<NodeId, Node> present_;  // members, so that it is known who it was when one goes
   std::map<NodeId, Node> nodes_;
   std::map<Multiaddr, Address> addresses_;

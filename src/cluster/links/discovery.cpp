@@ -179,6 +179,10 @@ void Discovery::tell(Name& name, std::set<Multiaddr> now, std::string notes) {
                                                  {"new", listed(now, name.addresses)},
                                                  {"no_longer_named", listed(name.addresses, now)}});
   }
+  if (now.empty() && (first || !name.addresses.empty()))
+    log_.warn(
+        "DNS names no member, not even this node: check the name, which is absolute and has no search list",
+        {{"name", name.name}});
   if (!notes.empty() && notes != name.said)
     log_.warn("DNS records that cannot be used", {{"name", name.name}, {"records", notes}});
   name.said = std::move(notes);

@@ -1,5 +1,7 @@
 #include "cluster/links/link_table.h"
 
+#include "cluster/links/seed_names.h"
+
 namespace kith::cluster {
 namespace {
 
@@ -149,10 +151,7 @@ runtime::Task<void> LinkTable::knock(runtime::Stream& stream, mesh::Entrance& en
 
 runtime::Task<Result<std::unique_ptr<runtime::Stream>>> LinkTable::connect(Multiaddr address,
                                                                            MonoTime deadline) {
-  runtime::Family family = address.kind == Multiaddr::Host::dns4   ? runtime::Family::v4
-                           : address.kind == Multiaddr::Host::dns6 ? runtime::Family::v6
-                                                                   : runtime::Family::any;
-  auto addresses = co_await ports_.resolver.resolve(address.host, family, deadline);
+  auto addresses = co_await ports_.resolver.resolve(address.host, family_of(address), deadline);
   if (!addresses) co_return std::move(addresses).error();
   Error last(Code::unreachable, "no address for " + address.text());
   for (const IpAddress& ip : *addresses) {

@@ -430,6 +430,9 @@ std::vector<Row> session_rows() {
       {"session.lifetime.idleTimeout", session("lifetime: {idleTimeout: 1h30m}"),
        [](const Config& c) { return c.gateway.session.idle_timeout == 90min; },
        session("lifetime: {idleTimeout: 20 minutes}"), "session.lifetime.idleTimeout: expected a duration"},
+      {"session.maxPerUser", session("maxPerUser: 20"),
+       [](const Config& c) { return c.gateway.session.max_per_user == 20; }, session("maxPerUser: 1001"),
+       "session.maxPerUser: expected"},
       {"session.store", session("store:"),
        [](const Config& c) { return c.gateway.session.store == Store::local; }, session("store: cluster"),
        "session.store: expected a map"},
@@ -628,6 +631,13 @@ std::vector<Row> cluster_rows() {
        [](const Config& c) { return first_cluster(c).journal.directory == "/var/lib/kith/main"; },
        cluster("journal: {keys: {current: " + kPskB + "}}"),
        "clusters[0].journal: a journal needs a directory"},
+      {"clusters[].journal.waitForMembers",
+       cluster("journal: {directory: /var/lib/kith/main, waitForMembers: 1m, keys: {current: " + kPskB +
+               "}}"),
+       [](const Config& c) { return first_cluster(c).journal.wait_for_members == 1min; },
+       cluster("journal: {directory: /var/lib/kith/main, waitForMembers: 2h, keys: {current: " + kPskB +
+               "}}"),
+       "clusters[0].journal.waitForMembers: expected a duration"},
       {"clusters[].journal.keys", journal(""),
        [](const Config& c) { return !first_cluster(c).journal.key.empty(); },
        cluster("journal: {directory: /var/lib/kith/main}"),
