@@ -1,14 +1,16 @@
 """offlineAccess with each session store: one refresh at a time, and what its result does to the session."""
 
 import concurrent.futures
+import hashlib
 import time
 
+from harness.mock_provider import b64
 from harness.process import wait_until
 from harness.testing import seen_headers
 from identity_scene import IdentityTest
 
 API = {"Accept": "application/json"}
-NAMES = "crowd refused down claims thin impostor".split()
+NAMES = "crowd refused down claims thin same impostor".split()
 
 
 class Refreshes:
@@ -100,6 +102,12 @@ class OnOneNode(Refreshes, IdentityTest):
         self.assertEqual((seen["x-access-token"], seen["x-id-token"]), ("second", first["id_token"]))
         wait_until(lambda: browser.get("/echo/thin") and realm.refreshes() > 1, 20, "a second refresh", every=0.2)
         self.assertEqual(realm.seen("token")[-1]["refresh_token"], first["refresh_token"])
+
+    def test_the_login_s_id_token_once_more_is_not_judged_again(self):
+        claims = {"at_hash": b64(hashlib.sha256(b"first").digest()[:16])}
+        realm, browser = self.log_in_briefly("same", claims=claims, tokens={"access_token": "first"})
+        realm.tokens = {"id_token": realm.issued["id_token"], "access_token": "second"}
+        self.assertEqual(seen_headers(self.ask(browser, self.nodes[0], "/echo/same"))["x-access-token"], "second")
 
     def test_a_refreshed_id_token_of_somebody_else_ends_the_session(self):
         realm, browser = self.log_in_briefly("impostor")

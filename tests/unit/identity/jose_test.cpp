@@ -264,7 +264,8 @@ TEST(StrictJson, ReadsDatesWithFractionsAndRefusesAbsurdOnes) {
   EXPECT_EQ(unix_ms(**date("1300819380")), 1300819380000);
   EXPECT_EQ(unix_ms(**date("1300819380.5")), 1300819380500);
   EXPECT_EQ(unix_ms(**date("1.3e9")), 1300000000000);
-  for (const char* bad : {"-1", "\"1300819380\"", "null", "true", "1e300", "18446744073709551615", "[1]"}) {
+  EXPECT_EQ(*date("null"), std::nullopt);
+  for (const char* bad : {"-1", "\"1300819380\"", "true", "1e300", "18446744073709551615", "[1]"}) {
     EXPECT_FALSE(date(bad)) << bad;
   }
 }

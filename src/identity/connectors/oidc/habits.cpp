@@ -22,8 +22,8 @@ constexpr std::array kNamedProviders = {
     Habits{.type = "keycloak", .offline = Habits::Offline::unasked},
     Habits{.type = "okta", .offline = Habits::Offline::scope},
     Habits{.type = "onekosmos"},
-    Habits{.type = "pingfederate", .offline = Habits::Offline::scope},
-    Habits{.type = "wso2", .offline = Habits::Offline::unasked},
+    Habits{.type = "pingfederate"},
+    Habits{.type = "wso2"},
 };
 
 std::string_view type_at(std::string_view host) {

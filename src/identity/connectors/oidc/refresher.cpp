@@ -29,7 +29,8 @@ runtime::Task<Result<Identity>> OidcRefresher::refresh(Identity identity) {
   const json::object old_claims = jose::unverified_claims(identity.id_token).value_or(json::object());
   std::optional<jose::Token> id_token;
   std::optional<Error> incomplete;
-  if (!tokens.id_token.empty()) {
+  // The login's ID token once more says nothing new, and may have expired.
+  if (!tokens.id_token.empty() && tokens.id_token != identity.id_token) {
     Expectation expected = provider_.expectation(*metadata, tokens);
     std::string text = tokens.id_token;
     std::string issuer = identity.issuer;
