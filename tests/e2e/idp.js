@@ -62,7 +62,7 @@ function makeProvider() {
     jwks: {keys},
     adapter: Memory,
     cookies: {keys: [cookieKey]},
-    clientAuthMethods: ['client_secret_basic', 'client_secret_post', 'none'],
+    clientAuthMethods: ['client_secret_basic', 'client_secret_post', 'private_key_jwt', 'none'],
     claims: {openid: ['sub'], profile: ['name', 'preferred_username'], email: ['email']},
     conformIdTokenClaims: false,  // profile claims in the ID token too
     scopes: ['openid', 'profile', 'email', 'offline_access'],

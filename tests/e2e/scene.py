@@ -14,6 +14,7 @@ SECRET = "s3cret-for-tests-only-" * 2
 
 class Scene:
     """with Scene("haproxy") as scene: ... scene.browser() goes through the load balancer."""
+    client_metadata = {}  # further, of Kith's registration at the provider
 
     def __init__(self, front="haproxy", login="oidc", upstream=None, affinity=False):
         """affinity: sessions are on one node alone, and the load balancer keeps users there."""
@@ -52,7 +53,8 @@ class Scene:
             "client_id": "kith", "client_secret": SECRET,
             "redirect_uris": [f"{self.origin}/oidc/callback"],
             "post_logout_redirect_uris": [f"{self.origin}/oidc/logged-out"],
-            "grant_types": ["authorization_code", "refresh_token"], "response_types": ["code"]}]))
+            "grant_types": ["authorization_code", "refresh_token"], "response_types": ["code"],
+            **self.client_metadata}]))
         self.idp = self.run.process("idp", ["node", HERE / "idp.js", self.idp_port, clients], cwd=HERE).start()
         wait_until(lambda: "listening" in self.idp.log_text() or not self.idp.alive(), 30, self.idp.tail)
 

@@ -9,14 +9,23 @@ import urllib.parse
 
 from harness.browser import Browser
 from harness.cluster import PASSWORD
+from harness.mock_provider import RsaKey
 from scene import Scene
 
 API = {"Accept": "application/json"}
 
 
 class OfflineScene(Scene):
+    """Kith authenticates with private_key_jwt."""
+
+    def __init__(self, front):
+        super().__init__(front)
+        self.key = RsaKey()
+        self.client_metadata = {"token_endpoint_auth_method": "private_key_jwt", "jwks": {"keys": [self.key.jwk]}}
+
     def _connector(self):
-        return {**super()._connector(), "offlineAccess": {"enabled": True}}
+        keys = {"offlineAccess": {"enabled": True}, "clientAssertion": {"privateKey": self.key.pem}}
+        return {**super()._connector(), **keys}
 
 
 class Refresh(unittest.TestCase):
