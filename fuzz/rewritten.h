@@ -21,11 +21,13 @@ inline const HeadLimits kWide{.max_head_bytes = 64 << 10,
 // None of its readings leaves the place that another one names.
 inline void check_readings(const Target& target) {
   const std::vector<std::string> readings = path_readings(target.path);
+  KITH_CHECK(!readings.empty() && readings.front() == target.path);
+  KITH_CHECK(target.is_ambiguous || readings.size() == 1);
   for (const std::string& path : readings) {
-    KITH_CHECK(parse_target(path, AmbiguousPaths::taken).has_value());
-    KITH_CHECK(target.is_ambiguous || path == target.path);
+    const std::string closed = path + "/";
+    KITH_CHECK(closed.find("/../") == std::string::npos && closed.find("/./") == std::string::npos);
   }
-  KITH_CHECK(!target.is_ambiguous || parse_target(readings.back())->path == readings.back());
+  KITH_CHECK(parse_target(target.received(), AmbiguousPaths::taken)->text() == target.text());
 }
 
 inline void check_rewritten(const RequestHead& head) {

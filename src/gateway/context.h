@@ -63,6 +63,7 @@ struct RequestContext {
   SessionView session;
   Bearer bearer = Bearer::ignored;
   std::string bearer_error;  // why it is not valid, for the log
+  bool is_preflight = false;  // it passes by allowPreflight alone
   std::stop_source client_gone{
       std::nostopstate};  // asked to stop when the client has left, where we hear of it
 

@@ -1,6 +1,7 @@
 #include "gateway/gateway.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/text.h"
 #include "gateway/access_log.h"
@@ -10,6 +11,7 @@
 #include "gateway/login/login.h"
 #include "gateway/login/logout.h"
 #include "gateway/mode.h"
+#include "gateway/policy/access.h"
 #include "gateway/policy/rate_limits.h"
 #include "gateway/request_metrics.h"
 #include "gateway/session/session_manager.h"
@@ -18,8 +20,9 @@
 #include "gateway/tokens/refresh_phase.h"
 #include "gateway/tokens/token_watch.h"
 #include "gateway/upstream/headers.h"
-#include "gateway/upstream/paths.h"
 #include "gateway/upstream/upstream.h"
+#include "gateway/upstream/webdav.h"
+#include "http/http1/codec.h"
 
 namespace kith::gateway {
 
@@ -104,6 +107,11 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
     modes_.push_back(
         app.mode->make({services_, *routes_, app, *sessions_, *login_, *logout_, *upstream_, scope_}));
   bearer_phase_ = std::make_unique<BearerPhase>(services_, *routes_, modes_, log_);
+  std::set<std::string_view> types;
+  for (size_t i = 0; i < modes_.size(); ++i) {
+    if (modes_[i]->intercepts() && types.insert(routes_->apps[i].config.mode->type()).second)
+      interceptors_.push_back(modes_[i].get());
+  }
 }
 
 Gateway::~Gateway() = default;
@@ -185,6 +193,7 @@ runtime::Task<void> Gateway::run_phases(RequestContext& context, ListenerKind li
     answer = endpoint_phase(context);
     if (!answer && refresh_phase_->is_due(context)) co_await refresh_phase_->run(context);
   }
+  if (!answer && !interceptors_.empty()) answer = intercept_phase(context);
   if (!answer && bearer_phase_->applies(context) && !bearer_phase_->recognize(context))
     co_await bearer_phase_->verify(context);
   if (!answer) answer = access_phase(context);
@@ -299,27 +308,23 @@ Gateway::Answer Gateway::endpoint_phase(RequestContext& context) {
   return std::nullopt;
 }
 
-// Whether the application cannot take the path for one that another app or policy is for.
-bool Gateway::is_clear(const RequestContext& context) const {
-  const http::RequestHead& request = context.request();
-  const App& app = *context.app;
-  const Case letters = app.config.letters();
-  auto is_of_app = [&](std::string_view path, Case how) {
-    const auto found = routes_->router.find(request.host, path, how);
-    return found && &routes_->apps[*found] == &app;
-  };
-  if (!request.target.is_ambiguous) return is_of_app(request.target.path, letters);
-  if (!app.config.ambiguous_paths) return false;
-  // Some applications redirect to what they decoded, which must not begin as another host's address does.
-  std::string_view inner = request.target.path;
-  take_prefix(inner, app.config.strip_prefix);
-  if (inner.starts_with("/%2F")) return false;
-  const std::vector<std::string> readings = http::path_readings(request.target.path);
-  const auto policies = app.policies.find(request.target.path, letters);
-  return std::all_of(readings.begin(), readings.end(), [&](const std::string& path) {
-    return is_of_app(path, Case::counts) && is_of_app(path, letters) &&
-           app.policies.find(path, letters) == policies;
-  });
+Gateway::Answer Gateway::intercept_phase(RequestContext& context) {
+  for (Mode* mode : interceptors_) {
+    if (Answer answer = mode->intercept(context)) return answer;
+  }
+  if (context.app != nullptr)
+    context.mode = modes_[static_cast<size_t>(context.app - routes_->apps.data())].get();
+  return std::nullopt;
+}
+
+runtime::Task<void> Gateway::refuse_ambiguous(RequestContext& context, std::string_view rule) {
+  context.decision = "deny";
+  context.reason = "ambiguous path";
+  const http::RefusedTarget target(context.request().host, context.request().target.received(), rule);
+  log_.info(
+      "request refused",
+      {{"request_id", context.request_id}, {"host", target.host}, {"path", target.path}, {"rule", rule}});
+  return answer_error(context, 400, "This address can be read in more than one way.");
 }
 
 Gateway::Answer Gateway::access_phase(RequestContext& context) {
@@ -328,11 +333,15 @@ Gateway::Answer Gateway::access_phase(RequestContext& context) {
     context.reason = "no route";
     return answer_error(context, 404, "There is nothing here.");
   }
-  if (!is_clear(context)) {
-    context.decision = "deny";
-    context.reason = "ambiguous path";
-    return answer_error(context, 400, "This address can be read in more than one way.");
+  if (!context.request().target.raw.empty() &&
+      needs_canonical_path(*routes_, *context.app, context.request(), context.claims())) {
+    http::RequestHead canonical = context.request();
+    canonical.target.raw.clear();
+    context.exchange.replace_request(std::move(canonical));
   }
+  const http::RequestHead& request = context.request();
+  if (const auto rule = find_ambiguity(*routes_, *context.app, request.host, request.target); !rule.empty())
+    return refuse_ambiguous(context, rule);
   switch (context.mode->access(context)) {
     case Access::policy: return policy_phase(context);
     case Access::open: context.decision = "allow"; return std::nullopt;
@@ -343,8 +352,14 @@ Gateway::Answer Gateway::access_phase(RequestContext& context) {
 }
 
 Gateway::Answer Gateway::policy_phase(RequestContext& context) {
-  Verdict verdict = context.app->policies.judge(context.request().target.path, context.claims(),
-                                                context.app->config.letters(), context.request().method);
+  Verdict verdict = judge_request(*context.app, context.request(), context.claims());
+  if (verdict.decision == Decision::allow) {
+    if (has_destination(context.request())) verdict = judge_destination(context, verdict);
+  } else if (context.app->config.allow_preflight && is_preflight(context.request())) {
+    verdict = {.decision = Decision::allow, .reason = "preflight"};
+    context.is_preflight = true;
+    context.session = {};  // no policy has accepted this user
+  }
   if (verdict.policy != nullptr && verdict.policy->fail_closed && !services_.health.fresh())
     return refuse_blind(context);
   if (context.reason.empty()) context.reason = verdict.reason;
@@ -385,13 +400,6 @@ runtime::Task<Gateway::Answer> Gateway::limits_phase(RequestContext& context) {
   extra.add("Retry-After",
             std::to_string(std::chrono::ceil<std::chrono::seconds>(*again - context.now).count()));
   co_return answer_error(context, 429, "Too many requests. Try again later.", std::move(extra));
-}
-
-identity::Connector* Gateway::find_connector(const std::string& name) const {
-  for (const auto& connector : services_.connectors) {
-    if (connector->name() == name) return connector.get();
-  }
-  return nullptr;
 }
 
 }  // namespace kith::gateway

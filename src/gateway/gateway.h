@@ -108,7 +108,6 @@ class Gateway final : public http::Handler {
 
   class Visit;
   void prepare(RequestContext& context);
-  identity::Connector* find_connector(const std::string& name) const;
 
   // What a phase answers the request with; nothing: the next phase has it.
   using Answer = std::optional<runtime::Task<void>>;
@@ -124,7 +123,8 @@ class Gateway final : public http::Handler {
   Answer access_phase(RequestContext& context);
   Answer policy_phase(RequestContext& context);
   runtime::Task<Answer> limits_phase(RequestContext& context);
-  bool is_clear(const RequestContext& context) const;
+  Answer intercept_phase(RequestContext& context);
+  runtime::Task<void> refuse_ambiguous(RequestContext& context, std::string_view rule);
   runtime::Task<void> refuse_blind(RequestContext& context);
   runtime::Task<void> answer_health(RequestContext& context);
   runtime::Task<void> hand_over(RequestContext& context, std::optional<NodeId> leader);
@@ -148,6 +148,7 @@ class Gateway final : public http::Handler {
   std::unique_ptr<Upstream> upstream_;
   std::unique_ptr<RequestMetrics> metrics_;
   std::vector<std::unique_ptr<Mode>> modes_;  // as routes_->apps
+  std::vector<Mode*> interceptors_;           // the first of each type that intercepts
   Log log_;
   Log access_;
 };

@@ -122,8 +122,9 @@ Keys<AppConfig> path_keys() {
           "A path prefix to remove before proxying: with /shop, the upstream sees /shop/cart as /cart. It is "
           "added again to the upstream's redirects to its own paths."),
       key("ambiguousPaths", &AppConfig::ambiguous_paths, flag(),
-          "Accepts paths with an encoded slash (%2F) or parameters (;), which servers interpret differently. "
-          "Such a path gets 400 only if another interpretation would match another app or policy."),
+          "Sends paths to the application as they came, and accepts those that servers read differently: "
+          "with %2F, "
+          "%5C, parameters (;) or double encoding. Every reading must lead to this app and pass its policy."),
       key("caseSensitivePaths", &AppConfig::case_sensitive_paths, flag(),
           "Declares that the application never treats /ADMIN as /admin. Without it, a path must also pass "
           "the policy and rate limits that it matches when case is ignored."),
@@ -145,6 +146,10 @@ Keys<AppConfig> access_keys() {
           "Request headers to send to the application, usually the user's identity."),
       key("policies", &AppConfig::policies, list(object<PolicyConfig>(policy_keys()), "a list of policies"),
           "Authentication and authorization by path. A request that matches no policy is denied."),
+      key("allowPreflight", &AppConfig::allow_preflight, flag(),
+          "Passes CORS preflight requests to the application without a login, and without the configured "
+          "headers. "
+          "Browsers send no credentials with them."),
       key("rateLimits", &AppConfig::rate_limits,
           list(object<RateLimitConfig>(rate_limit_keys()), "a list of limits"),
           "Rate limits, counted across all nodes of the cluster."),

@@ -216,14 +216,15 @@ Keys<PolicyConfig> policy_keys() {
       key("failClosed", &PolicyConfig::fail_closed, flag(),
           "Responds with 503 when this node has had no contact with a majority of the cluster for "
           "failover.freshness, because it may have missed a logout."),
-      group<PolicyConfig>("authentication", "How users authenticate.",
-                          {key("idps", &PolicyConfig::idps,
-                               list(name("the name of a connector", false), "a list of connectors' names"),
-                               "The connectors whose users are accepted. The first one is used to log in."),
-                           key("allowUnauthenticated", &PolicyConfig::allow_unauthenticated, flag(),
-                               "Allows requests without a login."),
-                           unsupported<PolicyConfig>("isAuthenticatedSE", "service extensions"),
-                           unsupported<PolicyConfig>("authenticateSE", "service extensions")}),
+      group<PolicyConfig>(
+          "authentication", "How users authenticate.",
+          {key("idps", &PolicyConfig::idps,
+               list(name("the name of a connector", false), "a list of connectors' names"),
+               "The connectors whose users are accepted. With several, the user chooses one to log in."),
+           key("allowUnauthenticated", &PolicyConfig::allow_unauthenticated, flag(),
+               "Allows requests without a login."),
+           unsupported<PolicyConfig>("isAuthenticatedSE", "service extensions"),
+           unsupported<PolicyConfig>("authenticateSE", "service extensions")}),
       group<PolicyConfig>(
           "authorization", "Which users are allowed. Without allowAll or rules, nobody is.",
           {key("allowAll", &PolicyConfig::allow_all, flag(), "Allows everybody who passed authentication."),

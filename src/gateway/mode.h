@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "gateway/context.h"
@@ -36,6 +37,11 @@ class Mode {
   virtual void start() {}
   // As soon as the route is known. The request may still be forwarded to another node.
   virtual void routed(RequestContext& /*context*/) {}
+  // A mode that is asked about other requests than the one in hand (forward auth) sees every request once its
+  // session is known. It responds, or may put another request and app into the context for the later phases.
+  // One app's mode does so for all of its type.
+  virtual bool intercepts() const { return false; }
+  virtual std::optional<runtime::Task<void>> intercept(RequestContext& /*context*/) { return std::nullopt; }
   // After the route and the session are known, before policies and rate limits.
   virtual Access access(const RequestContext& context) const = 0;
   // Whether a JWT of a connector that the app's policies name may take the place of a session.

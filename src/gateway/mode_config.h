@@ -53,6 +53,8 @@ class ModeConfig {
   virtual void check(const Checks& checks, const std::string& path, const AppConfig& app) const = 0;
   // Whether an app without policies denies everything, which is worth a warning.
   virtual bool needs_policies() const { return true; }
+  // False: somebody else sends the request to the application, with the path as the client spelt it.
+  virtual bool relays() const { return true; }
   // The requests that the app gets. A mode with endpoints of its own derives them from its keys.
   virtual std::vector<std::string> route_patterns(const AppConfig& app) const { return app.route_patterns; }
   // At the start and, on a pool thread, for each reload. A failure (side config) leaves the node as it was.

@@ -3,6 +3,7 @@
 namespace kith::gateway {
 
 void ObservedExchange::observe(http::ResponseHead& head) {
+  if (adapt_) adapt_(head);
   status_ = head.status;
   if (another_answers_) return;
   for (const http::Header& header : ours_) head.headers.set(header.name, header.value);

@@ -38,6 +38,8 @@ class ObservedExchange final : public http::Exchange {
   void add_cookie(std::string set_cookie) { cookie_ = std::move(set_cookie); }
   // What request() shows from now on.
   void replace_request(http::RequestHead head) { replaced_ = std::move(head); }
+  // Has the last word on the head of a response that starts here.
+  void adapt_response(std::function<void(http::ResponseHead&)> adapt) { adapt_ = std::move(adapt); }
 
  private:
   void observe(http::ResponseHead& head);
@@ -45,6 +47,7 @@ class ObservedExchange final : public http::Exchange {
   http::Exchange& inner_;
   std::optional<http::RequestHead> replaced_;
   http::Headers ours_;
+  std::function<void(http::ResponseHead&)> adapt_;
   bool another_answers_ = false;
   std::string cookie_;
   int status_ = 0;

@@ -29,7 +29,11 @@ Result<App> make_app(const ModeSetup& setup, http::NameSet& injected) {
                    "app " + config.name + ": a header named " + printable(header.name) + " cannot be set",
                    Side::config);
     }
-    injected.add(header.name);
+    if (is_for_its_app_alone(header)) {
+      app.injected_alone.push_back(header.name);
+    } else {
+      injected.add(header.name);
+    }
   }
   if (!config.logout_path.empty()) {
     KITH_TRY(app.config.logout_path, clean_prefix(config.logout_path));

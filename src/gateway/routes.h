@@ -19,6 +19,7 @@ struct App {
   AppConfig config;
   PolicySet policies;
   std::shared_ptr<ModeFactory> mode;
+  std::vector<std::string> injected_alone{};  // names that are taken from the clients of this app only
 };
 
 struct Routes {

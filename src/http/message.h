@@ -15,22 +15,27 @@
 namespace kith::http {
 
 // The request target after strict parsing (RFC 9112 section 3.2, origin-form; '*' and CONNECT are
-// refused). The path is canonical: one percent-decoding pass was done to check it; dot segments,
-// backslashes, control characters, bytes that are not UTF-8, and text that would decode a second time
-// are refused; runs of slashes are one; what may stand in a path (pchar) stands decoded, others are
-// encoded in upper case. What policy judged is what is sent upstream.
+// refused). The path is canonical: one percent-decoding pass was done to check it; dot segments in any
+// reading, raw backslashes, control characters and bytes that are not UTF-8 are refused; runs of slashes are
+// one; what may stand in a path (pchar) stands decoded, others are encoded in upper case.
 struct Target {
   std::string path = "/";  // canonical, still percent-encoded where needed
-  // It has an encoded slash or parameters (';'), which servers take for different things: path_readings().
+  // It has an encoded slash or backslash, parameters (';') or text that would decode a second time, which
+  // servers take for different things: path_readings().
   bool is_ambiguous = false;
   std::string query;  // without '?', as received (validated characters)
   bool has_query = false;
+  std::string raw{};  // the path as it was received; "" when that is `path`
   std::string text() const { return has_query ? path + "?" + query : path; }
+  std::string received() const { return raw.empty() ? text() : has_query ? raw + "?" + query : raw; }
 };
 enum class AmbiguousPaths : uint8_t { refused, taken };
+inline constexpr std::string_view kNeedsAmbiguousPaths =
+    "an encoded slash or backslash, parameters or double encoding in the path need ambiguousPaths";
+inline constexpr std::string_view kTooManyReadings = "the path has too many readings";
 Result<Target> parse_target(std::string_view text, AmbiguousPaths ambiguous = AmbiguousPaths::refused);
-// What servers make of an ambiguous path: encoded slashes are slashes or not, parameters count or not, and
-// end at one or the other. The first is the path as it stands.
+// All that servers make of a path that parse_target takes, each once. The first is the path as it stands,
+// with its escapes spelt as in a canonical one. Empty when there are more than a request may cost.
 std::vector<std::string> path_readings(std::string_view path);
 
 struct RequestHead {

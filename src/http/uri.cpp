@@ -1,7 +1,8 @@
 // Targets, URLs and forms: parsed once, strictly, into the one form that policy judges and upstreams
 // get. The danger is a path that two parsers read differently, so whatever a lenient server behind us
-// might read as something else (dot segments, encoded slashes, ';', overlong UTF-8, a second decoding)
-// is refused here. RFC 3986, RFC 9112 section 3.2, WHATWG URL section 5 (form decoding).
+// might read as something else is refused here (dot segments, overlong UTF-8) or marked as ambiguous
+// (encoded slashes, ';', a second decoding). RFC 3986, RFC 9112 section 3.2, WHATWG URL section 5 (form
+// decoding).
 #include <algorithm>
 
 #include "base/text.h"
@@ -14,7 +15,7 @@ namespace {
 
 constexpr char kHex[] = "0123456789ABCDEF";
 
-Error bad(const char* why) { return Error(Code::invalid, why, Side::client); }
+Error bad(std::string_view why) { return Error(Code::invalid, std::string(why), Side::client); }
 
 void append_percent(std::string& out, uint8_t byte) {
   out += '%';
@@ -98,9 +99,9 @@ Result<Target> canonical_path(std::string_view path) {
     } else if (!chars::is(c, chars::kVisible) || c == '#' || c == '?') {
       return bad("forbidden character in the path");
     }
-    if (c == '\\') return bad("backslash in the path");
+    if (c == '\\' && !is_encoded) return bad("backslash in the path");
     if (c == '/' && is_dot_segment(decoded, segment)) return bad("dot segment in the path");
-    target.is_ambiguous |= c == '/' || c == ';';
+    target.is_ambiguous |= c == '/' || c == ';' || c == '\\';
     decoded += c;
     if (c == '/') segment = decoded.size();
     if (c == ';' ? !is_encoded : chars::is(c, chars::kPathRaw) && c != '/') {
@@ -111,43 +112,35 @@ Result<Target> canonical_path(std::string_view path) {
   }
   if (is_dot_segment(decoded, segment)) return bad("dot segment in the path");
   if (!is_utf8(decoded)) return bad("the path is not UTF-8");
-  if (decodes_again(decoded)) return bad("the path is encoded twice");
+  target.is_ambiguous |= decodes_again(decoded);
+  if (out != path) target.raw = path;
   target.path = std::move(out);
   return target;
 }
 
-}  // namespace
-
-std::vector<std::string> path_readings(std::string_view path) {
-  // Of parameters some servers take what follows a ';' up to the next '/', both as they came, and decode
-  // then; others decode first.
-  enum class Drop : uint8_t { nothing, as_it_came, decoded };
-  std::vector<std::string> readings;
-  for (const bool decodes : {false, true}) {
-    for (const Drop drop : {Drop::nothing, Drop::as_it_came, Drop::decoded}) {
-      std::string& text = readings.emplace_back();
-      bool in_parameters = false;
-      for (size_t i = 0; i < path.size();) {
-        std::string_view piece = path.substr(i, path[i] == '%' ? 3 : 1);
-        i += piece.size();
-        const bool ends = piece == "/" || (piece == "%2F" && decodes && drop == Drop::decoded);
-        if (piece == "%2F" && decodes) piece = "/";
-        if (piece == ";" || (piece == "%3B" && drop == Drop::decoded)) in_parameters = drop != Drop::nothing;
-        if (ends) in_parameters = false;
-        if (in_parameters || (piece == "/" && text.ends_with('/'))) continue;
-        text += piece;
-      }
-    }
+// A second decoding may also give a NUL, or begin an overlong form of '.' or '/'.
+Result<void> check_readings(std::string_view path) {
+  const std::vector<std::string> readings = path_readings(path);
+  if (readings.empty()) return bad(kTooManyReadings);
+  for (const std::string& reading : readings) {
+    for (const std::string_view segment : split(reading, '/'))
+      if (segment == "." || segment == "..") return bad("dot segment in a reading of the path");
+    for (const std::string_view escape : {"%00", "%C0", "%C1"})
+      if (reading.find(escape) != std::string::npos) return bad("forbidden byte in a reading of the path");
   }
-  return readings;
+  return {};
 }
+
+}  // namespace
 
 Result<Target> parse_target(std::string_view text, AmbiguousPaths ambiguous) {
   if (!text.starts_with('/')) return bad("the target is not an absolute path");
   size_t question = text.find('?');
   KITH_TRY(Target target, canonical_path(text.substr(0, question)));
-  if (target.is_ambiguous && ambiguous == AmbiguousPaths::refused)
-    return bad("encoded slash or parameters in the path");
+  if (target.is_ambiguous) {
+    if (ambiguous == AmbiguousPaths::refused) return bad(kNeedsAmbiguousPaths);
+    KITH_TRY_VOID(check_readings(target.path));
+  }
   if (question != std::string_view::npos) {
     std::string_view query = text.substr(question + 1);
     if (!query.empty() && !chars::all(query, chars::kVisible)) return bad("forbidden character in the query");

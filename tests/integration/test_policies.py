@@ -1,9 +1,8 @@
 """Policies as people write them: wildcards, methods, operators, claims that are objects, and headers."""
 import json
 
-from harness.cluster import PASSWORD
-from harness.policies import guarded, local_connector, public, send
-from harness.testing import SharedClusterTest, seen_headers
+from harness.policies import AppsTest, guarded, public
+from harness.testing import seen_headers
 
 IS_ADMIN = {"contains": ["{{ local.groups }}", "admin"]}
 USERS = {
@@ -39,43 +38,8 @@ CONDITIONS = {  # name: the condition, and who passes it
 }
 
 
-class AppsTest(SharedClusterTest):
-    """One node with an app for each entry of `apps`, at the host NAME.test."""
-
-    apps = {}
-    users = USERS
-
-    @classmethod
-    def setUpClass(cls):
-        cls.cluster_options = {
-            "names": ("a",),
-            "connectors": [local_connector(**cls.users)],
-            "customize": cls.customize,
-        }
-        super().setUpClass()
-        cls.cookies = {None: ""}
-
-    @classmethod
-    def customize(cls, config, _):
-        config["apps"][0]["routePatterns"] = ["localhost"]
-        for name, keys in cls.apps.items():
-            config["apps"].append(
-                {"name": name, "type": "proxy", "routePatterns": [f"{name}.test"], "upstream": cls.upstream.url, **keys}
-            )
-
-    def ask(self, app, target, user=None, method="GET", headers=None):
-        if user not in self.cookies:
-            browser = self.browser(self.cluster)
-            browser.login("/echo", user, PASSWORD)
-            self.cookies[user] = browser.cookies.header("localhost", "/")
-        fields = {"Host": f"{app}.test", "Cookie": self.cookies[user], **(headers or {})}
-        return send(self.cluster.a.address, method, target, fields)
-
-    def assert_statuses(self, app, user, expected, method="GET"):
-        self.assertEqual({target: self.ask(app, target, user, method).status for target in expected}, expected)
-
-
 class Locations(AppsTest):
+    users = USERS
     apps = {
         "site": {
             "policies": [
@@ -144,6 +108,7 @@ class Locations(AppsTest):
 
 
 class Claims(AppsTest):
+    users = USERS
     apps = {
         "rules": {"policies": [guarded(f"/{name}", condition) for name, (condition, _) in CONDITIONS.items()]},
         "roles": {

@@ -3,7 +3,9 @@ import http.client
 from typing import Any, Optional
 
 from .browser import Response
-from .cluster import PASSWORD, password_hash
+from .cluster import PASSWORD, Cluster, password_hash
+from .testing import SharedClusterTest
+from .upstream import Upstream
 
 
 def public(location: str, **more: Any) -> dict:
@@ -37,3 +39,40 @@ def send(address: tuple, method: str, target: str, headers: dict, source: Option
         return Response(method, target, answer.status, answer.getheaders(), answer.read())
     finally:
         connection.close()
+
+
+class AppsTest(SharedClusterTest):
+    """One node with an app for each entry of `apps`, at the host NAME.test, and local `users` with their claims."""
+
+    apps: dict[str, dict] = {}
+    users: dict[str, dict] = {}
+    cookies: dict[Optional[str], str]
+    cluster: Cluster
+    upstream: Upstream
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        connectors = [local_connector(**cls.users)]
+        cls.cluster_options = {"names": ("a",), "connectors": connectors, "customize": cls.customize}
+        super().setUpClass()
+        cls.cookies = {None: ""}
+
+    @classmethod
+    def customize(cls, config: dict, _: Any) -> None:
+        config["apps"][0]["routePatterns"] = ["localhost"]
+        for name, keys in cls.apps.items():
+            proxy = {} if "type" in keys else {"type": "proxy", "upstream": cls.upstream.url}
+            config["apps"].append({"name": name, "routePatterns": [f"{name}.test"], **proxy, **keys})
+
+    def ask(
+        self, app: str, target: str, user: Optional[str] = None, method: str = "GET", headers: Optional[dict] = None
+    ) -> Response:
+        if user not in self.cookies:
+            browser = self.browser(self.cluster)
+            browser.login("/echo", user, PASSWORD)
+            self.cookies[user] = browser.cookies.header("localhost", "/")
+        fields = {"Host": f"{app}.test", "Cookie": self.cookies[user], **(headers or {})}
+        return send(self.cluster.a.address, method, target, fields)
+
+    def assert_statuses(self, app: str, user: Optional[str], expected: dict[str, int]) -> None:
+        self.assertEqual({target: self.ask(app, target, user).status for target in expected}, expected)

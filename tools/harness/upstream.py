@@ -71,7 +71,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             with self.owner._lock:
                 self.owner.in_flight -= 1
 
-    do_GET = do_POST = do_PUT = do_DELETE = do_HEAD = do_PATCH = do_OPTIONS = _any
+    do_GET = do_POST = do_PUT = do_DELETE = do_HEAD = do_PATCH = do_OPTIONS = do_MOVE = _any
 
     def _json(self, value, status=200):
         data = json.dumps(value).encode()

@@ -11,6 +11,9 @@ namespace kith::cluster {
 namespace {
 
 constexpr size_t kMaxText = 64 << 10;
+// Target::raw travels as a header, which a node that does not know it drops as it does all X-Kith-*. A client
+// that sends one gains nothing: it is taken only as another spelling of the same path.
+constexpr std::string_view kRawPathHeader = "X-Kith-Raw-Path";
 
 // As the HTTP server gives it: canonical, or none at all.
 bool is_host(std::string_view text) {
@@ -85,7 +88,10 @@ void encode_request(Bytes& out, const http::Origin& origin, const http::RequestH
   writer.string(head.upgrade);
   writer.u8(head.expects_continue ? 1 : 0);
   put_framing(writer, head.chunked, head.content_length);
-  put_headers(writer, head.headers);
+  if (head.target.raw.empty()) return put_headers(writer, head.headers);
+  http::Headers headers = head.headers;
+  headers.set(kRawPathHeader, head.target.raw);
+  put_headers(writer, headers);
 }
 
 Result<ForwardedRequest> decode_request(ByteView payload) {
@@ -110,6 +116,11 @@ Result<ForwardedRequest> decode_request(ByteView payload) {
     return malformed("bad request line");
   KITH_TRY(out.head.target, http::parse_target(target, http::AmbiguousPaths::taken));
   if (out.head.target.text() != target) return malformed("the target is not canonical");
+  if (const auto raw = out.head.headers.find(kRawPathHeader)) {
+    auto spelt = http::parse_target(*raw, http::AmbiguousPaths::taken);
+    if (spelt && spelt->path == out.head.target.path) out.head.target.raw = std::move(spelt->raw);
+    out.head.headers.remove(kRawPathHeader);
+  }
   return out;
 }
 

@@ -108,7 +108,7 @@ std::optional<std::string> allowed_return_url(const RequestContext& context, std
 }
 
 std::string own_target(const RequestContext& context) {
-  std::string target = with_raw_bytes_encoded(context.request().target.text());
+  std::string target = with_raw_bytes_encoded(context.request().target.received());
   // "//x" would be another host, and "/%2Fx" is one to an application that decodes its redirects.
   while (target.size() > 1 && begins_with_slash(std::string_view(target).substr(1)))
     target.erase(1, target[1] == '%' ? 3 : 1);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/codec.h"
+#include "gateway/policy/access.h"
 #include "gateway/router.h"
 
 namespace kith::gateway {
@@ -11,12 +12,6 @@ namespace {
 using Limit = store::Counters::Limit;
 
 constexpr Duration kPatience = 1s;  // for the node that counts for all
-
-// An application may take an ambiguous path for any of its readings.
-std::vector<std::string> readings_of(const http::Target& target) {
-  if (!target.is_ambiguous) return {target.path};
-  return http::path_readings(target.path);
-}
 
 bool is_for(const RateLimitConfig& limit, const std::vector<std::string>& readings, Case letters) {
   return std::any_of(readings.begin(), readings.end(),
@@ -59,7 +54,7 @@ Limit limit_of(const RateLimitConfig& config, const RequestContext& context) {
 }  // namespace
 
 runtime::Task<std::optional<WallTime>> RateLimits::take(const RequestContext& context) {
-  const std::vector<std::string> readings = readings_of(context.request().target);
+  const std::vector<std::string> readings = readings_of(context.app->config, context.request().target);
   std::vector<Limit> lenient, strict;
   for (const RateLimitConfig& config : context.app->config.rate_limits) {
     if (!is_for(config, readings, context.app->config.letters())) continue;

@@ -11,7 +11,7 @@ namespace kith::gateway {
 
 namespace {
 
-constexpr size_t kMaxInjectedValue = 8 << 10;
+constexpr size_t kMaxInjectedValue = 64 << 10;  // as much as a session holds
 // How a message came here, and who we are (RFC 9110 section 7.6.3).
 constexpr std::string_view kViaHttp1 = "1.1 kith", kViaHttp2 = "2.0 kith";
 
@@ -93,6 +93,18 @@ bool is_injectable(std::string_view name) {
   return !is_ours(header) || starts_folded(name, "x-forwarded-");
 }
 
+bool is_for_its_app_alone(const HeaderConfig& header) {
+  static const http::NameSet verified_or_harmless = {
+      "authorization", "accept", "accept-encoding", "accept-language", "cache-control",
+      "content-type",  "origin", "referer",         "user-agent",      "x-requested-with"};
+  if (verified_or_harmless.contains(header.name)) return true;
+  // A token made of claims may be read without being verified.
+  if (std::ranges::any_of(header.value.parts, &Template::Part::is_claim)) return false;
+  const std::string name = fold_header_name(header.name);
+  return name.ends_with("key") || name.ends_with("token") || name.ends_with("secret") ||
+         name.ends_with("password") || name.ends_with("authorization");
+}
+
 http::Headers upstream_headers(const http::RequestHead& request, const http::NameSet& injected,
                                const CookieJar& cookies, const UpstreamFacts& facts) {
   http::Headers headers;
@@ -126,14 +138,19 @@ http::Headers upstream_headers(const http::RequestHead& request, const http::Nam
   return headers;
 }
 
-void inject_headers(http::Headers& headers, const std::vector<HeaderConfig>& configured,
-                    const Claims& claims) {
+void inject_headers(http::Headers& headers, const std::vector<HeaderConfig>& configured, const Claims& claims,
+                    const HeaderDropped& dropped) {
   for (const HeaderConfig& header : configured) {
     Rendered rendered = render(header.value, claims);
     std::erase_if(rendered.text, is_control);
     const std::string_view value = trim(rendered.text);
-    if (!rendered.complete || value.empty() || value.size() > kMaxInjectedValue) continue;
-    headers.add(header.name, value);
+    if (rendered.complete && !value.empty() && value.size() <= kMaxInjectedValue) {
+      headers.add(header.name, value);
+    } else if (dropped) {
+      dropped(header, !rendered.complete ? "the user has no such claim"
+                      : value.empty()    ? "the value is empty"
+                                         : "the value is longer than 64 KiB");
+    }
   }
 }
 

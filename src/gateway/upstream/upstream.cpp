@@ -1,8 +1,9 @@
 #include "gateway/upstream/upstream.h"
 
-#include "gateway/assertion/assertions.h"
+#include "gateway/policy/access.h"
 #include "gateway/upstream/headers.h"
 #include "gateway/upstream/paths.h"
+#include "gateway/upstream/webdav.h"
 #include "http/relay.h"
 
 namespace kith::gateway {
@@ -54,7 +55,7 @@ bool is_grpc(const http::RequestHead& request) {
   return request.headers.get("Content-Type").starts_with("application/grpc");
 }
 
-Result<http::ClientRequest> Upstream::make_request(RequestContext& context, const Server& server) const {
+Result<http::ClientRequest> Upstream::make_request(RequestContext& context, const Server& server) {
   const http::RequestHead& from = context.request();
   const AppConfig& app = context.app->config;
   const UpstreamConfig& upstream = context.pool->config;
@@ -63,8 +64,9 @@ Result<http::ClientRequest> Upstream::make_request(RequestContext& context, cons
   request.url.host = server.url.host;
   request.url.port = server.url.port;
   request.url.target = from.target;
+  if (!from.target.raw.empty() && gets_raw_path(app, from.target)) request.url.target.path = from.target.raw;
   if (!server.prefix.empty() || !app.strip_prefix.empty())
-    request.url.target.path = mount_of(context).inner_path(from.target.path);
+    request.url.target.path = mount_of(context).inner_path(request.url.target.path);
   request.host_header = upstream.preserve_host ? from.host : server.host;
   if (!upstream.tls.empty()) {
     auto profile = tls_ ? tls_->find(upstream.tls) : TlsContexts::const_iterator();
@@ -84,8 +86,10 @@ Result<http::ClientRequest> Upstream::make_request(RequestContext& context, cons
                       .prefix = app.strip_prefix};
   request.head.headers = upstream_headers(from, context.routes.injected, context.routes.cookies, facts);
   context.trace.replace_in(request.head.headers);
-  inject_headers(request.head.headers, app.headers, context.claims());
-  context.assertions->add(context, request.head.headers);
+  for (const std::string& name : context.app->injected_alone) request.head.headers.remove_folded(name);
+  if (!context.is_safe_method())
+    map_webdav_headers(request.head.headers, context, mount_of(context), request.host_header);
+  app_headers_.add(context, request.head.headers);
   if (from.has_body()) request.body = &context.body;
   request.stop = context.client_gone.get_token();
   request.http2 = upstream.http2;

@@ -7,6 +7,7 @@
 #include "gateway/answers.h"
 #include "gateway/gateway.h"
 #include "gateway/session/session_manager.h"
+#include "gateway/upstream/app_headers.h"
 
 namespace kith::gateway {
 
@@ -32,7 +33,10 @@ class Upstream {
         tls_(std::move(tls)),
         node_name_(std::move(node_name)),
         streams_end_(std::move(streams_end)),
+        app_headers_(log),
         log_(std::move(log)) {}
+
+  AppHeaders& app_headers() { return app_headers_; }
 
   // Answers the request from one of the pool's servers.
   runtime::Task<void> run(RequestContext& context, UpstreamPool& pool);
@@ -43,7 +47,7 @@ class Upstream {
   runtime::Task<void> serve(RequestContext& context, runtime::Scope* uploads);
   using Response = std::unique_ptr<http::ClientResponse>;
 
-  Result<http::ClientRequest> make_request(RequestContext& context, const Server& server) const;
+  Result<http::ClientRequest> make_request(RequestContext& context, const Server& server);
   // Asks one server after the other while that does no harm. use: the request at the last of them.
   runtime::Task<Result<Response>> ask(RequestContext& context, runtime::Scope* uploads,
                                       std::optional<Servers::Use>& use);
@@ -60,6 +64,7 @@ class Upstream {
   std::shared_ptr<const TlsContexts> tls_;
   std::string node_name_;
   std::stop_token streams_end_;
+  AppHeaders app_headers_;
   Log log_;
 };
 

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,13 +24,22 @@ struct HeadLimits {
   AmbiguousPaths ambiguous_paths = AmbiguousPaths::refused;
 };
 
+// Of a request that is refused for its target, for the log: short, printable, and without the query.
+struct RefusedTarget {
+  RefusedTarget(std::string_view host_text, std::string_view target, std::string_view broken_rule);
+  std::string host, path, rule;
+};
+
 // Why a head is refused: for a request the status to answer with, for the log a constant text.
 struct Refusal {
   int status = 400;  // 400, 413, 414, 417, 421, 431, 501, 503 or 505
   std::string_view why;
+  std::shared_ptr<const RefusedTarget> target{};
 };
 
 enum class HeadState : uint8_t { incomplete, complete, refused };
+
+inline constexpr std::string_view kTargetTooLong = "the target is longer than http.limits.headBytes";
 
 // Finds lines and the end of a head in a growing buffer, looking at each byte once.
 class HeadScanner {
@@ -59,12 +69,14 @@ class RequestParser {  // for one head
 
  private:
   HeadState refuse(int status, std::string_view why);
+  HeadState refuse_target(int status, std::string_view why, std::string_view rule);
   HeadState parse_line(std::string_view line);
   HeadState parse_target_text(std::string_view text);
   HeadState parse_headers(std::string_view lines);
 
   HeadLimits limits_;
   HeadScanner scanner_;
+  std::string_view seen_;  // of the buffer, during parse()
   size_t skipped_ = 0;  // one empty line before the request is passed over (RFC 9112 section 2.2)
   bool line_done_ = false;
   std::string authority_;  // of an absolute-form target

@@ -154,6 +154,22 @@ HeadState RequestParser::refuse(int status, std::string_view why) {
   return HeadState::refused;
 }
 
+RefusedTarget::RefusedTarget(std::string_view host_text, std::string_view target,
+                             std::string_view broken_rule)
+    : host(printable(host_text)),
+      path(target.starts_with('/') ? printable(target.substr(0, target.find_first_of("?#")), 512) : ""),
+      rule(broken_rule) {}
+
+// The headers have not been parsed, and may not all be here.
+HeadState RequestParser::refuse_target(int status, std::string_view why, std::string_view rule) {
+  std::string_view host, target = seen_.substr(seen_.find(' ') + 1);
+  target = target.substr(0, std::min(target.find(" HTTP/"), target.find('\r')));
+  if (const size_t at = lower(seen_).find("\r\nhost:"); at != std::string::npos)
+    host = trim(seen_.substr(at + 7, seen_.find('\r', at + 7) - at - 7));
+  refusal_ = {status, why, std::make_shared<const RefusedTarget>(host, target, rule)};
+  return HeadState::refused;
+}
+
 HeadState RequestParser::parse(std::string_view buffer) {
   if (skipped_ == 0 && buffer.starts_with("\r\n")) skipped_ = 2;
   if (skipped_ == 0 && buffer == "\r") return HeadState::incomplete;
@@ -162,10 +178,12 @@ HeadState RequestParser::parse(std::string_view buffer) {
   if (!chars::is(text.front(), chars::kToken)) return refuse(400, "not an HTTP request");
 
   std::string_view seen = text.substr(0, limits_.max_head_bytes);
+  seen_ = seen;
   HeadState state = scanner_.scan(seen);
   if (state == HeadState::refused) return refuse(400, "bare LF");
   if (scanner_.lines() == 0) {
-    if (seen.size() > limits_.max_target_bytes + kMaxMethod + 16) return refuse(414, "too long request line");
+    if (seen.size() > limits_.max_target_bytes + kMaxMethod + 16 || seen.size() == limits_.max_head_bytes)
+      return refuse_target(414, "too long request line", kTargetTooLong);
   } else if (!line_done_) {
     line_done_ = true;
     if (parse_line(text.substr(0, scanner_.first_line())) == HeadState::refused) return HeadState::refused;
@@ -188,7 +206,7 @@ HeadState RequestParser::parse_line(std::string_view line) {
   int minor = minor_version(line.substr(last + 1));
   if (minor == -2) return refuse(400, "malformed request line");
   if (minor == -1) return refuse(505, "unsupported HTTP version");
-  if (target.size() > limits_.max_target_bytes) return refuse(414, "too long target");
+  if (target.size() > limits_.max_target_bytes) return refuse_target(414, "too long target", kTargetTooLong);
   head_.method = std::string(method);
   head_.minor_version = minor;
   if (method == "CONNECT") return refuse(400, "CONNECT");
@@ -213,7 +231,7 @@ HeadState RequestParser::parse_target_text(std::string_view text) {
     text = rooted;
   }
   auto target = parse_target(text, limits_.ambiguous_paths);
-  if (!target) return refuse(400, "malformed target");
+  if (!target) return refuse_target(400, "malformed target", target.error().message());
   head_.target = std::move(*target);
   return HeadState::complete;
 }

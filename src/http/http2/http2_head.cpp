@@ -31,6 +31,9 @@ void Http2RequestFields::refuse(int status, std::string_view why) {
 void Http2RequestFields::add(std::string_view name, std::string_view value) {
   bytes_ += name.size() + value.size() + kFieldOverhead;
   if (name != "cookie" && ++count_ > limits_.max_headers + kPseudoFields) refuse(431, "too many headers");
+  if (value.size() > limits_.max_target_bytes && name == ":path" && !refusal_)
+    refusal_ = Refusal{414, "too long target",
+                       std::make_shared<const RefusedTarget>(authority_, value, kTargetTooLong)};
   if (bytes_ > limits_.max_head_bytes) refuse(431, "too large head");
   if (refusal_) return;
   if (name.starts_with(':')) return add_pseudo(name, value);
@@ -87,9 +90,13 @@ void Http2RequestFields::finish(RequestHead& head, bool ended) {
   }
   head.method = method_;
   if (scheme_ != "http" && scheme_ != "https") return refuse(400, "malformed scheme");
-  if (path_.size() > limits_.max_target_bytes) return refuse(414, "too long target");
   auto target = parse_target(path_, limits_.ambiguous_paths);
-  if (!target) return refuse(400, "malformed target");
+  if (!target) {
+    refusal_ = Refusal{400, "malformed target",
+                       std::make_shared<const RefusedTarget>(authority_.empty() ? host_ : authority_, path_,
+                                                             target.error().message())};
+    return;
+  }
   head.target = std::move(*target);
   finish_authority(head);
 

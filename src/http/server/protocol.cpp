@@ -21,7 +21,7 @@ bool ServerPeer::serves(std::string_view host) const {
 constexpr uint64_t kSmallBody = 16 << 10;
 
 const Refusal* ServerPeer::refusal(const RequestHead& head) const {
-  static constexpr Refusal kMisdirected{421, "the connection was made for another host"},
+  static const Refusal kMisdirected{421, "the connection was made for another host"},
       kTooLarge{413, "the body is larger than http.limits.bodyBytes"},
       kShort{503, "this node is short of memory"};
   if (!serves(head.host)) return &kMisdirected;

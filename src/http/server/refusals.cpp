@@ -1,5 +1,7 @@
 #include "http/server/refusals.h"
 
+#include <vector>
+
 namespace kith::http {
 namespace {
 constexpr Duration kRefusalsTold = 10s;
@@ -24,7 +26,11 @@ void Refusals::note_handshake() {
 
 void Refusals::note_request(const Endpoint& peer, const Refusal& refusal) {
   if (++requests_ > kRequestsTold) return;
-  log_.info("request refused", {{"peer", peer.text()}, {"status", refusal.status}, {"reason", refusal.why}});
+  const std::string from = peer.text();
+  std::vector<Field> fields = {{"peer", from}, {"status", refusal.status}, {"reason", refusal.why}};
+  if (const auto& target = refusal.target)
+    fields.insert(fields.end(), {{"host", target->host}, {"path", target->path}, {"rule", target->rule}});
+  log_.write(Level::info, "request refused", std::span<const Field>(fields));
   if (requests_ > 1) return;
   requests_end_ = loop_.call_after(kRefusalsTold, [this] {
     const size_t count = std::exchange(requests_, 0);

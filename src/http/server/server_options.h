@@ -42,7 +42,10 @@ struct ServerOptions {                // documented keys of `http:`
   std::function<bool(const IpAddress&)> is_announced = nullptr;
 
   HeadLimits head_limits() const {
-    return {.max_head_bytes = max_head_bytes, .max_headers = max_headers, .ambiguous_paths = ambiguous_paths};
+    return {.max_head_bytes = max_head_bytes,
+            .max_headers = max_headers,
+            .max_target_bytes = max_head_bytes,
+            .ambiguous_paths = ambiguous_paths};
   }
   bool short_of_memory() const { return is_short_of_memory && *is_short_of_memory; }
   Duration header_timeout() const {

@@ -155,7 +155,7 @@ TEST(Requests, LeaveThePrefixBehindAndRedirectsBringItBack) {
   EXPECT_EQ(exchange.answer.headers.get("Location"), "http://app.test/public/login?next=/");
 }
 
-TEST(Requests, WithAnAmbiguousPathAreForOnePolicyHoweverReadOrRefused) {
+TEST(Requests, WithAnAmbiguousPathPassThePolicyOfEachReadingWithinOneApp) {
   GatewayConfig config = test_config();
   AppConfig other = config.apps[0];
   other.name = "other";
@@ -168,11 +168,13 @@ TEST(Requests, WithAnAmbiguousPathAreForOnePolicyHoweverReadOrRefused) {
   EXPECT_EQ(world.get("/public/a%2Fb;c").answer.status, 200);
   EXPECT_EQ(world.client.last().url.text(), "http://10.0.0.9:8000/base/public/a%2Fb;c");
   world.client.sent.clear();
-  for (std::string_view path :
-       {"/%2Fx", "/public%2Fx", "/public;x", "/public/other%2Fx", "/public/other;x", "/%2Fadmin"})
+  for (std::string_view path : {"/%2Fx", "/public/other%2Fx", "/public/other;x", "/%2Fadmin"})
     EXPECT_EQ(world.get(std::string(path)).answer.status, 400) << path;
   EXPECT_TRUE(world.client.sent.empty());
   EXPECT_TRUE(has(world.log->lines.back(), "ambiguous path"));
+  for (const char* path : {"/public%2Fx", "/public;x"})
+    EXPECT_EQ(world.get(path).answer.status, world.get("/x").answer.status) << "one reading needs a login";
+  EXPECT_TRUE(world.client.sent.empty());
 }
 
 TEST(Requests, InAnotherCaseOpenNothingUnlessTheApplicationIsSaidToTellItApart) {
@@ -194,7 +196,7 @@ TEST(Requests, InAnotherCaseOpenNothingUnlessTheApplicationIsSaidToTellItApart) 
                               {"/public/CLOSED/BUT", 403},
                               {"/public/closed/but", 200},
                               {"/public/closed/any/A", 403},
-                              {"/public/Closed;x", 400},
+                              {"/public/Closed;x", 403},
                               {"/public/Other", 400},
                               {"/public/Open", 200}}) {
     EXPECT_EQ(wary.get(path).answer.status, status) << path;

@@ -70,19 +70,31 @@ TEST(Target, TakesAmbiguousPathsWhenAsked) {
   EXPECT_EQ(path("/a%2f//b"), "/a%2F/b");
   EXPECT_EQ(path("/%2f%41"), "/%2FA");
   EXPECT_EQ(path("/page;id=1/x%3b"), "/page;id=1/x%3B");
+  EXPECT_EQ(path("/a%5cb%252f"), "/a%5Cb%252f");
   EXPECT_EQ(path("/plain"), "/plain");
   for (std::string_view dots :
-       {"/a/..%2fb", "/a%2f..", "/a%2F%2e%2E/b", "/a/..;/b", "/a/.;x=1", "/a%2f..%3b%2fb", "/..;%2f"})
+       {"/a/..%2fb", "/a%2f..", "/a%2F%2e%2E/b", "/a/..;/b", "/a/.;x=1", "/a%2f..%3b%2fb", "/..;%2f",
+        "/a/%252e%252e/b", "/a/..%5Cb", "/a%255C..", "/a/..%252Fb", "/a%2500", "/%25c0%25ae"})
     EXPECT_EQ(path(dots), "refused") << dots;
 }
 
 TEST(Target, HasSeveralReadingsWhenAmbiguous) {
-  using testing::ElementsAre;
-  EXPECT_THAT(path_readings("/a;p/b%2Fc;q%2Fd/e"),
-              ElementsAre("/a;p/b%2Fc;q%2Fd/e", "/a/b%2Fc/e", "/a/b%2Fc/e", "/a;p/b/c;q/d/e", "/a/b/c/e",
-                          "/a/b/c/d/e"));
+  using testing::IsSupersetOf;
+  using testing::UnorderedElementsAre;
+  EXPECT_THAT(
+      path_readings("/a;p/b%2Fc;q%2Fd/e"),
+      UnorderedElementsAre("/a;p/b%2Fc;q%2Fd/e", "/a/b%2Fc/e", "/a;p/b/c;q/d/e", "/a/b/c/e", "/a/b/c/d/e"));
   EXPECT_THAT(path_readings("/%2F/x%3By;z"),
-              ElementsAre("/%2F/x%3By;z", "/%2F/x%3By", "/%2F/x", "/x%3By;z", "/x%3By", "/x"));
+              IsSupersetOf({"/%2F/x%3By;z", "/%2F/x%3By", "/%2F/x", "/x%3By;z", "/x%3By", "/x", "///x"}));
+  EXPECT_THAT(path_readings("/a%252fb"), UnorderedElementsAre("/a%252fb", "/a%2Fb", "/a/b"));
+  EXPECT_THAT(path_readings("/a%5cb"), UnorderedElementsAre("/a%5Cb", "/a/b"));
+  EXPECT_THAT(path_readings("/C%2b//[x]"),
+              UnorderedElementsAre("/C%2B//%5Bx%5D", "/C+//%5Bx%5D", "/C%2B/%5Bx%5D", "/C+/%5Bx%5D"));
+  EXPECT_THAT(path_readings("/100%25"), UnorderedElementsAre("/100%25"));
+  std::string deep = "/%";
+  for (int i = 0; i < 300; ++i) deep += "25";
+  EXPECT_TRUE(path_readings(deep).empty());
+  EXPECT_FALSE(parse_target(deep, AmbiguousPaths::taken));
 }
 
 TEST(Target, RefusesWhatAServerBehindMightReadDifferently) {

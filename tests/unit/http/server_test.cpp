@@ -142,7 +142,7 @@ TEST_P(ServerTest, RefusesLargeHeadsByStatus) {
   start(options);
   EXPECT_TRUE(
       say(*dial(), "GET / HTTP/1.1\r\nHost: a\r\nX: " + std::string(5000, 'x')).starts_with("HTTP/1.1 431 "));
-  EXPECT_TRUE(say(*dial(), "GET /" + std::string(9000, 'x')).starts_with("HTTP/1.1 4"));
+  EXPECT_TRUE(say(*dial(), "GET /" + std::string(33'000, 'x')).starts_with("HTTP/1.1 4"));
   EXPECT_TRUE(say(*dial(), "GET / HTTP/2.0\r\n\r\n").starts_with("HTTP/1.1 505 "));
   EXPECT_EQ(handler.handled, 0u);
 }

@@ -1,0 +1,38 @@
+#include "gateway/upstream/app_headers.h"
+
+#include "gateway/assertion/assertions.h"
+#include "gateway/upstream/headers.h"
+
+namespace kith::gateway {
+
+void AppHeaders::add(const RequestContext& context, http::Headers& headers) {
+  context.assertions->add(context, headers);
+  // Nobody has been authorized, and a fixed header may be a credential.
+  if (context.is_preflight) return;
+  inject_headers(headers, context.app->config.headers, context.claims(),
+                 [this, &context](const HeaderConfig& header, std::string_view cause) {
+                   note_dropped(context, header, cause);
+                 });
+}
+
+void AppHeaders::note_dropped(const RequestContext& context, const HeaderConfig& header,
+                              std::string_view cause) {
+  const Claims claims = context.claims();
+  std::string_view missing;
+  for (const Template::Part& part : header.value.parts) {
+    if (!part.is_claim) continue;
+    // Who has not logged in with that connector is expected to have none of its claims.
+    if (!claims.authenticated(std::string_view(part.text).substr(0, part.text.find('.')))) return;
+    if (missing.empty() && !claims.find(part.text)) missing = part.text;
+  }
+  const auto [last, is_first] = logged_.try_emplace({&header, cause}, context.started);
+  if (!is_first && context.started - last->second < kLogInterval) return;
+  last->second = context.started;
+  log_.warn("header not sent",
+            {{"request_id", context.request_id},
+             {"app", context.app->config.name},
+             {"header", header.name},
+             {"cause", std::string(cause) + (missing.empty() ? "" : ": ") + std::string(missing)}});
+}
+
+}  // namespace kith::gateway
