@@ -90,3 +90,4 @@ endif()
 
 add_executable(fuzz_canary canary/main.cpp)
 target_link_libraries(fuzz_canary PRIVATE kith_base kith_flags fuzz_engine)
+kith_fuzzer(original_request ROOMS mode_forward_auth)

@@ -221,7 +221,7 @@ class Below(ProcessTest):
 class OneHop(ProcessTest):
     """Replication is slowed down by a proxy in front of every node's data port."""
 
-    def lagging(self, delay=0.25, prefer="forward", body_bytes=0, lost="reauth", **more):
+    def lagging(self, delay=0.25, prefer="forward", body_bytes=0, lost="reauth", apps=(), **more):
         proxies = {}
 
         def customize(config, node):
@@ -234,6 +234,9 @@ class OneHop(ProcessTest):
             config["http"]["limits"] = {"bodyBytes": body_bytes}
             config["session"]["store"]["cluster"]["ack"] = "local"  # so that the others are behind for a while
             config["session"].update(more)
+            config["apps"] += [{**config["apps"][0], **app} for app in apps]
+            config["apps"] = [{key: value for key, value in app.items() if value is not None} for app in config["apps"]]
+            config["http"]["trustedProxies"] = ["127.0.0.1"] if apps else []
         # A name for each person: guesses at one name are limited, and many log in at once here.
         people = [{"name": "local", "type": "local", "enabled": True,
                    "users": local_users(["alice", *(f"person-{number}" for number in range(60))])}]
@@ -260,6 +263,18 @@ class OneHop(ProcessTest):
         self.assertEqual(seen.get("x-kith-forwarded-by"), "b")
         wait_until(lambda: [line for line in cluster.b.log_lines() if line.get("forwarded_to") == "a"], 5,
                    "an access line at b that names a")
+
+    def test_the_spelling_of_a_path_and_a_forward_auth_request_survive_the_hop(self):
+        cluster = self.lagging(delay=1, apps=[
+            {"name": "odd", "routePatterns": ["/odd"], "ambiguousPaths": True},
+            {"name": "asked", "routePatterns": ["asked.test"], "type": "forwardAuth", "upstream": None}])
+        person = self.sign_in(cluster, cluster.a).route(cluster.b.address)
+        answer = person.get("/odd/C%2b%2B//a%252Fb")
+        self.assertEqual((answer.json()["target"], answer.header("X-Kith-Node")), ("/odd/C%2b%2B//a%252Fb", "a"))
+        self.assertNotIn("x-kith-raw-path", seen_headers(answer))
+        person = self.sign_in(cluster, cluster.a).route(cluster.c.address)  # b may have caught up by now
+        answer = person.get("/oauth2/auth", headers={"X-Original-URL": "http://asked.test/page"})
+        self.assertEqual((answer.status, answer.header("X-User"), answer.header("X-Kith-Node")), (202, "alice", "a"))
 
     def test_a_node_that_is_behind_can_pull_the_session_instead(self):
         cluster = self.lagging(prefer="pull")

@@ -1,0 +1,28 @@
+# Traefik asks Kith about each request (forwardAuth). A dynamic configuration for the file provider.
+http:
+  routers:
+    app:
+      rule: Host(`app.example.test`)
+      middlewares: [kith]
+      service: app
+      tls: {}
+    # The callback, and the login form of a local connector. Never /.kith/auth: its response has the application's headers.
+    kith:
+      rule: Host(`app.example.test`) && PathRegexp(`^/(oauth2/(start|sign_out|userinfo|callback)|\.kith/login)$`)
+      service: kith
+      tls: {}
+  middlewares:
+    kith:
+      forwardAuth:
+        address: http://127.0.0.1:9080/.kith/auth
+        trustForwardHeader: false
+        preserveLocationHeader: true # else a local redirect is made one to the address above
+        authResponseHeaders: [X-User, X-Email]
+        addAuthCookiesToResponse: [__Host-kith_session]
+  services:
+    app:
+      loadBalancer:
+        servers: [{ url: "http://127.0.0.1:8080" }]
+    kith:
+      loadBalancer:
+        servers: [{ url: "http://127.0.0.1:9080" }]

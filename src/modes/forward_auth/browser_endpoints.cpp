@@ -1,0 +1,122 @@
+#include "modes/forward_auth/browser_endpoints.h"
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+
+#include "base/json.h"
+#include "gateway/answers.h"
+#include "gateway/login/login.h"
+#include "gateway/login/logout.h"
+#include "gateway/login/return_target.h"
+#include "gateway/policy/access.h"
+#include "modes/forward_auth/config.h"
+
+namespace kith::modes::forward_auth {
+
+namespace {
+
+// NGINX cannot encode a variable, so in "rd=$request_uri" all that follows is the URL, '&' included.
+std::string asked_return_url(const http::RequestHead& request) {
+  const std::string query = "&" + request.target.query;
+  const size_t at = query.find("&rd=");
+  if (at == std::string::npos) return std::string(request.headers.get("X-Auth-Request-Redirect"));
+  const std::string_view value = std::string_view(query).substr(at + 4);
+  if (value.starts_with('/') || value.starts_with("https://") || value.starts_with("http://"))
+    return std::string(value);
+  return http::decode_component(value.substr(0, value.find('&')), true).value_or("");
+}
+
+// The GET that a browser sends for a URL that allowed_return_url() gave.
+std::optional<http::RequestHead> request_for(const gateway::RequestContext& context, std::string_view url) {
+  url = url.substr(0, url.find('#'));
+  http::RequestHead request;
+  request.host = context.client.authority;
+  if (!url.starts_with('/')) {
+    const size_t path = std::min(url.find('/', url.find("//") + 2), url.size());
+    const auto origin = http::parse_url(url.substr(0, path));
+    if (!origin) return std::nullopt;
+    request.host = origin->authority();
+    url.remove_prefix(path);
+  }
+  auto target = http::parse_target(url, http::AmbiguousPaths::taken);
+  if (!target) return std::nullopt;
+  request.target = std::move(*target);
+  return request;
+}
+
+// For a "Sign in" link on a public page: those of its app, or of all forwardAuth apps.
+std::vector<std::string> usual_connectors(const gateway::Routes& routes, const gateway::App* of_url) {
+  std::vector<std::string> names;
+  for (const gateway::App& app : routes.apps) {
+    if (of_url != nullptr ? &app != of_url : !is_forward_auth(app.config)) continue;
+    for (const gateway::PolicyConfig& policy : app.config.policies) {
+      for (const std::string& name : policy.idps)
+        if (std::ranges::find(names, name) == names.end()) names.push_back(name);
+    }
+  }
+  return names;
+}
+
+}  // namespace
+
+runtime::Task<void> start_login(gateway::RequestContext& context, gateway::LoginFlow& login) {
+  gateway::LoginRequest request;
+  request.return_url = gateway::allowed_return_url(context, asked_return_url(context.request()))
+                           .value_or(gateway::home_url(context));
+  const auto then = request_for(context, request.return_url);
+  const auto found = then ? context.routes.router.find(then->host, then->target.path) : std::nullopt;
+  const gateway::App* app = found ? &context.routes.apps[*found] : nullptr;
+  const gateway::Verdict verdict =
+      app ? gateway::judge_request(*app, *then, context.claims()) : gateway::Verdict();
+  if (verdict.decision == gateway::Decision::login) {
+    request.connectors = verdict.policy->idps;
+  } else {
+    request.connectors = usual_connectors(context.routes, app);
+    const auto is_known = [&context](const std::string& name) {
+      return context.claims().authenticated(name);
+    };
+    if (gateway::is_navigation(context.request()) && std::ranges::any_of(request.connectors, is_known)) {
+      context.decision = "login";
+      context.reason = "logged in";
+      return gateway::answer_redirect(context, 302, std::move(request.return_url));
+    }
+  }
+  return login.begin(context, std::move(request));
+}
+
+runtime::Task<void> sign_out(gateway::RequestContext& context, gateway::LogoutFlow& logout) {
+  gateway::LogoutRequest request;
+  request.return_url = gateway::allowed_return_url(context, asked_return_url(context.request())).value_or("");
+  return logout.begin(context, std::move(request));
+}
+
+runtime::Task<void> answer_userinfo(gateway::RequestContext& context) {
+  context.decision = "userinfo";
+  if (context.session.identities().empty()) {
+    http::Headers extra;
+    extra.add("WWW-Authenticate", "Cookie realm=\"kith\"");
+    co_await gateway::answer_error(context, 401, "Log in first.", std::move(extra));
+    co_return;
+  }
+  const identity::Identity& user = context.session.identities().front();
+  json::object body;
+  body["user"] = user.subject;
+  body["email"] = "";
+  auto values_of = [&user](std::string_view name) {
+    const auto claim = user.claims.find(name);
+    return claim == user.claims.end() ? std::span<const std::string>() : std::span(claim->second.values);
+  };
+  if (const auto email = values_of("email"); !email.empty()) body["email"] = email.front();
+  if (const auto name = values_of("preferred_username"); !name.empty())
+    body["preferredUsername"] = name.front();
+  if (const auto groups = values_of("groups"); !groups.empty())
+    body["groups"] = json::array(groups.begin(), groups.end());
+  http::ResponseHead head;
+  head.headers.add("Cache-Control", "no-store");
+  head.headers.add("X-Content-Type-Options", "nosniff");
+  std::string text = json::serialize(body);
+  std::string type = "application/json";
+  (void)co_await context.exchange.respond(std::move(head), std::move(text), std::move(type));
+}
+
+}  // namespace kith::modes::forward_auth

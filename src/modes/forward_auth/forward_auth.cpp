@@ -1,0 +1,228 @@
+// Forward auth: a proxy in front asks whether a request may pass. The request that it describes takes the
+// place of its own in the context, and goes through the gateway's phases like a proxied one: policies, login,
+// limits. Where the proxy mode would send it upstream, we respond with the headers for the application
+// instead.
+//
+// To the asking proxy every 2xx means yes, so no other response that starts here may have such a status.
+
+#include <algorithm>
+#include <array>
+
+#include "base/text.h"
+#include "gateway/answers.h"
+#include "gateway/mode.h"
+#include "gateway/upstream/upstream.h"
+#include "http/http1/codec.h"
+#include "modes/forward_auth/browser_endpoints.h"
+#include "modes/forward_auth/config.h"
+#include "modes/forward_auth/original_request.h"
+
+namespace kith::modes::forward_auth {
+
+namespace {
+
+using gateway::RequestContext;
+
+struct Endpoint {
+  enum class Kind : uint8_t {
+    forward_auth,  // a refusal goes to the client as it is
+    auth_request,  // NGINX takes 2xx, 401 and 403, and makes a 500 of the rest
+    ext_authz,     // as forward_auth, and the original path follows the endpoint's
+    start,
+    sign_out,
+    userinfo,
+  };
+  std::string_view path;
+  Kind kind;
+  int allow_status = 200;  // Envoy takes no other
+};
+
+constexpr std::array<Endpoint, 10> kEndpoints = {{
+    {"/.kith/auth", Endpoint::Kind::forward_auth},
+    {"/.kith/ext-authz", Endpoint::Kind::ext_authz},
+    // Those of oauth2-proxy and of Authelia.
+    {"/oauth2/auth", Endpoint::Kind::auth_request, 202},
+    {"/oauth2/start", Endpoint::Kind::start},
+    {"/oauth2/sign_in", Endpoint::Kind::start},
+    {"/oauth2/sign_out", Endpoint::Kind::sign_out},
+    {"/oauth2/userinfo", Endpoint::Kind::userinfo},
+    {"/api/authz/auth-request", Endpoint::Kind::auth_request},
+    {"/api/authz/forward-auth", Endpoint::Kind::forward_auth},
+    {"/api/authz/ext-authz", Endpoint::Kind::ext_authz},
+}};
+
+// The paths of other products are left to an app of another type that has the route (/oauth2/auth is also a
+// provider's), unless a proxy evidently asks: it would take that application's 200 for a yes.
+const Endpoint* find_endpoint(const RequestContext& context) {
+  const std::string& path = context.request().target.path;
+  for (const Endpoint& endpoint : kEndpoints) {
+    const bool is_prefix = endpoint.kind == Endpoint::Kind::ext_authz;
+    if (is_prefix ? !gateway::path_under(path, endpoint.path, gateway::Case::counts) : path != endpoint.path)
+      continue;
+    const bool is_ours =
+        path.starts_with("/.kith/") || context.app == nullptr || is_forward_auth(context.app->config);
+    return is_ours || (context.client.peer_trusted && names_an_original(context.request())) ? &endpoint
+                                                                                            : nullptr;
+  }
+  return nullptr;
+}
+
+void adapt_response(const RequestContext& context, const Endpoint& endpoint, http::ResponseHead& head) {
+  if (head.status / 100 == 2) {
+    head.status = context.decision == "allow" ? endpoint.allow_status : 403;
+    return;
+  }
+  if (endpoint.kind != Endpoint::Kind::auth_request) return;
+  if (head.status == 401) {
+    // Encoded here, since NGINX cannot. Its buffer for a response's head has 4 KiB.
+    constexpr size_t kMaxLocation = 3000;
+    const std::string origin = context.client.origin();
+    const std::string back = http::encode_component(origin + context.request().target.received());
+    head.headers.set("Location",
+                     origin + "/oauth2/start" + (back.size() > kMaxLocation ? "" : "?rd=" + back));
+  } else if (head.status != 403 && head.status < 500) {
+    head.headers.set("X-Kith-Status", std::to_string(head.status));
+    head.status = 403;
+  }
+}
+
+// X_User is X-User to many applications, but no proxy replaces it with ours.
+bool has_disguised_header(const http::Headers& headers, const gateway::AppConfig& app) {
+  return std::ranges::any_of(app.headers, [&](const gateway::HeaderConfig& ours) {
+    const uint32_t key = http::name_key(ours.name);
+    return std::ranges::any_of(headers, [&](const http::Header& header) {
+      return header.key == key && http::same_folded(header.name, ours.name) &&
+             !iequals(header.name, ours.name);
+    });
+  });
+}
+
+class ForwardAuth final : public gateway::Mode {
+ public:
+  explicit ForwardAuth(const gateway::ModeServices& services)
+      : login_(services.login),
+        logout_(services.logout),
+        app_headers_(services.upstream.app_headers()),
+        log_(services.node.log.named("forward auth")) {
+    for (const gateway::App& app : services.routes.apps) {
+      if (!is_forward_auth(app.config)) continue;
+      for (const std::string_view pattern : app.config.route_patterns)
+        if (!pattern.starts_with('/'))
+          app_hosts_.emplace(gateway::host_name(pattern.substr(0, pattern.find('/'))));
+    }
+  }
+
+  bool accepts_bearer_tokens() const override { return true; }
+  bool intercepts() const override { return true; }
+  std::optional<runtime::Task<void>> intercept(RequestContext& context) override;
+  gateway::Access access(const RequestContext& /*context*/) const override { return gateway::Access::policy; }
+  runtime::Task<void> serve(RequestContext& context) override;
+
+ private:
+  std::optional<runtime::Task<void>> take_original(RequestContext& context, const Endpoint& endpoint);
+  runtime::Task<void> refuse(RequestContext& context, std::string_view reason, std::string_view rule);
+
+  gateway::LoginFlow& login_;
+  gateway::LogoutFlow& logout_;
+  gateway::AppHeaders& app_headers_;
+  HostNames app_hosts_;
+  Log log_;
+};
+
+std::optional<runtime::Task<void>> ForwardAuth::intercept(RequestContext& context) {
+  const Endpoint* endpoint = find_endpoint(context);
+  if (endpoint == nullptr) {
+    if (context.app == nullptr || !is_forward_auth(context.app->config)) return std::nullopt;
+    context.decision = "deny";
+    context.reason = "no forward auth endpoint";
+    return gateway::answer_error(context, 404, "This application is served by the proxy in front.");
+  }
+  switch (endpoint->kind) {
+    case Endpoint::Kind::start: return start_login(context, login_);
+    case Endpoint::Kind::sign_out: return sign_out(context, logout_);
+    case Endpoint::Kind::userinfo: return answer_userinfo(context);
+    default: return take_original(context, *endpoint);
+  }
+}
+
+std::optional<runtime::Task<void>> ForwardAuth::take_original(RequestContext& context,
+                                                              const Endpoint& endpoint) {
+  context.app = nullptr;
+  if (!context.client.peer_trusted)
+    return refuse(context, "untrusted proxy", "the address that asks is not in http.trustedProxies");
+  auto original = endpoint.kind == Endpoint::Kind::ext_authz
+                      ? original_from_path(context.request(), endpoint.path)
+                      : original_from_headers(context.request(), app_hosts_);
+  if (!original) return refuse(context, "bad original request", original.error().message());
+
+  http::RequestHead request;
+  request.method = original->method.value_or("GET");
+  request.host = original->host;
+  request.target = std::move(original->target);
+  request.headers = context.request().headers;
+  // NGINX cannot pass a redirect on, so no login begins here: its configuration goes to /oauth2/start for
+  // that.
+  if (endpoint.kind == Endpoint::Kind::auth_request) request.headers.set("Sec-Fetch-Mode", "cors");
+  context.exchange.replace_request(std::move(request));
+  context.exchange.adapt_response(
+      [&context, &endpoint](http::ResponseHead& head) { adapt_response(context, endpoint, head); });
+  context.client.authority = std::move(original->host);
+  if (!original->scheme.empty()) context.client.scheme = std::move(original->scheme);
+
+  const auto found = context.routes.router.find(context.request().host, context.request().target.path);
+  if (!found || !is_forward_auth(context.routes.apps[*found].config))
+    return refuse(context, "no route", "no app of the type forwardAuth has this host and path");
+  context.app = &context.routes.apps[*found];
+  // A proxy that does not tell the method would let the client tell it.
+  if (!original->method && (context.app->policies.has_methods() || context.app->config.allow_preflight)) {
+    return refuse(context, "bad original request",
+                  "the app's policies depend on the method, and the proxy sends no X-Original-Method");
+  }
+  if (has_disguised_header(context.request().headers, context.app->config))
+    return refuse(context, "spoofed header",
+                  "a header of the request is one of the app's in another spelling");
+  return std::nullopt;
+}
+
+runtime::Task<void> ForwardAuth::refuse(RequestContext& context, std::string_view reason,
+                                        std::string_view rule) {
+  context.decision = "deny";
+  context.reason = reason;
+  const http::RefusedTarget target(context.request().host, context.request().target.received(), rule);
+  log_.info("request refused", {{"request_id", context.request_id},
+                                {"peer", context.exchange.origin().peer.text()},
+                                {"host", target.host},
+                                {"path", target.path},
+                                {"rule", rule}});
+  return gateway::answer_error(context, 403, "You are not allowed to see this.");
+}
+
+runtime::Task<void> ForwardAuth::serve(RequestContext& context) {
+  http::ResponseHead head;
+  app_headers_.add(context, head.headers);
+  // Some proxies keep the client's own header where the response has none of that name.
+  for (const gateway::HeaderConfig& header : context.app->config.headers)
+    if (!head.headers.find(header.name)) head.headers.add(header.name, "");
+  const gateway::AssertionConfig& assertion = context.app->config.assertion;
+  if (assertion.enabled && !head.headers.find(assertion.header)) head.headers.add(assertion.header, "");
+  head.headers.add_named("Cache-Control", "no-store");
+  std::string body;
+  std::string type;
+  (void)co_await context.exchange.respond(std::move(head), std::move(body), std::move(type));
+}
+
+class ForwardAuthFactory final : public gateway::ModeFactory {
+ public:
+  std::unique_ptr<gateway::Mode> make(const gateway::ModeServices& services) override {
+    return std::make_unique<ForwardAuth>(services);
+  }
+};
+
+}  // namespace
+
+Result<std::shared_ptr<gateway::ModeFactory>> ForwardAuthConfig::build(
+    const gateway::ModeSetup& /*setup*/) const {
+  return std::shared_ptr<gateway::ModeFactory>(std::make_shared<ForwardAuthFactory>());
+}
+
+}  // namespace kith::modes::forward_auth

@@ -1,0 +1,42 @@
+// The keys and checks of forward auth.
+
+#include "gateway/keys.h"
+
+#include <algorithm>
+
+#include "modes/forward_auth/config.h"
+
+namespace kith::modes::forward_auth {
+
+gateway::ModeType mode_type() {
+  auto paths = gateway::path_keys();
+  // The proxy in front makes the application's request.
+  std::erase_if(paths, [](const auto& key) { return key.property.name == "stripPrefix"; });
+  auto keys =
+      gateway::app_keys("forwardAuth",
+                        "An application behind NGINX, Caddy, Traefik or Envoy, which asks this gateway "
+                        "whether to pass each request.") +
+      gateway::route_keys() + std::move(paths) + gateway::access_keys();
+  return {.apps = {gateway::app_type<ForwardAuthConfig>(std::move(keys))}};
+}
+
+void ForwardAuthConfig::check(const gateway::Checks& checks, const std::string& path,
+                              const gateway::AppConfig& app) const {
+  if (checks.gateway.http.trusted_proxies.empty())
+    checks.reader.error_at(path,
+                           "forward auth needs the address of the proxy that asks in http.trustedProxies");
+  auto fits_every_host = [](const std::string& pattern) { return pattern.starts_with('/'); };
+  const bool others_name_hosts =
+      std::ranges::any_of(checks.gateway.apps, [&](const gateway::AppConfig& other) {
+        return &other != &app && is_forward_auth(other) &&
+               !std::ranges::all_of(other.route_patterns, fits_every_host);
+      });
+  if (others_name_hosts && std::ranges::any_of(app.route_patterns, fits_every_host)) {
+    checks.reader.warn_at(
+        path + ".routePatterns",
+        "a pattern fits every host, and other forwardAuth apps name theirs: unless the proxy sets "
+        "X-Original-URL or X-Forwarded-Host, a client can choose among them. Name the host");
+  }
+}
+
+}  // namespace kith::modes::forward_auth
