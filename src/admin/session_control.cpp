@@ -71,6 +71,19 @@ json::object details_of(const identity::Identity& who) {
           {"claims", std::move(claims)}};
 }
 
+// Only when asked for, by `kith explain`: claims say more about a person than a list of sessions should.
+json::object values_of(const identity::Identity& who) {
+  json::object values;
+  for (const auto& [name, claim] : who.claims) {
+    if (claim.list || claim.values.empty()) {
+      values[name] = json::array(claim.values.begin(), claim.values.end());
+    } else {
+      values[name] = claim.values.front();
+    }
+  }
+  return values;
+}
+
 class Sessions {
   using Walk = state::SessionStore::Walk;
 
@@ -118,7 +131,10 @@ class Sessions {
       body = row_of(references_.of(found->key), found->view, held->identities);
       body["state"] = "live";
       json::array details;
-      for (const identity::Identity& who : held->identities) details.push_back(details_of(who));
+      for (const identity::Identity& who : held->identities) {
+        details.push_back(details_of(who));
+        if (request.get("values") == "true") details.back().as_object()["values"] = values_of(who);
+      }
       body["identities"] = std::move(details);
     } else {
       body["reason"] = reason_of(found->view);

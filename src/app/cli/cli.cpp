@@ -8,12 +8,13 @@
 #include <boost/json/serialize.hpp>
 #include <iostream>
 
+#include "app/cli/cli_explain.h"
 #include "app/cli/cli_node.h"
 #include "app/keys.h"
 #include "app/sources.h"
 #include "app/version.h"
-#include "config/yaml_text.h"
 #include "base/text.h"
+#include "config/yaml_text.h"
 #include "crypto/ed25519.h"
 #include "crypto/password.h"
 #include "platform/system.h"
@@ -32,6 +33,7 @@ struct Options {
   std::vector<std::string> arguments;  // as they were given
   SourceOptions source;
   NodeOptions node;
+  ExplainOptions explain;
   std::string format = "text";
   std::string show_format = "yaml";
   std::string schema_format = "json";
@@ -106,6 +108,12 @@ class Commands {
     json::value shown = show_config(loaded.config);
     shell_.out << (options.show_format == "json" ? json::serialize(shown) + "\n" : config::to_yaml(shown));
     return kDone;
+  }
+
+  int explain(const Options& options) {
+    const Loaded loaded = load(options);
+    for (const config::Problem& problem : loaded.problems) shell_.err << config::to_line(problem) << '\n';
+    return loaded.ok() ? explain_request(shell_, loaded.config, options.explain) : kFailed;
   }
 
   int schema(const Options& options) {
@@ -320,6 +328,24 @@ void declare_monitor(CLI::App& app, const Declare& command, NodeOptions& options
   monitor->add_flag("--no-follow", options.no_follow, "Exit after the past events");
 }
 
+void declare_explain(CLI::App& app, const Declare& command, Options& all, Commands& commands) {
+  CLI::App* explain = command(app, "explain", "Show which app, policy and rule decide a request, and why",
+                              [&] { return commands.explain(all); });
+  ExplainOptions& options = all.explain;
+  explain->footer(config_footer());
+  explain->add_option("url", options.url, "The URL of the request")->required();
+  explain->add_option("-X,--method", options.method, "The method of the request")->capture_default_str();
+  explain->add_option("--user", options.user, "A local user, a user who is logged in, or any subject");
+  explain->add_option("--connector", options.connector, "The user's connector (default: that of the policy)");
+  explain
+      ->add_option("--claim", options.claims,
+                   "A claim of the user as NAME=VALUE; a JSON array or a repeated name is a list")
+      ->allow_extra_args(false);
+  explain->add_option("--socket", options.socket,
+                      "The node's control socket (default: from the configuration)");
+  add_format(*explain, options.format, {"text", "json"});
+}
+
 // Declares the commands; the chosen one is left in `chosen`.
 void declare(CLI::App& app, Options& options, Commands& commands, NodeCommands& node_commands,
              std::function<int()>& chosen) {
@@ -365,6 +391,7 @@ void declare(CLI::App& app, Options& options, Commands& commands, NodeCommands& 
   }
   command(app, "hash-password", "Hash a password from standard input for a local connector",
           [&] { return commands.hash_password(); });
+  declare_explain(app, command, options, commands);
   declare_node_commands(app, command, options.node, node_commands);
   declare_session_commands(app, command, options.node, node_commands);
   declare_cache_commands(app, command, options.node, node_commands);

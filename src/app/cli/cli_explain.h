@@ -1,0 +1,25 @@
+// `kith explain`: which app, policy and rule decide about a request, and why. It reads the configuration
+// file, and asks a running node only for the claims of a user who is logged in.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "app/cli/cli.h"
+#include "app/config.h"
+
+namespace kith::app {
+
+struct ExplainOptions {
+  std::string url;
+  std::string method = "GET";
+  std::string user, connector;      // "": nobody is logged in; the connector that the policy names
+  std::vector<std::string> claims;  // NAME=VALUE
+  std::string socket;               // "": from the configuration
+  std::string format = "text";      // or json
+};
+
+// Returns the exit status: 0 whatever the decision is.
+int explain_request(Shell& shell, const Config& config, const ExplainOptions& options);
+
+}  // namespace kith::app
