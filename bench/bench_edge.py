@@ -1,0 +1,172 @@
+"""Edge: CPU per request for forward auth, proxying and bearer tokens, compared with oauth2-proxy
+
+Each program has one core; the upstream, the identity provider (npm oidc-provider) and wrk share the other. Both do
+their whole job for a user who has logged in at that provider: session, authorization, identity headers and a log line
+per request. Kith keeps sessions in its cluster store, oauth2-proxy in its cookie, which is its default. There are 64
+keep-alive connections. Figures are medians of the rounds, and CPU is the scheduler's account of all threads.
+
+- forward_auth: the subrequest of NGINX's auth_request, answered with 202 and the identity headers.
+- proxied: a request with the session cookie, and a response of 1 KiB from the upstream.
+- bearer: the same request with the provider's JWT (RS256) in place of the cookie. Every request has the same token,
+  as those of one API client do. The peer is Kith's own request with a cookie.
+"""
+
+import base64
+import hashlib
+import secrets
+import statistics
+import urllib.parse
+from typing import Any
+from unittest import SkipTest
+
+from bench_gateway import Load
+from gateway_proxies import PROXY_CORE, SECRET, Proxy, Stage
+from harness import peers
+from harness.browser import Browser
+from harness.cluster import PASSWORD, Cluster
+from harness.policies import send
+from harness.process import Failure
+
+OAUTH2_PROXY = "oauth2-proxy=7.15.1"
+SUBREQUEST = {"X-Original-URL": "http://wiki.test/page", "X-Original-Method": "GET"}
+
+
+class Asked(Proxy):
+    """One kind of request to one program, and the status that it has to get."""
+
+    def __init__(self, proxy: Proxy, path: str, status: int, fields: dict[str, str]) -> None:
+        super().__init__(proxy.name, proxy.processes, proxy.plain)
+        self.path, self.status, self.fields = path, status, fields
+
+    def headers(self) -> list[str]:
+        return [f"{name}: {value}" for name, value in self.fields.items()]
+
+    def cpu_us(self, seconds: int) -> float:
+        """wrk takes a redirect to the login for a success, so the status is checked after each turn."""
+        load = Load(self, seconds, path=self.path)
+        answer = send(("127.0.0.1", self.plain), "GET", self.path, {"Host": f"localhost:{self.plain}", **self.fields})
+        if answer.status != self.status:
+            raise Failure(f"{self.name} answered {answer.status} at {self.path}: {answer.text[:300]}")
+        return float(load.cpu_us)
+
+
+class Edge(Stage):
+    """The upstream and the provider of the gateway benchmark, with Kith and oauth2-proxy."""
+
+    def __init__(self, bench: Any) -> None:
+        self.bench, self.run, self.files = bench, bench.run, 2000
+        self.origin_port, self.idp_port, kith, peer = (self.run.ports.next() for _ in range(4))
+        self.issuer = f"http://127.0.0.1:{self.idp_port}"
+        self._start_origin()
+        self._start_idp({"kith": kith, "oauth2-proxy": peer})
+        self.kith, self.peer = self._start_one_node(kith), self._start_oauth2_proxy(peer)
+
+    def _start_one_node(self, port: int) -> Proxy:
+        connector = {
+            "name": "corp",
+            "type": "oidc",
+            "oauthClientID": "kith",
+            "oauthClientSecret": SECRET,
+            "oidcWellKnownURL": f"{self.issuer}/.well-known/openid-configuration",
+            "oauthLoginRedirect": {"urls": [f"http://localhost:{port}/oidc/callback"]},
+            "bearerTokens": {"enabled": True},
+        }
+
+        def customize(config: dict, _: Any) -> None:
+            config["http"]["trustedProxies"] = ["127.0.0.1"]
+            app = config["apps"][0]
+            same = {"headers": app["headers"], "policies": app["policies"]}
+            config["apps"].append({"name": "wiki", "type": "forwardAuth", "routePatterns": ["wiki.test"], **same})
+
+        node = Cluster(
+            self.run,
+            self.bench.program("kith"),
+            names=("kith",),
+            connectors=[connector],
+            upstream=f"http://127.0.0.1:{self.origin_port}",
+            origin=f"http://localhost:{port}",
+            customize=customize,
+        ).nodes[0]
+        node.http_port = port
+        node.process.argv[:0] = ["taskset", "-c", str(PROXY_CORE)]
+        node.start()
+        return Proxy("kith", [node.process], port, cookie=self._log_in(port))
+
+    def _start_oauth2_proxy(self, port: int) -> Proxy:
+        try:
+            program = peers.conda_package(OAUTH2_PROXY) / "oauth2-proxy"
+        except SkipTest as missing:
+            raise Failure(str(missing)) from None
+        options = {
+            "provider": "oidc",
+            "oidc-issuer-url": self.issuer,
+            "client-id": "oauth2-proxy",
+            "client-secret": SECRET,
+            "code-challenge-method": "S256",
+            "cookie-secret": secrets.token_hex(16),
+            "cookie-secure": "false",
+            "email-domain": "*",
+            "http-address": f"127.0.0.1:{port}",
+            "proxy-prefix": "/oidc",
+            "redirect-url": f"http://localhost:{port}/oidc/callback",
+            "set-xauthrequest": "true",
+            "skip-provider-button": "true",
+            "upstream": f"http://127.0.0.1:{self.origin_port}/",
+        }
+        process = self._process("oauth2-proxy", [program, *(f"--{name}={value}" for name, value in options.items())])
+        self._wait(port, "oauth2-proxy")
+        return Proxy("oauth2-proxy", [process], port, cookie=self._log_in(port))
+
+    def token(self) -> str:
+        """A JWT of the provider with Kith's client as its audience, from a code flow of our own."""
+        callback, verifier = f"http://localhost:{self.kith.plain}/oidc/callback", secrets.token_urlsafe(40)
+        challenge = base64.urlsafe_b64encode(hashlib.sha256(verifier.encode()).digest()).rstrip(b"=")
+        asked = {"client_id": "kith", "response_type": "code", "scope": "openid profile email"}
+        query = {**asked, "redirect_uri": callback, "code_challenge": challenge, "code_challenge_method": "S256"}
+        browser = Browser(self.issuer)
+        action, method, _ = browser.open("/auth?" + urllib.parse.urlencode(query)).form()
+        answer = browser.request(method, action, body={"username": "alice", "password": PASSWORD})
+        back = urllib.parse.urlsplit(browser.get(answer.header("Location")).header("Location"))
+        form = {
+            "grant_type": "authorization_code",
+            "code": dict(urllib.parse.parse_qsl(back.query))["code"],
+            "redirect_uri": callback,
+            "code_verifier": verifier,
+        }
+        basic = base64.b64encode(f"kith:{SECRET}".encode()).decode()
+        tokens = browser.request("POST", "/token", body=form, headers={"Authorization": f"Basic {basic}"})
+        return str(tokens.json()["id_token"])
+
+
+def measure(bench: Any) -> list[dict]:
+    rounds, seconds = (1, 1) if bench.small else (7, 2)  # short turns: the machine's speed changes within seconds
+    stage = Edge(bench)
+    kith, peer = stage.kith, stage.peer
+    requests = {
+        "forward_auth": Asked(kith, "/oauth2/auth", 202, {"Cookie": kith.cookie, **SUBREQUEST}),
+        "peer_forward_auth": Asked(peer, "/oidc/auth", 202, {"Cookie": peer.cookie, **SUBREQUEST}),
+        "proxied": Asked(kith, "/page", 200, {"Cookie": kith.cookie}),
+        "peer_proxied": Asked(peer, "/page", 200, {"Cookie": peer.cookie}),
+        "bearer": Asked(kith, "/page", 200, {"Authorization": f"Bearer {stage.token()}"}),
+    }
+    if not bench.small:
+        for request in requests.values():
+            request.cpu_us(1)
+    turns = [{name: request.cpu_us(seconds) for name, request in requests.items()} for _ in range(rounds)]
+    cpu_us = {name: statistics.median(turn[name] for turn in turns) for name in requests}
+    return [
+        {
+            "name": f"{ours}_cpu_us",
+            "unit": "µs",
+            "better": "lower",
+            "goal": goal,
+            "ours": cpu_us[ours],
+            "peer_name": peer_name,
+            "peer": cpu_us[theirs],
+        }
+        for ours, theirs, peer_name, goal in (
+            ("forward_auth", "peer_forward_auth", "oauth2-proxy", 0.2),
+            ("proxied", "peer_proxied", "oauth2-proxy", 0.2),
+            ("bearer", "proxied", "kith, cookie", 1.3),
+        )
+    ]
