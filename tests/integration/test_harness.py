@@ -16,7 +16,7 @@ class Harness(ProcessTest):
             "==7==ERROR: LeakSanitizer: detected memory leaks",
             "src/base/time.h:12:3: runtime error: signed integer overflow",
         ):
-            with self.subTest(report), self.assertRaisesRegex(Failure, report), Run() as run:
+            with self.subTest(report), self.assertRaisesRegex(Failure, report.removeprefix("==7==")), Run() as run:
                 run.process("node", ["echo", report]).start().wait_exit(30)
 
     def test_a_peer_from_conda_forge_is_skipped_without_micromamba(self):
