@@ -26,7 +26,8 @@ runtime::Task<void> create(state::SessionStore& store, runtime::Loop& loop, stat
 
 }  // namespace
 
-Bytes pack_sessions(state::SessionStore& store, const crypto::Secret& cookie_key, WallTime now) {
+Bytes pack_sessions(state::SessionStore& store, const crypto::Secret& cookie_key, WallTime now,
+                    ByteView records) {
   std::vector<state::SessionListing> live;
   for (size_t part = 0; part < state::SessionStore::kParts; ++part)
     for (state::SessionListing& each : store.list(part, now))
@@ -46,6 +47,7 @@ Bytes pack_sessions(state::SessionStore& store, const crypto::Secret& cookie_key
     out.varint(record.scopes.size());
     for (const store::Key& scope : record.scopes) out.id(scope);
   }
+  if (!records.empty()) out.bytes(records);  // without them, release 0.1.0 reads it too
   return packed;
 }
 
@@ -62,6 +64,10 @@ std::optional<LeftSessions> unpack_sessions(ByteView packed) {
     for (uint64_t scopes = in.varint(); scopes > 0 && in.ok(); --scopes)
       record.scopes.push_back(in.id<store::Key>());
     left.sessions.emplace_back(key, std::move(record));
+  }
+  if (in.remaining() > 0) {
+    left.records = get_bytes(in, packed.size());
+    if (left.records.empty()) return std::nullopt;
   }
   if (!in.done() || left.cookie_key.empty()) return std::nullopt;
   return left;

@@ -14,10 +14,12 @@ namespace kith::app {
 struct LeftSessions {
   crypto::Secret cookie_key;
   std::vector<std::pair<state::SessionKey, state::SessionRecord>> sessions;  // the longest unused first
+  Bytes records;  // of modes, such as grants (state/local_records.h)
 };
 
 // What is live in the store.
-Bytes pack_sessions(state::SessionStore& store, const crypto::Secret& cookie_key, WallTime now);
+Bytes pack_sessions(state::SessionStore& store, const crypto::Secret& cookie_key, WallTime now,
+                    ByteView records = {});
 // nullopt when there is nothing, or when another version wrote it in another form.
 std::optional<LeftSessions> unpack_sessions(ByteView packed);
 // On the thread that builds the node.

@@ -35,6 +35,7 @@
 #include "runtime/awaited.h"
 #include "runtime/dns.h"
 #include "runtime/sync.h"
+#include "state/local_records.h"
 
 namespace kith::app {
 namespace {
@@ -165,6 +166,7 @@ class Node final : public gateway::HealthSource {
   identity::AttemptLimiter attempts_{counters_};
   std::shared_ptr<const state::CookieKeys> cookie_keys_;
   std::shared_ptr<const state::Stores> stores_;
+  Bytes left_records_;  // from before a restart, until there are stores
   std::unique_ptr<gateway::ObservedSessions> observed_sessions_;
   TlsProfiles tls_;
   std::vector<std::unique_ptr<redis::PubSub>> channels_;  // of each cluster
@@ -347,6 +349,7 @@ Result<std::shared_ptr<const state::CookieKeys>> Node::build_sessions() {
     if (auto former = unpack_sessions(memory.reveal())) {
       log_.info("sessions are taken over", {{"count", former->sessions.size()}});
       state::CookieKeys::List keys = {former->cookie_key};
+      left_records_ = std::move(former->records);
       put_back(std::move(*former), *local_sessions_, runtime_.control());
       return std::make_shared<const state::CookieKeys>(std::move(keys));
     }
@@ -395,6 +398,8 @@ Result<void> Node::build() {
   observed_sessions_ = std::make_unique<gateway::ObservedSessions>(session_store());
   stores_ = build_stores(config_, clusters_, redis_, plane_ ? &plane_->store() : nullptr,
                          runtime_.control_ports().entropy);
+  state::restore_local_records(stores_->main().records, std::exchange(left_records_, {}),
+                               runtime_.control().wall_now());
   KITH_TRY_VOID(build_workers());
   KITH_TRY_VOID(build_admin());
   if (control_) {
@@ -797,7 +802,8 @@ runtime::Task<void> Node::shut_down() {
     co_await cluster->stop();
   }
   if (aim_ == Aim::restart && local_sessions_)
-    left_.memory = pack_sessions(*local_sessions_, cookie_keys_->current()->front(), loop.wall_now());
+    left_.memory = pack_sessions(*local_sessions_, cookie_keys_->current()->front(), loop.wall_now(),
+                                 state::pack_local_records(stores_->main().records));
   heartbeat_.reset();
   memory_watch_.reset();
   auto stop_listener = [this] { return stop_admin_listener(); };

@@ -43,6 +43,7 @@ class LocalRecords final : public SessionStore {
 
   size_t size() const override { return table_.size(); }
   std::vector<SessionListing> list(size_t part, WallTime now) override { return table_.list(part, now); }
+  store::SessionTable& table() { return table_; }
 
  private:
   // Writes pay for the sweeping, so the store needs no timer: a round takes 4,096 of them.
@@ -59,6 +60,35 @@ class LocalRecords final : public SessionStore {
 
 std::unique_ptr<SessionStore> make_local_records(const store::SessionLimits& limits) {
   return std::make_unique<LocalRecords>(limits);
+}
+
+Bytes pack_local_records(SessionStore& records) {
+  static constexpr size_t kBatchBytes = 1 << 20;
+  Bytes packed;
+  Writer out(packed);
+  auto* local = dynamic_cast<LocalRecords*>(&records);
+  replication::SnapshotCursor cursor;
+  for (bool has_more = local != nullptr; has_more;) {
+    std::vector<replication::StateEntry> entries;
+    has_more = local->table().next(cursor, kBatchBytes, entries);
+    for (const replication::StateEntry& entry : entries) {
+      out.u8(static_cast<uint8_t>(entry.store));
+      out.id(entry.key);
+      out.bytes(entry.state);
+    }
+  }
+  return packed;
+}
+
+void restore_local_records(SessionStore& records, ByteView packed, WallTime now) {
+  auto* local = dynamic_cast<LocalRecords*>(&records);
+  for (Reader in(packed); local != nullptr && in.remaining() > 0;) {
+    replication::StateEntry entry;
+    entry.store = replication::StoreId{in.u8()};
+    entry.key = in.id<store::Key>();
+    append(entry.state, in.bytes(replication::kMaxPayload));
+    if (in.ok()) local->table().apply(entry, now);
+  }
 }
 
 }  // namespace kith::state

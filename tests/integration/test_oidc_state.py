@@ -143,6 +143,18 @@ class State(ProviderTest):
             self.assertEqual(oidc.header_of(tokens["id_token"])["kid"], key.thumbprint)
             oidc.verified(tokens["id_token"], web.jwks())
 
+    def test_a_restart_of_a_lone_node_keeps_its_grants_and_their_revocations(self):
+        provider = self.provider("node")
+        web, stays, leaves = self.client(provider), self.person(provider), self.person(provider)
+        kept, ended = web.login(stays), web.login(leaves, scope="openid offline_access")
+        leaves.request("POST", "/logout")
+        keys, (node,) = web.jwks(), provider.nodes
+        provider.command("restart")
+        wait_until(lambda: node.find_log("sessions are taken over") and node.status()[1] == "up", 30, "the restart")
+        web.http.close()
+        self.assertEqual([web.refresh(tokens["refresh_token"]).status for tokens in (kept, ended)], [200, 400])
+        self.assertEqual(web.jwks(), keys)
+
     def test_nodes_with_sessions_of_their_own_share_the_provider_through_my_redis(self):
         server = redis.Server(self.run_, password="sesame")
 
