@@ -6,7 +6,9 @@ import { createPrivateKey, webcrypto } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createRemoteJWKSet, jwtVerify } from "jose";
 
-globalThis.crypto ??= webcrypto; // Node 18
+// Node 18 has neither as a global.
+globalThis.crypto ??= webcrypto;
+globalThis.CryptoKey ??= webcrypto.CryptoKey;
 const client = await import("openid-client");
 
 const [issuer, secret, password, keyFile] = process.argv.slice(2);

@@ -125,8 +125,8 @@ def client_app(client_id: str, **more: Any) -> Json:
     return {**app, **credentials, "authentication": {"idps": ["local"]}, **more}
 
 
-def users(cost: int = 10) -> list[Json]:
-    shared = password_hash(PASSWORD, cost)
+def users() -> list[Json]:
+    shared = password_hash(PASSWORD)
     more = {"email_verified": "true", "updated_at": "1700000000", "phone_number": "+1 555 0100", "address": "1 Main St"}
     return [
         {

@@ -248,7 +248,11 @@ Task<Result<std::string>> grant_device_code(Services& services, const TokenReque
   const std::string evidence = device_hash(device_code);
   KITH_CO_TRY(RedeemedCode redeemed,
               co_await redeem_code(services, request, kDeviceCodeKind, device->code, evidence));
-  if (!redeemed.is_first) co_return invalid_grant("The device code has been used before.");
+  if (!redeemed.is_first) {
+    // Without a grant the first poll has failed, and this one takes its place.
+    KITH_CO_TRY(const auto grant, co_await services.grants.look(GrantStore::key_of(redeemed.grant)));
+    if (grant) co_return invalid_grant("The device code has been used before.");
+  }
   // The cache holds the code, so the refresh tokens must depend on what only the device has.
   const crypto::Digest seed = crypto::hmac_sha256(redeemed.seed, as_bytes(device_code));
   co_return co_await start_grant(services, request, redeemed.approval, redeemed.grant, seed);

@@ -76,7 +76,7 @@ Task<Result<std::string>> grant_refresh_token(Services& services, const TokenReq
     co_return invalid_grant("The refresh token is bound to another DPoP key.");
   const WallTime now = services.loop.wall_now();
   const uint64_t generation = presented->token.generation;
-  const Rotation rotation = judge_rotation(family, generation, now);
+  Rotation rotation = judge_rotation(family, generation, now);
   if (rotation == Rotation::reused) {
     KITH_CO_TRY_VOID(co_await services.grants.revoke(GrantStore::key_of(stored.ref.id), stored.expires));
     services.report_reuse(request.context, request.client, "refresh_token", stored.ref.id);
@@ -86,7 +86,13 @@ Task<Result<std::string>> grant_refresh_token(Services& services, const TokenReq
   KITH_CO_TRY(Strings scopes, narrowed_scopes(request.params, renewable));
   KITH_CO_TRY(const AccessTokenTerms terms,
               terms_for(request, stored.grant.authorization, std::move(scopes)));
-  KITH_CO_TRY_VOID(co_await spend_dpop_proof(services, request.dpop));
+  if (!request.dpop.thumbprint.empty()) {
+    KITH_CO_TRY_VOID(co_await spend_dpop_proof(services, request.dpop));
+    // That took a round trip, and the write must not undo a rotation that came meanwhile.
+    KITH_CO_TRY(const std::optional<StoredGrant> latest, co_await services.grants.find(stored.ref));
+    if (latest && latest->grant.family && latest->grant.family->generation > generation)
+      rotation = Rotation::retry;
+  }
   const RefreshToken successor =
       RefreshToken::of(stored.ref, presented->token.secret, family, generation + 1);
   if (rotation == Rotation::newest) {
