@@ -86,7 +86,7 @@ def cheapest_hash() -> str:
 
 def start_kith(bench: Any, upstream: str) -> Server:
     def client(name: str, **more: Any) -> oidc.Json:
-        usual = {"grantTypes": ["client_credentials"], "customScopes": {"scopes": [{"name": "api"}]}}
+        usual: oidc.Json = {"grantTypes": ["client_credentials"], "customScopes": {"scopes": [{"name": "api"}]}}
         return oidc.client_app(name, **{**usual, "allowedAudiences": [f"urn:{name}"], **more})
 
     def customize(config: oidc.Json, node: Node) -> None:
@@ -165,7 +165,8 @@ def measure(bench: Any) -> list[Row]:
         turn += [server.introspection_cpu_us(seconds) for server in (kith, peer)]
         bench.say(f"round {number + 1}: {json.dumps([round(value) for value in turn])} µs")
         turns.append(turn)
-    rs256, bare, es256, peer_es256, introspection, peer_introspection = map(statistics.median, zip(*turns))
+    medians = [float(statistics.median(values)) for values in zip(*turns)]
+    rs256, bare, es256, peer_es256, introspection, peer_introspection = medians
     peer.process.stop()
 
     quiet = proxied_p99_ms(kith, seconds)
