@@ -402,4 +402,11 @@ runtime::Task<Gateway::Answer> Gateway::limits_phase(RequestContext& context) {
   co_return answer_error(context, 429, "Too many requests. Try again later.", std::move(extra));
 }
 
+identity::Connector* Gateway::find_connector(const std::string& name) const {
+  for (const auto& connector : services_.connectors) {
+    if (connector->name() == name) return connector.get();
+  }
+  return nullptr;
+}
+
 }  // namespace kith::gateway

@@ -108,6 +108,7 @@ class Gateway final : public http::Handler {
 
   class Visit;
   void prepare(RequestContext& context);
+  identity::Connector* find_connector(const std::string& name) const;
 
   // What a phase answers the request with; nothing: the next phase has it.
   using Answer = std::optional<runtime::Task<void>>;
