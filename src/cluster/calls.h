@@ -38,8 +38,10 @@ enum class Service : uint8_t {
 
 class Calls {
  public:
-  static constexpr size_t kMaxRequest = 512 << 10;
-  static constexpr size_t kMaxAnswer = 768 << 10;
+  // A member of protocol version 1 closes the link at more than the second pair: only cache_commands may
+  // exceed it, and looks at the version first.
+  static constexpr size_t kMaxRequest = 1536 << 10, kMaxAnswer = 1792 << 10;
+  static constexpr size_t kMaxRequestV1 = 512 << 10, kMaxAnswerV1 = 768 << 10;
   static constexpr size_t kMaxFromPeer = 256;  // questions of one peer at a time; beyond, they are refused
   static constexpr size_t kMaxWaiting = 8192;  // questions for one member that has too many already ...
   static constexpr size_t kMaxWaitingBytes = 32 << 20;  // ... and what they take

@@ -59,7 +59,7 @@ struct ClusterOptions {
   // Of this process; made when null.
   std::shared_ptr<Doorkeeper> doorkeeper;
   Duration founding_grace = 500ms;  // how long a quiet start waits for somebody older
-  uint16_t max_version = mesh::kMaxVersion;  // that this node tells the members it speaks
+  uint16_t max_version = kProtocolVersion;  // that this node tells the members it speaks
 };
 
 enum class Phase : uint8_t { syncing, ready, draining, left };

@@ -18,6 +18,10 @@
 
 namespace kith::cluster {
 
+// What a node tells the members it speaks. The links' own version (mesh::kMaxVersion) is another number.
+inline constexpr uint16_t kLargeValuesVersion = 2;  // cache values above 60 KiB, and the messages for them
+inline constexpr uint16_t kProtocolVersion = kLargeValuesVersion;
+
 class Journal;
 class LinkTable;
 

@@ -17,7 +17,7 @@ enum class Kind : uint8_t {
   members = 9,
 };
 
-constexpr size_t kMaxBody = replication::kMaxMessage * 16;  // a head with the vector of a large cluster
+constexpr size_t kMaxBody = 2 << 20;  // a head with the vector of a large cluster
 
 void put_body(Bytes& out, Kind kind, ByteView body) {
   Writer writer(out);

@@ -13,7 +13,7 @@ enum class Lane : uint8_t { control = 0, session = 1, stream = 2, cache = 3, rep
 inline constexpr size_t kLanes = 5;
 inline constexpr uint8_t kLinkLane = 7;  // HELLO, READY, REFUSE
 
-inline constexpr size_t kMaxMessage = 1 << 20;
+inline constexpr size_t kMaxMessage = 2 << 20;   // 1 MiB to a member of protocol version 1
 inline constexpr size_t kRecordSize = 16 << 10;  // of plaintext; what one TLS record holds
 inline constexpr size_t kFrameHeader = 4;
 inline constexpr size_t kMaxFramePayload = kRecordSize - kFrameHeader;

@@ -85,13 +85,14 @@ void Recovered::keep(Record record) {
 
 // Where it replaces another link, we are not without this peer for a moment: so only planning, and no look
 // at whether we have caught up.
-void Core::peer_up(Replica replica, MonoTime now) {
+void Core::peer_up(Replica replica, MonoTime now, bool takes_large) {
   had_input_ = true;
   drop(replica.node, now);
   if (is_retired(replica)) log_of(replica, now);
   forget_departed(replica);
   Peer& peer = peers_[replica.node];
   peer.replica = replica;
+  peer.takes_large = takes_large;
   peer.own_at_up = own_seq_;
   peer.tell_sums = peers_.size() <= config_.compared_at_once;
   plan(now);

@@ -175,7 +175,9 @@ class Core {
 
   // A link to this peer is up; messages of an older link will not come any more. A peer that comes with
   // another incarnation is another replica.
-  void peer_up(Replica peer, MonoTime now);
+  // takes_large: it speaks version 2. Else it gets no op or state above kMaxPayloadV1, and lacks those
+  // entries.
+  void peer_up(Replica peer, MonoTime now, bool takes_large = true);
   void peer_down(NodeId peer, MonoTime now);
   // There is no ready member to learn from (this node is alone, or all start together): what the
   // present peers have is enough to be caught up. Has no effect later.
@@ -270,6 +272,7 @@ class Core {
   struct Peer {
     Replica replica;
     Vector known;             // what it said it has
+    bool takes_large = true;
     bool introduced = false;  // its first vector is complete
     bool caught_up = false;   // it said so
     bool partial = false;     // likewise

@@ -26,7 +26,7 @@ enum class MessageType : uint8_t {
   pulled = 9,
 };
 
-inline constexpr size_t kMaxMessage = 128 << 10;  // no message is larger
+inline constexpr size_t kMaxMessage = (1 << 20) + (128 << 10);  // to version 1 none exceeds 128 KiB
 inline constexpr size_t kBatchBytes = 64 << 10;   // batches of records or states stop growing here
 inline constexpr size_t kVectorBytes = 48 << 10;  // a vector inside another message is at most this
 inline constexpr size_t kBeyondBytes = 8 << 10;   // and the second one in a snapshot this

@@ -32,8 +32,10 @@ struct Op {
   bool operator==(const Op&) const = default;
 };
 
-// A session body is at most 64 KiB; the rest is for the fields around it.
-inline constexpr size_t kMaxPayload = (64 << 10) + 1024;
+// A cache value is at most 1 MiB; the rest is for the fields around it.
+inline constexpr size_t kMaxPayload = (1 << 20) + 2048;
+// A member of protocol version 1 closes the link at more than this, which holds a session body of 64 KiB.
+inline constexpr size_t kMaxPayloadV1 = (64 << 10) + 1024;
 inline constexpr size_t kOpOverhead = 64;  // all that is encoded beside the payload takes less
 
 // A whole state as it travels outside a log.

@@ -50,6 +50,8 @@ std::optional<Transmit> Core::snapshot_for(Peer& peer) {
   chunk.beyond = owed_for(std::nullopt);
   if (job.cursor == SnapshotCursor{}) chunk.ahead.insert(retired_.begin(), retired_.end());
   chunk.last = !next_states(peer, chunk.entries);
+  if (!peer.takes_large)
+    std::erase_if(chunk.entries, [](const StateEntry& entry) { return entry.state.size() > kMaxPayloadV1; });
   if (chunk.last) {
     peer.snapshot.reset();
     ++counters_.snapshots_served;

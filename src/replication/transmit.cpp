@@ -13,6 +13,14 @@ Transmit message(NodeId to, Priority priority, MessageType type, Bytes payload) 
   return Transmit{to, priority, static_cast<uint8_t>(type), std::move(payload)};
 }
 
+// To a peer of version 1 such a record counts as gone from the ring, so it catches up by a snapshot.
+bool is_large(const Record& record) {
+  if (record.bytes.size() <= kMaxPayloadV1) return false;
+  const auto ops = ops_of(record.bytes, Dot{record.origin, record.numbers.first});
+  return !ops || std::any_of(ops->begin(), ops->end(),
+                             [](const Op& op) { return op.payload.size() > kMaxPayloadV1; });
+}
+
 }  // namespace
 
 std::optional<Transmit> Core::poll_transmit(NodeId to, Priority priority) {
@@ -128,7 +136,8 @@ std::optional<Transmit> Core::own_ops_for(Peer& peer) {
     }
     const auto& [first, last] = record->numbers;
     // A peer cannot have had before us what we wrote since the link came up, whatever it says.
-    if (last > peer.own_at_up || !has.contains(record->numbers)) {
+    if ((last > peer.own_at_up || !has.contains(record->numbers)) &&
+        (peer.takes_large || !is_large(*record))) {
       if (!out.add(record->numbers, record->bytes)) break;
       counters_.ops_sent += last - first + 1;
     }
@@ -146,6 +155,7 @@ std::optional<Transmit> Core::range_for(Peer& peer) {
   while (!job.wanted.empty() && job.budget > 0 && !full) {
     Interval& piece = job.wanted.front();
     const Record* record = ring_.at_or_after(job.origin, piece.first);
+    if (record && !peer.takes_large && is_large(*record)) record = nullptr;
     if (!record || record->numbers.first > piece.first) job.gone = true;
     if (!record || record->numbers.first > piece.last) {
       job.wanted.erase(job.wanted.begin());

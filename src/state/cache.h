@@ -18,7 +18,7 @@ namespace kith::state {
 
 // Beyond, a write fails with limit. A key is any bytes, its namespace among them.
 inline constexpr size_t kMaxKey = 1 << 10;
-inline constexpr size_t kMaxValue = 60 << 10;
+inline constexpr size_t kMaxValue = 60 << 10;  // that every cache takes; a cluster may take up to 1 MiB
 
 // Each user of a cache has a namespace, "/app/oidc": it never meets the keys of another.
 inline std::string key_in(std::string_view name_space, std::string_view key) {

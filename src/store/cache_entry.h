@@ -26,7 +26,8 @@ struct CacheName {
 
 inline constexpr size_t kMaxCacheSpace = 128;
 inline constexpr size_t kMaxCacheKey = 1 << 10;
-inline constexpr size_t kMaxCacheData = 60 << 10;
+inline constexpr size_t kMaxCacheData = 1 << 20;
+inline constexpr size_t kMaxCacheDataV1 = 60 << 10;  // while a member speaks only protocol version 1
 static_assert(kMaxCacheSpace + kMaxCacheKey + kMaxCacheData + 128 <= replication::kMaxPayload);
 
 // What replication knows the entry by.

@@ -50,7 +50,7 @@ Op CacheTable::originate(CacheOp kind, const Key& key, uint64_t hlc) const {
 
 Result<void> CacheTable::check(std::string_view key, ByteView data) {
   if (key.size() > kMaxCacheKey) return Error(Code::limit, "the key is longer than 1 KiB");
-  if (data.size() > kMaxCacheData) return Error(Code::limit, "the value is larger than 60 KiB");
+  if (data.size() > kMaxCacheData) return Error(Code::limit, "the value is larger than 1 MiB");
   return {};
 }
 

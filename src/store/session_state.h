@@ -29,7 +29,7 @@ struct SessionRecord {
 
 inline constexpr size_t kMaxSessionBody = 64 << 10;
 inline constexpr size_t kMaxScopes = 16;
-static_assert(kMaxSessionBody + kMaxScopes * Key::kSize + 128 <= replication::kMaxPayload);
+static_assert(kMaxSessionBody + kMaxScopes * Key::kSize + 128 <= replication::kMaxPayloadV1);
 
 // Why a session was ended; what is said of it to people, and never what decides. Values of later versions are
 // kept.

@@ -34,7 +34,7 @@ Merged Unread::keep(const Op& op, WallTime now) {
   // One from a far future would never make room.
   const bool is_ahead = replication::hlc_ms(op.hlc) > unix_ms(now + replication::kMaxClockError);
   std::string state = packed(op);
-  if (is_ahead || state.size() > replication::kMaxPayload) return Merged::refused;
+  if (is_ahead || state.size() > replication::kMaxPayloadV1) return Merged::refused;
   const size_t size = state.size() + kEntry;
   const Key key = key_for(op, state);
   if (!entries_.emplace(key, std::move(state)).second) return Merged::nothing;

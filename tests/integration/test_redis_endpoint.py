@@ -271,15 +271,23 @@ class Limits(RedisTest):
             self.assertEqual(client.call("GET", key), b"v")
             self.assertEqual(client.call("DEL", key), 1)
 
+    def test_a_value_of_1_mib_is_written_and_read_at_every_node(self):
+        clients, value = self.clients(), bytes(range(256)) * 4096
+        self.assertEqual(clients[0].call("SET", self.key(), value), "OK")
+        self.wait_answer(clients, ["GET", self.key()], value)
+        for turn, client in enumerate(clients):  # all but one have to ask the key's home
+            former, value = value, bytes([turn]) + value[1:]
+            self.assertTrue(client.call("SET", self.key(), value, "XX", "GET") == former)
+
     def test_what_is_too_large_is_an_error_and_the_connection_stays(self):
-        small, large = "kept", b"x" * (60 * 1024 + 1)
+        small, large = "kept", b"x" * (1024 * 1024 + 1)
         for protocol in (2, 3):
             client = self.client(protocol=protocol)
-            client.ok("MSET", self.key(), small, self.key("long"), b"x" * 60_000)
-            for command in (["SET", self.key(), large], ["SET", self.key(), b"x" * 300_000], ["SETNX", "k" * 1025, "v"],
+            client.ok("MSET", self.key(), small, self.key("long"), b"x" * 1_048_000)
+            for command in (["SET", self.key(), large], ["SET", self.key(), b"x" * 2_000_000], ["SETNX", "k" * 1025, "v"],
                             ["SETEX", self.key(), 100, large], ["PSETEX", self.key(), 100_000, large],
                             ["SET", self.key(), large, "XX", "GET"], ["SET", "k" * 1025, "v"], ["INCR", "k" * 1025],
-                            ["SET", "k" * 100_000, "v"], ["APPEND", self.key("long"), b"x" * 1441],
+                            ["SET", "k" * 100_000, "v"], ["APPEND", self.key("long"), b"x" * 577],
                             ["MSET", self.key(), "new", self.key("long"), large],
                             ["MSET", self.key(), "new", "k" * 1025, "v"]):
                 answer = client.call(*command)
@@ -287,7 +295,7 @@ class Limits(RedisTest):
                 self.assertTrue(answer.startswith("ERR "), answer)
                 self.assert_alive(client)
             self.assertEqual(client.call("GET", self.key()), small.encode())
-            self.assertEqual(client.call("STRLEN", self.key("long")), 60_000)
+            self.assertEqual(client.call("STRLEN", self.key("long")), 1_048_000)
             self.assertEqual(client.call("EXISTS", "k" * 1025, "k" * 100_000), 0)
 
     def test_sixteen_databases(self):

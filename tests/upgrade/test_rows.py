@@ -5,6 +5,7 @@ import sys
 import unittest
 
 from harness.admin import MASTER_KEY, Api
+from harness.process import wait_until
 from harness.testing import program
 from harness.tiers import heavy
 from release import Node, ReleaseTest, old_program
@@ -41,6 +42,26 @@ class RowsBesideAnOldNode(ReleaseTest):
         self.assertEqual(old.process.stop(), 0)
         old.environment["KITH_MASTER_KEY"] = MASTER_KEY
         self.assertEqual(values(Api(old.start(program()).http_port), kept), expected(0), "upgraded, it takes them too")
+
+    def test_large_cache_values_wait_for_the_last_old_node_and_do_not_trouble_one_that_returns(self):
+        old = Node(self.scene, "old", old_program(), with_state=True).start()
+        new, large = self.new_node("new", old), b"x" * (1 << 20)
+        self.assertIn("until every member has been upgraded", new.redis("SET", "large", large))
+        self.assertIn("until every member has been upgraded", new.redis("MSET", "small", "1", "large", large))
+        self.assertIsNone(new.redis("GET", "small"))
+        self.assertEqual(old.process.stop(), 0)
+        wait_until(lambda: new.redis("SET", "large", large) == "OK", 10, "the limit is raised")
+        cookie = new.login("alice")
+        self.assertEqual(new.redis("SET", "small", "2"), "OK")
+
+        old.environment["SEED_PORT"] = str(new.membership_port)
+        old.start()
+        self.assertEqual((old.who(cookie), old.redis("GET", "small"), old.redis("GET", "large")), (self.alice, b"2", None))
+        self.assertEqual(len(new.redis("GET", "large")), len(large))
+        self.assertNotIn("not valid", old.process.log_text())
+
+        self.assertEqual((old.process.stop(), new.process.stop()), (0, 0))
+        self.assertEqual(len(new.start().redis("GET", "large")), len(large), "from its journal")
 
 
 def load_tests(_loader, tests, _pattern):

@@ -109,7 +109,7 @@ void Cluster::data_link_up(NodeId peer, Channel channel) {
   if (channel == Channel::urgent) {
     tell_time_at_ = {};  // soon, so that a node whose clock is wrong knows it when it starts
     if (const membership::NodeRecord* record = membership_.member(peer)) {
-      replication_.peer_up(record->replica(), ports_.loop.now());
+      replication_.peer_up(record->replica(), ports_.loop.now(), record->max_version >= kLargeValuesVersion);
       writes_.wake_all();
     }
   } else {

@@ -76,6 +76,7 @@ void Cluster::note_reachable() {
     return !member.self && links_.life(member.record.id) != member.record.replica();
   });
   leadership_.view_changed(view);
+  cache_.note_version(writes_.common_version());
   single_use_.view_changed(view);
   // Not who is damped here: each node counts that for itself, and for itself never, and two homes would
   // decide for one key.

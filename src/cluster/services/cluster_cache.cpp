@@ -5,7 +5,7 @@
 namespace kith::cluster {
 namespace {
 
-static_assert(state::kMaxKey == store::kMaxCacheKey && state::kMaxValue == store::kMaxCacheData);
+static_assert(state::kMaxKey == store::kMaxCacheKey && state::kMaxValue == store::kMaxCacheDataV1);
 
 // At the end of times at the latest. Rounded up: what lives for less than a millisecond would be gone before
 // it is there.

@@ -25,7 +25,17 @@ bool ReplicatedCache::keeps_up() const { return cluster_.writes().posted_bytes()
 
 bool ReplicatedCache::ready() const { return cluster_.phase() != Phase::syncing; }
 
+void ReplicatedCache::note_version(uint16_t common) { takes_large_values_ = common >= kLargeValuesVersion; }
+
+Result<void> ReplicatedCache::check(std::string_view key, ByteView data) const {
+  KITH_TRY_VOID(store::CacheTable::check(key, data));
+  if (data.size() <= store::kMaxCacheDataV1 || takes_large_values()) return {};
+  return Error(Code::limit,
+               "the value is larger than 60 KiB, the limit until every member has been upgraded");
+}
+
 Result<Dot> ReplicatedCache::set(store::CacheName name, Bytes data, std::optional<WallTime> expires) {
+  KITH_TRY_VOID(check(name.key, data));
   if (cluster_.phase() == Phase::left) return Error(Code::unavailable, "this node has left the cluster");
   KITH_TRY(auto op, cluster_.tables().caches().set(std::move(name), std::move(data), expires,
                                                    cluster_.loop().wall_now()));

@@ -7,6 +7,7 @@
 // or in a split, two nodes may decide for one key.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <vector>
 
@@ -30,8 +31,11 @@ class ReplicatedCache {
   runtime::Loop& loop() const;  // the control loop
   // Whether this node has what the others had when it came: until then much is missing.
   bool ready() const;
-  // Fails as CacheTable::set, and with unavailable when this node has left. The position is that of
-  // Writes::append.
+  // Whether every member takes values above store::kMaxCacheDataV1.
+  bool takes_large_values() const { return takes_large_values_.load(); }
+  Result<void> check(std::string_view key, ByteView data) const;  // fails with limit
+  // Fails as check() and CacheTable::set, and with unavailable when this node has left. The position is that
+  // of Writes::append.
   Result<Dot> set(store::CacheName name, Bytes data, std::optional<WallTime> expires);
   // Whether the log keeps up with what other threads than the control loop write: they should not, if not.
   bool keeps_up() const;
@@ -45,6 +49,7 @@ class ReplicatedCache {
   std::vector<Dot> known() const;
   // More of this log is applied here; said by the cluster.
   void note_applied(const Dot& end);
+  void note_version(uint16_t common);  // likewise
   // Drops what did not move lately; called a few times per second.
   void tend();
 
@@ -73,6 +78,7 @@ class ReplicatedCache {
   };
   Cluster& cluster_;
   std::map<Replica, End> moved_;
+  std::atomic<bool> takes_large_values_{false};
 };
 
 }  // namespace kith::cluster

@@ -25,7 +25,8 @@ constexpr size_t kErrorText = 128;  // of what was typed, in an error
 
 resp::RequestLimits limits_of(bool authenticated) {
   if (!authenticated) return resp::RequestLimits::before_auth();
-  return {.max_args = 16 << 10};
+  // Well above the largest value, so that one that is too large gets an error and the connection stays.
+  return {.max_args = 16 << 10, .max_bulk_bytes = 2 << 20, .max_command_bytes = 3 << 20};
 }
 
 // As Redis says it, with as much of the arguments as it shows.

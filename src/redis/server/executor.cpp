@@ -25,9 +25,8 @@ constexpr Duration kFirstLook = 1ms, kLastLook = 64ms;
 
 // Of one part of a batch, in memory; and of one that another member answers, with what else is in its answer.
 constexpr size_t kMaxReplies = 32 << 20;
-constexpr size_t kMaxAnswered = cluster::Calls::kMaxAnswer - (192 << 10);
-// The most that one command which changes something replies: the value that was there.
-constexpr size_t kMaxReplyOfWrite = (60 << 10) + 64;
+constexpr size_t kAroundAnswered = 192 << 10;
+constexpr size_t kAroundValue = 64;  // in a reply
 // Of all commands that are carried out without a pause, in steps of Keyspace: some 30 ms.
 constexpr size_t kMaxSteps = 16 << 20;
 constexpr size_t kShort = 16 << 10;  // likewise, of one command on a worker's loop: others need not wait
@@ -101,6 +100,14 @@ Outcome failed(Items items, resp::Protocol protocol, std::string_view text) {
 
 bool writes(const Item& item) { return place_of(*item.command, item.args) != Place::read; }
 
+// The most that a command which changes something replies is the value that was there.
+bool has_room_for_reply(ReplicatedCache& cache, const Terms& terms, const Item& item, size_t room) {
+  if (room >= store::kMaxCacheData + kAroundValue) return true;
+  const Keyspace keys(cache.table(), terms.name, item.database, cache.loop().wall_now());
+  const auto held = keys.get(item.args.size() > 1 ? item.args[1] : "");
+  return room >= std::max(store::kMaxCacheDataV1, held ? held.value->data.size() : 0) + kAroundValue;
+}
+
 // On this node, without a pause: nothing comes in between. A command that changes something is not begun when
 // there may be no room for its reply: what is done is told. One that reads is refused when it takes too long:
 // so all that is to be written is written, and the control loop goes on in time.
@@ -118,7 +125,8 @@ Outcome carry_out(ReplicatedCache& cache, const Terms& terms, Items items, size_
   bool full = false;  // then nothing is read any more: it would be copied in vain
   for (const Item& item : items) {
     const size_t before = bytes.size();
-    if (writes(item) ? before + kMaxReplyOfWrite > max_bytes : full) {
+    if (writes(item) ? !has_room_for_reply(cache, terms, item, max_bytes - std::min(before, max_bytes))
+                     : full) {
       reply.error(kTooMuch);
     } else {
       Keyspace keys(cache, terms.name, item.database, cache.loop().wall_now());
@@ -190,6 +198,8 @@ runtime::Task<Outcome> ask(ReplicatedCache& cache, const Terms& terms, NodeId ho
   // It answers before nobody listens any more: what it was late with is told as that.
   const Duration patience = (deadline - cache.loop().now()) * 4 / 5;
   Bytes request = request_of(cache, terms, items, patience);
+  if (request.size() > cluster::Calls::kMaxRequestV1 && !cache.takes_large_values())
+    co_return failed(items, terms.protocol, "ERR too large to be asked of another member");
   auto answer =
       co_await cache.calls().ask(home, cluster::Service::cache_commands, std::move(request), deadline);
   const bool refused =
@@ -303,7 +313,8 @@ runtime::Task<Result<Bytes>> answer(ReplicatedCache& cache, Bytes request) {
   const MonoTime deadline = cache.loop().now() + patience;
   const bool here = co_await applied(cache, known, deadline);
   if (!here) co_return Error(Code::limit, "what was written before has not arrived; nothing was done");
-  const Outcome outcome = co_await carry_out_to_level(cache, terms, items, kMaxAnswered, deadline);
+  const size_t most = cache.takes_large_values() ? cluster::Calls::kMaxAnswer : cluster::Calls::kMaxAnswerV1;
+  const Outcome outcome = co_await carry_out_to_level(cache, terms, items, most - kAroundAnswered, deadline);
   Bytes out;
   Writer writer(out);
   put(writer, cache.known());

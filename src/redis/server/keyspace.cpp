@@ -21,8 +21,8 @@ store::CacheTable::View Keyspace::get(std::string_view key) const {
   return table_.get(store::key_of(space_, key), now_);
 }
 
-Result<void> Keyspace::check(std::string_view key, std::string_view data) {
-  return store::CacheTable::check(key, as_bytes(data));
+Result<void> Keyspace::check(std::string_view key, std::string_view data) const {
+  return writer_->check(key, as_bytes(data));
 }
 
 Result<void> Keyspace::set(std::string_view key, ByteView data, std::optional<WallTime> expires) {

@@ -33,7 +33,7 @@ class Keyspace {
   store::Stamp last_written(std::string_view key) const { return get(key).by; }
 
   // What set() would refuse it for, whatever its expiry.
-  static Result<void> check(std::string_view key, std::string_view data);
+  Result<void> check(std::string_view key, std::string_view data) const;
   // Fail as ReplicatedCache::set. An expiry in the past removes.
   Result<void> set(std::string_view key, ByteView data, std::optional<WallTime> expires);
   // False when there was nothing. It is removed all the same: a write may be on its way.

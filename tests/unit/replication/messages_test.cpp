@@ -179,7 +179,7 @@ TEST(Messages, SayWhenAVectorHadToBeCut) {
     chunk.ahead.emplace(origin, Coverage(1));
   }
   const Bytes bytes = encode(chunk);
-  EXPECT_LE(bytes.size(), kMaxMessage);
+  EXPECT_LE(bytes.size(), 128U << 10) << "version 1 takes no more";
   const auto back = decode_snapshot(bytes);
   ASSERT_TRUE(back);
   EXPECT_TRUE(back->cut);

@@ -353,8 +353,8 @@ TEST(SessionTable, TheLargestSessionFitsAnOpAndAState) {
   for (uint8_t i = 0; i < kMaxScopes; ++i) largest.scopes.push_back(key(i));
   const auto op = table.create(key(1), largest, kNow);
   ASSERT_TRUE(op);
-  EXPECT_LE(op->payload.size(), replication::kMaxPayload);
-  EXPECT_LE(table.state_of(replication::StoreId::session, key(1))->size(), replication::kMaxPayload);
+  EXPECT_LE(op->payload.size(), replication::kMaxPayloadV1);
+  EXPECT_LE(table.state_of(replication::StoreId::session, key(1))->size(), replication::kMaxPayloadV1);
 }
 
 TEST(SessionTable, RefusesStampsThatNoClockGives) {
