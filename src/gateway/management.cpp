@@ -6,6 +6,7 @@
 #include "gateway/gateway.h"
 #include "gateway/login/login.h"
 #include "gateway/session/session_phase.h"
+#include "gateway/tokens/refresh_phase.h"
 
 namespace kith::gateway {
 
@@ -30,6 +31,8 @@ runtime::Task<void> Gateway::serve_management(RequestContext& context, bool is_t
     }
   }
   if (sessions_->has_former(context.session)) co_await sessions_->end_former(context.session);
+  // A role comes from claims, which the provider may have changed.
+  if (is_taken && refresh_phase_->is_due(context)) co_await refresh_phase_->run(context);
 
   // An event stream ends with the session that opened it.
   const bool is_watched = is_taken && context.session.live && context.is_safe_method();

@@ -111,6 +111,26 @@ class ClusterBlock(ProcessTest):
         self.assertEqual([name for name, one in nodes_by_id(standbys[0]).items() if one["leader"]], [successor.name])
         wait_until(lambda: successor.api.send("GET", "//status").status == 200, 10, "the new leader serves")
 
+    def test_a_reload_moves_the_mesh_from_the_derived_key_to_its_own_and_a_restart_keeps_the_rows(self):
+        file = self.run_.path("gateway.yaml", "cluster: {}")
+        a, b = nodes = start_nodes(self.run_, program(), "ab", KITH_CONFIG=str(file))
+
+        def offered():
+            return {one["key_epoch"] for one in a.api.get("/members")["clusters"][0]["members"]}
+
+        derived = offered()
+        file.write_text(f"cluster: {{psk: '{new_psk()}'}}")
+        for node in nodes:
+            reloaded = node.api.call("POST", "/reload")
+            self.assertEqual((reloaded["waiting"], reloaded["refused"]), ([], []))
+        wait_until(lambda: not offered() & derived, 20, "both offer the new key")
+
+        key = a.api.call("POST", "/auth-keys", {"name": "before the restart"})
+        b.api.call("POST", "/restart")
+        wait_until(lambda: b.process.log_text().count("database opened") == 2, 30, "b starts again")
+        wait_for_cluster(nodes)
+        self.assertIs(b.api.get(f"/auth-keys/{key['id']}")["active"], True)
+
     def test_what_is_wrong_is_named(self):
         node = EnvironmentNode(self.run_, program(), "a")
         good = dict(node.env)

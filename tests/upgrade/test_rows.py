@@ -56,7 +56,9 @@ class RowsBesideAnOldNode(ReleaseTest):
 
         old.environment["SEED_PORT"] = str(new.membership_port)
         old.start()
-        self.assertEqual((old.who(cookie), old.redis("GET", "small"), old.redis("GET", "large")), (self.alice, b"2", None))
+        self.assertEqual(
+            (old.who(cookie), old.redis("GET", "small"), old.redis("GET", "large")), (self.alice, b"2", None)
+        )
         self.assertEqual(len(new.redis("GET", "large")), len(large))
         self.assertNotIn("not valid", old.process.log_text())
 
