@@ -52,7 +52,7 @@ struct PieceRequest {
   uint64_t fingerprint = 0;
   uint64_t offset = 0;
 };
-// The response is empty, and confirms that the rows are on the receiver's disk.
+// The response is empty, and confirms that the rows are in the receiver's database.
 struct Push {
   std::vector<Entry> entries;
 };

@@ -1162,7 +1162,7 @@ components:
             message: {type: string}
             param: {type: [string, "null"], description: The field that is wrong.}
             code: {type: [string, "null"]}
-    Confirmed: {type: boolean, readOnly: true, description: After a write. Whether every member has it on disk.}
+    Confirmed: {type: boolean, readOnly: true, description: After a write. Whether every member has stored it.}
     WaitingFor:
       type: array
       readOnly: true

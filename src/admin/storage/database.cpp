@@ -252,6 +252,9 @@ Result<void> Database::refill() {
 
 Result<void> Database::transact(std::span<const rows::RowPtr> rows, std::span<const AuditEntry> entries) {
   sqlite3* connection = connection_.get();
+  // A row from a peer has been synced there, and comes again if a power failure takes it from here.
+  KITH_TRY_VOID(
+      execute(connection, entries.empty() ? "PRAGMA synchronous = NORMAL" : "PRAGMA synchronous = FULL"));
   KITH_TRY_VOID(execute(connection, "BEGIN IMMEDIATE"));
   Result<void> written = insert(connection, rows, entries);
   if (written) written = execute(connection, "COMMIT");

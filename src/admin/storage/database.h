@@ -36,7 +36,8 @@ class Database {
   // intact. Fails when another process has the file, or it is another program's or of a later version.
   static Result<std::unique_ptr<Database>> open(std::string path, rows::Table& table, WallTime now, Log log);
 
-  // One transaction, synced to the disk. A row that loses against the stored version is skipped.
+  // One transaction, which survives the process. With audit entries, as every write of this node has, it is
+  // synced and survives a power failure too. A row that loses against the stored version is skipped.
   // Fails with io; nothing is written then.
   Result<void> write(std::span<const rows::RowPtr> rows, std::span<const AuditEntry> entries, WallTime now);
   Result<std::vector<AuditEntry>> read_audit(const AuditQuery& query);  // newest first
