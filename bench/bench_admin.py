@@ -4,10 +4,9 @@ Three nodes on one machine, each with a SQLite database of its own. There is no 
 
 `admin_write_readable_everywhere_p99_ms`: from sending `POST /auth-keys` to one node until the other two have returned
 the key, with 100,000 keys stored. It includes the commit on all three, and a sync to disk on the first.
-`join_100k_keys_s`: from starting a
-node with an empty database until it is ready, which it is only with every key. `join_1m_keys_s` does the same with
-ten times the keys. `bytes_per_key`: how much more memory that node holds than an empty one, for each key.
-`disk_bytes_per_key`: the size of its database after it has stopped, likewise.
+`join_100k_keys_s`: from starting a node with an empty database until it is ready, which it is only with every key.
+`join_1m_keys_s` does the same with ten times the keys. `bytes_per_key`: how much more memory that node holds than an
+empty one, for each key. `disk_bytes_per_key`: the size of its database after it has stopped, likewise.
 """
 
 import http.client
