@@ -16,8 +16,10 @@ Error malformed() { return Error(Code::protocol, "malformed question, answer or 
 
 runtime::Task<Result<Bytes>> Calls::ask(NodeId to, Service service, Bytes request, MonoTime deadline) {
   if (stopped_) co_return Error(Code::unavailable, "this node has left the cluster");
-  if (request.size() > kMaxRequest)
-    co_return Error(Code::limit, "too large to be asked of another member: the limit is 512 KiB");
+  const size_t most = service == Service::cache_commands ? kMaxRequest : kMaxRequestV1;
+  if (request.size() > most)
+    co_return Error(Code::limit, "too large to be asked of another member: the limit is " +
+                                     std::to_string(most >> 10) + " KiB");
   Asked& asked = asked_[to];
   if (asked.waiting.size() >= kMaxWaiting || asked.waiting_bytes + request.size() > kMaxWaitingBytes)
     co_return Error(Code::limit, "too many questions wait for the other member");

@@ -24,8 +24,8 @@ class AcrossTheCluster(RedisTest):
 
     def test_errors_name_their_limit(self):
         for sent, limit in (
-            (resp.encode("SET", self.key(), "x" * 70_000), "60 KiB"),
-            (b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$600000\r\n", "an argument may have 512 KiB, and a command 1024 KiB"),
+            (resp.encode("SET", self.key(), "x" * 1_100_000), "1 MiB"),
+            (b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$3000000\r\n", "an argument may have 2048 KiB, and a command 3072 KiB"),
             (b"*20000\r\n", "16384 arguments"),
         ):
             client = self.client()

@@ -199,7 +199,8 @@ runtime::Task<Outcome> ask(ReplicatedCache& cache, const Terms& terms, NodeId ho
   const Duration patience = (deadline - cache.loop().now()) * 4 / 5;
   Bytes request = request_of(cache, terms, items, patience);
   if (request.size() > cluster::Calls::kMaxRequestV1 && !cache.takes_large_values())
-    co_return failed(items, terms.protocol, "ERR too large to be asked of another member");
+    co_return failed(items, terms.protocol,
+                     "ERR too large to be asked of another member: the limit is 512 KiB");
   auto answer =
       co_await cache.calls().ask(home, cluster::Service::cache_commands, std::move(request), deadline);
   const bool refused =
