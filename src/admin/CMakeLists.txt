@@ -1,5 +1,5 @@
 kith_room(admin ROOMS gateway cluster redis rows platform
-  PRIVATE_LIBS PkgConfig::sqlite3 ${re2_LINK_LIBRARIES} yaml-cpp ALONE event_control.cpp)
+  PRIVATE_LIBS kith_dashboard PkgConfig::sqlite3 ${re2_LINK_LIBRARIES} yaml-cpp ALONE event_control.cpp)
 
 # The OpenAPI document is part of the program.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS api/openapi.yaml)

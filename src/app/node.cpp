@@ -9,9 +9,11 @@
 
 #include "admin/api/front.h"
 #include "admin/cache_control.h"
+#include "admin/dashboard.h"
 #include "admin/event_control.h"
 #include "admin/grant_control.h"
 #include "admin/session_control.h"
+#include "admin/traffic_control.h"
 #include "app/changes.h"
 #include "app/heartbeat.h"
 #include "app/left_sessions.h"
@@ -295,8 +297,13 @@ void Node::attach_control_plane() {
     return requests;
   });
   metrics_.add_collector([this](metrics::Samples& out) { plane_->collect(out); });
+  admin::serve_traffic(*control_, {.loop = runtime_.control(),
+                                   .node_id = plane_->node_id(),
+                                   .routes = [this] { return routes_; },
+                                   .scrape = [this] { return scrape(); }});
   if (config_.admin.enabled || !config.server.master_key.empty())
-    front_ = std::make_unique<admin::Front>(*plane_, *control_, *this, config_.admin.enabled);
+    front_ = std::make_unique<admin::Front>(*plane_, *control_, *this, config_.admin.enabled,
+                                            admin::serve_dashboard);
 }
 
 Result<void> Node::build_admin() {

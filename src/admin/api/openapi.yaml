@@ -920,6 +920,26 @@ paths:
           description: OK
           content: {application/json: {schema: {type: object}}}
         default: {$ref: "#/components/responses/Error"}
+  /apps:
+    get:
+      operationId: listApps
+      summary: The apps that this node serves, and the health of their upstreams.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Apps"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /metrics:
+    get:
+      operationId: getMetrics
+      summary: This node's `node_id`, and its metrics as Prometheus `text`.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {node_id: {type: string}, text: {type: string}}}}}
+        default: {$ref: "#/components/responses/Error"}
   /departed/{id}:
     delete:
       operationId: forgetNode
@@ -1226,6 +1246,19 @@ components:
         requests:
           type: [integer, "null"]
           description: Requests that it had served since its start, at its last heartbeat.
+    Apps:
+      type: object
+      properties:
+        node_id: {type: string}
+        apps:
+          type: array
+          items:
+            type: object
+            properties:
+              name: {type: string}
+              type: {type: string}
+              route_patterns: {type: array, items: {type: string}}
+              upstreams: {type: array, items: {type: object, properties: {url: {type: string}, healthy: {type: boolean}}}}
     Storage:
       type: object
       properties:

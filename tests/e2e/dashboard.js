@@ -1,0 +1,258 @@
+// An operator at the dashboard. test_dashboard.py runs it: node dashboard.js SCENARIO ORIGIN MASTER_KEY PASSWORD
+import assert from "node:assert/strict";
+import { ask, withDashboard } from "./dashboard_browser.js";
+
+const [scenario, origin, masterKey, password] = process.argv.slice(2);
+const MARKUP = '<img src=x alt="a"> & <b>ci</b>';
+
+async function key(dashboard) {
+  const { page } = dashboard;
+  await page.goto(`${origin}/admin/dashboard/cluster`);
+  await page.getByLabel("Master key").fill("not the key");
+  await page.keyboard.press("Enter");
+  await page.getByText("That is not the master key.").waitFor();
+  await dashboard.signIn(masterKey, "/cluster");
+  await dashboard.stat("Nodes online", "3").waitFor();
+  await dashboard.row("Leader", "Online").waitFor();
+  assert.equal(await page.evaluate(() => sessionStorage.length), 0);
+  await dashboard.check("cluster");
+
+  await page.keyboard.press("Control+k");
+  await page.getByRole("dialog").getByLabel("Page").pressSequentially("auth");
+  await page.keyboard.press("Enter");
+  await page.getByText("There are no auth keys yet.").waitFor();
+  await page.getByRole("radio", { name: "Dark" }).press("Enter");
+  await dashboard.button("New auth key").press("Enter");
+  await dashboard.fill({ Name: MARKUP, "User path": "/a/../b" });
+  await page.keyboard.press("Enter");
+  await page.locator("[aria-invalid=true]:focus").fill("/team");
+  await dashboard.check("new-key-dark");
+  await page.keyboard.press("Enter");
+  const value = await page.getByLabel("The new key").inputValue();
+  await page.keyboard.press("Escape");
+  await dashboard.row(MARKUP, "Active", "/team", value.slice(-4)).waitFor();
+  assert.ok(!(await page.content()).includes(value));
+  await dashboard.confirm(`Deactivate ${MARKUP}`);
+  await dashboard.row(MARKUP, "Deactivated").waitFor();
+  await dashboard.check("keys-dark");
+}
+
+// Title, noun, the name in the list, the fields of a new one, an edit, and what the list then shows.
+const ROWS = [
+  [
+    "Auth keys",
+    "auth key",
+    "ci",
+    { Name: "ci", "Tokens per day": "5", Description: "x" },
+    { Description: "", "User path": "/ci" },
+    "/ci",
+  ],
+  ["Providers", "provider", "east", { Name: "east", Type: "openai", "API key": "sk-test" }, { Type: "groq" }, "groq"],
+  [
+    "Pools",
+    "pool",
+    "main",
+    { Name: "main", Members: "east\n", Weights: '{"east": 2}' },
+    { Strategy: "weighted" },
+    "weighted",
+  ],
+  ["Models", "model", "east/m", { Selector: "east/m", "Input per mtok": "1.5" }, { "Context window": "8000" }, "8,000"],
+  ["Aliases", "alias", "fast", { Name: "fast", "Target model": "m" }, { "Target provider": "east" }, "east/m"],
+  ["Combos", "combo", "chain", { Name: "chain", Models: "east/m" }, { Models: "east/m\neast/n" }, "east/n"],
+  [
+    "Access overrides",
+    "access override",
+    "east/",
+    { Selector: "east/", "User paths": "/a" },
+    { "User paths": "/a\n/b" },
+    "/a, /b",
+  ],
+  [
+    "Guardrails",
+    "guardrail",
+    "pii",
+    { Name: "pii", Type: "regex_block", Patterns: "a+" },
+    { Type: "pii_redact" },
+    "pii_redact",
+  ],
+  [
+    "Workflows",
+    "workflow",
+    "flow",
+    { Name: "flow", "Scope user path": "/a" },
+    { Name: "second", Guardrails: '[{"ref": "pii"}]' },
+    "second",
+  ],
+  ["Prices", "price", "east/m", { Selector: "east/m", "Output per mtok": "2" }, { "Output per mtok": "2.25" }, "2.25"],
+  [
+    "Budgets",
+    "budget",
+    "/a/monthly",
+    { "User path and period": "/a/monthly", Amount: "10" },
+    { Amount: "12.5" },
+    "12.5",
+  ],
+];
+
+async function rows(dashboard) {
+  await dashboard.signIn(masterKey);
+  await dashboard.page.getByText("Connected").waitFor();
+  assert.equal(await dashboard.page.getByRole("link", { name: "Cluster" }).count(), 0);
+  for (const [title, noun, name, fields, edit, shown] of ROWS) {
+    await dashboard.open(title);
+    await dashboard.button(`New ${noun}`).click();
+    await dashboard.fill(fields);
+    await dashboard.button("Create").click();
+    if (title === "Auth keys") await dashboard.button("Done").click();
+    await dashboard.button(`${title === "Workflows" ? "New version" : "Edit"} ${name}`).click();
+    await dashboard.fill(edit);
+    await dashboard.check(`edit-${noun}`);
+    await dashboard.page.getByRole("dialog").locator(".primary").click();
+    await dashboard.row(shown).waitFor();
+  }
+  await dashboard.button("New budget").click();
+  await dashboard.fill({ "User path and period": "/a/monthly", Amount: "1" });
+  await dashboard.button("Create").click();
+  await dashboard.page.getByText("exists already").waitFor();
+  await dashboard.button("Cancel").click();
+
+  await dashboard.open("Settings");
+  await dashboard.button("Back up now").click();
+  await dashboard.row("Restore").waitFor();
+  const download = dashboard.page.waitForEvent("download");
+  await dashboard.button("Download an export").click();
+  assert.equal(await (await download).failure(), null);
+  await dashboard.check("settings");
+  await dashboard.open("Aliases");
+  await dashboard.confirm("Delete fast");
+  await dashboard.page.getByText("There are no aliases yet.").waitFor();
+  await dashboard.button("Sign out").click();
+  await dashboard.page.getByLabel("Master key").waitFor();
+  await dashboard.check("sign-in");
+}
+
+async function identity(dashboard) {
+  const { page } = dashboard;
+  await dashboard.signIn(masterKey);
+  await dashboard.open("Clients and grants");
+  await dashboard.row("alice", "web").waitFor();
+  await dashboard.check("clients");
+  await dashboard.confirm("Revoke the grant of alice");
+  await dashboard.row("alice").waitFor({ state: "detached" });
+  await dashboard.open("Sessions");
+  await dashboard.row("alice").waitFor();
+  await dashboard.check("sessions");
+  await page.keyboard.press("/");
+  await page.keyboard.type("bob@example.test");
+  await dashboard.confirm("End all sessions of bob@example.test");
+  await page.getByText("Ended 1 session.").waitFor();
+  await dashboard.open("Events");
+  await dashboard.row("sessions.ended", "subject=bob", "sessions=1").waitFor();
+  await ask("change");
+  await dashboard.row("admin.changed", "target=live").waitFor();
+  await dashboard.check("events");
+  await dashboard.open("Caches");
+  await page.getByLabel("Key", { exact: true }).fill("greeting");
+  await page.keyboard.press("Enter");
+  await page.getByText("<i>hello</i>").waitFor();
+  await dashboard.check("caches");
+  await dashboard.confirm("Remove greeting");
+  await page.getByText("Removed 1 key.").waitFor();
+  for (const [title, shown] of [
+    ["Apps", "Healthy"],
+    ["Audit log", "alias.created"],
+  ]) {
+    await dashboard.open(title);
+    await dashboard.row(shown).waitFor();
+    await dashboard.check(title);
+  }
+  await dashboard.open("Overview");
+  await dashboard.stat("Requests per second", /^[1-9]/).waitFor();
+  await dashboard.check("overview");
+  await page.setViewportSize({ width: 400, height: 800 });
+  await page.waitForFunction(() => document.documentElement.scrollWidth <= 400);
+  await dashboard.check("narrow");
+
+  await dashboard.button("Sign out").click();
+  await page.getByRole("link", { name: "Sign in with local" }).click();
+  await page.fill("input[name=username]", "bob");
+  await page.fill("input[name=password]", password);
+  await page.keyboard.press("Enter");
+  await page.getByText("local:bob · viewer").waitFor();
+  await dashboard.open("Aliases");
+  await dashboard.row("live").waitFor();
+  assert.equal(await page.getByRole("button", { name: /^(New|Edit|Delete)/ }).count(), 0);
+}
+
+async function failover(dashboard) {
+  const { page } = dashboard;
+  const [leader, watched] = await ask("cast");
+  await dashboard.signIn(masterKey, "/cluster");
+  await dashboard.row(`node-${leader}`, "Leader", "Online").waitFor();
+  await page.locator(".node", { hasText: "req/s" }).nth(5).waitFor();
+  await ask("kill", leader);
+  await dashboard.row(`node-${leader}`, "Offline").waitFor();
+  await dashboard.row(`node-${await ask("leader", leader)}`, "Leader").waitFor();
+  await dashboard.stat("Status", "Degraded").waitFor();
+  assert.match(await page.title(), /Degraded/);
+  await dashboard.check("degraded");
+  await ask("start", leader);
+  await dashboard.row(`node-${leader}`, "Online").waitFor();
+  await dashboard.stat("Status", "Healthy").waitFor();
+  assert.equal(await dashboard.row().count(), 6);
+  await dashboard.row("Leader", "Online").waitFor();
+  await page.emulateMedia({ colorScheme: "dark" });
+  await dashboard.check("rejoined-dark");
+
+  await dashboard.open("Settings");
+  await page.getByRole("link", { name: "Routing" }).click();
+  await page.getByText("Active-active").waitFor();
+  await ask("kill", watched);
+  await page.getByText("The node does not respond. Trying again.").waitFor();
+  await ask("start", watched);
+  await page.getByRole("status").getByText("Healthy").waitFor();
+}
+
+async function timed(what, action) {
+  const began = performance.now();
+  await action();
+  await ask("took", what, (performance.now() - began) / 1000);
+}
+
+async function large(dashboard) {
+  const { page } = dashboard;
+  // The keys are real. The nodes are copies of a real one, since one machine cannot run a thousand.
+  const real = await ask("node");
+  const json = Array.from({ length: 1000 }, (_, n) => ({
+    ...real,
+    ...{ node_id: `n${n}`, node_name: `node-${n}`, mesh_id: `${n}`, leader: n === 0, self: n === 1 },
+    ...{ region: `region-${n % 4}`, zone: `zone-${n % 12}`, status: n % 100 === 99 ? "offline" : "online" },
+  }));
+  await page.route("**/cluster/nodes", (route) => route.fulfill({ json }));
+  await dashboard.signIn(masterKey, "/settings");
+  await timed("show 1,000 nodes", async () => {
+    await dashboard.open("Cluster");
+    await page.getByText("1–25 of 1,000").waitFor();
+  });
+  assert.equal(await page.locator(".dots i").count(), 1000);
+  await dashboard.check("thousand-nodes");
+  await timed("find a node", async () => {
+    await page.getByLabel("Find a node").fill("node-999");
+    await dashboard.row("node-999", "Offline").waitFor();
+  });
+  await timed("show 100,000 keys", async () => {
+    await dashboard.open("Auth keys");
+    await page.getByText("1–25 of 100,000").waitFor();
+  });
+  await timed("next page", async () => {
+    await dashboard.button("Next").click();
+    await dashboard.row("service-99974").waitFor();
+  });
+  await dashboard.check("many-keys");
+  await timed("find a key", async () => {
+    await page.getByLabel("Search").fill("service-54321");
+    await dashboard.row("service-54321").waitFor();
+  });
+}
+
+await withDashboard(origin, { key, rows, identity, failover, large }[scenario]);

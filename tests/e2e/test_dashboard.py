@@ -1,0 +1,167 @@
+"""The dashboard: its files, and an operator in Chromium (dashboard.js)."""
+
+import http.client
+import json
+import pathlib
+import re
+import socket
+import subprocess
+import tempfile
+import threading
+import unittest
+
+from harness import oidc
+from harness.admin import MASTER_KEY, Api, EnvironmentNode, exported_key, start_nodes, wait_for_cluster
+from harness.cluster import PASSWORD
+from harness.process import run_tool, wait_until
+from harness.testing import ProcessTest, program
+from harness.tiers import heavy
+
+HERE = pathlib.Path(__file__).resolve().parent
+
+
+class DashboardTest(ProcessTest):
+    def browse(self, scenario, port, **actions):
+        """Runs a scenario of dashboard.js, and the actions that it asks for."""
+        command = ["node", HERE / "dashboard.js", scenario, f"http://127.0.0.1:{port}", MASTER_KEY, PASSWORD]
+        with tempfile.TemporaryFile("w+") as errors:
+            pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": errors}
+            with subprocess.Popen(command, text=True, **pipes) as script:
+                for line in script.stdout:
+                    name, *arguments = json.loads(line)
+                    print(json.dumps(actions[name](*arguments)), file=script.stdin, flush=True)
+            errors.seek(0)
+            self.assertEqual(script.returncode, 0, errors.read())
+
+    def single_node(self):
+        node = EnvironmentNode(self.run_, program(), "a")
+        node.process.env["CLUSTER_ENABLED"] = "false"
+        return node.start()
+
+    def keep_requesting(self, ports, path):
+        """Light traffic until the test ends, so that the charts have something to show."""
+        stop = threading.Event()
+
+        def request():
+            while not stop.wait(0.04 * len(ports)):
+                for port in ports:
+                    try:
+                        Api(port, None).send("GET", "/" + path)
+                    except (OSError, http.client.HTTPException):
+                        pass  # the test has killed this node
+
+        thread = threading.Thread(target=request)
+        thread.start()
+        self.addCleanup(thread.join)
+        self.addCleanup(stop.set)
+
+
+class Files(DashboardTest):
+    def test_pages_and_files_need_no_key_and_have_a_strict_policy(self):
+        api = Api(self.single_node().api.port, None)
+        page = api.send("GET", "//admin/dashboard")
+        self.assertEqual((page.status, page.headers["Content-Type"]), (200, "text/html; charset=utf-8"))
+        policy = page.headers["Content-Security-Policy"]
+        self.assertRegex(policy, "default-src 'none'.*frame-ancestors 'none'")
+        self.assertNotIn("unsafe", policy)
+        for path in ("/", "/cluster", "/settings/routing"):
+            self.assertEqual(api.send("GET", "//admin/dashboard" + path).body, page.body)
+        files = re.findall(r'(?:src|href)="([^"]+)"', page.body.decode())
+        self.assertEqual(len(files), 3)
+        for path in files:
+            reply = api.send("GET", "/" + path)
+            self.assertEqual((reply.status, reply.headers["X-Content-Type-Options"]), (200, "nosniff"))
+            again = api.send("GET", "/" + path, headers={"If-None-Match": reply.headers["ETag"]})
+            self.assertEqual((again.status, again.body), (304, b""))
+        self.assertEqual(api.send("HEAD", "//admin/dashboard").status, 200)
+        self.assertEqual(api.send("GET", "//admin/dashboard/missing.js").status, 404)
+        self.assertEqual(api.send("POST", "//admin/dashboard", b"").status, 405)
+        self.assertEqual([api.send("GET", path).status for path in ("/apps", "/metrics")], [401, 401])
+
+
+class Rates(unittest.TestCase):
+    def test_the_unit_tests_of_the_charts_pass(self):
+        self.assertRegex(run_tool(["node", HERE.parents[1] / "web/test.js"], timeout=300), r"pass [1-9]")
+
+
+class InChromium(DashboardTest):
+    def test_an_operator_sees_the_cluster_and_makes_and_deactivates_a_key(self):
+        a, b, _ = start_nodes(self.run_, program())
+        self.browse("key", a.api.port)
+        wait_until(lambda: [key["active"] for key in b.api.get("/auth-keys")] == [False], 10, "b has the deactivation")
+
+    @heavy("a form of each kind, each checked by axe")
+    def test_each_kind_of_row_is_made_and_edited_on_a_single_node(self):
+        api = self.single_node().api
+        self.browse("rows", api.port)
+        [key] = api.get("/auth-keys")
+        self.assertEqual((key["description"], key["rate_limits"]["tokens_per_day"]), ("", 5))
+        self.assertEqual(api.get("/providers/east")["credential"], "sealed")
+        self.assertEqual(api.get("/pools/main")["weights"], {"east": 2})
+        self.assertEqual(api.get("/models/east%2Fm")["pricing"]["input_per_mtok"], 1.5)
+        self.assertEqual(api.get("/budgets")[0]["amount"], 12.5)
+
+    @heavy("many pages, each checked by axe")
+    def test_sessions_grants_events_caches_and_a_viewer_behind_a_load_balancer(self):
+        upstream, cache_ports = self.make_upstream(), {name: self.run_.ports.next() for name in "abc"}
+
+        def customize(config, node):
+            config["server"] = {"master_key": MASTER_KEY}
+            config["admin"] = {"connector": "local", "roleClaim": "groups", "roles": {"viewer": ["staff"]}}
+            config["apps"][0]["upstream"] = upstream.url
+            endpoint = {"address": f"127.0.0.1:{cache_ports[node.name]}"}
+            config["caches"] = [
+                {"name": "shared", "type": "cluster", "cluster": {"name": "main"}, "endpoint": endpoint}
+            ]
+
+        provider = oidc.Provider(self.run_, program(), "cluster", [oidc.client_app("web")], customize).start()
+        web, api = oidc.RelyingParty(provider, "web"), Api(provider.port)
+        self.addCleanup(web.http.close)
+        tokens = []
+        for user in ("alice", "bob"):
+            person = provider.browser()
+            self.addCleanup(person.close)
+            tokens.append(web.login(person, user)["access_token"])
+        with socket.create_connection(("127.0.0.1", cache_ports["a"]), 10) as cache:
+            cache.sendall(b"SET greeting <i>hello</i>\r\n")
+            self.assertEqual(cache.recv(100), b"+OK\r\n")
+        self.keep_requesting([provider.port], "/public")
+        self.browse("identity", provider.port, change=lambda: api.call("PUT", "/aliases/live", {"target_model": "m"}))
+        self.assertEqual([web.userinfo(token).status for token in tokens], [401, 401])
+
+    @heavy("six nodes, and elections")
+    def test_the_cluster_page_follows_a_kill_a_change_of_leader_and_a_rejoin(self):
+        first = EnvironmentNode(self.run_, program(), "a")
+        nodes = {"a": first} | {name: EnvironmentNode(self.run_, program(), name, first) for name in "bcdef"}
+        zones = ["eu-west-1", "eu-west-1", "eu-west-2", "us-east-1", "us-east-2", "us-east-2"]
+        for node, zone in zip(nodes.values(), zones):
+            node.process.env.update(CLUSTER_REGION=zone[:-2], CLUSTER_ZONE=zone, CLUSTER_HEARTBEAT_INTERVAL_SECONDS="2")
+            node.start(ready=False)
+        wait_for_cluster(list(nodes.values()))
+        self.keep_requesting([node.api.port for node in nodes.values()], "/health")
+
+        def leader_other_than(former):
+            api = nodes["e" if former == "f" else "f"].api
+            return wait_until(
+                lambda: {api.get("/cluster/status")["leader"]} - {None, former}, 60, "a leader", 0.2
+            ).pop()
+
+        leader = leader_other_than(None)
+        watched = "e" if leader == "f" else "f"
+        self.browse(
+            "failover",
+            nodes[watched].api.port,
+            cast=lambda: [leader, watched],
+            leader=leader_other_than,
+            kill=lambda name: nodes[name].process.kill(),
+            start=lambda name: nodes[name].start().name,
+        )
+
+    @heavy("100,000 keys, and timing")
+    def test_a_thousand_nodes_and_a_hundred_thousand_keys_stay_usable(self):
+        [node] = start_nodes(self.run_, program(), "a")
+        node.api.call("POST", "/import", b"".join(map(exported_key, range(100_000))))
+        seconds = {}
+        self.browse("large", node.api.port, node=lambda: node.api.get("/cluster/nodes")[0], took=seconds.__setitem__)
+        print({what: round(took, 1) for what, took in seconds.items()})
+        self.assertLess(max(seconds.values()), 10, seconds)

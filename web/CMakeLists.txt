@@ -1,0 +1,25 @@
+# The library kith_dashboard: the bundled dashboard as C++ constants (src/admin/dashboard_files.h).
+option(KITH_DASHBOARD "Embed the dashboard, which needs Node.js and npm to build" ON)
+
+set(embedded ${CMAKE_CURRENT_BINARY_DIR}/dashboard_files.cpp)
+if(KITH_DASHBOARD)
+  find_program(KITH_NODE NAMES node nodejs)
+  if(NOT KITH_NODE)
+    message(FATAL_ERROR "The dashboard needs Node.js 18 or later, and npm. -DKITH_DASHBOARD=OFF builds without it.")
+  endif()
+  file(GLOB_RECURSE inputs CONFIGURE_DEPENDS src/* public/*)
+  add_custom_command(OUTPUT ${embedded}
+    COMMAND ${KITH_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/build.js ${embedded}
+    DEPENDS ${inputs} build.js bundle.js package.json package-lock.json tsconfig.json
+    COMMENT "Bundling the dashboard" VERBATIM)
+else()
+  set(embedded ${CMAKE_CURRENT_BINARY_DIR}/no_dashboard_files.cpp)
+  file(CONFIGURE OUTPUT ${embedded} CONTENT "#include \"dashboard_files.h\"
+std::span<const kith::admin::DashboardFile> kith::admin::dashboard_files() { return {}; }
+")
+endif()
+
+add_library(kith_dashboard STATIC ${embedded})
+target_include_directories(kith_dashboard PRIVATE ${CMAKE_SOURCE_DIR}/src/admin)
+target_link_libraries(kith_dashboard PRIVATE kith_flags)
+set_source_files_properties(${embedded} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)

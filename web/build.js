@@ -1,0 +1,32 @@
+// node build.js OUT.cpp: writes the bundled dashboard as string literals, which compile in a fraction of a second.
+import fs from "node:fs";
+import path from "node:path";
+import { bundle, CONTENT_TYPES, hash } from "./bundle.js";
+
+function literal(bytes) {
+  const octal = (character) => `\\${character.charCodeAt(0).toString(8).padStart(3, "0")}`;
+  const lines = bytes.toString("latin1").match(/[^]{1,2000}/g) ?? [""];
+  return lines.map((line) => `"${line.replace(/[^ -~]|["\\?]/g, octal)}"`).join("\n");
+}
+
+const folder = bundle();
+const files = fs
+  .readdirSync(folder)
+  .sort()
+  .map((name) => {
+    const body = fs.readFileSync(path.join(folder, name));
+    const type = CONTENT_TYPES[path.extname(name)];
+    if (!type) throw new Error(`${name} has no content type in bundle.js`);
+    return `{"${name}", "${type}", "\\"${hash(body)}\\"", {${literal(body)}, ${body.length}}},`;
+  });
+fs.writeFileSync(
+  process.argv[2],
+  `#include "dashboard_files.h"
+std::span<const kith::admin::DashboardFile> kith::admin::dashboard_files() {
+static constexpr DashboardFile kFiles[] = {
+${files.join("\n")}
+};
+return kFiles;
+}
+`,
+);

@@ -1,0 +1,68 @@
+import { createContext, useCallback, useContext, useEffect, useState } from "react";
+import { type ApiError, asError, get } from "./client";
+import type { Caller, Role } from "./types";
+
+const HIDDEN_INTERVAL_MS = 15_000;
+
+/** Runs `step` now and after each interval, one at a time, and seldom in a hidden tab. Returns how to stop. */
+export function repeat(step: () => Promise<void>, intervalMs: () => number): () => void {
+  let timer: number | undefined;
+  let stopped = false;
+  const run = async () => {
+    timer = undefined;
+    await step();
+    if (!stopped) timer = setTimeout(run, Math.max(intervalMs(), document.hidden ? HIDDEN_INTERVAL_MS : 0));
+  };
+  const wake = () => {
+    if (document.hidden || timer === undefined) return;
+    clearTimeout(timer);
+    void run();
+  };
+  document.addEventListener("visibilitychange", wake);
+  void run();
+  return () => {
+    stopped = true;
+    clearTimeout(timer);
+    document.removeEventListener("visibilitychange", wake);
+  };
+}
+
+export interface Polled<T> {
+  /** The last good response. It stays while a refresh fails. */
+  data?: T;
+  error?: ApiError;
+  refresh: () => void;
+}
+
+/** `load` has to be the same function in every render. */
+export function usePoll<T>(path: string, intervalMs = 5000, load: (path: string) => Promise<T> = get): Polled<T> {
+  const [state, setState] = useState<{ path?: string; data?: T; error?: ApiError }>({});
+  const [round, setRound] = useState(0);
+  useEffect(() => {
+    let current = true;
+    const step = () =>
+      load(path).then(
+        (data) => void (current && setState({ path, data })),
+        (thrown) => {
+          // Rows of another query must not pass for the result of this one.
+          if (current)
+            setState((old) => ({ path, data: old.path === path ? old.data : undefined, error: asError(thrown) }));
+        },
+      );
+    const stop = repeat(step, () => intervalMs);
+    return () => {
+      current = false;
+      stop();
+    };
+  }, [path, intervalMs, load, round]);
+  return { data: state.data, error: state.error, refresh: useCallback(() => setRound((old) => old + 1), []) };
+}
+
+export const CallerContext = createContext<Caller>({ name: "", role: "viewer", method: "session" });
+
+const ROLES: Role[] = ["viewer", "operator", "admin"];
+
+/** Only decides which controls are shown. The API enforces roles. */
+export function useHasRole(role: Role): boolean {
+  return ROLES.indexOf(useContext(CallerContext).role) >= ROLES.indexOf(role);
+}

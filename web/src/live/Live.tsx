@@ -1,0 +1,51 @@
+// Polls the cluster and the metrics for as long as the dashboard is open, so that charts keep their history.
+import { createContext, type ReactNode, useContext, useEffect, useState } from "react";
+import { type ApiError, asError, get } from "../api/client";
+import { repeat } from "../api/hooks";
+import type { ClusterNode, ClusterStatus } from "../api/types";
+import { History, type Point } from "./history";
+import type { Sample, Scrape } from "./metrics";
+
+const INTERVAL_MS = 2000;
+const INTERVAL_PER_NODE_MS = 5; // the list of 1,000 nodes is half a megabyte
+
+export interface Live {
+  status?: ClusterStatus;
+  nodes: ClusterNode[];
+  points: Point[];
+  rates: Sample[];
+  scrapedNodes: string[];
+  scrape?: Scrape;
+  updated?: number;
+  error?: ApiError;
+}
+
+const NOTHING: Live = { nodes: [], points: [], rates: [], scrapedNodes: [] };
+const LiveContext = createContext(NOTHING);
+export const useLive = () => useContext(LiveContext);
+
+export function LiveProvider({ children }: { children: ReactNode }) {
+  const [live, setLive] = useState(NOTHING);
+  useEffect(() => {
+    const history = new History();
+    let nodeCount = 0;
+    const step = async () => {
+      try {
+        const [status, nodes, [metrics, updated]] = await Promise.all([
+          get<ClusterStatus>("/cluster/status"),
+          get<ClusterNode[]>("/cluster/nodes"),
+          get<{ node_id: string; text: string }>("/metrics").then((reply) => [reply, Date.now()] as const),
+        ]);
+        nodeCount = nodes.length;
+        const scrape = history.add(updated, nodes, metrics);
+        const { points, rates, scrapedNodes } = history;
+        setLive({ status, nodes, points, rates, scrapedNodes, scrape, updated });
+      } catch (thrown) {
+        history.addGap(Date.now());
+        setLive((old) => ({ ...old, points: history.points, error: asError(thrown) }));
+      }
+    };
+    return repeat(step, () => INTERVAL_MS + nodeCount * INTERVAL_PER_NODE_MS);
+  }, []);
+  return <LiveContext value={live}>{children}</LiveContext>;
+}

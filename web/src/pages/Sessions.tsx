@@ -1,0 +1,125 @@
+import { useState } from "react";
+import { call, itemPath, withQuery } from "../api/client";
+import { useHasRole, usePoll } from "../api/hooks";
+import type { Confirmation } from "../api/types";
+import { Card, Facts, Notice, PageHead, Search, When } from "../ui/basics";
+import { announce, Confirm, Modal } from "../ui/dialogs";
+import { count, plural, text } from "../ui/format";
+import { type Column, PagedTable } from "../ui/Table";
+
+const LIMIT = 500;
+// Each query walks through all sessions of the node.
+const INTERVAL_MS = 30_000;
+
+interface Session {
+  ref: string;
+  users: { connector: string; user: string }[];
+  created: string;
+  last_seen: string;
+  expires: string;
+}
+
+interface SessionDetails {
+  reason?: string;
+  identities?: { connector: string; user: string; issuer: string; authenticated: string; claims: string[] }[];
+}
+
+function Details({ reference, onClose }: { reference: string; onClose: () => void }) {
+  const { data, error } = usePoll<SessionDetails>(itemPath("/sessions", reference), INTERVAL_MS);
+  return (
+    <Modal title={`Session ${reference}`} onClose={onClose}>
+      <Notice>{error?.message ?? (data?.reason && `It has ended: ${data.reason}.`)}</Notice>
+      {data?.identities?.map((who) => (
+        <Facts
+          key={who.connector}
+          facts={{
+            User: who.user,
+            Connector: who.connector,
+            Issuer: who.issuer,
+            "Logged in": <When time={who.authenticated} />,
+            Claims: text(who.claims),
+          }}
+        />
+      ))}
+    </Modal>
+  );
+}
+
+export function Sessions() {
+  const [user, setUser] = useState("");
+  const [connector, setConnector] = useState("");
+  const [shown, setShown] = useState<string>();
+  const mayEnd = useHasRole("operator");
+  const { data, error, refresh } = usePoll<{ sessions: Session[]; matched: number; live: number }>(
+    withQuery("/sessions", { user, connector, limit: LIMIT }),
+    INTERVAL_MS,
+  );
+  const end = async (path: string) => {
+    const reply = await call<Confirmation & { ended: number }>("DELETE", path);
+    announce(`Ended ${plural(reply.ended, "session")}.`, reply);
+    refresh();
+  };
+  const columns: Column<Session>[] = [
+    { name: "User", cell: (session) => <b>{text(session.users.map((who) => who.user))}</b> },
+    { name: "Connector", cell: (session) => text(session.users.map((who) => who.connector)) },
+    {
+      name: "Reference",
+      style: "code",
+      cell: ({ ref }) => (
+        <button className="link" onClick={() => setShown(ref)}>
+          {ref}
+        </button>
+      ),
+    },
+    { name: "Created", cell: (session) => <When time={session.created} /> },
+    { name: "Last seen", cell: (session) => <When time={session.last_seen} /> },
+    { name: "Expires", cell: (session) => <When time={session.expires} /> },
+    {
+      name: "Actions",
+      style: "actions",
+      cell: ({ ref }) =>
+        mayEnd && (
+          <Confirm
+            quiet
+            verb="End"
+            object={`session ${ref}`}
+            consequence="The user is logged out of this session on every node."
+            action={() => end(itemPath("/sessions", ref))}
+          />
+        ),
+    },
+  ];
+  const whose = [user, connector].filter(Boolean).join(" at ");
+  const cut = data && data.matched > LIMIT ? ` The first ${LIMIT} are listed.` : "";
+  return (
+    <>
+      <PageHead
+        title="Sessions"
+        about={data && `${count(data.matched)} of ${plural(data.live, "live session")}.${cut}`}
+      >
+        <Search name="Exact user or e-mail" onSearch={setUser} />
+        <Search name="Exact connector" onSearch={setConnector} />
+        <button onClick={refresh}>Refresh</button>
+        {mayEnd && (
+          <Confirm
+            verb="End"
+            object={whose ? `all sessions of ${whose}` : "everybody's sessions"}
+            consequence="They end on every node, with the tokens that were issued for them. Users have to log in again."
+            action={() => end(withQuery("/sessions", whose ? { user, connector } : { everybody: true }))}
+          />
+        )}
+      </PageHead>
+      <Notice>{error?.message}</Notice>
+      <Card>
+        <PagedTable
+          name="Sessions"
+          columns={columns}
+          rows={data?.sessions ?? (error && [])}
+          rowKey={(session) => session.ref}
+          empty="No sessions to show."
+        />
+      </Card>
+      {shown && <Details reference={shown} onClose={() => setShown(undefined)} />}
+    </>
+  );
+}

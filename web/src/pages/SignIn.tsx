@@ -1,0 +1,59 @@
+import { type FormEvent, useEffect, useState } from "react";
+import { API, ApiError, get, setMasterKey } from "../api/client";
+import { usePoll } from "../api/hooks";
+import type { Caller } from "../api/types";
+import { Notice } from "../ui/basics";
+import { useAction } from "../ui/dialogs";
+import { BASE } from "../ui/router";
+
+export function SignIn({ refusal, onSignIn }: { refusal: string; onSignIn: (caller: Caller) => void }) {
+  const methods = usePoll<{ master_key: boolean; connector: string | null }>("/auth/methods");
+  const [key, setKey] = useState("");
+  const [remember, setRemember] = useState(false);
+  const { busy, error, run } = useAction();
+  useEffect(() => void (document.title = "Sign in · Kith"), []);
+
+  const submit = (event: FormEvent) => {
+    event.preventDefault();
+    void run(async () => {
+      // The browser refuses to put other characters into a header.
+      if (/[^ -~]/.test(key.trim())) throw new ApiError(0, "The key has characters outside ASCII. Paste it again.");
+      setMasterKey(key.trim(), remember);
+      onSignIn(await get<Caller>("/auth/me"));
+    });
+  };
+  const failure = error?.status === 401 ? "That is not the master key." : error?.message;
+  return (
+    <main className="sign-in card">
+      <h1 className="brand">
+        <img src={`${BASE}/icon.svg`} alt="" /> Sign in to Kith
+      </h1>
+      <Notice>{failure ?? methods.error?.message ?? refusal}</Notice>
+      {methods.data?.connector && (
+        <a className="button primary" href={`${API}/auth/login`}>
+          Sign in with {methods.data.connector}
+        </a>
+      )}
+      {methods.data?.master_key && (
+        <form onSubmit={submit}>
+          <label className="field">
+            Master key
+            <input type="password" autoFocus required value={key} onChange={(event) => setKey(event.target.value)} />
+          </label>
+          <label className="row">
+            <input type="checkbox" checked={remember} onChange={(event) => setRemember(event.target.checked)} />
+            Keep it in this tab when the page reloads
+          </label>
+          <button className={methods.data.connector ? undefined : "primary"} aria-busy={busy}>
+            Sign in
+          </button>
+        </form>
+      )}
+      {methods.data && !methods.data.master_key && !methods.data.connector && (
+        <p>
+          Nobody can sign in yet. Set <code>server.master_key</code> or <code>admin.connector</code>.
+        </p>
+      )}
+    </main>
+  );
+}

@@ -1,0 +1,160 @@
+// The page of one kind of row. The node searches and pages, so the number of rows does not matter here.
+import { useCallback, useEffect, useState } from "react";
+import { call, get, getPage, itemPath, withQuery } from "../api/client";
+import { useHasRole, usePoll } from "../api/hooks";
+import type { Confirmation } from "../api/types";
+import { Card, Choice, Facts, Notice, PageHead, Search, When } from "../ui/basics";
+import { announce, Confirm, Modal, toast, useAction } from "../ui/dialogs";
+import { label, text } from "../ui/format";
+import { type Column, lastOffset, PAGE_SIZE, Pager, Table } from "../ui/Table";
+import { Editor } from "./Editor";
+import type { Kind, Row } from "./kinds";
+import type { Schemas } from "./schema";
+
+type Dialog = { is: "editor"; row?: Row; schemas: Schemas } | { is: "details" | "secret"; row: Row };
+
+const nameOf = (row: Row) => row.name || row.id;
+
+function Secret({ value, onClose }: { value: string; onClose: () => void }) {
+  const copy = () => navigator.clipboard.writeText(value).then(() => toast("Copied."));
+  return (
+    <Modal title="Copy the key now" onClose={onClose}>
+      <p className="muted">Kith keeps only its hash, and cannot show it again.</p>
+      <input className="code" aria-label="The new key" readOnly value={value} onFocus={(e) => e.target.select()} />
+      <div className="buttons">
+        {/* Browsers offer the clipboard only on HTTPS and localhost. */}
+        {isSecureContext && <button onClick={copy}>Copy</button>}
+        <button className="primary" onClick={onClose}>
+          Done
+        </button>
+      </div>
+    </Modal>
+  );
+}
+
+function Actions({ kind, row, onEdit, onChange }: { kind: Kind; row: Row; onEdit: () => void; onChange: () => void }) {
+  const end = async (method: string, suffix: string, outcome: string) => {
+    announce(`The ${kind.noun} is ${outcome}.`, await call<Confirmation>(method, itemPath(kind.path, row.id) + suffix));
+    onChange();
+  };
+  const edit = kind.immutable ? "New version" : "Edit";
+  const mayDeactivate = kind.deactivates && (kind.immutable ? row.active && !row.managed_default : !row.deactivated_at);
+  return (
+    <>
+      {!row.deactivated_at && (
+        <button className="quiet" aria-label={`${edit} ${nameOf(row)}`} onClick={onEdit}>
+          {edit}
+        </button>
+      )}
+      {!!mayDeactivate && (
+        <Confirm
+          quiet
+          verb="Deactivate"
+          object={nameOf(row)}
+          consequence={`The ${kind.noun} is deactivated on every node, and cannot be activated again.`}
+          action={() => end("POST", "/deactivate", "deactivated")}
+        />
+      )}
+      {!kind.immutable && (
+        <Confirm
+          quiet
+          verb="Delete"
+          object={nameOf(row)}
+          consequence={`The ${kind.noun} is deleted on every node.`}
+          action={() => end("DELETE", "", "deleted")}
+        />
+      )}
+    </>
+  );
+}
+
+function useRows(kind: Kind) {
+  const [query, setQuery] = useState({ search: "", active: "all", offset: 0 });
+  const active = query.active === "all" ? "" : query.active;
+  const polled = usePoll(withQuery(kind.path, { ...query, active, limit: PAGE_SIZE }), 5000, getPage<Row>);
+  const total = polled.data?.total ?? 0;
+  // The last row of the last page may have been deleted.
+  useEffect(() => setQuery((old) => ({ ...old, offset: Math.min(old.offset, lastOffset(total)) })), [total]);
+  const search = useCallback(
+    (search: string) => setQuery((old) => (old.search === search ? old : { ...old, search, offset: 0 })),
+    [],
+  );
+  return { ...polled, total, query, setQuery, search };
+}
+
+export function Rows({ kind }: { kind: Kind }) {
+  const { data, error, refresh, total, query, setQuery, search } = useRows(kind);
+  const [dialog, setDialog] = useState<Dialog>();
+  const opening = useAction();
+  const mayWrite = useHasRole(kind.role ?? "operator");
+  const close = () => setDialog(undefined);
+  const edit = (listed?: Row) =>
+    opening.run(async () => {
+      const { components } = await get<{ components: { schemas: Schemas } }>("/openapi.json");
+      // Saving replaces the row, so start from its newest version.
+      const row = listed && (await get<Row>(itemPath(kind.path, listed.id)));
+      setDialog({ is: "editor", row, schemas: components.schemas });
+    });
+  const saved = (row: Row) => {
+    setDialog(typeof row.value === "string" ? { is: "secret", row } : undefined);
+    refresh();
+  };
+  const columns: Column<Row>[] = [
+    {
+      name: "Name",
+      cell: (row) => (
+        <button className="link" onClick={() => setDialog({ is: "details", row })}>
+          {nameOf(row)}
+        </button>
+      ),
+    },
+    ...kind.columns,
+    { name: "Updated", cell: (row) => <When time={row.managed_default ? null : row.updated_at} /> },
+  ];
+  if (mayWrite) {
+    const cell = (row: Row) => <Actions kind={kind} row={row} onEdit={() => edit(row)} onChange={refresh} />;
+    columns.push({ name: "Actions", style: "actions", cell });
+  }
+  const isFiltered = query.search !== "" || query.active !== "all";
+  return (
+    <>
+      <PageHead title={kind.title} about={kind.about}>
+        {kind.deactivates && (
+          <Choice
+            name="Status"
+            value={query.active}
+            options={{ all: "All", true: "Active", false: "Inactive" }}
+            onChange={(active) => setQuery({ ...query, active, offset: 0 })}
+          />
+        )}
+        <Search name="Search" onSearch={search} />
+        {mayWrite && (
+          <button className="primary" onClick={() => edit()}>
+            New {kind.noun}
+          </button>
+        )}
+      </PageHead>
+      <Notice>{(opening.error ?? error)?.message}</Notice>
+      <Card>
+        <Table
+          name={kind.title}
+          columns={columns}
+          rows={data?.rows ?? (error && [])}
+          rowKey={(row) => row.id}
+          empty={isFiltered || error ? "Nothing to show." : `There are no ${kind.title.toLowerCase()} yet.`}
+        />
+        <Pager offset={query.offset} total={total} onMove={(offset) => setQuery({ ...query, offset })} />
+      </Card>
+      <p className="muted">Kith stores and replicates these rows. It does not apply them to requests yet.</p>
+      {dialog?.is === "editor" && (
+        <Editor kind={kind} schemas={dialog.schemas} row={dialog.row} onSaved={saved} onClose={close} />
+      )}
+      {dialog?.is === "secret" && <Secret value={String(dialog.row.value)} onClose={close} />}
+      {dialog?.is === "details" && (
+        <Modal title={nameOf(dialog.row)} onClose={close}>
+          <Facts facts={Object.fromEntries(Object.entries(dialog.row).map(([name, v]) => [label(name), text(v)]))} />
+        </Modal>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,81 @@
+import { type ReactNode, useState } from "react";
+import { count } from "./format";
+
+export const PAGE_SIZE = 25;
+
+export interface Column<T> {
+  name: string;
+  cell: (row: T) => ReactNode;
+  style?: "number" | "code" | "actions" | "wide";
+}
+
+interface TableProps<T> {
+  name: string;
+  columns: Column<T>[];
+  /** Undefined while they load. */
+  rows: T[] | undefined;
+  rowKey: (row: T) => string | number;
+  empty: string;
+}
+
+export function Table<T>({ name, columns, rows, rowKey, empty }: TableProps<T>) {
+  if (!rows?.length) return <p className="empty">{rows ? empty : "Loading…"}</p>;
+  return (
+    <div className="scroller" role="group" aria-label={name} tabIndex={0}>
+      <table aria-label={name}>
+        <thead>
+          <tr>
+            {columns.map((column) => (
+              <th key={column.name} scope="col" className={column.style}>
+                <span className={column.style === "actions" ? "unseen" : undefined}>{column.name}</span>
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row) => (
+            <tr key={rowKey(row)}>
+              {columns.map((column) => (
+                <td key={column.name} className={column.style}>
+                  <div>{column.cell(row)}</div>
+                </td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+export const lastOffset = (total: number) => Math.max(0, Math.ceil(total / PAGE_SIZE) - 1) * PAGE_SIZE;
+
+export function Pager({ offset, total, onMove }: { offset: number; total: number; onMove: (offset: number) => void }) {
+  if (total <= PAGE_SIZE) return null;
+  return (
+    <div className="pager">
+      <span className="muted">
+        {count(offset + 1)}–{count(Math.min(total, offset + PAGE_SIZE))} of {count(total)}
+      </span>
+      <button disabled={offset === 0} onClick={() => onMove(offset - PAGE_SIZE)}>
+        Previous
+      </button>
+      <button disabled={offset >= lastOffset(total)} onClick={() => onMove(offset + PAGE_SIZE)}>
+        Next
+      </button>
+    </div>
+  );
+}
+
+/** For lists that are in memory as a whole. */
+export function PagedTable<T>(props: TableProps<T>) {
+  const [wanted, setOffset] = useState(0);
+  const total = props.rows?.length ?? 0;
+  const offset = Math.min(wanted, lastOffset(total));
+  return (
+    <>
+      <Table {...props} rows={props.rows?.slice(offset, offset + PAGE_SIZE)} />
+      <Pager offset={offset} total={total} onMove={setOffset} />
+    </>
+  );
+}

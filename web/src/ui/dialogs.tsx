@@ -1,0 +1,129 @@
+// Dialogs and toasts. Radix's own Overlay injects a <style> element, which the Content-Security-Policy forbids, so
+// the backdrop is a plain element.
+import * as AlertDialog from "@radix-ui/react-alert-dialog";
+import * as Dialog from "@radix-ui/react-dialog";
+import { type ReactNode, useEffect, useState } from "react";
+import { type ApiError, asError } from "../api/client";
+import type { Confirmation } from "../api/types";
+import { Notice, type Tone } from "./basics";
+import { some } from "./format";
+
+interface Toast {
+  message: string;
+  tone: Tone;
+}
+
+const toasts = new EventTarget();
+
+export function toast(message: string, tone: Tone = "good") {
+  toasts.dispatchEvent(new CustomEvent<Toast>("toast", { detail: { message, tone } }));
+}
+
+/** Reports a write, and the members that may not have it yet. */
+export function announce(message: string, { confirmed, waiting_for = [] }: Confirmation) {
+  if (confirmed !== false) toast(message);
+  else toast(`${message} Not yet confirmed by ${some(waiting_for) || "every node"}.`, "warn");
+}
+
+export function Toasts() {
+  const [shown, setShown] = useState<Toast>();
+  useEffect(() => {
+    const show = (event: Event) => setShown((event as CustomEvent<Toast>).detail);
+    toasts.addEventListener("toast", show);
+    return () => toasts.removeEventListener("toast", show);
+  }, []);
+  useEffect(() => {
+    const timer = setTimeout(() => setShown(undefined), shown?.tone === "good" ? 5000 : 20_000);
+    return () => clearTimeout(timer);
+  }, [shown]);
+  return (
+    <div className="toasts" aria-live="polite">
+      {shown && <p className={`notice ${shown.tone}`}>{shown.message}</p>}
+    </div>
+  );
+}
+
+/** Runs a request for a control, and keeps its failure. */
+export function useAction() {
+  const [busy, setBusy] = useState(false);
+  const [error, setError] = useState<ApiError>();
+  const run = async (action: () => Promise<void>) => {
+    if (busy) return;
+    setBusy(true);
+    setError(undefined);
+    await action().catch((thrown) => setError(asError(thrown)));
+    setBusy(false);
+  };
+  return { busy, error, run, clear: () => setError(undefined) };
+}
+
+export function Modal({ title, onClose, children }: { title: string; onClose: () => void; children: ReactNode }) {
+  const [opener] = useState(document.activeElement as HTMLElement | null);
+  return (
+    <Dialog.Root open onOpenChange={onClose}>
+      <Dialog.Portal>
+        <div className="backdrop" />
+        <Dialog.Content
+          className="dialog"
+          aria-describedby={undefined}
+          onCloseAutoFocus={() => (opener?.isConnected ? opener : document.querySelector("main"))?.focus()}
+          // A stray click must not discard a form, or a key that is shown only once.
+          onInteractOutside={(event) => event.preventDefault()}
+        >
+          <Dialog.Title>{title}</Dialog.Title>
+          {children}
+          <Dialog.Close className="close quiet" aria-label="Close">
+            ×
+          </Dialog.Close>
+        </Dialog.Content>
+      </Dialog.Portal>
+    </Dialog.Root>
+  );
+}
+
+interface ConfirmProps {
+  verb: string;
+  /** What the verb applies to. */
+  object: string;
+  consequence: string;
+  action: () => Promise<void>;
+  /** In a table row. */
+  quiet?: boolean;
+}
+
+/** A button for what cannot be undone. */
+export function Confirm({ verb, object, consequence, action, quiet }: ConfirmProps) {
+  const [open, setOpen] = useState(false);
+  const { busy, error, run, clear } = useAction();
+  return (
+    <AlertDialog.Root open={open} onOpenChange={setOpen}>
+      <AlertDialog.Trigger
+        className={quiet ? "quiet danger" : "danger"}
+        aria-label={`${verb} ${object}`}
+        onClick={clear}
+      >
+        {quiet ? verb : `${verb} ${object}`}
+      </AlertDialog.Trigger>
+      <AlertDialog.Portal>
+        <div className="backdrop" />
+        <AlertDialog.Content className="dialog narrow">
+          <AlertDialog.Title>
+            {verb} {object}?
+          </AlertDialog.Title>
+          <AlertDialog.Description className="muted">{consequence}</AlertDialog.Description>
+          <Notice>{error?.message}</Notice>
+          <div className="buttons">
+            <AlertDialog.Cancel>Cancel</AlertDialog.Cancel>
+            <button
+              className="primary danger"
+              aria-busy={busy}
+              onClick={() => run(() => action().then(() => setOpen(false)))}
+            >
+              {verb}
+            </button>
+          </div>
+        </AlertDialog.Content>
+      </AlertDialog.Portal>
+    </AlertDialog.Root>
+  );
+}

@@ -1,0 +1,26 @@
+import { type ComponentProps, type MouseEvent, useSyncExternalStore } from "react";
+
+export const BASE = "/admin/dashboard";
+
+function subscribe(listener: () => void) {
+  addEventListener("popstate", listener);
+  return () => removeEventListener("popstate", listener);
+}
+
+/** Below BASE and without a trailing slash: "" or "/cluster". */
+export const usePath = () =>
+  useSyncExternalStore(subscribe, () => location.pathname.slice(BASE.length).replace(/\/+$/, ""));
+
+export function navigate(path: string) {
+  history.pushState(null, "", BASE + path);
+  dispatchEvent(new PopStateEvent("popstate"));
+}
+
+export function Link({ to, ...rest }: { to: string } & ComponentProps<"a">) {
+  const follow = (event: MouseEvent) => {
+    if (event.metaKey || event.ctrlKey || event.shiftKey || event.altKey) return;
+    event.preventDefault();
+    navigate(to);
+  };
+  return <a href={BASE + to} onClick={follow} {...rest} />;
+}
