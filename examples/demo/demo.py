@@ -44,13 +44,15 @@ class Demo:
                 "DEMO_PORT": str(self.port), "DEMO_APP_PORT": str(self.app_port),
                 "DEMO_HTTP_PORT": str(node.http_port), "DEMO_MEMBERSHIP_PORT": str(node.membership_port),
                 "DEMO_DATA_PORT": str(node.data_port), "DEMO_NODE_KEY": str(node.key_file),
+                "SQLITE_PATH": str(run.dir / f"{node.name}.db"), "DEMO_ZONE": f"zone-{node.name}",
                 **{f"DEMO_MEMBERSHIP_{one.name.upper()}": str(one.membership_port) for one in self.nodes}})
         self.a, self.b, self.c = self.nodes
         self.origin = f"http://localhost:{self.port}"
+        self.dashboard = f"{self.origin}/admin/dashboard/cluster"
         self.app = run.process("demo-app", [build / "kith-demo-app", self.app_port])
 
     def _make_secrets(self):
-        secrets = {"demo.psk": process.run_tool([self.kith, "keygen", "psk"]).strip()}
+        secrets = {name: process.run_tool([self.kith, "keygen", "psk"]).strip() for name in ("demo.psk", "demo.master")}
         for name, password in PEOPLE.items():
             secrets[f"demo.{name}"] = process.run_tool([self.kith, "hash-password"], password + "\n").strip()
         return secrets
@@ -71,6 +73,7 @@ class Demo:
     # --- the story ---
 
     def tell(self):
+        print(f" Dashboard: {style('1;4', self.dashboard)}  (sign in as alice, password {PEOPLE['alice']})", flush=True)
         self.step("Three nodes start and form an encrypted mesh")
         self.app.start()
         for node in self.nodes:
@@ -96,6 +99,10 @@ class Demo:
         self.step("Every node knows her")
         alice.route(("127.0.0.1", self.port))
         self.served_by_all(alice, "abc")
+        expect(alice.get("/admin/dashboard/cluster").status == 200, "the dashboard")
+        status = alice.get("/admin/api/v1/cluster/status")
+        expect(status.status == 200, f"alice to be an administrator; got {status}")
+        self.done(f"the same login opens the dashboard, which shows {status.json()['node_count']} nodes")
 
         self.step(f"Node a, where she logged in, is killed:  kill -9 {self.a.process.pid}")
         self.a.kill()
@@ -150,6 +157,7 @@ class Demo:
     def play(self):
         print(f"""
  {style('1', 'Now you.')}  Open {style('1;4', self.origin)} and log in as alice ({PEOPLE['alice']}) or bob ({PEOPLE['bob']}).
+    The dashboard is at {style('1;4', self.dashboard)}: alice is an admin, bob a viewer.
     Kill a node (kill -9 {' | '.join(str(node.process.pid) for node in self.nodes)}) and click on. Ctrl-C ends everything.
     logs: {self.run.dir}/*.log""", flush=True)
         while True:
