@@ -72,6 +72,7 @@ kith_fuzzer(form ROOMS gateway)
 kith_fuzzer(location ROOMS gateway)
 kith_fuzzer(login_cookie ROOMS gateway)
 kith_fuzzer(oidc_provider ROOMS mode_oidc)
+kith_fuzzer(security_event ROOMS gateway)
 kith_fuzzer(accept ROOMS gateway)
 
 if(NOT KITH_FUZZ)

@@ -7,6 +7,7 @@
 #include "cluster/keys.h"
 #include "gateway/assertion/keys.h"
 #include "gateway/login/keys.h"
+#include "gateway/signals/keys.h"
 #include "http/keys.h"
 #include "identity/keys.h"
 #include "platform/keys.h"
@@ -135,6 +136,9 @@ Keys<Config> top_keys() {
                                    of(&GatewayConfig::pages, gateway::pages_keys()));
   keys = std::move(keys) + section("assertions", "What the signed assertions of all apps have in common.",
                                    of(&GatewayConfig::assertions, gateway::assertions_keys()));
+  keys =
+      std::move(keys) + section("signals", "Security events from outside that end sessions (Shared Signals).",
+                                gateway::signals_keys());
   keys = std::move(keys) + Keys<Config>{
                                clusters_key(),
                                key("caches", &Config::caches, redis::caches_codec(),

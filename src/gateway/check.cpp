@@ -10,6 +10,7 @@
 #include "gateway/login/keys.h"
 #include "gateway/policy/wildcards.h"
 #include "gateway/router.h"
+#include "gateway/signals/keys.h"
 #include "gateway/upstream/headers.h"
 
 namespace kith::gateway {
@@ -154,6 +155,7 @@ void check(const Checks& checks) {
   checker.check_apps();
   check_logins(checks);
   check_assertions(checks);
+  check_signals(checks);
   for (const auto& [key, block] : checks.gateway.blocks) block.mode->check(checks, key, block);
 }
 

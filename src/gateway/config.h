@@ -11,6 +11,7 @@
 #include "cluster/config.h"
 #include "crypto/secret.h"
 #include "gateway/router.h"
+#include "gateway/signals/config.h"
 #include "http/config.h"
 #include "http/message.h"
 #include "identity/config.h"
@@ -198,6 +199,7 @@ struct GatewayConfig {
   HealthConfig health;
   PagesConfig pages;
   AssertionsConfig assertions;
+  std::vector<SignalReceiverConfig> signal_receivers;
   std::vector<identity::ConnectorConfig> connectors;
   std::vector<AppConfig> apps;
   // Top-level blocks of modes, by key. Each is served as an app of that name.

@@ -16,6 +16,7 @@
 #include "gateway/request_metrics.h"
 #include "gateway/session/session_manager.h"
 #include "gateway/session/session_phase.h"
+#include "gateway/signals/signals.h"
 #include "gateway/tokens/bearer_phase.h"
 #include "gateway/tokens/refresh_phase.h"
 #include "gateway/tokens/token_watch.h"
@@ -89,8 +90,10 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
   session_phase_ =
       std::make_unique<SessionPhase>(routes_->config.http.routing, services_.ports, *sessions_,
                                      services_.forwarder, services_.forwards_beyond_store, counters_, log_);
+  if (routes_->receives_signals) signals_ = std::make_unique<Signals>(services_, *routes_);
   login_ = std::make_unique<LoginFlow>(*routes_, services_.ports, scope_, *sessions_, services_.connectors,
                                        keys, counters_, log_);
+  if (signals_) login_->consult(signals_->ledger());
   logout_ = std::make_unique<LogoutFlow>(*routes_, services_.ports, scope_, *sessions_, services_.connectors,
                                          keys, log_);
   assertions_ = std::make_unique<Assertions>(*routes_, keys, log_);
@@ -118,6 +121,7 @@ Gateway::~Gateway() = default;
 
 void Gateway::start() {
   for (const auto& mode : modes_) mode->start();
+  if (signals_) signals_->start(scope_);
 }
 
 // A request, from its first phase to its last byte.
@@ -183,6 +187,7 @@ runtime::Task<void> Gateway::run_phases(RequestContext& context, ListenerKind li
   if (!answer) answer = readiness_phase(context);
   if (!answer && assertions_->is_jwks(context)) answer = assertions_->answer_jwks(context);
   if (!answer) answer = standing_phase(context);
+  if (!answer && signals_) answer = signals_->serve(context);
   if (!answer) {
     route_phase(context);
     if (!session_phase_->recognise(context)) {

@@ -40,6 +40,7 @@ namespace kith::gateway {
 struct RequestContext;
 class Assertions;
 class SessionManager;
+class Signals;
 class LoginFlow;
 class LogoutFlow;
 class Upstream;
@@ -142,6 +143,7 @@ class Gateway final : public http::Handler {
   std::unique_ptr<SessionPhase> session_phase_;
   std::unique_ptr<RefreshPhase> refresh_phase_;
   std::unique_ptr<BearerPhase> bearer_phase_;
+  std::unique_ptr<Signals> signals_;  // null: none are received
   std::unique_ptr<LoginFlow> login_;
   std::unique_ptr<LogoutFlow> logout_;
   std::unique_ptr<Assertions> assertions_;

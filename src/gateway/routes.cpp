@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "gateway/policy/wildcards.h"
+#include "gateway/signals/scopes.h"
 #include "gateway/upstream/headers.h"
 #include "state/stores.h"
 
@@ -66,6 +67,7 @@ Result<std::shared_ptr<const Routes>> make_routes(GatewayConfig config, const Pl
                                                 .logout_host = {},
                                                 .logout_path = {}});
   const GatewayConfig& from = routes->config;
+  routes->receives_signals = receives_signals(from);
   routes->cookies = CookieJar(from.session.cookie);
   std::vector<const AppConfig*> apps;
   apps.reserve(from.apps.size() + from.blocks.size());

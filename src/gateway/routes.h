@@ -1,6 +1,7 @@
 // The configuration of the request path, compiled: an immutable snapshot that all worker loops share.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -32,6 +33,9 @@ struct Routes {
   CookieJar cookies;
   std::string logout_host;  // of singleLogout.logoutURL, without port; both "" when there is none
   std::string logout_path;
+  bool receives_signals = false;
+  // Set by the one loop that looks after the event streams.
+  std::shared_ptr<std::atomic<bool>> signals_started = std::make_shared<std::atomic<bool>>(false);
 };
 
 // Fails (side config) on a bad route pattern, regular expression, trusted proxy, header name or URL.

@@ -35,6 +35,12 @@ class TokenIssuer {
   // A logout or an administrator ends a session, or is about to end all sessions of a scope (store/marks.h).
   virtual runtime::Task<Result<void>> session_ending(runtime::Loop& here, state::SessionKey session) = 0;
   virtual runtime::Task<Result<void>> scope_ending(runtime::Loop& here, store::Key scope) = 0;
+  // Likewise for SessionStore::mark_before. An issuer that cannot tell its tokens apart by time ends them
+  // all.
+  virtual runtime::Task<Result<void>> scope_ending_before(runtime::Loop& here, store::Key scope,
+                                                          WallTime /*before*/) {
+    return scope_ending(here, scope);
+  }
 
   // An object for each client, with "client_id" and without secrets.
   virtual json::array clients() const = 0;

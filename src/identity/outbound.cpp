@@ -28,8 +28,8 @@ http::ClientRequest make_request(const Call& call, Duration timeout) {
   request.head.headers.add("User-Agent", "kith");
   if (!call.authorization.empty()) request.head.headers.add("Authorization", call.authorization);
   if (!call.form.empty()) {
-    request.head.method = "POST";
-    request.head.headers.add("Content-Type", "application/x-www-form-urlencoded");
+    request.head.method = call.method;
+    request.head.headers.add("Content-Type", call.content_type);
     request.head.content_length = call.form.size();
   }
   request.tls = call.tls;

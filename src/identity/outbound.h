@@ -29,6 +29,8 @@ struct Call {
   // For a form that must not come twice. Any other is sent once more when its connection ends before a byte
   // of the response, as a kept connection does that the provider has just closed.
   bool new_connection = false;
+  std::string method = "POST";  // of a call with a body, which `form` is whatever its type
+  std::string content_type = "application/x-www-form-urlencoded";
 };
 
 // Failures: those of http::Client, limit (the answer is too large), timeout. Loop and client outlive

@@ -39,6 +39,12 @@ class LocalRecords final : public SessionStore {
     table_.mark(scope, keep_until, here.wall_now());
     co_return SessionWrite{};
   }
+  Written mark_before(runtime::Loop& here, store::Key scope, WallTime before, WallTime keep_until, AckLevel,
+                      MonoTime) override {
+    sweep(here.wall_now());
+    table_.mark_before(scope, before, keep_until, here.wall_now());
+    co_return SessionWrite{};
+  }
   void touch(const SessionKey&, WallTime) override {}
 
   size_t size() const override { return table_.size(); }

@@ -93,8 +93,19 @@ class LocalSessionStore final : public SessionStore {
     co_return SessionWrite{};
   }
 
+  runtime::Task<Result<SessionWrite>> mark_before(runtime::Loop& here, store::Key scope, WallTime before,
+                                                  WallTime keep_until, AckLevel, MonoTime) override {
+    const WallTime now = here.wall_now();
+    mark_times_.sweep(now);
+    mark_times_.merge(store::dated(scope),
+                      {replication::hlc_from(std::min(before, now)), unix_ms(keep_until)});
+    watches().ended_if([&](const SessionKey& watched) { return is_revoked(watched, now); });
+    co_return SessionWrite{};
+  }
+
   WallTime marked_at(std::span<const store::Key> scopes, WallTime now) override {
-    return from_unix_ms(replication::hlc_ms(mark_times_.latest(scopes, now)));
+    return std::max(from_unix_ms(replication::hlc_ms(mark_times_.latest(scopes, now))),
+                    mark_times_.latest_dated(scopes));
   }
 
   void touch(const SessionKey& key, WallTime now) override {
@@ -163,7 +174,8 @@ class LocalSessionStore final : public SessionStore {
     return {.state = SessionState::live, .record = entry.record};
   }
   bool is_marked(const Entry& entry, WallTime now) const {
-    return marks_.latest(entry.record->scopes, now) >= entry.created;
+    return marks_.latest(entry.record->scopes, now) >= entry.created ||
+           mark_times_.latest_dated(entry.record->scopes) >= entry.record->created;
   }
   // To look is no use of it.
   bool is_revoked(const SessionKey& key, WallTime now) {

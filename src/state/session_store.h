@@ -81,6 +81,13 @@ class SessionStore {
   // here (yet): store/marks.h. keep_until: when the last of them expires, or later.
   virtual runtime::Task<Result<SessionWrite>> mark(runtime::Loop& here, store::Key scope, WallTime keep_until,
                                                    AckLevel level, MonoTime deadline) = 0;
+  // For news that comes late: only those whose `created` is not after `before`. Of two such marks on a scope
+  // the later time holds. A store that cannot tell sessions apart by time ends them all.
+  virtual runtime::Task<Result<SessionWrite>> mark_before(runtime::Loop& here, store::Key scope,
+                                                          WallTime /*before*/, WallTime keep_until,
+                                                          AckLevel level, MonoTime deadline) {
+    return mark(here, scope, keep_until, level, deadline);
+  }
   // When the last mark was set that still holds on one of the scopes or on everybody; zero: there is none.
   // For credentials that are no sessions and say themselves when they were issued. Never waits.
   virtual WallTime marked_at(std::span<const store::Key>, WallTime /*now*/) { return {}; }

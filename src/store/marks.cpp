@@ -18,6 +18,12 @@ const Key& everybody() {
   return scope;
 }
 
+Key dated(const Key& scope) {
+  Key key = scope;  // a hash, so no other scope is this near
+  key.bytes.back() ^= 0xff;
+  return key;
+}
+
 void Mark::merge(const Mark& other) {
   hlc = std::max(hlc, other.hlc);
   keep_until_ms = std::max(keep_until_ms, other.keep_until_ms);
@@ -73,6 +79,18 @@ uint64_t Marks::latest(std::span<const Key> scopes, WallTime now) const {
   };
   look(everybody());
   for (const Key& scope : scopes) look(scope);
+  return latest;
+}
+
+WallTime Marks::latest_dated(std::span<const Key> scopes) const {
+  WallTime latest = WallTime::min();
+  if (count_.load(std::memory_order_acquire) == 0) return latest;
+  std::shared_lock lock(mutex_);
+  for (const Key& scope : scopes) {
+    const auto found = marks_.find(dated(scope));
+    if (found != marks_.end())
+      latest = std::max(latest, from_unix_ms(replication::hlc_ms(found->second.hlc)));
+  }
   return latest;
 }
 

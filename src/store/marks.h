@@ -10,6 +10,10 @@
 // back; it goes when all that it could end has expired. One from a far future (kMaxClockError) waits until it
 // is near: else a member with a wrong clock, or a bad one, could lock everybody out.
 //
+// A dated mark is for news that comes late: it ends the sessions of its scope whose `created` is not after a
+// given time. Stamps would not do for that, since they may be ahead of any clock. It is kept as a mark on
+// another key, dated(scope), so it replicates like any other, also through nodes that do not know the idea.
+//
 // Thread-safe.
 #pragma once
 
@@ -28,6 +32,9 @@ namespace kith::store {
 
 // The scope that every session is in.
 const Key& everybody();
+
+// The key of a scope's dated mark.
+Key dated(const Key& scope);
 
 struct Mark {
   uint64_t hlc = 0;
@@ -54,6 +61,9 @@ class Marks {
   bool merge(const Key& scope, const Mark& mark);
   // The latest stamp that holds now on any of these scopes or on everybody; 0: none.
   uint64_t latest(std::span<const Key> scopes, WallTime now) const;
+
+  // The latest time of the dated marks on these scopes; WallTime::min(): there is none.
+  WallTime latest_dated(std::span<const Key> scopes) const;
 
   // As replication::Source has it, of this store; adds what it appended to `bytes`.
   bool walk(replication::SnapshotCursor& cursor, size_t& bytes, size_t max_bytes,

@@ -30,13 +30,16 @@ SessionView SessionTable::view_of(const SessionEntry& entry, WallTime now) const
 
 bool SessionTable::is_marked(const SessionEntry& entry, WallTime now) const {
   if (entry.ended || entry.created_by.hlc == 0) return false;
-  return marks_.latest(entry.record->scopes, now) >= entry.created_by.hlc;
+  return marks_.latest(entry.record->scopes, now) >= entry.created_by.hlc ||
+         marks_.latest_dated(entry.record->scopes) >= entry.record->created;
 }
 
 WallTime SessionTable::marked_at(std::span<const Key> scopes, WallTime now) const {
   const uint64_t stamp = marks_.latest(scopes, now);
   // mark() stamps ahead.
-  return stamp == 0 ? WallTime() : from_unix_ms(replication::hlc_ms(stamp)) - replication::kMaxAhead;
+  const WallTime set =
+      stamp == 0 ? WallTime() : from_unix_ms(replication::hlc_ms(stamp)) - replication::kMaxAhead;
+  return std::max(set, marks_.latest_dated(scopes));
 }
 
 bool SessionTable::is_revoked(const Key& key, WallTime now) const {
@@ -122,6 +125,19 @@ Op SessionTable::mark(const Key& scope, WallTime keep_until, WallTime now) {
   op.expires_ms = std::clamp<int64_t>(unix_ms(keep_until), 0, kMaxTimeMs);
   move_horizon(now);
   marks_.merge(scope, *mark_of(op));
+  return op;
+}
+
+Op SessionTable::mark_before(const Key& scope, WallTime before, WallTime keep_until, WallTime now) {
+  Op op;
+  op.dot.origin.node = self_;
+  op.store = StoreId::mark;
+  op.kind = static_cast<uint8_t>(MarkOp::set);
+  op.key = dated(scope);
+  op.hlc = replication::hlc_from(std::max(std::min(before, now), from_unix_ms(1)));
+  op.expires_ms = std::clamp<int64_t>(unix_ms(keep_until), 0, kMaxTimeMs);
+  move_horizon(now);
+  marks_.merge(op.key, *mark_of(op));
   return op;
 }
 

@@ -92,6 +92,9 @@ class SessionTable final : public replication::Source {
   // Ends all sessions of the scope that were created before. Never fails. It is kept until keep_until, which
   // must not be before the last of them expires.
   replication::Op mark(const Key& scope, WallTime keep_until, WallTime now);
+  // A dated mark (marks.h): ends those whose `created` is not after `before`, which is taken as `now` at
+  // most.
+  replication::Op mark_before(const Key& scope, WallTime before, WallTime keep_until, WallTime now);
   // Nothing unless the session is live and was last seen a quantum ago or more.
   std::optional<replication::Op> touch(const Key& key, WallTime now);
 

@@ -324,6 +324,24 @@ TEST_P(SessionStoreTest, AMarkEndsWhatItsScopeHadAndNothingElse) {
   EXPECT_EQ(state("c"), state::SessionState::live);
 }
 
+TEST_P(SessionStoreTest, ADatedMarkSparesWhatWasCreatedAfterItsTime) {
+  const WallTime happened = now() - 10min;
+  state::SessionRecord old = record_of({"alice"});
+  old.created = happened;
+  ASSERT_TRUE(create("old", old));
+  ASSERT_TRUE(create("new", record_of({"alice"})));
+  for (const WallTime before : {happened, happened - 1h}) {
+    ASSERT_TRUE(run(store().mark_before(stage_->loop(), key("user alice"), before, now() + 8h,
+                                        state::AckLevel::one, soon())));
+    EXPECT_EQ(state("old"), state::SessionState::ended) << "an earlier time takes nothing back";
+    EXPECT_EQ(state("new"), state::SessionState::live);
+  }
+  EXPECT_EQ(run(store().look_marked(stage_->loop(), {key("user alice")}, soon())).value_or(WallTime()),
+            happened);
+  for (const state::SessionListing& each : all())
+    EXPECT_EQ(each.view.state == state::SessionState::live, each.key == key("new"));
+}
+
 TEST_P(SessionStoreTest, AMarkIsToldToWhoWatchesWhatItEnds) {
   ASSERT_TRUE(create("a", record_of({"alice"})));
   ASSERT_TRUE(create("b", record_of({"bob"})));

@@ -70,6 +70,7 @@ function makeProvider() {
     pkce: {required: () => true},
     features: {
       devInteractions: {enabled: false},
+      backchannelLogout: {enabled: true},
       rpInitiatedLogout: {
         enabled: true,
         logoutSource: async (ctx, form) => {

@@ -116,6 +116,19 @@ runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::mark(runtime::Loo
   co_return co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.loop(), make);
 }
 
+runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::mark_before(runtime::Loop& here,
+                                                                           store::Key scope, WallTime before,
+                                                                           WallTime keep_until,
+                                                                           state::AckLevel level,
+                                                                           MonoTime deadline) {
+  auto make = [this, scope, before, keep_until, level, deadline] {
+    auto op = cluster_.tables().sessions().mark_before(scope, before, keep_until, cluster_.loop().wall_now());
+    cluster_.note_merge(op.key, store::Merged::marked);
+    return acknowledged(append_end(std::move(op)), level, deadline);
+  };
+  co_return co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.loop(), make);
+}
+
 // ---------------------------------------------------------------- catching up
 
 runtime::Task<state::CatchUp> ReplicatedSessions::catch_up(runtime::Loop& here, state::SessionKey key,

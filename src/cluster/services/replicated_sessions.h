@@ -26,6 +26,9 @@ class ReplicatedSessions final : public state::SessionStore {
                                                     state::AckLevel level, MonoTime deadline) override;
   runtime::Task<Result<state::SessionWrite>> mark(runtime::Loop& here, store::Key scope, WallTime keep_until,
                                                   state::AckLevel level, MonoTime deadline) override;
+  runtime::Task<Result<state::SessionWrite>> mark_before(runtime::Loop& here, store::Key scope,
+                                                         WallTime before, WallTime keep_until,
+                                                         state::AckLevel level, MonoTime deadline) override;
   WallTime marked_at(std::span<const store::Key> scopes, WallTime now) override;
   void touch(const state::SessionKey& key, WallTime now) override;
   size_t size() const override;

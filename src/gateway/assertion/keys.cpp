@@ -12,7 +12,8 @@ namespace {
 
 constexpr size_t kMaxKeyFileBytes = 64 << 10;
 
-// Reads a PEM file, or takes the PEM that a secret reference stood for.
+}  // namespace
+
 config::Codec<AssertionsConfig::SigningKey> signing_key_codec() {
   using SigningKey = AssertionsConfig::SigningKey;
   config::Shape shape{config::Shape::Kind::text, "a private key as a PEM file or a secret reference"};
@@ -41,8 +42,6 @@ config::Codec<AssertionsConfig::SigningKey> signing_key_codec() {
   return {shape, read,
           [](const SigningKey& key) { return json::value(config::kMasked + (" kid " + key.kid)); }};
 }
-
-}  // namespace
 
 config::Keys<AssertionsConfig> assertions_keys() {
   using config::key;

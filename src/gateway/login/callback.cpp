@@ -7,6 +7,7 @@
 #include "gateway/login/diagnosis.h"
 #include "gateway/login/login.h"
 #include "gateway/login/return_target.h"
+#include "gateway/signals/ledger.h"
 #include "http/read_body.h"
 #include "runtime/within.h"
 
@@ -129,15 +130,35 @@ runtime::Task<void> LoginFlow::complete(RequestContext& context, identity::Conne
   auto finishing = connector.finish_login(std::move(callback), std::move(remembered));
   auto result =
       co_await runtime::within(ports_.loop, scope_, context.endpoint_deadline, std::move(finishing));
+  identity::Identity* proven = result ? std::get_if<identity::Identity>(&*result) : nullptr;
+  if (proven != nullptr) proven->connector = connector.name();
+  SignalLedger::Login verdict = SignalLedger::Login::accept;
+  if (proven != nullptr && ledger_ != nullptr)
+    verdict = co_await ledger_->judge_login(*proven, request.options.prompt == identity::Prompt::login);
   const auto respond = [&]() -> runtime::Task<void> {
     if (!result) return fail(context, result.error(), request);
-    if (auto* page = std::get_if<identity::Page>(&*result)) return answer_connector_page(context, *page);
-    identity::Identity identity = std::move(std::get<identity::Identity>(*result));
-    identity.connector = connector.name();
-    return finish(context, transaction, std::move(identity), request);
+    if (proven == nullptr) return answer_connector_page(context, std::get<identity::Page>(*result));
+    if (verdict == SignalLedger::Login::accept)
+      return finish(context, transaction, std::move(*proven), request);
+    return authenticate_again(context, transaction, request,
+                              verdict == SignalLedger::Login::repeat_with_prompt);
   };
   runtime::Task<void> responding = respond();
   co_await std::move(responding);
+}
+
+runtime::Task<void> LoginFlow::authenticate_again(RequestContext& context, const Transaction& transaction,
+                                                  LoginRequest request, bool may_prompt) {
+  if (!may_prompt || request.options.prompt == identity::Prompt::none) {
+    const Error stale(Code::denied, "a signal asked for a new authentication, and the provider made none",
+                      Side::upstream);
+    return fail(context, stale, request);
+  }
+  context.reason = "new authentication";
+  request.options.prompt = identity::Prompt::login;
+  request.options.max_age = 0s;  // for which the provider must tell auth_time
+  return start(context, *find_connector(transaction.connector),
+               {.request = std::move(request), .restarted = false});
 }
 
 runtime::Task<void> LoginFlow::finish(RequestContext& context, const Transaction& transaction,

@@ -185,6 +185,7 @@ runtime::Task<void> LoginFlow::resume(RequestContext& context, Ticket ticket) {
 runtime::Task<void> LoginFlow::start(RequestContext& context, identity::Connector& connector, Ticket ticket) {
   const http::Headers& headers = context.request().headers;
   const LoginRequest& request = ticket.request;
+  context.connector = &connector;  // for its errorPage
   const std::string cause = diagnose_loop(context, request);
   if (!cause.empty()) {
     std::string return_url = request.return_url;

@@ -15,6 +15,8 @@
 
 namespace kith::gateway {
 
+class SignalLedger;
+
 class LoginFlow {
  public:
   // All outlive it.
@@ -32,6 +34,8 @@ class LoginFlow {
   std::string link(const RequestContext& context, LoginRequest request);
   // Responds to a request at one of the connector's login callbacks.
   runtime::Task<void> callback(RequestContext& context, identity::Connector& connector);
+  // From now on each login is shown to the ledger, which outlives this.
+  void consult(SignalLedger& ledger) { ledger_ = &ledger; }
 
  private:
   static constexpr std::string_view kTicketParameter = "kith_login";
@@ -54,6 +58,9 @@ class LoginFlow {
                                identity::Callback callback, Transaction transaction, std::string state);
   runtime::Task<void> finish(RequestContext& context, const Transaction& transaction,
                              identity::Identity identity, LoginRequest request);
+  // When a signal has asked for a new authentication that this login has not brought.
+  runtime::Task<void> authenticate_again(RequestContext& context, const Transaction& transaction,
+                                         LoginRequest request, bool may_prompt);
   runtime::Task<void> recover(RequestContext& context, identity::Connector& connector,
                               std::string_view state);
   runtime::Task<void> go_on(RequestContext& context, std::string return_url, Cookies cookies);
@@ -67,6 +74,7 @@ class LoginFlow {
   Transactions transactions_;
   Tickets tickets_;
   Bookmarks bookmarks_;
+  SignalLedger* ledger_ = nullptr;
   Counters& counters_;
   Log log_;
 };

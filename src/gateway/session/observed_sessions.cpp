@@ -78,6 +78,20 @@ ObservedSessions::Written ObservedSessions::mark(runtime::Loop& here, store::Key
   co_return written;
 }
 
+ObservedSessions::Written ObservedSessions::mark_before(runtime::Loop& here, store::Key scope,
+                                                        WallTime before, WallTime keep_until,
+                                                        state::AckLevel level, MonoTime deadline) {
+  Result<void> ended;
+  if (const std::shared_ptr<TokenIssuer> tokens = issuer()) {
+    const MonoTime began = here.now();
+    ended = co_await tokens->scope_ending_before(here, scope, before);
+    if (deadline != kNever) deadline += here.now() - began;
+  }
+  auto written = co_await store_.mark_before(here, scope, before, keep_until, level, deadline);
+  if (!ended) co_return std::move(ended).error().within("revoking tokens");
+  co_return written;
+}
+
 runtime::Task<Result<void>> ObservedSessions::visit(runtime::Loop& here, Seen seen) {
   return store_.visit(here, [seen = std::move(seen)](state::SessionListing& each) {
     return is_of_a_mode(each) ? Walk::on : seen(each);

@@ -32,6 +32,8 @@ class ObservedSessions final : public state::SessionStore {
                  state::AckLevel level, MonoTime deadline) override;
   Written mark(runtime::Loop& here, store::Key scope, WallTime keep_until, state::AckLevel level,
                MonoTime deadline) override;
+  Written mark_before(runtime::Loop& here, store::Key scope, WallTime before, WallTime keep_until,
+                      state::AckLevel level, MonoTime deadline) override;
   runtime::Task<Result<void>> visit(runtime::Loop& here, Seen seen) override;
 
   state::SessionLookup get(const Key& key, WallTime now) override { return store_.get(key, now); }

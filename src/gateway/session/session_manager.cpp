@@ -4,6 +4,7 @@
 
 #include "gateway/session/sealer.h"
 #include "gateway/session/session_limit.h"
+#include "gateway/signals/scopes.h"
 #include "gateway/tokens/token_use.h"
 #include "runtime/sync.h"
 
@@ -144,10 +145,12 @@ runtime::Task<Result<SessionManager::Created>> SessionManager::create(const Sess
   // that.
   const MonoTime deadline = ports_.loop.now() + kStoreTimeout;
   bool still = false;
+  WallTime first_login = now;
   if (old.live) {
     KITH_CO_TRY(const state::SessionLookup found,
                 co_await store_.look(ports_.loop, old.known->key(), ports_.loop.wall_now(), deadline));
     still = found.state == state::SessionState::live;
+    if (found.record) first_login = std::min(now, found.record->created);
   }
   SessionLimit limit{
       ports_.loop,  store_,  routes_.config.session, scope_of(identity.connector, identity.subject),
@@ -168,6 +171,14 @@ runtime::Task<Result<SessionManager::Created>> SessionManager::create(const Sess
   for (const identity::Identity& each : identities) {
     record.scopes.push_back(scope_of(each.connector, each.subject));
     record.scopes.push_back(scope_of(each.connector));
+  }
+  if (routes_.receives_signals) {
+    // A late signal about an identity that was taken over must still find this session old enough.
+    if (identities.size() > 1) record.created = first_login;
+    if (!add_signal_scopes(record.scopes, identities, store::kMaxScopes)) {
+      log_.warn("this session has too many identities for signals to find it by each sid and e-mail address",
+                {{"user_id", identities.back().subject}});
+    }
   }
   // An identity taken over does not live longer by another's login.
   if (identities.size() > 1) record.expires = std::min(record.expires, old.expires);

@@ -106,6 +106,14 @@ class ProviderFactory final : public gateway::ModeFactory, public gateway::Token
     co_return Result<void>();
   }
 
+  Task<Result<void>> scope_ending_before(runtime::Loop& here, store::Key scope, WallTime before) override {
+    const Selector of_scope = [scope, before](const Participation&, const state::SessionRecord& record) {
+      return record.created <= before && contains(record.scopes, scope);
+    };
+    KITH_CO_TRY_VOID(co_await revoke_and_notify(here, scope, of_scope, before));
+    co_return Result<void>();
+  }
+
   Written revoke_client(runtime::Loop& here, std::string client_id) override {
     const Selector of_client = [&client_id](const Participation& one, const state::SessionRecord&) {
       return one.client_id == client_id;
@@ -168,7 +176,8 @@ class ProviderFactory final : public gateway::ModeFactory, public gateway::Token
   }
 
   // The participations are read first, since the mark may end them too.
-  Written revoke_and_notify(runtime::Loop& here, store::Key scope, const Selector& selects) {
+  Written revoke_and_notify(runtime::Loop& here, store::Key scope, const Selector& selects,
+                            WallTime before = WallTime::max()) {
     GrantStore grants(*provider_, here);
     std::vector<Participation> selected;
     const GrantStore::Visitor collect = [&](const state::SessionKey&, const state::SessionRecord& record) {
@@ -180,7 +189,7 @@ class ProviderFactory final : public gateway::ModeFactory, public gateway::Token
     };
     if (std::ranges::any_of(provider_->clients, is_notified))
       KITH_CO_TRY_VOID(co_await grants.visit(collect));
-    KITH_CO_TRY(const state::SessionWrite written, co_await grants.revoke_scope(scope));
+    KITH_CO_TRY(const state::SessionWrite written, co_await grants.revoke_scope(scope, before));
     for (Participation& one : selected) KITH_CO_TRY_VOID(notify(std::move(one), here.now()));
     co_return written;
   }

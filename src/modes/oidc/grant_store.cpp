@@ -131,9 +131,11 @@ Task<Result<state::SessionWrite>> GrantStore::revoke(SessionKey key, WallTime ex
   return records_.revoke(loop_, key, state::EndReason::unknown, expires, AckLevel::all, deadline);
 }
 
-Task<Result<state::SessionWrite>> GrantStore::revoke_scope(store::Key scope) {
+Task<Result<state::SessionWrite>> GrantStore::revoke_scope(store::Key scope, WallTime before) {
   const WallTime until = later_by(loop_.wall_now(), provider_.longest_grant + provider_.session_lifetime);
-  return records_.mark(loop_, scope, until, AckLevel::all, loop_.now() + kRecordTimeout);
+  const MonoTime deadline = loop_.now() + kRecordTimeout;
+  if (before == WallTime::max()) return records_.mark(loop_, scope, until, AckLevel::all, deadline);
+  return records_.mark_before(loop_, scope, before, until, AckLevel::all, deadline);
 }
 
 Task<Result<void>> GrantStore::revoke_token(std::string_view id, WallTime expires) {

@@ -37,7 +37,8 @@ class GrantStore {
   // invalid_grant when it has ended meanwhile.
   Task<Result<void>> update(const StoredGrant& stored);
   Task<Result<state::SessionWrite>> revoke(state::SessionKey key, WallTime expires);
-  Task<Result<state::SessionWrite>> revoke_scope(store::Key scope);
+  // What was made up to `before`; by default all.
+  Task<Result<state::SessionWrite>> revoke_scope(store::Key scope, WallTime before = WallTime::max());
 
   // Single access tokens, by `jti`.
   Task<Result<void>> revoke_token(std::string_view id, WallTime expires);

@@ -1,6 +1,7 @@
 #include "modes/oidc/user_claims.h"
 
 #include <boost/json/serialize.hpp>
+#include "gateway/signals/scopes.h"
 
 namespace kith::modes::oidc {
 namespace {
@@ -94,6 +95,7 @@ std::vector<store::Key> owners_of(const gateway::Identities& identities, const i
   add(who);
   for (const identity::Identity& other : identities)
     if (&other != &who) add(other);
+  gateway::add_signal_scopes(owners, identities, store::kMaxScopes - 1);  // one is the client's
   return owners;
 }
 

@@ -99,6 +99,22 @@ WallTime mark_time_of(const Generation& generation) {
   return from_unix_ms(time);
 }
 
+// KEYS: the key of a dated mark (store/marks.h), which holds a generation with its time. ARGV: such a
+// generation, how long it is needed. The later time stays.
+constexpr std::string_view kMarkBefore =
+    "local function time(value) local n = 0 for i = 12, 7, -1 do n = n * 256 + (value:byte(i) or 0) end "
+    "return n end "
+    "if time(redis.call('GET', KEYS[1]) or '') < time(ARGV[1]) then "
+    "redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2]) end "
+    "return 1";
+
+// The scopes, then the keys of their dated marks.
+std::vector<store::Key> with_dated(const std::vector<store::Key>& scopes) {
+  std::vector<store::Key> all = scopes;
+  for (const store::Key& scope : scopes) all.push_back(store::dated(scope));
+  return all;
+}
+
 class Sessions final : public RedisSessions {
  public:
   Sessions(std::span<runtime::Ports* const> loops, RedisConfig config, Duration idle_timeout, Log log)
@@ -128,6 +144,7 @@ class Sessions final : public RedisSessions {
     co_return std::move(found->view);
   }
   Task<Result<WallTime>> look_marked(Loop& here, std::vector<store::Key> scopes, MonoTime deadline) override {
+    scopes = with_dated(scopes);
     KITH_CO_TRY(const Generations in_force, co_await generations(here, std::move(scopes), deadline));
     WallTime latest{};
     for (const auto& generation : in_force) {
@@ -143,6 +160,8 @@ class Sessions final : public RedisSessions {
                                     MonoTime deadline) override;
   Task<Result<SessionWrite>> revoke(Loop& here, SessionKey key, EndReason reason, WallTime expires_hint,
                                     AckLevel, MonoTime deadline) override;
+  Task<Result<SessionWrite>> mark_before(Loop& here, store::Key scope, WallTime before, WallTime keep_until,
+                                         AckLevel, MonoTime deadline) override;
   Task<Result<SessionWrite>> mark(Loop& here, store::Key scope, WallTime keep_until, AckLevel,
                                   MonoTime deadline) override;
   void touch(const SessionKey& key, WallTime now) override;
@@ -233,6 +252,10 @@ SessionLookup Sessions::view_of(const RedisSession& session,
     if (*in_force[i] != session.made_under[i])
       return {.state = SessionState::ended, .reason = EndReason::administrator};
   }
+  for (const std::optional<Generation>& mark : in_force.subspan(session.made_under.size())) {
+    if (mark && mark_time_of(*mark) >= session.record->created)
+      return {.state = SessionState::ended, .reason = EndReason::administrator};
+  }
   if (store::has_expired(*session.record, idle_timeout_, now))
     return {.state = SessionState::ended, .expired = true};
   return {.state = SessionState::live, .record = session.record};
@@ -249,7 +272,7 @@ Task<Result<Sessions::Found>> Sessions::find(Loop& here, SessionKey key, WallTim
   found.session = std::move(*session);
   Generations in_force;
   if (found.session.record) {
-    std::vector<store::Key> scopes = found.session.record->scopes;
+    std::vector<store::Key> scopes = with_dated(found.session.record->scopes);
     auto read = co_await generations(here, std::move(scopes), deadline);
     if (!read) co_return std::move(read).error();
     in_force = std::move(*read);
@@ -272,8 +295,7 @@ Task<Result<void>> Sessions::visit(Loop& here, Seen seen) {
       auto stored = redis_.open(here, name, std::move(reply), kMaxStored);
       auto session = stored ? decode_session(stored->value) : std::nullopt;
       if (!session) continue;
-      if (session->record)
-        scopes.insert(scopes.end(), session->record->scopes.begin(), session->record->scopes.end());
+      if (session->record) std::ranges::copy(with_dated(session->record->scopes), std::back_inserter(scopes));
       sessions.emplace_back(*key, std::move(*session));
     }
     if (sessions.empty()) continue;
@@ -281,7 +303,7 @@ Task<Result<void>> Sessions::visit(Loop& here, Seen seen) {
     if (!in_force) co_return std::move(in_force).error();
     size_t at = 1;
     for (const auto& [key, session] : sessions) {
-      const size_t count = session.record ? session.record->scopes.size() : 0;
+      const size_t count = session.record ? 2 * session.record->scopes.size() : 0;
       Generations own{in_force->front()};
       own.insert(own.end(), in_force->begin() + at, in_force->begin() + at + count);
       at += count;
@@ -393,6 +415,20 @@ Task<Result<SessionWrite>> Sessions::mark(Loop& here, store::Key scope, WallTime
   const Generation fresh = with_mark_time(fresh_generation(), here.wall_now());
   Bytes command = resp::command({"SET", name, as_text(fresh.view()), "PX", life});
   auto reply = co_await set_or_delete(here, name, std::move(command), deadline);
+  if (!reply) co_return std::move(reply).error();
+  home_.post([this] {
+    if (!scope_.stopping()) scope_.spawn(cut_what_has_ended());
+  });
+  co_return SessionWrite{};
+}
+
+Task<Result<SessionWrite>> Sessions::mark_before(Loop& here, store::Key scope, WallTime before,
+                                                 WallTime keep_until, AckLevel, MonoTime deadline) {
+  const std::string name = name_of_scope(store::dated(scope));
+  const std::string life = milliseconds(here.wall_now(), keep_until);
+  const Generation mark = with_mark_time(fresh_generation(), std::min(before, here.wall_now()));
+  Bytes command = resp::command({"EVAL", kMarkBefore, "1", name, as_text(mark.view()), life});
+  auto reply = co_await redis_.call(here, name, std::move(command), deadline);
   if (!reply) co_return std::move(reply).error();
   home_.post([this] {
     if (!scope_.stopping()) scope_.spawn(cut_what_has_ended());

@@ -1462,10 +1462,139 @@ std::vector<Row> control_plane_rows() {
   };
 }
 
+std::vector<Row> signal_rows() {
+  using Receiver = gateway::SignalReceiverConfig;
+  const auto bare = [](const std::string& with) {
+    return user(kUser) + profile("caFile: /c.pem") + "signals: {receivers: [{" + with + "}]}\n";
+  };
+  const std::string named = "name: idp, issuer: 'https://idp.test', connectors: [people], ";
+  const auto whole = [&](const std::string& with) { return bare(named + "audience: us, " + with); };
+  const auto client = [&](const std::string& with) {
+    return bare(named + "delivery: poll, credentials: {tokenURL: 'https://idp.test/t', clientID: me, " +
+                with + "}");
+  };
+  const auto row = [](const std::string& key, std::string good, bool (*effect)(const Receiver&),
+                      std::string bad, std::string problem) {
+    return Row{"signals.receivers[]." + key, std::move(good),
+               [effect](const Config& c) { return effect(c.gateway.signal_receivers.at(0)); }, std::move(bad),
+               std::move(problem)};
+  };
+  const std::string secret = "clientSecret: <client-secret>";
+  const auto provider = [](const Config& c) -> const identity::OidcConnectorConfig& {
+    return dynamic_cast<const identity::OidcConnectorConfig&>(*c.gateway.connectors.at(0));
+  };
+  return {
+      {"connectors[].backchannelLogoutPath", oidc("backchannelLogoutPath: /back"),
+       [provider](const Config& c) { return provider(c).backchannel_logout_path == "/back"; },
+       oidc("backchannelLogoutPath: /cb"), "is taken by a redirect URL"},
+      {"connectors[].frontchannelLogoutPath", oidc("frontchannelLogoutPath: /front"),
+       [provider](const Config& c) { return provider(c).frontchannel_logout_path == "/front"; },
+       oidc("frontchannelLogoutPath: front"), "expected a path"},
+      {"connectors[].allowLogoutTokenWithoutExp", oidc("allowLogoutTokenWithoutExp: true"),
+       [provider](const Config& c) { return provider(c).allow_logout_token_without_exp; },
+       oidc("allowLogoutTokenWithoutExp: often"), "allowLogoutTokenWithoutExp: expected"},
+      {"signals", "", {}, "signals: x", "signals: expected a map"},
+      {"signals.receivers", "", {}, "signals: {receivers: x}", "expected a list of receivers"},
+      row(
+          "name", whole(""), [](const Receiver& r) { return r.push_path() == "/.kith/signals/idp"; },
+          bare("name: a b"), "name: expected"),
+      row(
+          "issuer", whole(""), [](const Receiver& r) { return r.issuer == "https://idp.test"; },
+          bare("name: a, issuer: idp, connectors: people, audience: us"),
+          "from which the transmitter is discovered"),
+      row(
+          "connectors", whole(""), [](const Receiver& r) { return r.connectors.at(0) == "people"; },
+          bare("name: a, issuer: 'https://idp.test', connectors: peple, audience: us"), "peple"),
+      row(
+          "subjectIssuers", whole("subjectIssuers: [x]"),
+          [](const Receiver& r) { return r.subject_issuers.at(0) == "x"; }, whole("subjectIssuers: {a: b}"),
+          "subjectIssuers: expected"),
+      row(
+          "audience", whole(""), [](const Receiver& r) { return r.audience == "us"; }, bare(named),
+          "needs an audience"),
+      row(
+          "jwksURL", whole("jwksURL: 'https://k.test/'"),
+          [](const Receiver& r) { return !r.jwks_url.empty(); }, whole("jwksURL: 'http://k.test/'"),
+          "or else allowPlainHTTP"),
+      row(
+          "tls", whole("tls: front"), [](const Receiver& r) { return r.tls == "front"; }, whole("tls: back"),
+          "back"),
+      row(
+          "allowPlainHTTP", whole("allowPlainHTTP: true, jwksURL: 'http://k.test/'"),
+          [](const Receiver& r) { return r.allow_plain_http; }, whole("allowPlainHTTP: often"),
+          "allowPlainHTTP: expected"),
+      row(
+          "maxAge", whole("maxAge: 1h"), [](const Receiver& r) { return r.max_age == 1h; },
+          whole("maxAge: 1s"), "maxAge: expected a duration"),
+      row(
+          "actions", whole("actions: {account-enabled: reauthenticate}"),
+          [](const Receiver& r) {
+            return r.actions.at("account-enabled") == gateway::SignalAction::reauthenticate;
+          },
+          whole("actions: {sesion-revoked: log}"), "event type"),
+      row(
+          "delivery", client(secret),
+          [](const Receiver& r) { return r.delivery == Receiver::Delivery::poll; }, whole("delivery: poll"),
+          "poll needs credentials or a pollURL"),
+      row(
+          "pushURL", whole("pushURL: 'https://a.test/events'"),
+          [](const Receiver& r) { return r.push_path() == "/events"; },
+          whole("credentials: {accessToken: <client-secret>}"), "needs a pushURL"),
+      row(
+          "pushAuthorization", whole("pushAuthorization: <client-secret>"),
+          [](const Receiver& r) { return !r.push_authorization.empty(); }, whole("pushAuthorization: [a]"),
+          "pushAuthorization: expected"),
+      row(
+          "pollURL", whole("delivery: poll, pollURL: 'https://idp.test/p'"),
+          [](const Receiver& r) { return !r.manages_stream(); }, whole("pollURL: 'https://idp.test/p'"),
+          "needs delivery: poll"),
+      row(
+          "pollInterval", whole("pollInterval: 1s"), [](const Receiver& r) { return r.poll_interval == 1s; },
+          whole("pollInterval: 1ms"), "pollInterval: expected a duration"),
+      row(
+          "verifyInterval", whole("verifyInterval: 1h"),
+          [](const Receiver& r) { return r.verify_interval == 1h; }, whole("verifyInterval: 0s"),
+          "verifyInterval: expected a duration"),
+      row(
+          "credentials", client(secret), [](const Receiver& r) { return r.manages_stream(); }, client(""),
+          "a client needs"),
+      row(
+          "credentials.accessToken",
+          bare(named + "delivery: poll, credentials: {accessToken: <client-secret>}"),
+          [](const Receiver& r) { return r.manages_stream(); }, client("accessToken: <client-secret>"),
+          "either an accessToken or a client"),
+      row(
+          "credentials.tokenURL", client(secret),
+          [](const Receiver& r) { return !r.credentials.token_url.empty(); },
+          whole("credentials: {tokenURL: t}"), "tokenURL: expected an absolute URL"),
+      row(
+          "credentials.clientID", client(secret),
+          [](const Receiver& r) { return r.credentials.client_id == "me"; },
+          whole("credentials: {clientID: []}"), "clientID: expected"),
+      row(
+          "credentials.clientSecret", client(secret),
+          [](const Receiver& r) { return !r.credentials.client_secret.empty(); }, client("clientSecret: [a]"),
+          "clientSecret: expected"),
+      row(
+          "credentials.privateKey", client("privateKey: /k.pem"),
+          [](const Receiver& r) { return !r.credentials.private_key.empty(); },
+          client("privateKey: /none.pem"), "privateKey: expected a private key"),
+      row(
+          "credentials.keyID", client(secret + ", keyID: k"),
+          [](const Receiver& r) { return r.credentials.key_id == "k"; }, client("keyID: []"),
+          "keyID: expected"),
+      row(
+          "credentials.scopes", client(secret + ", scopes: s"),
+          [](const Receiver& r) { return r.credentials.scopes == "s"; }, client("scopes: {a: b}"),
+          "scopes: expected"),
+  };
+}
+
 std::vector<Row> all_rows() {
   std::vector<Row> out;
-  for (auto&& rows : {top_rows(), http_rows(), session_rows(), cluster_rows(), cache_rows(), connector_rows(),
-                      app_rows(), later_rows(), page_rows(), assertion_rows(), control_plane_rows()}) {
+  for (auto&& rows :
+       {top_rows(), http_rows(), session_rows(), cluster_rows(), cache_rows(), connector_rows(), app_rows(),
+        later_rows(), page_rows(), assertion_rows(), signal_rows(), control_plane_rows()}) {
     out.insert(out.end(), rows.begin(), rows.end());
   }
   return out;

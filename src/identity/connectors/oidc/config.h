@@ -54,6 +54,10 @@ struct OidcConnectorConfig final : ConnectorSettings {
   std::map<std::string, std::string> logout_params;  // oauthLogoutExtraParams
   bool disable_provider_logout = false;              // disableProviderLogout
 
+  std::string backchannel_logout_path;          // backchannelLogoutPath; "" = none
+  std::string frontchannel_logout_path;         // frontchannelLogoutPath; likewise
+  bool allow_logout_token_without_exp = false;  // allowLogoutTokenWithoutExp
+
   bool offline_access = false;     // offlineAccess.enabled
   Duration refresh_interval = 1h;  // offlineAccess.refreshInterval
   BearerTokensConfig bearer_tokens;

@@ -216,6 +216,14 @@ Keys<Oidc> logout_keys() {
                         "Further parameters of the logout request, such as `logout_uri` or `federated`."),
              key("disableProviderLogout", &Oidc::disable_provider_logout, flag(),
                  "A logout ends the session at Kith alone, and leaves the user logged in at the provider."),
+             key("backchannelLogoutPath", &Oidc::backchannel_logout_path, http::local_path(),
+                 "The path, on every host, to which the provider posts logout tokens."),
+             key("allowLogoutTokenWithoutExp", &Oidc::allow_logout_token_without_exp, flag(),
+                 "Accepts a logout token that has no exp, as older providers send it, for five minutes after "
+                 "its iat."),
+             key("frontchannelLogoutPath", &Oidc::frontchannel_logout_path, http::local_path(),
+                 "The path, on every host, that the provider opens in a frame with the sid of a session that "
+                 "has ended."),
          } +
          of(&Oidc::endpoints, Keys<Endpoints>{key("logoutURL", &Endpoints::end_session, http::url(),
                                                   "The provider's logout endpoint, in place of the discovery "

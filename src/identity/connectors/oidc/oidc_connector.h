@@ -30,6 +30,7 @@ class OidcConnector final : public Connector {
   BearerVerifier* bearer_verifier() override {
     return config_.bearer_tokens.enabled ? &bearer_verifier_ : nullptr;
   }
+  Provider& provider() { return provider_; }  // for its logout tokens
 
  private:
   using MetadataPtr = Provider::MetadataPtr;

@@ -1,0 +1,146 @@
+#include "gateway/signals/ledger.h"
+
+#include "base/codec.h"
+#include "crypto/hash.h"
+#include "gateway/signals/scopes.h"
+#include "identity/connectors/oidc/config.h"
+#include "identity/jose/strict_json.h"
+#include "state/stores.h"
+
+namespace kith::gateway {
+
+namespace {
+
+constexpr Duration kLedgerTimeout = 2s;
+constexpr Duration kLedgerMargin = 1h;  // for clocks, and for sessions on their way
+
+std::string cache_key(const std::string& key) {
+  return state::key_in("/kith/signals", base64url(crypto::sha256(as_bytes(key))));
+}
+
+Bytes encode_demand(WallTime time, bool was_met) {
+  Bytes bytes;
+  Writer writer(bytes);
+  writer.u64(static_cast<uint64_t>(unix_ms(time)));
+  writer.u8(was_met ? 1 : 0);
+  return bytes;
+}
+
+// Without auth_time in the ID token, Identity::authenticated is only the time of the login.
+bool knows_authentication_time(const identity::Identity& identity) {
+  if (identity.id_token.empty()) return true;
+  const auto claims = identity::jose::unverified_claims(identity.id_token);
+  return claims && claims->contains("auth_time");
+}
+
+}  // namespace
+
+SignalLedger::SignalLedger(const Services& services, const Routes& routes)
+    : loop_(services.ports.loop),
+      store_(services.store),
+      cache_(services.stores.main().cache),
+      routes_(routes),
+      longest_(routes.config.session.max_timeout) {
+  for (const identity::ConnectorConfig& connector : routes.config.connectors)
+    if (connector) longest_ = std::max(longest_, connector->bearer_max_age());
+  longest_ += kLedgerMargin;
+}
+
+MonoTime SignalLedger::deadline() const { return loop_.now() + kLedgerTimeout; }
+
+runtime::Task<std::optional<Bytes>> SignalLedger::get(std::string key) {
+  auto reading = cache_.get(loop_, cache_key(key), Dot(), deadline());
+  auto found = co_await std::move(reading);
+  if (!found) co_return std::nullopt;
+  co_return std::move(*found);
+}
+
+runtime::Task<Result<void>> SignalLedger::set(std::string key, Bytes value, Duration lifetime) {
+  // The next request about it may go to any node. One that is down only costs the wait.
+  const state::WriteTerms terms(loop_.now() + kLedgerTimeout / 4, state::AckLevel::all);
+  auto writing = cache_.set(loop_, cache_key(key), std::move(value), lifetime, terms);
+  auto written = co_await std::move(writing);
+  if (!written) co_return std::move(written).error();
+  co_return Result<void>();
+}
+
+runtime::Task<Result<void>> SignalLedger::end_sessions(std::vector<store::Key> scopes, WallTime time) {
+  const WallTime now = loop_.wall_now();
+  const WallTime keep_until = now + std::chrono::ceil<std::chrono::milliseconds>(longest_);
+  const state::AckLevel level = routes_.config.session.ack;
+  for (const store::Key& scope : scopes) {
+    // What happens just now needs no clock: an ordinary mark is ordered with the logins around it.
+    auto marking = time >= now ? store_.mark(loop_, scope, keep_until, level, deadline())
+                               : store_.mark_before(loop_, scope, time, keep_until, level, deadline());
+    auto written = co_await std::move(marking);
+    if (!written) co_return std::move(written).error();
+    if (!written->at_level) co_return Error(Code::unavailable, "the revocation was not acknowledged in time");
+  }
+  co_return Result<void>();
+}
+
+runtime::Task<bool> SignalLedger::has_acted_on(std::string source, std::string token_id) {
+  auto reading = get("token " + source + " " + token_id);
+  const std::optional<Bytes> found = co_await std::move(reading);
+  co_return found.has_value();
+}
+
+// When the note is gone, so are all sessions that the token could end.
+runtime::Task<void> SignalLedger::note_acted_on(std::string source, std::string token_id) {
+  auto writing = set("token " + source + " " + token_id, Bytes(1), longest_);
+  (void)co_await std::move(writing);
+}
+
+runtime::Task<Result<void>> SignalLedger::demand_authentication(std::vector<store::Key> users,
+                                                                WallTime time) {
+  for (const store::Key& user : users) {
+    const std::string key = "demand " + user.hex();
+    auto reading = get(key);
+    const std::optional<Bytes> before = co_await std::move(reading);
+    if (before && Reader(*before).u64() >= static_cast<uint64_t>(unix_ms(time))) continue;
+    auto writing = set(key, encode_demand(time, false), longest_);
+    KITH_CO_TRY_VOID(co_await std::move(writing));
+  }
+  co_return Result<void>();
+}
+
+runtime::Task<SignalLedger::Login> SignalLedger::judge_login(const identity::Identity& identity,
+                                                             bool was_prompted) {
+  const std::vector<store::Key> users = user_scopes(identity.connector, subject_of(identity));
+  for (const store::Key& user : users) {
+    const std::string key = "demand " + user.hex();
+    auto reading = get(key);
+    const std::optional<Bytes> demand = co_await std::move(reading);
+    if (!demand) continue;
+    Reader reader(*demand);
+    const WallTime time = from_unix_ms(static_cast<int64_t>(reader.u64()));
+    const bool was_met = reader.u8() != 0;
+    const bool is_fresh = knows_authentication_time(identity) ? end_of_second(identity.authenticated) >= time
+                                                              : was_prompted || was_met;
+    if (!is_fresh) co_return was_prompted ? Login::refuse : Login::repeat_with_prompt;
+    if (was_met) continue;
+    auto writing = set(key, encode_demand(time, true), longest_);
+    (void)co_await std::move(writing);
+  }
+  if (!identity.sid.empty() && has_front_channel(identity.connector)) {
+    auto writing = set("sid " + identity.connector + " " + identity.sid, Bytes(1), longest_);
+    (void)co_await std::move(writing);
+  }
+  co_return Login::accept;
+}
+
+runtime::Task<bool> SignalLedger::knows_provider_session(std::string connector, std::string sid) {
+  auto reading = get("sid " + connector + " " + sid);
+  const std::optional<Bytes> found = co_await std::move(reading);
+  co_return found.has_value();
+}
+
+bool SignalLedger::has_front_channel(const std::string& connector) const {
+  for (const identity::ConnectorConfig& each : routes_.config.connectors) {
+    const auto* oidc = dynamic_cast<const identity::OidcConnectorConfig*>(each.get());
+    if (oidc != nullptr && oidc->name == connector) return !oidc->frontchannel_logout_path.empty();
+  }
+  return false;
+}
+
+}  // namespace kith::gateway
