@@ -86,6 +86,10 @@ function makeProvider() {
           ({sub: id, name: `Person ${id}`, preferred_username: id, email: `${id}@example.test`}),
     }),
     loadExistingGrant: async (ctx) => {
+      // A new grant would void the codes that other tabs have not redeemed yet.
+      const known = ctx.oidc.session.grantIdFor(ctx.oidc.client.clientId);
+      const existing = known && await ctx.oidc.provider.Grant.find(known);
+      if (existing) return existing;
       const grant = new ctx.oidc.provider.Grant({
         clientId: ctx.oidc.client.clientId, accountId: ctx.oidc.session.accountId,
       });

@@ -120,6 +120,14 @@ class Login(SharedClusterTest):
         self.assertEqual((page.status, links(page)), (400, {"Sign in again": "/echo/first"}))
         self.assertEqual(sign_in(self.user, again).json()["target"], "/echo/first")
 
+    def test_restarted_logins_that_push_each_other_out_go_back_to_their_links(self):
+        forms = [self.user.open(f"/echo/{i}") for i in range(8)]
+        restarted = [self.user.open(form.url) for form in forms[:3]]
+        page = self.user.get(restarted[0].url)
+        self.assertEqual((page.status, links(page)), (200, {"Continue": "/echo/0"}))
+        sign_in(self.user, restarted[2])
+        self.assertEqual(onward(self.user, page).json()["target"], "/echo/0")
+
     def test_a_callback_that_is_opened_again_leads_to_its_link(self):
         form = self.user.open("/echo/report?year=3")
         sign_in(self.user, form)

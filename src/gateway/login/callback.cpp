@@ -136,6 +136,12 @@ runtime::Task<void> LoginFlow::complete(RequestContext& context, identity::Conne
   if (proven != nullptr && ledger_ != nullptr)
     verdict = co_await ledger_->judge_login(*proven, request.options.prompt == identity::Prompt::login);
   const auto respond = [&]() -> runtime::Task<void> {
+    // A provider may void this code when another tab logs in, which has then done the work.
+    const bool is_done = context.claims().authenticated(connector.name()) &&
+                         !request.options.forces_login() &&
+                         !transaction.remembered.contains(kReplacesIdentity);
+    if (!result && is_done && status_of(result.error()) == 400)
+      return go_on(context, request.return_url, {transactions_.end(transaction)});
     if (!result) return fail(context, result.error(), request);
     if (proven == nullptr) return answer_connector_page(context, std::get<identity::Page>(*result));
     if (verdict == SignalLedger::Login::accept)
@@ -224,6 +230,12 @@ runtime::Task<void> LoginFlow::recover(RequestContext& context, identity::Connec
     context.reason = "login restarted";
     ticket->restarted = true;
     return start(context, *own, *std::move(ticket));
+  }
+  // Many tabs are logging in at once, and one of them is about to bring the session. This is no loop: in each
+  // round the login that holds the slot gets through.
+  if (ticket && transactions_.was_pushed_out(context.request().headers, name_in(state), context.now)) {
+    context.reason = "another tab is logging in";
+    return answer_page(context, 200, identity::onward_page(ticket->request.return_url));
   }
   counters_.logins_failed.add();
   context.reason = "no such login";

@@ -127,6 +127,11 @@ Result<Transaction> Transactions::find(const http::Headers& request, std::string
   return std::move(*transaction);
 }
 
+bool Transactions::was_pushed_out(const http::Headers& request, std::string_view state, WallTime now) const {
+  const auto holder = open(request, cookie_name(state));
+  return holder && is_open(*holder, now) && holder->state != state;
+}
+
 std::string Transactions::end(const Transaction& transaction) const {
   return cookies_.expire_short(cookie_name(transaction.state));
 }

@@ -46,6 +46,8 @@ class Transactions {
   Result<std::vector<std::string>> begin(const http::Headers& request, const Transaction& transaction);
   // The open transaction of that state; not_found when this browser has none, or it is too old.
   Result<Transaction> find(const http::Headers& request, std::string_view state, WallTime now) const;
+  // Whether another open login has taken the slot of that state.
+  bool was_pushed_out(const http::Headers& request, std::string_view state, WallTime now) const;
   // The Set-Cookie value that ends it.
   std::string end(const Transaction& transaction) const;
 
