@@ -84,6 +84,24 @@ json::object values_of(const identity::Identity& who) {
   return values;
 }
 
+// The members that are not known to have all these writes, those without a link among them; and who fell
+// silent and was given up, for it may live on, cut off from here, and serve.
+std::vector<std::string> without(const cluster::Cluster* cluster,
+                                 const std::vector<state::SessionWrite>& writes) {
+  std::vector<std::string> names;
+  if (cluster == nullptr) return names;
+  for (const membership::Member& member : cluster->membership().members()) {
+    const bool has = std::all_of(writes.begin(), writes.end(), [&](const state::SessionWrite& written) {
+      const std::vector<NodeId> holders = cluster->replication().holders(written.position);
+      return std::find(holders.begin(), holders.end(), member.record.id) != holders.end();
+    });
+    if (!member.self && !has) names.push_back(member.record.name);
+  }
+  for (const auto& [id, absent] : cluster->absences().nodes())
+    if (absent.why == to_string(membership::DownReason::hung)) names.push_back(absent.name);
+  return names;
+}
+
 class Sessions {
   using Walk = state::SessionStore::Walk;
 
@@ -248,7 +266,14 @@ class Sessions {
     if (control_.cluster != nullptr && !writes.empty())
       writes.back().at_level =
           co_await control_.cluster->cache().reached(writes.back().position, state::AckLevel::all, deadline);
-    co_return ended(live, people, writes);
+    std::vector<std::string> far;
+    if (control_.events != nullptr && !writes.empty()) {
+      const Dot last = control_.global->last_mark();
+      const bool reached = co_await control_.events->cache().reached(last, state::AckLevel::all, deadline);
+      writes.back().at_level = writes.back().at_level && reached;
+      far = without(control_.events, {{.position = last}});
+    }
+    co_return ended(live, people, writes, far);
   }
 
   runtime::Task<Result<std::optional<state::SessionListing>>> find(std::string reference) {
@@ -264,35 +289,21 @@ class Sessions {
     co_return found;
   }
 
-  ControlReply ended(uint64_t live, const People& people,
-                     const std::vector<state::SessionWrite>& writes) const {
+  ControlReply ended(uint64_t live, const People& people, const std::vector<state::SessionWrite>& writes,
+                     const std::vector<std::string>& far = {}) const {
     json::array users, waiting;
     for (const auto& [person, sessions] : people)
       users.push_back(json::object{{"connector", person.first}, {"user", person.second}});
-    for (const std::string& name : without(writes)) waiting.push_back(json::value(name));
+    std::vector<std::string> names = without(control_.cluster, writes);
+    for (const std::string& name : far)
+      if (std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
+    for (const std::string& name : names) waiting.push_back(json::value(name));
     const bool confirmed = waiting.empty() && !writes.empty() && writes.back().at_level;
     return {200,
             {{"ended", live},
              {"users", std::move(users)},
              {"confirmed", confirmed},
              {"waiting_for", std::move(waiting)}}};
-  }
-
-  // The members that are not known to have all these writes, those without a link among them; and who fell
-  // silent and was given up, for it may live on, cut off from here, and serve.
-  std::vector<std::string> without(const std::vector<state::SessionWrite>& writes) const {
-    std::vector<std::string> names;
-    if (control_.cluster == nullptr) return names;
-    for (const membership::Member& member : control_.cluster->membership().members()) {
-      const bool has = std::all_of(writes.begin(), writes.end(), [&](const state::SessionWrite& written) {
-        const std::vector<NodeId> holders = control_.cluster->replication().holders(written.position);
-        return std::find(holders.begin(), holders.end(), member.record.id) != holders.end();
-      });
-      if (!member.self && !has) names.push_back(member.record.name);
-    }
-    for (const auto& [id, absent] : control_.cluster->absences().nodes())
-      if (absent.why == to_string(membership::DownReason::hung)) names.push_back(absent.name);
-    return names;
   }
 
   SessionControl control_;

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "cluster/cluster.h"
 #include "gateway/session/observed_sessions.h"
+#include "state/global_revocations.h"
 
 namespace kith::admin {
 
@@ -22,6 +23,8 @@ struct SessionControl {
   std::function<std::vector<std::string>()> connectors;  // as they are now
   std::chrono::milliseconds longest;                     // that a session may live
   std::function<Duration()> token_age = nullptr;         // up to which some connector accepts bearer tokens
+  cluster::Cluster* events = nullptr;  // carries revocations beyond the store; null: there is none
+  const state::GlobalRevocations* global = nullptr;  // what writes them there
   Log log;
 };
 

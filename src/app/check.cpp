@@ -27,6 +27,8 @@ class NodeChecker {
     const bool cached = std::any_of(config_.caches.begin(), config_.caches.end(), in_cluster);
     bool stored = config_.gateway.session.store == SessionConfig::Store::cluster;
     bool routed = config_.gateway.http.routing.enabled;
+    if (reader_.has("events.cluster"))
+      reader_.warn_at("events.cluster", "is ignored: the feature experimental.clusters is off");
     if (!configured && !cached && !stored && !routed) return;
     std::string message = "the feature experimental.clusters is off: this node runs standalone";
     if (configured) message += ", clusters are ignored";
@@ -61,13 +63,11 @@ class NodeChecker {
                           config_.gateway.session.cluster +
                           "\": nodes are not recognised across the two, so nothing is forwarded");
     }
-    const bool in_redis = config_.gateway.session.store == SessionConfig::Store::redis;
-    if (config_.gateway.http.routing.enabled &&
-        config_.gateway.session.store != SessionConfig::Store::cluster) {
-      reader_.warn_at("http.routing.enabled", std::string(in_redis ? "every node finds all sessions in Redis"
-                                                                   : "sessions are kept in this node alone") +
-                                                  ", so nothing is ever forwarded");
-    }
+    if (config_.gateway.http.routing.enabled && config_.gateway.session.store == SessionConfig::Store::redis)
+      reader_.warn_at("http.routing.enabled",
+                      "every node finds all sessions in Redis, so nothing is ever forwarded");
+    if (reader_.has("events.cluster"))
+      cluster::check_reference(reader_, config_.clusters, "events.cluster.name", config_.events_cluster);
   }
 
   std::string node_key_of(const std::string& cluster) const {

@@ -74,6 +74,17 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
   return loaded;
 }
 
+std::string events_cluster_name(const Config& config) {
+  using Store = gateway::SessionConfig::Store;
+  const gateway::SessionConfig& session = config.gateway.session;
+  const http::RoutingConfig& routing = config.gateway.http.routing;
+  if (!config.clusters_enabled) return "";
+  if (session.store == Store::cluster && session.cluster == config.events_cluster) return "";
+  if (config.events_cluster.empty() && session.store == Store::local && routing.enabled)
+    return routing.cluster;
+  return config.events_cluster;
+}
+
 json::value show_config(const Config& config) { return config_codec().show(config); }
 
 }  // namespace kith::app

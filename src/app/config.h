@@ -42,6 +42,7 @@ struct Config {
   gateway::GatewayConfig gateway;
   std::vector<cluster::ClusterConfig> clusters;  // empty unless clusters_enabled; may hold disabled ones
   std::vector<redis::CacheConfig> caches;        // of the type cluster none unless clusters_enabled
+  std::string events_cluster;                    // events.cluster.name
   platform::LoggerConfig logger;
 };
 
@@ -55,6 +56,10 @@ struct Loaded {
 // `file` is the name shown in problems. secrets may be null.
 Loaded load_config(std::string_view text, const std::string& file, const config::Surroundings& around,
                    config::SecretProvider* secrets);
+
+// The cluster that carries revocations beyond the session store; "": there is none. Sessions that are local
+// to each node have the routing cluster for it by default.
+std::string events_cluster_name(const Config& config);
 
 // The effective configuration, defaults included, secrets masked.
 json::value show_config(const Config& config);

@@ -139,13 +139,21 @@ Keys<Config> top_keys() {
   keys =
       std::move(keys) + section("signals", "Security events from outside that end sessions (Shared Signals).",
                                 gateway::signals_keys());
-  keys = std::move(keys) + Keys<Config>{
-                               clusters_key(),
-                               key("caches", &Config::caches, redis::caches_codec(),
-                                   "Caches that nodes share. Those of type cluster are ignored without the "
-                                   "feature experimental.clusters.")
-                                   .needs_restart(&Config::caches),
-                           };
+  keys =
+      std::move(keys) +
+      Keys<Config>{
+          clusters_key(),
+          group<Config>("events", "How revocations reach nodes that have other sessions.",
+                        {group<Config>("cluster", "The cluster that carries them.",
+                                       {key("name", &Config::events_cluster, name("the name of a cluster"),
+                                            "A cluster that the nodes of all regions are members of. With "
+                                            "the local session store it is the routing cluster by default.")
+                                            .needs_restart(&Config::events_cluster)})}),
+          key("caches", &Config::caches, redis::caches_codec(),
+              "Caches that nodes share. Those of type cluster are ignored without the "
+              "feature experimental.clusters.")
+              .needs_restart(&Config::caches),
+      };
   keys = std::move(keys) +
          in_gateway({key("connectors", &GatewayConfig::connectors, identity::connectors_codec(),
                          "The identity providers that authenticate users."),

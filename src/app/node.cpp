@@ -37,7 +37,9 @@
 #include "runtime/awaited.h"
 #include "runtime/dns.h"
 #include "runtime/sync.h"
+#include "state/global_revocations.h"
 #include "state/local_records.h"
+#include "state/routed_sessions.h"
 
 namespace kith::app {
 namespace {
@@ -45,9 +47,9 @@ namespace {
 // Handing over the last writes and telling the members, after the last request was answered.
 constexpr Duration kLeaveTimeout = 3s;
 
-// A restart: how long the program may take to say that it would start; how long a node that took over sockets
-// lets who connects wait for it to be ready; what is under way for less is over soon; and how often that is
-// looked at.
+// A restart: how long the program may take to say that it would start; how long a node that took over
+// sockets lets who connects wait for it to be ready; what is under way for less is over soon; and how often
+// that is looked at.
 constexpr Duration kCheckTimeout = 20s, kLongestWait = 10s, kShort = 300ms, kLook = 10ms;
 
 std::string node_name(const NodeConfig& config) {
@@ -120,10 +122,12 @@ class Node final : public gateway::HealthSource {
                                  std::unique_ptr<net::StreamHandler> handler, const Log& log);
   cluster::Cluster* find_cluster(const std::string& name);
   Result<std::shared_ptr<const state::CookieKeys>> build_sessions();
+  state::SessionStore& build_global_revocations();
   gateway::Place place() const { return {config_.node.region, config_.node.zone}; }
   gateway::ObservedSessions& sessions() { return *observed_sessions_; }
   state::SessionStore& session_store() {
     if (session_cluster_ != nullptr) return session_cluster_->sessions();
+    if (routed_sessions_) return *routed_sessions_;
     return redis_.sessions ? *redis_.sessions : *local_sessions_;
   }
   void start();
@@ -162,16 +166,20 @@ class Node final : public gateway::HealthSource {
   std::unique_ptr<admin::ControlPlane> plane_;  // null: the node keeps no rows
   std::unique_ptr<admin::Front> front_;         // null: there is no admin API
   NodeRedis redis_;
-  cluster::Cluster* session_cluster_ = nullptr;            // null: sessions are in Redis or local
-  std::unique_ptr<state::SessionStore> local_sessions_;    // null: they are not
-  cluster::Cluster* routing_cluster_ = nullptr;            // null: nothing is forwarded
+  cluster::Cluster* session_cluster_ = nullptr;             // null: sessions are in Redis or local
+  std::unique_ptr<state::SessionStore> local_sessions_;     // null: they are not
+  cluster::Cluster* routing_cluster_ = nullptr;             // null: nothing is forwarded
+  std::unique_ptr<state::RoutedSessions> routed_sessions_;  // null unless sessions are local and routed
+  cluster::Cluster* events_cluster_ = nullptr;              // null: revocations stay with the session store
+  std::unique_ptr<state::GlobalRevocations> global_revocations_;
+  std::vector<std::unique_ptr<ConfigDigests>> digests_;  // as clusters_
   identity::AttemptLimiter attempts_{counters_};
   std::shared_ptr<const state::CookieKeys> cookie_keys_;
   std::shared_ptr<const state::Stores> stores_;
   Bytes left_records_;  // from before a restart, until there are stores
   std::unique_ptr<gateway::ObservedSessions> observed_sessions_;
   TlsProfiles tls_;
-  std::vector<std::unique_ptr<redis::PubSub>> channels_;  // of each cluster
+  std::vector<std::unique_ptr<redis::PubSub>> channels_;            // of each cluster
   std::vector<std::unique_ptr<net::StreamServer>> stream_servers_;  // all listeners that are not HTTP
   std::shared_ptr<const gateway::Routes> routes_;
   std::vector<std::unique_ptr<Worker>> workers_;
@@ -179,7 +187,7 @@ class Node final : public gateway::HealthSource {
   const std::shared_ptr<std::atomic<bool>> is_short_of_memory_ = std::make_shared<std::atomic<bool>>(false);
   std::optional<MemoryWatch> memory_watch_;
   std::unique_ptr<admin::ControlServer> control_;
-  std::unique_ptr<admin::Listener> admin_;         // null: none is configured
+  std::unique_ptr<admin::Listener> admin_;  // null: none is configured
   runtime::Scope control_scope_;
   runtime::Scope reload_scope_;  // what goes on beside serving, and ends before this node drains
   std::atomic<bool> serving_{false};
@@ -229,6 +237,7 @@ Result<void> Node::build_clusters() {
     };
     Log log = log_.named(several ? "cluster " + entry.name : "cluster");
     KITH_TRY(auto opened, cluster::Cluster::open(entry, std::move(options), ports, std::move(log)));
+    digests_.push_back(std::make_unique<ConfigDigests>(*opened, shared_digest(config_)));
     clusters_.push_back(std::move(opened));
   }
   return {};
@@ -277,6 +286,7 @@ Result<void> Node::build_control() {
       {.name = name_,
        .loop = runtime_.control(),
        .clusters = clusters_,
+       .digests = digests_,
        .health = *this,
        .workers = workers_,
        .leave =
@@ -350,16 +360,26 @@ Result<std::shared_ptr<const state::CookieKeys>> Node::build_sessions() {
   const crypto::Secret memory = std::move(memory_);
   if (session.store == Store::redis)
     return std::make_shared<const state::CookieKeys>(std::move(redis_.cookie_keys));
+  const http::RoutingConfig& routing = config_.gateway.http.routing;
+  if (routing.enabled) {
+    routing_cluster_ = find_cluster(routing.cluster);
+    if (routing_cluster_ == nullptr)
+      return Error(Code::invalid, "http.routing.cluster.name: no running cluster '" + routing.cluster + "'",
+                   Side::config);
+  }
   if (session.store == Store::local) {
     local_sessions_ = state::make_local_session_store(session.local_capacity, session.idle_timeout,
                                                       session.max_per_user > 0);
+    if (routing_cluster_ != nullptr)
+      routed_sessions_ = std::make_unique<state::RoutedSessions>(*local_sessions_, routing_cluster_->self());
     if (auto former = unpack_sessions(memory.reveal())) {
       log_.info("sessions are taken over", {{"count", former->sessions.size()}});
       state::CookieKeys::List keys = {former->cookie_key};
       left_records_ = std::move(former->records);
       put_back(std::move(*former), *local_sessions_, runtime_.control());
-      return std::make_shared<const state::CookieKeys>(std::move(keys));
+      if (!routed_sessions_) return std::make_shared<const state::CookieKeys>(std::move(keys));
     }
+    if (routed_sessions_) return routing_cluster_->cookie_keys();
     Bytes random(32);
     runtime_.control_ports().entropy.fill(random);
     return std::make_shared<const state::CookieKeys>(
@@ -369,13 +389,6 @@ Result<std::shared_ptr<const state::CookieKeys>> Node::build_sessions() {
   if (session_cluster_ == nullptr)
     return Error(Code::invalid, "session.store.cluster.name: no running cluster '" + session.cluster + "'",
                  Side::config);
-  const http::RoutingConfig& routing = config_.gateway.http.routing;
-  if (routing.enabled) {
-    routing_cluster_ = find_cluster(routing.cluster);
-    if (routing_cluster_ == nullptr)
-      return Error(Code::invalid, "http.routing.cluster.name: no running cluster '" + routing.cluster + "'",
-                   Side::config);
-  }
   // Whoever may be asked to forward a request has to read its cookie.
   auto cookie_keys = (routing_cluster_ != nullptr ? routing_cluster_ : session_cluster_)->cookie_keys();
   admin::name_sessions(*session_cluster_, cookie_keys);
@@ -384,6 +397,18 @@ Result<std::shared_ptr<const state::CookieKeys>> Node::build_sessions() {
     cluster->events().tell(Level::warn, "login.limited", {{"client_ip", client.text()}, {"limit", limit}});
   });
   return cookie_keys;
+}
+
+state::SessionStore& Node::build_global_revocations() {
+  events_cluster_ = find_cluster(events_cluster_name(config_));
+  if (events_cluster_ == nullptr) return session_store();
+  global_revocations_ =
+      std::make_unique<state::GlobalRevocations>(session_store(), events_cluster_->sessions());
+  events_cluster_->on_marks([this] {
+    runtime::Scope& scope = events_cluster_->scope();
+    if (!scope.stopping()) scope.spawn(global_revocations_->end_watched(runtime_.control()));
+  });
+  return *global_revocations_;
 }
 
 Result<void> Node::build() {
@@ -402,7 +427,7 @@ Result<void> Node::build() {
     log.warn("there are more clients and users than rate limits can count: new ones are not limited");
   });
   KITH_TRY(cookie_keys_, build_sessions());
-  observed_sessions_ = std::make_unique<gateway::ObservedSessions>(session_store());
+  observed_sessions_ = std::make_unique<gateway::ObservedSessions>(build_global_revocations());
   stores_ = build_stores(config_, clusters_, redis_, plane_ ? &plane_->store() : nullptr,
                          runtime_.control_ports().entropy);
   state::restore_local_records(stores_->main().records, std::exchange(left_records_, {}),
@@ -430,6 +455,8 @@ Result<void> Node::build() {
                     .connectors = connectors,
                     .longest = std::chrono::duration_cast<std::chrono::milliseconds>(session.max_timeout),
                     .token_age = token_age,
+                    .events = events_cluster_,
+                    .global = global_revocations_.get(),
                     .log = log_.named("sessions")});
     admin::serve_grants(*control_,
                         {runtime_.control(), sessions(), session_cluster_, log_.named("sessions")});
@@ -444,7 +471,7 @@ Result<void> Node::build() {
     admin::serve_caches(*control_, {runtime_.control(), std::move(caches), log_.named("caches")});
   }
 
-  if (session_cluster_ == nullptr) return {};
+  if (session_cluster_ == nullptr && routing_cluster_ == nullptr) return {};
   std::vector<cluster::Worker> handlers;
   for (size_t i = 0; i < workers_.size(); ++i)
     handlers.push_back({&runtime_.worker(i), &workers_[i]->handler(), &workers_[i]->scope()});
@@ -578,7 +605,8 @@ void Node::open_doors() {
   }
 }
 
-// Who connects meanwhile waits in the queues of the sockets, and would only hear that this node is not ready.
+// Who connects meanwhile waits in the queues of the sockets, and would only hear that this node is not
+// ready.
 runtime::Task<void> Node::open_doors_when_ready() {
   runtime::Loop& loop = runtime_.control();
   const MonoTime latest = loop.now() + kLongestWait;
@@ -655,6 +683,7 @@ runtime::Task<Result<Reloader::Taken>> Node::apply(Config fresh) {
   KITH_CO_TRY_VOID(co_await serve_anew(changes.next));
   std::vector<std::string> refused = reload_clusters(fresh.clusters);
   const Config former = std::exchange(config_, std::move(changes.next));
+  for (const auto& digests : digests_) digests->change(shared_digest(config_));
   if (config_.logger != former.logger) sink_->change(config_.logger);
   if (config_.gateway.health != former.gateway.health || config_.version != former.version) start_heartbeat();
   if (config_.gateway.http.server.max_memory_mib != former.gateway.http.server.max_memory_mib) watch_memory();
@@ -831,7 +860,8 @@ int run_node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSourc
   std::signal(SIGXFSZ, SIG_IGN);  // a limit on the size of files fails the write, as a full disk does
   // The first process of a container would not even see those that it does not listen to.
   hold_signals_to_end(SIG_BLOCK);
-  // Strangers may hold cluster::Doorkeeper::kMaxKnocking connections; the rest must be enough for all others.
+  // Strangers may hold cluster::Doorkeeper::kMaxKnocking connections; the rest must be enough for all
+  // others.
   if (size_t files = platform::raise_file_limit(); files < 4 * cluster::Doorkeeper::kMaxKnocking)
     log.warn("few connections can be open at a time: raise the limit of open files (LimitNOFILE)",
              {{"files", files}});

@@ -21,8 +21,15 @@ json::object counters_of(const NodeControl& node) {
 
 admin::ControlReply members(const NodeControl& node) {
   json::array clusters;
-  for (const auto& cluster : node.clusters)
-    clusters.push_back(cluster::status_of(*cluster, node.loop.now(), node.loop.wall_now()));
+  for (size_t i = 0; i < node.clusters.size(); ++i) {
+    json::object status = cluster::status_of(*node.clusters[i], node.loop.now(), node.loop.wall_now());
+    for (json::value& member : status["members"].as_array()) {
+      const auto id = NodeId::from(*unhex(find_string(member.as_object(), "id")));
+      const auto digest = node.digests[i]->of(*id);
+      member.as_object()["config"] = digest ? json::value(*digest) : json::value();
+    }
+    clusters.push_back(std::move(status));
+  }
   return {200,
           {{"node", node.name},
            {"version", "kith/" + std::string(version())},

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "admin/control_server.h"
+#include "app/config_digests.h"
 #include "app/reload.h"
 #include "app/worker.h"
 #include "cluster/cluster.h"
@@ -18,6 +19,7 @@ struct NodeControl {
   std::string name;
   runtime::Loop& loop;
   const std::vector<std::unique_ptr<cluster::Cluster>>& clusters;
+  const std::vector<std::unique_ptr<ConfigDigests>>& digests;  // as the clusters
   const gateway::HealthSource& health;
   const std::vector<std::unique_ptr<Worker>>& workers;
   std::function<void()> leave;  // begins to drain; returns at once

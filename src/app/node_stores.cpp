@@ -43,6 +43,8 @@ std::shared_ptr<const state::Stores> build_stores(const Config& config,
       stores->add("", cluster_store(*cluster, std::string(kMainCacheSpace), state::AckLevel::local, *stores));
   }
   if (session.store == Sessions::local) stores->add_local("", entropy);
+  for (const auto& cluster : clusters)
+    if (cluster->name() == events_cluster_name(config)) stores->add_global_revocations(cluster->sessions());
   return stores;
 }
 

@@ -69,9 +69,9 @@ Result<std::unique_ptr<gateway::Gateway>> Worker::make_gateway(const Serving& se
   cluster::Cluster* cluster = setup.session_cluster;
   cluster::Cluster* routing = setup.routing_cluster;
   std::function<std::optional<NodeId>(const gateway::NodePrefix&)> find_node;
-  if (cluster != nullptr)
+  if (cluster != nullptr || routing != nullptr)
     find_node = [cluster, routing](const gateway::NodePrefix& prefix) {
-      auto found = cluster->find_node(prefix.view());
+      auto found = cluster != nullptr ? cluster->find_node(prefix.view()) : std::nullopt;
       return found || routing == nullptr ? found : routing->find_node(prefix.view());
     };
   decltype(gateway::Services::tell) tell;
@@ -151,6 +151,7 @@ void Worker::take_prepared() {
   Next next = std::move(*std::exchange(next_, std::nullopt));
   gateway_.replace(std::move(next.gateway));
   server_->change(server_options(next.serving));
+  under_way_.streams().judge(next.serving.routes);
 }
 
 runtime::Task<bool> Worker::renew_checks(Serving serving) {

@@ -135,6 +135,8 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   Memory memory() const;
   // Equal on nodes that hold the same sessions, ended ones and marks too. Reads all of them.
   uint64_t sessions_hash(WallTime now) const { return table_.content_hash(now); }
+  // Called on the control loop after marks were merged, once for however many came. Set before start().
+  void on_marks(std::function<void()> listener) { on_marks_ = std::move(listener); }
   // Gives up a node that is gone, here and on all members; a member is never forgotten.
   void forget(NodeId node);
   MonoTime started() const { return started_; }
@@ -274,6 +276,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   bool pump_again_ = false;
   bool leadership_view_changed_ = true;
   bool admission_changed_ = false;
+  std::function<void()> on_marks_;
   bool marks_changed_ = false;  // something that is open may have ended
   struct Alarm {
     runtime::Timer timer;

@@ -103,9 +103,8 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
     return watch_token(services_.ports.loop, services_.store, scope_, std::move(token), std::move(on_end));
   });
   limits_ = std::make_unique<RateLimits>(services_.ports.loop, services_.limits, services_.strict_limits);
-  upstream_ = std::make_unique<Upstream>(
-      services_.ports, services_.client, *sessions_, services_.tls, services_.node_name,
-      services_.under_way ? services_.under_way->streams_end() : std::stop_token(), log_);
+  upstream_ = std::make_unique<Upstream>(services_.ports, services_.client, *sessions_, services_.tls,
+                                         services_.node_name, services_.under_way, log_);
   for (const App& app : routes_->apps)
     modes_.push_back(
         app.mode->make({services_, *routes_, app, *sessions_, *login_, *logout_, *upstream_, scope_}));

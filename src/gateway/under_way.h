@@ -6,6 +6,7 @@
 #include <stop_token>
 
 #include "base/time.h"
+#include "gateway/open_streams.h"
 
 namespace kith::gateway {
 
@@ -29,10 +30,12 @@ class UnderWay {
   // clients begin them anew when they end. Who serves one asks this token when to end it.
   std::stop_token streams_end() const { return streams_end_.get_token(); }
   void end_streams() { streams_end_.request_stop(); }
+  OpenStreams& streams() { return streams_; }
 
  private:
   boost::intrusive::list<Place, boost::intrusive::constant_time_size<false>> places_;
   std::stop_source streams_end_;
+  OpenStreams streams_;
 };
 
 }  // namespace kith::gateway

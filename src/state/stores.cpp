@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "state/cas_store.h"
+#include "state/global_revocations.h"
 #include "state/local_cache.h"
 #include "state/local_records.h"
 
@@ -42,6 +43,13 @@ void Stores::add_over(std::string name, Cache& cache, CasStore& values, SessionS
                       std::shared_ptr<const CookieKeys> keys, runtime::Entropy& entropy) {
   add(std::move(name), {cache, own(make_single_use(values, entropy)), own(make_seen_ids(values, entropy)),
                         own(make_single_flight(values, entropy)), records, std::move(keys)});
+}
+
+void Stores::add_global_revocations(SessionStore& marks) {
+  for (const auto& [name, store] : std::exchange(stores_, {})) {
+    SessionStore& records = own(std::make_unique<GlobalRevocations>(store.records, marks));
+    add(name, {store.cache, store.single_use, store.seen_ids, store.single_flight, records, store.keys});
+  }
 }
 
 std::shared_ptr<const Stores> make_local_stores(runtime::Entropy& entropy) {

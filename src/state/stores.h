@@ -48,6 +48,8 @@ class Stores {
   // Codes, ids and flights in `values`, which outlives this or is given to own().
   void add_over(std::string name, Cache& cache, CasStore& values, SessionStore& records,
                 std::shared_ptr<const CookieKeys> keys, runtime::Entropy& entropy);
+  // Revocations in `marks`, the events cluster's store, end the records of all stores that were added.
+  void add_global_revocations(SessionStore& marks);
   void set_rows(Rows* rows) { rows_ = rows; }  // they outlive this
   template <class T>
   T& own(std::unique_ptr<T> part) {

@@ -103,6 +103,19 @@ std::string members_text(const json::object& cluster) {
   return table.text("  ");
 }
 
+std::string other_configurations_text(const json::object& cluster) {
+  std::string_view own;
+  for (const json::value& each : list_of(cluster, "members"))
+    if (each.is_object() && is_true(each.as_object(), "self")) own = find_string(each.as_object(), "config");
+  std::string names;
+  for (const json::value& each : list_of(cluster, "members")) {
+    const std::string_view digest = each.is_object() ? find_string(each.as_object(), "config") : "";
+    if (!digest.empty() && digest != own)
+      names += (names.empty() ? "" : ", ") + cell(each.as_object(), "name");
+  }
+  return names.empty() ? "" : "  with another configuration than this node: " + names + "\n";
+}
+
 // "crashed; dialled since: 12x refused", or "5x rejected: wrong_cluster: the other node belongs to another
 // cluster".
 std::string why_of(const json::object& row) {
@@ -199,7 +212,8 @@ int NodeCommands::members() {
     shell_.out << "cluster " << cell(cluster, "name") << ": " << list_of(cluster, "members").size()
                << " members, " << cell(cluster, "phase")
                << (is_true(cluster, "degraded") ? " (degraded)" : "") << journal_text(cluster) << '\n'
-               << members_text(cluster) << absent_text(cluster) << refusals_text(cluster);
+               << members_text(cluster) << other_configurations_text(cluster) << absent_text(cluster)
+               << refusals_text(cluster);
   }
   return kDone;
 }

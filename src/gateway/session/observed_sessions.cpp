@@ -31,7 +31,7 @@ runtime::Task<std::optional<state::SessionKey>> ObservedSessions::predecessor(
   const Result<SessionBody> next = decode_session_body(record.body);
   if (!next || !next->former || !next->former->was_live) co_return std::nullopt;
   const Key key = next->former->key;
-  const auto found = co_await store_.look(here, key, here.wall_now(), deadline);
+  const auto found = co_await inner().look(here, key, here.wall_now(), deadline);
   if (!found || !found->record) co_return std::nullopt;
   const Result<SessionBody> former = decode_session_body(found->record->body);
   if (!former) co_return std::nullopt;
@@ -49,14 +49,14 @@ ObservedSessions::Written ObservedSessions::create(runtime::Loop& here, Key key,
     if (former) co_await tokens->session_replaced(here, *former, key, record.expires);
     if (deadline != kNever) deadline += here.now() - began;
   }
-  co_return co_await store_.create(here, key, std::move(record), level, deadline);
+  co_return co_await inner().create(here, key, std::move(record), level, deadline);
 }
 
 ObservedSessions::Written ObservedSessions::revoke(runtime::Loop& here, Key key, state::EndReason reason,
                                                    WallTime expires_hint, state::AckLevel level,
                                                    MonoTime deadline) {
   // The session first: it must not wait for a store of tokens that is slow.
-  auto written = co_await store_.revoke(here, key, reason, expires_hint, level, deadline);
+  auto written = co_await inner().revoke(here, key, reason, expires_hint, level, deadline);
   const std::shared_ptr<TokenIssuer> tokens = issuer();
   if (!tokens || reason == state::EndReason::replaced) co_return written;
   auto ended = co_await tokens->session_ending(here, key);
@@ -73,7 +73,7 @@ ObservedSessions::Written ObservedSessions::mark(runtime::Loop& here, store::Key
     ended = co_await tokens->scope_ending(here, scope);
     if (deadline != kNever) deadline += here.now() - began;
   }
-  auto written = co_await store_.mark(here, scope, keep_until, level, deadline);
+  auto written = co_await inner().mark(here, scope, keep_until, level, deadline);
   if (!ended) co_return std::move(ended).error().within("revoking tokens");
   co_return written;
 }
@@ -87,19 +87,19 @@ ObservedSessions::Written ObservedSessions::mark_before(runtime::Loop& here, sto
     ended = co_await tokens->scope_ending_before(here, scope, before);
     if (deadline != kNever) deadline += here.now() - began;
   }
-  auto written = co_await store_.mark_before(here, scope, before, keep_until, level, deadline);
+  auto written = co_await inner().mark_before(here, scope, before, keep_until, level, deadline);
   if (!ended) co_return std::move(ended).error().within("revoking tokens");
   co_return written;
 }
 
 runtime::Task<Result<void>> ObservedSessions::visit(runtime::Loop& here, Seen seen) {
-  return store_.visit(here, [seen = std::move(seen)](state::SessionListing& each) {
+  return inner().visit(here, [seen = std::move(seen)](state::SessionListing& each) {
     return is_of_a_mode(each) ? Walk::on : seen(each);
   });
 }
 
 std::vector<state::SessionListing> ObservedSessions::list(size_t part, WallTime now) {
-  std::vector<state::SessionListing> listed = store_.list(part, now);
+  std::vector<state::SessionListing> listed = inner().list(part, now);
   std::erase_if(listed, is_of_a_mode);
   return listed;
 }

@@ -11,7 +11,7 @@ namespace kith::gateway {
 namespace {
 
 constexpr std::string_view kSessionEnded = "session ended", kBusy = "upstream busy",
-                           kRestart = "node restarts";
+                           kRestart = "node restarts", kPolicyChanged = "policy changed";
 
 // Ends a relay from outside, both its sides; either may end it, and with it all that is referred to
 // here, within the call.
@@ -42,6 +42,11 @@ bool is_away(int status) { return status >= 502 && status <= 504; }
 // ends. The same type in answer to a POST is an answer that takes its time.
 bool is_event_source(const http::RequestHead& request, const http::ResponseHead& head) {
   return request.method == "GET" && head.headers.get("Content-Type").starts_with("text/event-stream");
+}
+
+// What has no end of its own, and so is judged again when the policies change.
+bool is_stream(const http::RequestHead& request, const http::ResponseHead& head) {
+  return head.headers.get("Content-Type").starts_with("text/event-stream") || is_grpc(request);
 }
 
 // Of the server that was asked last.
@@ -287,6 +292,16 @@ runtime::Task<void> Upstream::relay(RequestContext& context, http::ClientRespons
     if (context.session.holds) watch.emplace(sessions_.watch(context.session, make));
     if (endless) restart.emplace(streams_end_, make);
   }
+  std::optional<OpenStreams::Entry> open;
+  if (open_streams_ != nullptr && !is_all_here(response) && is_stream(context.request(), response.head())) {
+    if (!cut) cut = std::make_shared<Cut>(Cut{response, context.exchange});
+    const std::function<void()> refuse = [cut, &context] {
+      context.reason = kPolicyChanged;
+      std::shared_ptr(cut)->make();
+    };
+    open.emplace(*open_streams_, context, refuse);
+    if (!open_streams_->allows(context)) refuse();
+  }
   if (endless) context.place.unlink();
   std::stop_callback leave(context.client_gone.get_token(), [&response] { response.abort(); });
   auto relayed = co_await context.exchange.start(std::move(head));
@@ -295,9 +310,10 @@ runtime::Task<void> Upstream::relay(RequestContext& context, http::ClientRespons
   if (relayed) co_return;
   // Whoever broke off, the client has to see that the response is not whole.
   const bool by_upstream = relayed.error().side() == Side::upstream && !context.client_gone.stop_requested();
-  context.reason = cut && cut->made ? (streams_end_.stop_requested() ? kRestart : kSessionEnded)
-                   : by_upstream    ? "upstream broke off"
-                                    : kClientGone;
+  if (context.reason != kPolicyChanged)
+    context.reason = cut && cut->made ? (streams_end_.stop_requested() ? kRestart : kSessionEnded)
+                     : by_upstream    ? "upstream broke off"
+                                      : kClientGone;
   log_.info(context.reason, {{"request_id", context.request_id}, {"error", relayed.error().message()}});
   response.abort();
   context.exchange.abort();
@@ -327,6 +343,15 @@ runtime::Task<void> Upstream::relay_upgraded(RequestContext& context, http::Clie
       context.reason = kSessionEnded;
       browser->close();
     }));
+  }
+  std::optional<OpenStreams::Entry> open;
+  if (open_streams_ != nullptr) {
+    const std::function<void()> refuse = [&context, &browser] {
+      context.reason = kPolicyChanged;
+      browser->close();
+    };
+    open.emplace(*open_streams_, context, refuse);
+    if (!open_streams_->allows(context)) refuse();
   }
   co_await http::relay_duplex(ports_.loop, *browser, *upstream, kUpgradedIdle);
 }

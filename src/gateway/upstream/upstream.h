@@ -25,14 +25,14 @@ class Upstream {
   static constexpr size_t kMostAsked = 2;
 
   Upstream(runtime::Ports& ports, http::Client& client, SessionManager& sessions,
-           std::shared_ptr<const TlsContexts> tls, std::string node_name, std::stop_token streams_end,
-           Log log)
+           std::shared_ptr<const TlsContexts> tls, std::string node_name, UnderWay* under_way, Log log)
       : ports_(ports),
         client_(client),
         sessions_(sessions),
         tls_(std::move(tls)),
         node_name_(std::move(node_name)),
-        streams_end_(std::move(streams_end)),
+        streams_end_(under_way != nullptr ? under_way->streams_end() : std::stop_token()),
+        open_streams_(under_way != nullptr ? &under_way->streams() : nullptr),
         app_headers_(log),
         log_(std::move(log)) {}
 
@@ -64,6 +64,7 @@ class Upstream {
   std::shared_ptr<const TlsContexts> tls_;
   std::string node_name_;
   std::stop_token streams_end_;
+  OpenStreams* open_streams_;  // null: nothing is reloaded
   AppHeaders app_headers_;
   Log log_;
 };

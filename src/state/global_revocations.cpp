@@ -1,0 +1,120 @@
+#include "state/global_revocations.h"
+
+#include <algorithm>
+
+namespace kith::state {
+namespace {
+
+constexpr Duration kWatchedLookup = 2s;  // for a store in Redis to respond
+
+// A level of the sessions' cluster may ask for a journal that the events cluster does not have.
+AckLevel far_level(AckLevel level) { return level == AckLevel::local ? AckLevel::local : AckLevel::one; }
+
+}  // namespace
+
+bool GlobalRevocations::is_revoked(const SessionLookup& found, WallTime now) {
+  if (found.state != SessionState::live || !found.record) return false;
+  const WallTime marked = marks_.marked_at(found.record->scopes, now);
+  return marked != WallTime() && found.record->created <= marked + kClockAllowance;
+}
+
+SessionLookup GlobalRevocations::judged(SessionLookup found, WallTime now) {
+  if (is_revoked(found, now)) return {.state = SessionState::ended, .reason = EndReason::administrator};
+  return found;
+}
+
+runtime::Task<void> GlobalRevocations::end_watched(runtime::Loop& here) {
+  const std::vector<SessionKey> watched = watches().keys();
+  for (const SessionKey& key : watched) {
+    const WallTime now = here.wall_now();
+    const auto found = co_await inner().look(here, key, now, here.now() + kWatchedLookup);
+    if (found && is_revoked(*found, now)) watches().ended(key);
+  }
+}
+
+Dot GlobalRevocations::last_mark() const {
+  const std::lock_guard lock(mutex_);
+  return last_mark_;
+}
+
+SessionDecorator::Written GlobalRevocations::create(runtime::Loop& here, SessionKey key, SessionRecord record,
+                                                    AckLevel level, MonoTime deadline) {
+  const WallTime marked = marks_.marked_at(record.scopes, here.wall_now());
+  record.created = std::max(record.created, marked + kClockAllowance + 1ms);
+  return inner().create(here, key, std::move(record), level, deadline);
+}
+
+SessionDecorator::Written GlobalRevocations::update(runtime::Loop& here, SessionKey key, Bytes body,
+                                                    AckLevel level, MonoTime deadline) {
+  const WallTime now = here.wall_now();
+  if (is_revoked(inner().get(key, now), now)) co_return Error(Code::not_found, "the session is not live");
+  co_return co_await inner().update(here, key, std::move(body), level, deadline);
+}
+
+// The events cluster is written even when this node's own store fails, and the caller hears of either
+// failure.
+SessionDecorator::Written GlobalRevocations::mark_both(Written own, Written far) {
+  Result<SessionWrite> own_write = co_await std::move(own);
+  Result<SessionWrite> far_write = co_await std::move(far);
+  if (!far_write) co_return std::move(far_write).error().within("the events cluster");
+  {
+    const std::lock_guard lock(mutex_);
+    if (far_write->position.seq > last_mark_.seq) last_mark_ = far_write->position;
+  }
+  co_return own_write;
+}
+
+SessionDecorator::Written GlobalRevocations::mark(runtime::Loop& here, store::Key scope, WallTime keep_until,
+                                                  AckLevel level, MonoTime deadline) {
+  return mark_both(inner().mark(here, scope, keep_until, level, deadline),
+                   marks_.mark(here, scope, keep_until, far_level(level), deadline));
+}
+
+SessionDecorator::Written GlobalRevocations::mark_before(runtime::Loop& here, store::Key scope,
+                                                         WallTime before, WallTime keep_until, AckLevel level,
+                                                         MonoTime deadline) {
+  return mark_both(inner().mark_before(here, scope, before, keep_until, level, deadline),
+                   marks_.mark_before(here, scope, before, keep_until, far_level(level), deadline));
+}
+
+WallTime GlobalRevocations::marked_at(std::span<const store::Key> scopes, WallTime now) {
+  return std::max(inner().marked_at(scopes, now), marks_.marked_at(scopes, now));
+}
+
+std::vector<SessionListing> GlobalRevocations::list(size_t part, WallTime now) {
+  std::vector<SessionListing> listed = inner().list(part, now);
+  for (SessionListing& each : listed) each.view = judged(std::move(each.view), now);
+  return listed;
+}
+
+runtime::Task<Result<SessionLookup>> GlobalRevocations::look(runtime::Loop& here, SessionKey key,
+                                                             WallTime now, MonoTime deadline) {
+  KITH_CO_TRY(SessionLookup found, co_await inner().look(here, key, now, deadline));
+  co_return judged(std::move(found), now);
+}
+
+runtime::Task<Result<WallTime>> GlobalRevocations::look_marked(runtime::Loop& here,
+                                                               std::vector<store::Key> scopes,
+                                                               MonoTime deadline) {
+  const WallTime far = marks_.marked_at(scopes, here.wall_now());
+  KITH_CO_TRY(const WallTime own, co_await inner().look_marked(here, std::move(scopes), deadline));
+  co_return std::max(own, far);
+}
+
+runtime::Task<Result<std::vector<SessionListing>>> GlobalRevocations::sessions_of(runtime::Loop& here,
+                                                                                  store::Key scope,
+                                                                                  MonoTime deadline) {
+  auto found = co_await inner().sessions_of(here, scope, deadline);
+  const WallTime now = here.wall_now();
+  if (found) std::erase_if(*found, [&](const SessionListing& each) { return is_revoked(each.view, now); });
+  co_return found;
+}
+
+runtime::Task<Result<void>> GlobalRevocations::visit(runtime::Loop& here, Seen seen) {
+  return inner().visit(here, [this, &here, seen = std::move(seen)](SessionListing& each) {
+    each.view = judged(std::move(each.view), here.wall_now());
+    return seen(each);
+  });
+}
+
+}  // namespace kith::state

@@ -1,0 +1,61 @@
+// Revocations that reach the sessions of other clusters (`events.cluster.name`).
+//
+// Problem: regions keep their sessions to themselves, yet "end this user's sessions" has to hold in all of
+// them, also in one that was cut off or down at the time. Idea: a revocation is a mark (store/marks.h), which
+// has a hashed scope and a time and nothing of a session. Each mark is also written into the session table of
+// the events cluster, whose replication and journal deliver it however late. Whoever reads a session looks
+// there too, so there is no copy to keep equal and no step that a crash could skip.
+#pragma once
+
+#include <mutex>
+
+#include "state/session_decorator.h"
+
+namespace kith::state {
+
+class GlobalRevocations final : public SessionDecorator {
+ public:
+  // Clusters share no logical clock, so a session is compared with a mark by wall time. One that is younger
+  // than the mark by less than this ends too, unless its node knew of the mark.
+  static constexpr std::chrono::milliseconds kClockAllowance = 250ms;
+
+  // marks: the events cluster's store. Both outlive this.
+  GlobalRevocations(SessionStore& sessions, SessionStore& marks)
+      : SessionDecorator(sessions), marks_(marks) {}
+
+  // After marks have arrived: cuts the streams of sessions that they end.
+  runtime::Task<void> end_watched(runtime::Loop& here);
+  // In the events cluster, of the latest mark that this node set.
+  Dot last_mark() const;
+
+  SessionLookup get(const SessionKey& key, WallTime now) override {
+    return judged(inner().get(key, now), now);
+  }
+  Written create(runtime::Loop& here, SessionKey key, SessionRecord record, AckLevel level,
+                 MonoTime deadline) override;
+  Written update(runtime::Loop& here, SessionKey key, Bytes body, AckLevel level, MonoTime deadline) override;
+  Written mark(runtime::Loop& here, store::Key scope, WallTime keep_until, AckLevel level,
+               MonoTime deadline) override;
+  Written mark_before(runtime::Loop& here, store::Key scope, WallTime before, WallTime keep_until,
+                      AckLevel level, MonoTime deadline) override;
+  WallTime marked_at(std::span<const store::Key> scopes, WallTime now) override;
+  std::vector<SessionListing> list(size_t part, WallTime now) override;
+  runtime::Task<Result<SessionLookup>> look(runtime::Loop& here, SessionKey key, WallTime now,
+                                            MonoTime deadline) override;
+  runtime::Task<Result<WallTime>> look_marked(runtime::Loop& here, std::vector<store::Key> scopes,
+                                              MonoTime deadline) override;
+  runtime::Task<Result<std::vector<SessionListing>>> sessions_of(runtime::Loop& here, store::Key scope,
+                                                                 MonoTime deadline) override;
+  runtime::Task<Result<void>> visit(runtime::Loop& here, Seen seen) override;
+
+ private:
+  Written mark_both(Written own, Written far);
+  bool is_revoked(const SessionLookup& found, WallTime now);
+  SessionLookup judged(SessionLookup found, WallTime now);
+
+  SessionStore& marks_;
+  mutable std::mutex mutex_;
+  Dot last_mark_;
+};
+
+}  // namespace kith::state
