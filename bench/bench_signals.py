@@ -114,8 +114,12 @@ class Stage:
 
 def status(connection: http.client.HTTPConnection, cookie: str) -> int:
     connection.request("GET", "/echo", headers={"Host": "localhost:8080", "Cookie": cookie})
-    answer = connection.getresponse()
-    answer.read()
+    try:
+        answer = connection.getresponse()
+        answer.read()
+    except (ConnectionError, http.client.IncompleteRead):  # a request in flight is cut when its session ends
+        connection.close()
+        return 0
     return answer.status
 
 
