@@ -6,8 +6,8 @@ namespace kith::admin {
 
 config::Keys<ListenerConfig> listener_keys() {
   auto address = config::address_key(&ListenerConfig::host, &ListenerConfig::port, "127.0.0.1:9090 or :9090",
-                                     "Where the management listener serves /metrics, /livez, /readyz and "
-                                     "/startupz. Without it there is no such listener.");
+                                     "Where the management listener serves /metrics, /livez, /readyz, "
+                                     "/startupz and the admin API. Without it there is no such listener.");
   address.property.fallback.reset();
   address.read = [read = address.read](config::Reader& reader, const config::Node& node,
                                        ListenerConfig& out) {

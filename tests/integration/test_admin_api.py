@@ -28,6 +28,7 @@ BAD_BODIES = [
     ("POST", "/combos", {"name": "c", "models": ["m"] * 21}, "models"),
     ("PUT", "/combos/c", {"name": "d", "models": ["m"]}, "name"),
     ("PUT", "/model-overrides/%2F", {"enabled": True}, "user_paths"),
+    ("PUT", "/model-overrides/%2F", {"user_paths": ["/team", ""]}, "user_paths[1]"),
     ("PUT", "/guardrails/g", {"type": "magic"}, "type"),
     ("PUT", "/guardrails/g", {"type": "regex_block", "config": {"patterns": ["("]}}, "config.patterns[0]"),
     ("PUT", "/guardrails/g", {"type": "pii_redact", "config": {"content": "x"}}, "config.content"),

@@ -98,6 +98,8 @@ Result<std::string> canonical_time(const std::string& text) {
 
 Result<std::string> in_format(std::string_view format, std::string text) {
   if (format == "date-time") return canonical_time(text);
+  if (format == "user-path" && trim(text).empty())  // it would become the root, which covers everybody
+    return Error(Code::invalid, "must not be empty");
   if (format == "user-path") return canonical_user_path(text);
   if (format == "name" && !is_plain_name(text))
     return Error(Code::invalid, "expected 1 to 128 letters, digits, '_', '.' or '-'");
