@@ -73,8 +73,10 @@ SessionDecorator::Written GlobalRevocations::mark(runtime::Loop& here, store::Ke
 SessionDecorator::Written GlobalRevocations::mark_before(runtime::Loop& here, store::Key scope,
                                                          WallTime before, WallTime keep_until, AckLevel level,
                                                          MonoTime deadline) {
-  return mark_both(inner().mark_before(here, scope, before, keep_until, level, deadline),
-                   marks_.mark_before(here, scope, before, keep_until, far_level(level), deadline));
+  // This mark's time is the sender's and holds exactly, so it gives back the allowance that readers add.
+  return mark_both(
+      inner().mark_before(here, scope, before, keep_until, level, deadline),
+      marks_.mark_before(here, scope, before - kClockAllowance, keep_until, far_level(level), deadline));
 }
 
 WallTime GlobalRevocations::marked_at(std::span<const store::Key> scopes, WallTime now) {

@@ -9,6 +9,7 @@ from harness.browser import Browser
 from harness.cluster import Cluster, new_psk
 from harness.mock_provider import MockProvider, RsaKey, jwt_parts
 from harness.process import Run, wait_until
+from harness.regions import Regions
 from harness.testing import ProcessTest, program
 from harness.upstream import Upstream
 from transmitter import AUDIENCE, CAEP, RISC, VERIFICATION, Signer, Transmitter, push
@@ -124,6 +125,54 @@ class EveryStore:
         again = self.log_in()
         self.assertEqual(self.push(token, 0).status, 202)
         self.assert_live(again)
+
+
+class RoutedLocalSessions(EveryStore, Stage):
+    @classmethod
+    def customize(cls, config, node):
+        super().customize(config, node)
+        del config["session"]["store"]
+
+
+class TwoRegions(Stage):
+    names = ("eu1", "eu2", "us1", "us2")
+
+    @classmethod
+    def prepare(cls):
+        cls.regions = Regions(cls.run_, cls.names)
+        cls.addClassCleanup(cls.regions.close)
+
+    @classmethod
+    def customize(cls, config, node):
+        super().customize(config, node)
+        cls.regions.customize(config, node)
+
+    def open_stream(self, first, second):
+        """A browser that logs in at the first node, and its WebSocket at the second."""
+        browser = self.log_in(browser=Browser(ORIGIN).route(first.address))
+        stream = websocket.Client(second.address, "localhost:8080", "/ws", browser.cookies.header("localhost", "/"))
+        self.addCleanup(stream.close)
+        self.assertEqual(stream.status, 101)
+        return browser, stream
+
+    def test_one_event_ends_sessions_and_streams_in_both_also_in_one_that_was_cut_off(self):
+        eu1, eu2, us1, us2 = self.cluster.nodes
+        users = [self.open_stream(eu1, eu2), self.open_stream(us1, us2)]
+        self.send(REVOKED, sub_id=self.subject)
+        for browser, stream in users:
+            self.assertRaises(ConnectionError, stream.receive)
+            self.assert_ended(browser)
+
+        self.setUp()
+        browser, stream = self.open_stream(eu1, eu2)
+        self.regions.cut_off()
+        self.send(REVOKED, sub_id=self.subject)
+        self.assertEqual(browser.get("/echo").status, 200)
+        self.regions.repair()
+        repaired = time.monotonic()
+        self.assertRaises(ConnectionError, stream.receive)
+        print(f"           cut {time.monotonic() - repaired:.2f} s after the repair")
+        self.assert_ended(browser)
 
 
 class Pushed(EveryStore, Stage):

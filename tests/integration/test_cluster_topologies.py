@@ -8,8 +8,8 @@ import subprocess
 
 from harness import cluster, dns, front, websocket
 from harness.browser import Browser
-from harness.faults import FaultProxy
 from harness.process import wait_until
+from harness.regions import Regions, loopback
 from harness.testing import ProcessTest, program, seen_headers
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples" / "topologies"
@@ -39,14 +39,6 @@ def wait_linked(nodes, name):
         return all(len(view) == len(nodes) and all(member["config"] for member in view) for view in views)
 
     wait_until(linked, 60, f"all members of {name}", every=0.2)
-
-
-def static(addresses):
-    return {"method": "static", "static": {"nodes": [{"endpoints": {"membership": one}} for one in addresses]}}
-
-
-def loopback(port):
-    return f"/ip4/127.0.0.1/tcp/{port}"
 
 
 class RoundRobin(Browser):
@@ -189,45 +181,12 @@ class Examples(Topology):
 
 
 class TwoRegions(Topology):
-    """Two nodes in each. The links of the global cluster go through proxies, with 80 ms there and back."""
-
-    def setUp(self):
-        super().setUp()
-        names = ("eu1", "eu2", "us1", "us2")
-        self.proxies = {}
-        for key in itertools.product(names, ("membership", "data")):
-            target = self.run_.ports.next()
-            proxy = FaultProxy(self.run_.ports.next(), target)
-            self.addCleanup(proxy.close)
-            proxy.delay, proxy.target = 0.04, target
-            self.proxies[key] = proxy
-        secrets = {f"{name}-psk": cluster.new_psk() for name in ("eu", "us", "global")}
-        self.made = self.make_cluster(names=names, customize=self.customize, secrets=secrets).start()
-        wait_linked(self.made.nodes, "global")
-
-    def customize(self, config, node):
-        region = node.name[:2]
-        own = config["clusters"][0]
-        own["discovery"] = static(peer.membership for peer in node.cluster.nodes if peer.name.startswith(region))
-        own["encryption"]["psk"] = f"<{region}-psk>"
-        channels = {channel: self.proxies[node.name, channel] for channel in ("membership", "data")}
-        addresses = {channel: loopback(proxy.target) for channel, proxy in channels.items()}
-        addresses["advertise"] = {channel: loopback(proxy.port) for channel, proxy in channels.items()}
-        seeds = static(loopback(self.proxies[peer.name, "membership"].port) for peer in node.cluster.nodes)
-        encryption = {"psk": "<global-psk>", "nodeKey": own["encryption"]["nodeKey"]}
-        config["clusters"].append(
-            {"name": "global", "addresses": addresses, "discovery": seeds, "encryption": encryption}
-        )
-        config["events"] = {"cluster": {"name": "global"}}
-
-    def cut_off(self, refuse):
-        for proxy in self.proxies.values():
-            proxy.refuse = refuse
-            if refuse:
-                proxy.cut()
-
     def test_a_revocation_holds_in_both_also_after_a_split_and_no_session_leaves_its_region(self):
-        made = self.made
+        names = ("eu1", "eu2", "us1", "us2")
+        regions = Regions(self.run_, names)
+        self.addCleanup(regions.close)
+        made = self.make_cluster(names=names, customize=regions.customize).start()
+        wait_linked(made.nodes, "global")
         alice = {node: self.login(made, node) for node in (made.eu1, made.us1)}
         bob = self.login(made, made.us2, "bob")
         talks = [self.talk(alice[made.eu1], made.eu2), self.talk(alice[made.us1], made.us2)]
@@ -243,10 +202,10 @@ class TwoRegions(Topology):
         self.assert_open(stays)
         again = self.login(made, made.us1)
 
-        self.cut_off(True)
+        regions.cut_off()
         kith(made.eu1, "sessions", "revoke", "--user", "bob")
         self.assert_known(bob, made.us1, "bob")
-        self.cut_off(False)
+        regions.repair()
         self.assert_cut(stays)
         wait_until(lambda: sessions_at(made.us1) == sessions_at(made.us2) == ["alice"], 30, "the late revocation")
         self.assert_unknown(bob, made.us2)
