@@ -132,6 +132,22 @@ class RoutedLocalSessions(EveryStore, Stage):
     def customize(cls, config, node):
         super().customize(config, node)
         del config["session"]["store"]
+        config["connectors"][0]["frontchannelLogoutPath"] = "/logout/front"
+
+    def test_a_front_channel_logout_at_another_node_ends_the_session(self):
+        browser = self.log_in(sid=self.user)
+        frame = Browser(ORIGIN).route(self.cluster.c.address)
+        self.addCleanup(frame.close)
+        self.assertEqual(frame.get(f"/logout/front?sid={self.user}").status, 200)
+        self.assert_ended(browser)
+
+    def test_after_a_compromise_no_node_takes_the_old_authentication(self):
+        self.send({RISC + "credential-compromise": {"credential_type": "password"}}, sub_id=self.subject)
+        self.realm.user, self.realm.claims = self.user, {"auth_time": int(time.time()) - 600}
+        for node in self.cluster.nodes:
+            browser = Browser(ORIGIN).route(node.address)
+            self.addCleanup(browser.close)
+            self.assertEqual(browser.open("/echo").status, 403, node)
 
 
 class TwoRegions(Stage):

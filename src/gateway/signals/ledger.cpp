@@ -5,7 +5,7 @@
 #include "gateway/signals/scopes.h"
 #include "identity/connectors/oidc/config.h"
 #include "identity/jose/strict_json.h"
-#include "state/stores.h"
+#include "state/events_store.h"
 
 namespace kith::gateway {
 
@@ -38,7 +38,7 @@ bool knows_authentication_time(const identity::Identity& identity) {
 SignalLedger::SignalLedger(const Services& services, const Routes& routes)
     : loop_(services.ports.loop),
       store_(services.store),
-      cache_(services.stores.main().cache),
+      cache_(state::events_store(services.stores).cache),
       routes_(routes),
       longest_(routes.config.session.max_timeout) {
   for (const identity::ConnectorConfig& connector : routes.config.connectors)

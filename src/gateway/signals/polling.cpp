@@ -4,7 +4,7 @@
 #include <boost/json/array.hpp>
 
 #include "gateway/signals/receiver.h"
-#include "state/stores.h"
+#include "state/events_store.h"
 
 namespace kith::gateway {
 
@@ -49,7 +49,7 @@ runtime::Task<Result<void>> SignalReceiver::keep_stream() {
   runtime::Loop& loop = services_.ports.loop;
   std::optional<StreamRecord> record = co_await stream_.find();
   if (!stream_.is_due(record)) co_return Result<void>();
-  state::SingleFlight& flights = services_.stores.main().single_flight;
+  state::SingleFlight& flights = state::events_store(services_.stores).single_flight;
   const std::string name = "signals/check/" + config_.name;
   auto joining = flights.join(loop, name, last_check_turn_, kCheckTurn, loop.now() + kTurnWait);
   const auto turn = co_await std::move(joining);
@@ -73,7 +73,7 @@ runtime::Task<Result<void>> SignalReceiver::poll_in_turn(std::stop_token stop) {
     if (!record || record->poll_url.empty()) co_return Result<void>();
     url = record->poll_url;
   }
-  state::SingleFlight& flights = services_.stores.main().single_flight;
+  state::SingleFlight& flights = state::events_store(services_.stores).single_flight;
   const std::string name = "signals/poll/" + config_.name;
   auto joining = flights.join(loop, name, last_poll_turn_, kPollTurn, loop.now() + kTurnWait);
   const auto turn = co_await std::move(joining);
