@@ -36,6 +36,13 @@ config::Codec<std::vector<ConnectorConfig>> connectors_codec() {
   };
   auto connector = config::by_type<ConnectorConfig>(
       std::move(types), {"saml", "ldap", "activedirectory", "continuity"}, index_of);
+  // The name of a provider is a spelling of its protocol, which is the first word of its table.
+  connector.show = [show = connector.show, tables = connector.shape.inner,
+                    index_of](const ConnectorConfig& value) {
+    json::value shown = show(value);
+    shown.as_object()["type"] = tables.at(index_of(value)).properties.at(1).shape.choices.front();
+    return shown;
+  };
   // Types that share a table are described once.
   std::vector<config::Shape>& tables = connector.shape.inner;
   const auto is_same = [](const config::Shape& a, const config::Shape& b) {

@@ -58,6 +58,7 @@ class ConfigurationForms(ProcessTest):
         for name, text in {
             "CRLF with a BOM": "\ufeff" + (CLEAN + POLICIES).replace("\n", "\r\n"),
             "UTF-16": (CLEAN + POLICIES).encode("utf-16"),
+            "a provider's name": CLEAN.replace("type: oidc", "type: azure\n    authType: oidc") + POLICIES,
             "aliases": CLEAN + aliases,
             "merge keys": shared + CLEAN + merged,
         }.items():

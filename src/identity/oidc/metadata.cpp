@@ -18,6 +18,20 @@ bool is_private(const IpAddress& address) {
 
 std::string_view without_query(std::string_view url) { return url.substr(0, url.find('?')); }
 
+// The issuer whose document this URL is. OpenID Connect Discovery appends its suffix to the issuer, and RFC
+// 8414 section 3 puts its own between host and path. nullopt: the URL has neither.
+std::optional<std::string> issuer_of_url(std::string_view text) {
+  constexpr std::string_view kOauthSuffix = "/.well-known/oauth-authorization-server";
+  const std::string_view url = without_query(text);
+  if (url.ends_with(kWellKnownSuffix))
+    return std::string(url.substr(0, url.size() - kWellKnownSuffix.size()));
+  const size_t at = url.find(kOauthSuffix);
+  if (at == std::string_view::npos) return std::nullopt;
+  const std::string_view path = url.substr(at + kOauthSuffix.size());
+  if (!path.empty() && !path.starts_with('/')) return std::nullopt;
+  return std::string(url.substr(0, at)).append(path);
+}
+
 class EndpointReader {
  public:
   EndpointReader(const json::object& document, bool https_only, bool plain_http)
@@ -62,10 +76,9 @@ Result<std::string> choose_issuer(const std::string& named, std::string_view url
   if (has_placeholder && !rules.has_tenants)
     return Error(Code::invalid, found + ": list the tenants that may log in under `tenants`");
   if (has_placeholder || rules.any_issuer || !rules.issuer.empty()) return named;
-  std::string_view expected = without_query(url);
-  KITH_CHECK(expected.ends_with(kWellKnownSuffix));
-  expected.remove_suffix(kWellKnownSuffix.size());
-  if (named == expected || named == std::string(expected) + "/") return named;
+  const std::optional<std::string> expected = issuer_of_url(url);
+  KITH_CHECK(expected.has_value());
+  if (named == *expected || named == *expected + "/") return named;
   return Error(Code::invalid, found + ": if that is your provider, set `issuer` of the connector to it");
 }
 
@@ -97,7 +110,7 @@ Result<http::Url> parse_provider_url(std::string_view text, bool plain_http) {
 
 Result<http::Url> parse_well_known_url(std::string_view text, const MetadataRules& rules) {
   KITH_TRY(http::Url url, parse_provider_url(text, rules.plain_http));
-  if (rules.issuer.empty() && !without_query(text).ends_with(kWellKnownSuffix)) {
+  if (rules.issuer.empty() && !issuer_of_url(text)) {
     return Error(Code::invalid,
                  "'" + printable(text, 200) + "' does not end with " + std::string(kWellKnownSuffix));
   }

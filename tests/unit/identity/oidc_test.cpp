@@ -36,6 +36,14 @@ TEST(Metadata, IsTakenFromTheIssuerWhoseUrlItWasFoundAt) {
   }
 }
 
+TEST(Metadata, OfRfc8414HasThePathOfItsIssuerAfterTheSuffix) {
+  const std::string url = "https://idp.example/.well-known/oauth-authorization-server";
+  EXPECT_TRUE(parse_metadata(document(), url));
+  EXPECT_TRUE(parse_metadata(document("https://idp.example/tenant"), url + "/tenant"));
+  EXPECT_FALSE(parse_metadata(document(), url + "/tenant"));
+  EXPECT_FALSE(parse_well_known_url(url + ".evil.example", {}));
+}
+
 TEST(Metadata, HasAnotherIssuerOnlyWhereTheRulesSay) {
   const std::string other = document("https://sts.example/1/");
   EXPECT_THAT(parse_metadata(other, kWellKnown).error().message(), HasSubstr("set `issuer`"));
