@@ -31,7 +31,9 @@ bool is_named(const identity::Identity& who, std::string_view user) {
     auto claim = who.claims.find(name);
     if (claim == who.claims.end()) continue;
     const auto& values = claim->second.values;
-    if (std::find(values.begin(), values.end(), user) != values.end()) return true;
+    const bool is_address = std::string_view(name) == "email";
+    for (const std::string& value : values)
+      if (is_address ? iequals(value, user) : value == user) return true;
   }
   return false;
 }
@@ -212,6 +214,10 @@ class Sessions {
     if (!filter.user.empty())
       for (const std::string& connector : filter.connector.empty() ? known : std::vector{filter.connector})
         people[{connector, filter.user}];
+    // Where signals are configured a session is also in the scope of its e-mail address, in lower case.
+    if (filter.user.find('@') != std::string::npos)
+      for (const std::string& connector : filter.connector.empty() ? known : std::vector{filter.connector})
+        people[{connector, lower(filter.user)}];
     co_return co_await mark(filter, people, live, keep_until + kMarkMargin);
   }
 
