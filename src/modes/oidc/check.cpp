@@ -126,6 +126,11 @@ void ProviderConfig::check(const gateway::Checks& checks, const std::string& pat
   check_signing_keys(reader, path + ".jwks", keys);
   if (!cache.empty() && cache != kLocalCache && !contains(checks.caches, cache))
     config::unknown_name(reader, path + ".cache", "cache", cache, checks.caches);
+  if (cache.empty() && !checks.clusters.empty() &&
+      checks.gateway.session.store == gateway::SessionConfig::Store::local)
+    reader.warn_at(path,
+                   "codes, tokens and keys stay on this node, and are refused at the others: set "
+                   "session.store, or name a shared cache in oidcProvider.cache");
   if (!correlate_session)
     reader.warn_at(path + ".correlateSession", "has no effect: tokens always end with a logout");
   std::map<std::string, std::string> ids;
