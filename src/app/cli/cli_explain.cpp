@@ -113,6 +113,9 @@ std::vector<identity::Identity> find_in_session(Shell& shell, const Config& conf
     auto& who =
         identities.emplace_back(identity_named(find_string(told, "connector"), find_string(told, "user")));
     who.issuer = find_string(told, "issuer");
+    // A node never gives out tokens. It keeps those that a header uses, and their values are not shown.
+    if (!find_local_user(config, who.connector, who.subject))
+      who.id_token = who.tokens.access_token = "token";
     for (const auto& member : values->get_object()) {
       identity::Claim& claim = who.claims[std::string(member.key())];
       claim.list = member.value().is_array();
