@@ -523,6 +523,10 @@ gateway::Health Node::health() const {
   if (!serving_) return gateway::Health::starting;
   for (const auto& cluster : clusters_) {
     const mesh::Refusal refusal = cluster->refusal();
+    // A cluster that logins do not depend on fails alone: the node is degraded, and goes on.
+    const bool is_secondary =
+        session_cluster_ != nullptr && cluster.get() != session_cluster_ && cluster.get() != routing_cluster_;
+    if (refusal != mesh::Refusal::none && is_secondary) continue;
     if (refusal == mesh::Refusal::unknown_key || refusal == mesh::Refusal::retired_key)
       return gateway::Health::key_refused;
     if (refusal != mesh::Refusal::none) return gateway::Health::refused;
@@ -561,8 +565,9 @@ bool Node::fresh() const {
 }
 
 bool Node::degraded() const {
-  return std::any_of(clusters_.begin(), clusters_.end(),
-                     [](const auto& cluster) { return cluster->degraded(); });
+  return std::any_of(clusters_.begin(), clusters_.end(), [](const auto& cluster) {
+    return cluster->degraded() || cluster->refusal() != mesh::Refusal::none;
+  });
 }
 
 void Node::start() {

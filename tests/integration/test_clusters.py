@@ -79,6 +79,8 @@ class Sixteen(SeveralClusters):
         for node in cluster.nodes:
             node.wait_log("pre-shared key")
             self.assertEqual(len(node.find_log("member joined")), 1, node.process.tail())
+        wait_until(lambda: any(person.route(node.address).get("/status").json().get("degraded") for node in cluster.nodes),
+                   10, "a node to say that it is degraded")
 
 
 class CacheOfAnotherCluster(SeveralClusters):

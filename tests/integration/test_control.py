@@ -96,7 +96,7 @@ class Departures(ProcessTest):
         stranger = self.make_cluster(names=("x",), prefix="x-")
         stranger.customize = lambda config, node: config["clusters"][0]["discovery"]["static"].update(
             nodes=[{"endpoints": {"membership": cluster.a.membership}}])
-        stranger.start()
+        stranger.x.start(ready=False).wait_status("key_refused")
         cluster.c.kill()
 
         def absent():

@@ -211,7 +211,11 @@ TEST_F(DiscoveryScenario, AnswersOfTwoClustersSwappedBringNobodyOver) {
   for (size_t i = 0; i < 4; ++i)
     nodes[i]->start({}, {crypto::Secret(Bytes(32, i < 2 ? 1 : 2))}, i < 2 ? "ours" : "theirs");
   world.run_for(1min);
-  expect_one_cluster(1, 1s);
+  for (const auto& node : nodes) {  // alone, and refused by all whom it reaches
+    EXPECT_EQ(node->cluster->membership().live_members(), 1u);
+    EXPECT_FALSE(node->ready());
+    EXPECT_EQ(node->cluster->refusal(), mesh::Refusal::unknown_key);
+  }
   world.services() = {{kService, ours}, {other, theirs}};
   expect_one_cluster(2, 10s);
   world.services() = {{kService, theirs}, {other, ours}};
