@@ -50,7 +50,7 @@ Result<void> check_doors(const http::HttpConfig& running, const http::HttpConfig
 
 // Secrets are masked where configurations are shown, so those that wait for a restart are compared apart.
 void hold_secrets(const Config& running, Changes& changes) {
-  const config::Shape shape = config_codec().shape;
+  const config::Shape& shape = config_codec().shape;
   for (const auto& [path, digest] : running.secrets) {
     if (!config::needs_restart(shape, path)) continue;
     const auto [fresh, was_removed] = changes.next.secrets.try_emplace(path, digest);

@@ -99,7 +99,7 @@ Key<Config> admin_key() {
   return base;
 }
 
-Keys<Config> top_keys() {
+Keys<Config> make_top_keys() {
   using gateway::GatewayConfig;
   const std::vector<gateway::ModeType> modes = mode_types();
   auto in_gateway = [](Keys<GatewayConfig> keys) { return of(&Config::gateway, std::move(keys)); };
@@ -180,10 +180,16 @@ Keys<Config> top_keys() {
   return std::move(keys) + std::move(missing);
 }
 
+const Keys<Config>& top_keys() {
+  static const Keys<Config> keys = make_top_keys();
+  return keys;
+}
+
 }  // namespace
 
-Codec<Config> config_codec() {
-  return object<Config>(top_keys(), "a map with the keys of the configuration");
+const Codec<Config>& config_codec() {
+  static const Codec<Config> codec = object<Config>(top_keys(), "a map with the keys of the configuration");
+  return codec;
 }
 
 void hold_config(const Config& running, Config& next) { hold_keys(top_keys(), running, next); }

@@ -11,7 +11,8 @@ namespace kith::app {
 // The modes of this program. The build generates it from the list in CMakeLists.txt.
 std::vector<gateway::ModeType> mode_types();
 
-config::Codec<Config> config_codec();
+// Made once: that takes milliseconds, and a reload uses it several times on the control loop.
+const config::Codec<Config>& config_codec();
 // Puts into `next` the running values of all keys that need a restart.
 void hold_config(const Config& running, Config& next);
 
