@@ -12,10 +12,6 @@
 #include "identity/connectors/oidc/config.h"
 #include "support.h"
 
-namespace kith::modes::oidc {
-gateway::ModeType mode_type();
-}
-
 namespace kith::app {
 namespace {
 
@@ -1707,8 +1703,10 @@ TEST(Keys, no_key_of_the_schema_is_without_a_row_here) {
   std::set<std::string> tested;
   for (const Row& row : all_rows()) tested.insert(row.key);
   // The OpenID provider's have theirs in tests/integration/test_oidc_keys.py.
-  for (const std::string& key : all_keys(modes::oidc::mode_type().apps.front().second.shape))
-    tested.insert("apps[]." + key);
+  for (const gateway::ModeType& mode : mode_types()) {
+    if (mode.apps.empty() || mode.apps.front().first != "oidc") continue;
+    for (const std::string& key : all_keys(mode.apps.front().second.shape)) tested.insert("apps[]." + key);
+  }
   for (const std::string& key : all_keys(config_codec().shape)) {
     EXPECT_TRUE(tested.contains(key) || key.starts_with("oidcProvider")) << key;
   }
