@@ -73,6 +73,7 @@ kith_fuzzer(location ROOMS gateway)
 kith_fuzzer(login_cookie ROOMS gateway)
 kith_fuzzer(oidc_provider ROOMS mode_oidc)
 kith_fuzzer(security_event ROOMS gateway)
+kith_fuzzer(original_request ROOMS mode_forward_auth)
 kith_fuzzer(accept ROOMS gateway)
 
 if(NOT KITH_FUZZ)
@@ -92,4 +93,3 @@ endif()
 
 add_executable(fuzz_canary canary/main.cpp)
 target_link_libraries(fuzz_canary PRIVATE kith_base kith_flags fuzz_engine)
-kith_fuzzer(original_request ROOMS mode_forward_auth)

@@ -136,6 +136,7 @@ std::vector<std::string> connectors_for(const gateway::Routes& routes, const htt
     if (verdict.policy != nullptr && !verdict.policy->idps.empty()) return verdict.policy->idps;
   }
   std::vector<std::string> all;
+  all.reserve(routes.config.connectors.size());
   for (const identity::ConnectorConfig& connector : routes.config.connectors) all.push_back(connector->name);
   return all;
 }

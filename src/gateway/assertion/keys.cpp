@@ -100,7 +100,7 @@ void check_assertions(const Checks& checks) {
         checks.reader.error_at(path + ".header", "the header is already set by this app's headers");
     }
     for (const auto& [name, value] : assertion.claims) {
-      const std::string here = path + ".claims." + name;
+      const std::string here = (path + ".claims.").append(name);
       for (std::string_view ours : {"iss", "aud", "iat", "exp", "nbf"})
         if (name == ours) checks.reader.error_at(here, "this claim is set by Kith itself");
       check_template(checks, here, value);

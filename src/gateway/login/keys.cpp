@@ -98,7 +98,7 @@ void check_app_hosts(const Checks& checks, size_t index, const std::string& conn
     if (host.empty() || std::ranges::any_of(urls, serves)) continue;
     checks.reader.warn_at(
         config::item(config::item("apps", index) + ".routePatterns", i),
-        "no login with " + connector + " can finish for " + host +
+        ("no login with " + connector).append(" can finish for ").append(host) +
             ": add a redirect URL on that host, or set session.cookie.domain to a domain that "
             "includes it and the callback's host");
   }

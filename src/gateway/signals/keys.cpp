@@ -158,7 +158,8 @@ void check_receiver(const Checks& checks, const std::string& path, const Receive
   }
   for (const auto& [type, action] : receiver.actions) {
     if (type.find(':') == std::string::npos && std::ranges::count(known_event_names(), type) == 0)
-      config::unknown_name(checks.reader, path + ".actions." + type, "event type", type, known_event_names());
+      config::unknown_name(checks.reader, (path + ".actions.").append(type), "event type", type,
+                           known_event_names());
   }
   http::check_tls_reference(checks.reader, checks.gateway.tls, path + ".tls", receiver.tls);
   check_transmitter_urls(checks, path, receiver);

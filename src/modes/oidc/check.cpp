@@ -95,7 +95,7 @@ void check_users(const gateway::Checks& checks, const std::string& path, const C
     reader.warn_at(path + ".authorization", "neither allowAll nor rules are given, so every user is denied");
   gateway::check_rules(checks, path, client.policy);
   for (const auto& [name, value] : client.claims) {
-    const std::string here = path + ".claimsMapping." + name;
+    const std::string here = (path + ".claimsMapping.").append(name);
     if (reader.failed(here)) continue;
     if (contains(kProtocolClaims, name)) reader.error_at(here, "the provider sets this claim itself");
     gateway::check_template(checks, here, value);

@@ -26,6 +26,7 @@ std::string ProviderConfig::url_of(Endpoint endpoint) const {
 
 std::vector<std::pair<Endpoint, std::string>> ProviderConfig::served_urls() const {
   std::vector<std::pair<Endpoint, std::string>> urls;
+  urls.reserve(std::size(kEndpoints));
   for (const EndpointInfo& info : kEndpoints) urls.emplace_back(info.endpoint, url_of(info.endpoint));
   const Result<http::Url> url = http::parse_url(issuer);
   if (!url) return urls;

@@ -195,6 +195,7 @@ Codec<gateway::Template> mapped_claim() {
 
 Codec<GrantType> grant_type() {
   std::vector<std::pair<std::string, GrantType>> words;
+  words.reserve(kGrantTypeNames.size());
   for (size_t i = 0; i < kGrantTypeNames.size(); ++i)
     words.emplace_back(kGrantTypeNames[i], static_cast<GrantType>(i));
   words.emplace_back("token_exchange", GrantType::token_exchange);

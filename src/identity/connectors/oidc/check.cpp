@@ -75,7 +75,7 @@ void warn_of_surprises(const OidcConnectorConfig& config, config::Reader& reader
     if (!config.allow_plain_http && url->scheme == "http" &&
         oidc::reach_of(url->host) == oidc::Reach::inside) {
       reader.warn_at(
-          path + "." + key,
+          (path + ".").append(key),
           "the provider is reached without TLS, so whoever is in that network can log in as anybody: "
           "use https, or set allowPlainHTTP: true if you trust the network");
     }
@@ -83,7 +83,7 @@ void warn_of_surprises(const OidcConnectorConfig& config, config::Reader& reader
     const bool is_shared = at.starts_with("/common/") || at.starts_with("/organizations/");
     if (key == "oidcWellKnownURL" && is_shared && oidc::habits_of(config).is_entra &&
         config.tenants.empty() && config.issuer.empty())
-      reader.warn_at(path + "." + key,
+      reader.warn_at((path + ".").append(key),
                      "this endpoint serves all tenants: nobody can log in without `tenants`");
   }
   if (config.type == "cognito" && config.logout_redirect_urls.empty() && !config.disable_provider_logout &&
