@@ -3,8 +3,8 @@ set_source_files_properties(version.cpp PROPERTIES COMPILE_DEFINITIONS KITH_VERS
 
 # A mode is a folder in src/modes and a line here.
 kith_mode_list(modes
-  forward_auth
   proxy
+  forward_auth
   oidc
 )
 
