@@ -63,9 +63,10 @@ run_ctest() {
   }
 }
 
-# run_processes PRESET [ARGUMENT of tests/run.py]...: they wait for most of their time, so three run on each core.
+# run_processes PRESET [ARGUMENT of tests/run.py]...: they wait for much of their time, so two run on each core. With
+# more, sanitized nodes starve until their peers take them for hung.
 run_processes() {
-  local preset="$1" jobs=$((3 * $(nproc)))
+  local preset="$1" jobs=$((2 * $(nproc)))
   shift
   say "real processes and real sockets, with build/$preset/kith"
   python3 tests/run.py --bin "build/$preset" --jobs "${KITH_JOBS:-$((jobs < 12 ? jobs : 12))}" \
