@@ -50,6 +50,8 @@ void Pipe::when_gone(std::function<void()> then) {
 
 void Pipe::fail(Error error) {
   if (failed_) return;
+  // A waiter that is resumed here may end its request, and drop the last other reference to this pipe.
+  const std::shared_ptr<Pipe> alive = weak_from_this().lock();
   failed_ = error;
   head_.set(std::move(error));
   readable_.notify_all();

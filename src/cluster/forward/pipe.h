@@ -20,7 +20,7 @@ inline constexpr size_t kPipeWindow = 256 << 10;  // bytes in flight per directi
 // When a peer has many requests open with us: what it sends and nobody reads yet stays bounded in sum.
 inline constexpr size_t kSmallPipeWindow = 16 << 10;
 
-class Pipe {
+class Pipe : public std::enable_shared_from_this<Pipe> {
  public:
   // Sends one message about this pipe to the peer; callable on the worker loop.
   using Send = std::function<void(ForwardType type, Bytes payload)>;
