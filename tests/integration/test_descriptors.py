@@ -37,11 +37,19 @@ class Descriptors(ProcessTest):
         for one in crowd:
             one.close()
         crowd.clear()
-        wait_until(lambda: self.descriptors(cluster.c) < FILES - 20, 20, "the crowd is gone")
+        wait_until(lambda: self.descriptors(cluster.c) < FILES - 20 and not self.half_closed(cluster.c), 20,
+                   "the crowd is gone")
         self.assert_known(alice, cluster.c)
         self.assert_known(bob, cluster.c, "bob")
         self.login(cluster, cluster.c, "bob")
         wait_until(lambda: cluster.c.members()["journal"]["whole"], 20, lambda: f"a whole journal: {cluster.c.members()}")
+
+    @staticmethod
+    def half_closed(node):
+        """Connections that the client has closed and the node has not, also those still in an accept queue. Until
+        they are gone a worker may be at its limit, and close a new one."""
+        rows = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()]
+        return [row for row in rows if row[1].endswith(f":{node.http_port:04X}") and row[3] == "08"]
 
     @staticmethod
     def descriptors(node):
