@@ -1,0 +1,42 @@
+// A provider's event stream on its way to the client: passed on or translated event by event, with its usage
+// read on the side. The client gets whole events only, so a stream that breaks can end with an error event.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "modes/llm/dialects/response.h"
+
+namespace kith::modes::llm::dialects {
+
+// An event can hold an image or, at the end of a Responses stream, the whole response.
+inline constexpr size_t kMaxEventBytes = 32 << 20;
+
+class StreamRelay {
+ public:
+  // The credential is removed from the provider's error events. Its bytes have to outlive the relay.
+  StreamRelay(Bridge bridge, std::string_view credential);
+  StreamRelay(StreamRelay&&) noexcept;
+  StreamRelay& operator=(StreamRelay&&) noexcept;
+  ~StreamRelay();
+
+  // Takes the next bytes of the provider's body, cut anywhere, and appends what the client is to get.
+  void feed(std::string_view bytes, std::string& out);
+  // Call it once when the provider's body has ended, for whatever reason. Without a terminal event so far it
+  // appends an error event with this reason, or with a general one.
+  void finish(std::string& out, std::string_view reason = {});
+
+  // The terminal event or an error event is in `out`, and further events are ignored.
+  bool ended() const;
+  // Valid at any time. Before the provider's final counts, as when the client hangs up, usage is an estimate.
+  Outcome outcome() const;
+  // For a Responses client after the terminal event: the whole response object, to store. Else empty.
+  std::string_view final_response() const;
+
+ private:
+  class Impl;
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace kith::modes::llm::dialects

@@ -1,0 +1,42 @@
+// The texts of a request or a response in a client's dialect, for guardrails to read and rewrite. Everything
+// else in the body stays byte for byte. Scan a rewritten request again.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "modes/llm/dialects/dialect.h"
+
+namespace kith::modes::llm::dialects {
+
+struct Text {
+  std::string_view role;  // "system" (also for developer), "user", "assistant" or "tool"; static
+  std::string text;       // unescaped; change it in place
+  size_t offset = 0;      // of the JSON string in the body
+  size_t size = 0;
+};
+
+// Instructions, messages, arguments and results of tools, and inputs to embed, in the order of the body.
+// Reasoning that a provider signed is left out, since it cannot be changed.
+Result<std::vector<Text>> request_texts(Dialect dialect, std::string_view body);
+// Text, refusals, reasoning and the arguments of tool calls.
+Result<std::vector<Text>> response_texts(Dialect dialect, std::string_view body);
+// The body that the texts came from, with those that were changed.
+std::string with_texts(std::string_view body, const std::vector<Text>& texts);
+
+enum class SystemPrompt : uint8_t {
+  inject,    // only if the request has none
+  override,  // in place of all that it has
+  decorate,  // before those that it has
+};
+// For Operation::generate and count_tokens.
+Result<std::string> with_system_prompt(Dialect dialect, std::string_view body, SystemPrompt mode,
+                                       std::string_view prompt);
+
+// The body of a chat request with one instruction and one user message, as a guardrail sends to its model.
+std::string simple_chat_request(std::string_view model, std::string_view system, std::string_view user,
+                                uint64_t max_tokens);
+
+}  // namespace kith::modes::llm::dialects
