@@ -10,6 +10,7 @@
 #include "base/time.h"
 #include "cluster/config.h"
 #include "crypto/secret.h"
+#include "gateway/hooks/config.h"
 #include "gateway/router.h"
 #include "gateway/signals/config.h"
 #include "http/config.h"
@@ -43,11 +44,13 @@ struct SessionConfig {  // session
   size_t cluster_capacity = 2'000'000;             // store.cluster.capacity ...
   size_t cluster_memory_mib = 1024;                // ... and maxMemoryMiB: nobody can log in when it is full
   std::string redis_cache;                         // store.redis.cache
+  Hook eval_max_lifetime{}, eval_idle_timeout{};   // lifetime.evalMaxLifetimeSE, evalIdleTimeoutSE
 };
 
 struct SingleLogoutConfig {              // singleLogout
   std::string logout_url;                // logoutURL: absolute URL served by us; "" = none
   std::string post_logout_redirect_url;  // postLogout.redirectURL (old: postLogoutRedirectURL)
+  Hook post_logout{};                    // postLogout.postLogoutSE
 };
 
 enum class PageKind : uint8_t { error, login, choose, logout, logged_out };
@@ -115,12 +118,15 @@ struct PolicyConfig {  // apps[].policies[]
   bool allow_all = false;              // authorization.allowAll
   Rule::Join aggregation = Rule::Join::all;  // authorization.rulesAggregationMethod: and | or
   std::vector<Rule> rules;                   // authorization.rules; none and no allowAll = deny
-  bool is_public() const { return allow_unauthenticated && allow_all; }
+  Hook is_authenticated{}, authenticate{};   // authentication.isAuthenticatedSE, authenticateSE
+  Hook is_authorized{};                      // authorization.isAuthorizedSE
+  bool is_public() const { return allow_unauthenticated && allow_all && !is_authorized; }
 };
 
 struct HeaderConfig {  // apps[].headers[]
-  std::string name;
+  std::string name;    // may be "" with `create`
   Template value;
+  Hook create{};  // createHeaderSE, in place of the value
 };
 
 struct AssertionConfig {  // apps[].assertion
@@ -188,6 +194,7 @@ struct AppConfig {  // apps[]: what all types have in common
   std::string error_page;         // errorPage: redirect target of a browser after a failure; "" = our page
   AssertionConfig assertion;
   std::string logout_path;        // logoutPath: a path of the app that also starts our single logout
+  Hook load_attrs{}, handle_unauthorized{}, modify_request{}, modify_response{};
   Case letters() const { return case_sensitive_paths ? Case::counts : Case::ignored; }
 };
 
@@ -199,6 +206,7 @@ struct GatewayConfig {
   HealthConfig health;
   PagesConfig pages;
   AssertionsConfig assertions;
+  HooksConfig hooks;
   std::vector<SignalReceiverConfig> signal_receivers;
   std::vector<identity::ConnectorConfig> connectors;
   std::vector<AppConfig> apps;

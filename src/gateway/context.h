@@ -18,6 +18,7 @@
 namespace kith::gateway {
 
 class Assertions;
+class Hooks;
 class LoginFlow;
 
 // What we answer ourselves, beside health.
@@ -35,6 +36,15 @@ enum class Bearer : uint8_t {
 
 // A reason for the access log.
 inline constexpr std::string_view kClientGone = "client went away";
+
+// What hooks have decided and changed so far.
+struct HookEffects {
+  HookFacts facts;
+  http::Headers headers;                 // for the application; an empty value removes the header
+  std::unique_ptr<http::Target> target;  // for the application, in place of the request's
+  std::shared_ptr<std::string> body;     // of the request, once a hook has read or replaced it
+  std::vector<std::shared_ptr<const SessionBody>> former_bodies;  // which callers may still refer to
+};
 
 struct RequestContext {
   RequestContext(http::Exchange& inner, const Routes& routes_in) : exchange(inner), routes(routes_in) {}
@@ -60,6 +70,8 @@ struct RequestContext {
   identity::Connector* connector = nullptr;  // of a callback
   LoginFlow* login = nullptr;                // for links on our pages
   Assertions* assertions = nullptr;          // for the application's headers
+  Hooks* hooks = nullptr;
+  HookEffects hook_effects;
   SessionView session;
   Bearer bearer = Bearer::ignored;
   std::string bearer_error;  // why it is not valid, for the log
@@ -77,7 +89,7 @@ struct RequestContext {
   const http::RequestHead& request() const { return exchange.request(); }
   const std::string& forwarded_by() const { return exchange.origin().forwarded_by; }
   bool is_safe_method() const { return request().method == "GET" || request().method == "HEAD"; }
-  Claims claims() const { return Claims(session.identities()); }
+  Claims claims() const { return Claims(session.identities(), &hook_effects.facts); }
 };
 
 }  // namespace kith::gateway

@@ -8,6 +8,7 @@
 #include "gateway/answers.h"
 #include "gateway/assertion/assertions.h"
 #include "gateway/context.h"
+#include "gateway/hooks/hooks.h"
 #include "gateway/login/login.h"
 #include "gateway/login/logout.h"
 #include "gateway/mode.h"
@@ -87,6 +88,7 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
   const auto& keys = services_.cookie_keys;
   sessions_ = std::make_unique<SessionManager>(*routes_, services_.ports, services_.store, keys,
                                                services_.find_node, counters_, log_);
+  hooks_ = std::make_unique<Hooks>(services_, *routes_, sessions_.get());
   session_phase_ =
       std::make_unique<SessionPhase>(routes_->config.http.routing, services_.ports, *sessions_,
                                      services_.forwarder, services_.forwards_beyond_store, counters_, log_);
@@ -106,8 +108,8 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
   upstream_ = std::make_unique<Upstream>(services_.ports, services_.client, *sessions_, services_.tls,
                                          services_.node_name, services_.under_way, log_);
   for (const App& app : routes_->apps)
-    modes_.push_back(
-        app.mode->make({services_, *routes_, app, *sessions_, *login_, *logout_, *upstream_, scope_}));
+    modes_.push_back(app.mode->make(
+        {services_, *routes_, app, *sessions_, *login_, *logout_, *upstream_, scope_, *hooks_}));
   bearer_phase_ = std::make_unique<BearerPhase>(services_, *routes_, modes_, log_);
   std::set<std::string_view> types;
   for (size_t i = 0; i < modes_.size(); ++i) {
@@ -167,6 +169,7 @@ void Gateway::prepare(RequestContext& context) {
   context.now = loop.wall_now();
   context.login = login_.get();
   context.assertions = assertions_.get();
+  context.hooks = hooks_.get();
   context.client = client_facts(context.request(), context.exchange.origin(), routes_->trusted_proxies);
   context.request_id = choose_request_id(context, services_.ports.entropy);
   context.trace.read(context.request().headers, services_.ports.entropy);

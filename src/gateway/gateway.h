@@ -39,6 +39,7 @@ namespace kith::gateway {
 
 struct RequestContext;
 class Assertions;
+class Hooks;
 class SessionManager;
 class Signals;
 class LoginFlow;
@@ -124,6 +125,7 @@ class Gateway final : public http::Handler {
   Answer endpoint_phase(RequestContext& context);
   Answer access_phase(RequestContext& context);
   Answer policy_phase(RequestContext& context);
+  runtime::Task<Answer> hooked_policy_phase(RequestContext& context);  // hooks/policy_phase.cpp
   runtime::Task<Answer> limits_phase(RequestContext& context);
   Answer intercept_phase(RequestContext& context);
   runtime::Task<void> refuse_ambiguous(RequestContext& context, std::string_view rule);
@@ -140,6 +142,7 @@ class Gateway final : public http::Handler {
   runtime::Scope scope_;
   std::vector<Callback> callbacks_;
   std::unique_ptr<SessionManager> sessions_;
+  std::unique_ptr<Hooks> hooks_;
   std::unique_ptr<SessionPhase> session_phase_;
   std::unique_ptr<RefreshPhase> refresh_phase_;
   std::unique_ptr<BearerPhase> bearer_phase_;

@@ -27,6 +27,7 @@ struct ModeServices {
   LogoutFlow& logout;
   Upstream& upstream;
   runtime::Scope& scope;  // for work beside requests; stopped and awaited after the last of them
+  Hooks& hooks;
 };
 
 class Mode {

@@ -15,7 +15,7 @@ class ObservedExchange final : public http::Exchange {
 
   const http::RequestHead& request() const override { return replaced_ ? *replaced_ : inner_.request(); }
   const http::Origin& origin() const override { return inner_.origin(); }
-  http::BodyReader& body() override { return inner_.body(); }
+  http::BodyReader& body() override { return body_ ? *body_ : inner_.body(); }
   runtime::Task<Result<void>> start(http::ResponseHead head) override;
   runtime::Task<Result<void>> write(ByteView data) override { return inner_.write(data); }
   void set_trailers(http::Headers trailers) override { inner_.set_trailers(std::move(trailers)); }
@@ -38,6 +38,8 @@ class ObservedExchange final : public http::Exchange {
   void add_cookie(std::string set_cookie) { cookie_ = std::move(set_cookie); }
   // What request() shows from now on.
   void replace_request(http::RequestHead head) { replaced_ = std::move(head); }
+  // Likewise body(), once the client's has been read to its end.
+  void replace_body(std::unique_ptr<http::BodyReader> body) { body_ = std::move(body); }
   // Has the last word on the head of a response that starts here.
   void adapt_response(std::function<void(http::ResponseHead&)> adapt) { adapt_ = std::move(adapt); }
 
@@ -46,6 +48,7 @@ class ObservedExchange final : public http::Exchange {
 
   http::Exchange& inner_;
   std::optional<http::RequestHead> replaced_;
+  std::unique_ptr<http::BodyReader> body_;
   http::Headers ours_;
   std::function<void(http::ResponseHead&)> adapt_;
   bool another_answers_ = false;

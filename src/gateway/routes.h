@@ -21,6 +21,8 @@ struct App {
   PolicySet policies;
   std::shared_ptr<ModeFactory> mode;
   std::vector<std::string> injected_alone{};  // names that are taken from the clients of this app only
+  bool has_policy_hooks = false;              // that take part in its access decision
+  bool has_request_hooks = false;             // createHeaderSE, modifyRequestSE
 };
 
 struct Routes {

@@ -26,7 +26,11 @@ class Claims {
  public:
   Claims() = default;
   // A view: the identities outlive it and do not move.
-  explicit Claims(const std::vector<identity::Identity>& identities) : identities_(&identities) {}
+  explicit Claims(const std::vector<identity::Identity>& identities, const HookFacts* hooks = nullptr)
+      : identities_(&identities), hooks_(hooks) {}
+
+  // What the hook has said of this user and request; nullopt when it has not run.
+  std::optional<bool> answer_of(const Hook& hook) const;
 
   bool authenticated(std::string_view connector) const { return find_identity(connector) != nullptr; }
   const identity::Identity* find_identity(std::string_view connector) const;
@@ -37,6 +41,7 @@ class Claims {
 
  private:
   const std::vector<identity::Identity>* identities_ = nullptr;
+  const HookFacts* hooks_ = nullptr;
 };
 
 // A template with its claims filled in. `complete` is false when a claim was missing: the text then

@@ -25,6 +25,7 @@ struct Verdict {
   Decision decision = Decision::deny;
   std::string_view reason = "no policy";  // a constant, for the log
   const PolicyConfig* policy = nullptr;   // the one that judged; null when none matched
+  const Hook* pending = nullptr;          // of that policy: it denies until this hook has been run
 };
 
 // Whether one condition holds. An operand that is one claim and nothing else may be a list; then
@@ -40,6 +41,8 @@ struct Verdict {
 bool holds(const Condition& condition, const Claims& claims);
 // No conditions: false, whatever the join.
 bool holds(const Rule& rule, const Claims& claims);
+// By allowAll and the rules alone. A policy that has only isAuthorizedSE leaves it to that hook: true.
+bool rules_allow(const PolicyConfig& policy, const Claims& claims);
 
 class PolicySet {
  public:

@@ -28,6 +28,7 @@ struct SessionView {
   std::shared_ptr<KnownSession> known;  // of a genuine cookie, whatever the store says of it; null: none
   bool live = false;
   WallTime expires{};
+  WallTime created{}, last_seen{};           // when live; last_seen is from before this request
   std::shared_ptr<const SessionBody> holds;  // when live, or with a token
   const VerifiedToken* token = nullptr;      // a bearer token in place of a session; `holds` keeps it
 
