@@ -1,4 +1,5 @@
-kith_room(app ROOMS config gateway identity cluster redis platform admin ALONE version.cpp cli/cli.cpp cli/cli_monitor.cpp)
+kith_room(app ROOMS config gateway identity cluster redis platform admin telemetry PRIVATE_LIBS ZLIB::ZLIB
+          ALONE version.cpp cli/cli.cpp cli/cli_monitor.cpp)
 set_source_files_properties(version.cpp PROPERTIES COMPILE_DEFINITIONS KITH_VERSION="${PROJECT_VERSION}")
 
 # A mode is a folder in src/modes and a line here.

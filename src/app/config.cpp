@@ -6,6 +6,7 @@
 #include "app/keys.h"
 #include "base/text.h"
 #include "config/typing.h"
+#include "telemetry/keys.h"
 
 namespace kith::app {
 
@@ -53,6 +54,7 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
     config_codec().read(reader, document.root, loaded.config);
     complete_control_plane(loaded.config, file, reader);
     check_config(loaded.config, reader);
+    telemetry::complete(loaded.config.telemetry, reader);
     blame_variables(overrides, loaded.problems);
     loaded.config.secrets = reader.secret_digests();
     // Said of a file that is good otherwise: in a broken one they may be there and misspelt.

@@ -13,6 +13,7 @@
 #include "gateway/config.h"
 #include "platform/log_sink.h"
 #include "redis/config.h"
+#include "telemetry/config.h"
 
 namespace kith::app {
 
@@ -44,6 +45,7 @@ struct Config {
   std::vector<redis::CacheConfig> caches;        // of the type cluster none unless clusters_enabled
   std::string events_cluster;                    // events.cluster.name
   platform::LoggerConfig logger;
+  telemetry::TelemetryConfig telemetry;
 };
 
 struct Loaded {

@@ -12,6 +12,7 @@
 #include "identity/keys.h"
 #include "platform/keys.h"
 #include "redis/keys.h"
+#include "telemetry/keys.h"
 
 namespace kith::app {
 
@@ -128,6 +129,9 @@ Keys<Config> make_top_keys() {
                                    of(&GatewayConfig::health, gateway::health_keys()));
   keys = std::move(keys) + Keys<Config>{group<Config>("logger", "The log, which goes to standard output.",
                                                       of(&Config::logger, platform::logger_keys()))};
+  keys.push_back(group<Config>("telemetry", "Metrics and traces that are sent to OpenTelemetry collectors.",
+                               of(&Config::telemetry, telemetry::telemetry_keys()))
+                     .needs_restart(&Config::telemetry));
   keys = std::move(keys) + section("session", "The session cookie, session lifetimes and the session store.",
                                    of(&GatewayConfig::session, gateway::session_keys()));
   keys = std::move(keys) + section("singleLogout", "Single logout from Kith and the identity providers.",
@@ -161,7 +165,6 @@ Keys<Config> make_top_keys() {
                          "The applications that this gateway serves.")});
   for (const gateway::ModeType& mode : modes) keys = std::move(keys) + in_gateway(mode.blocks);
   Keys<Config> missing = {
-      unsupported<Config>("telemetry", "export of metrics and traces"),
       unsupported<Config>("apis", "endpoints of service extensions"),
       unsupported<Config>("samlProvider", "the SAML provider"),
       unsupported<Config>("ldapProvider", "the LDAP provider"),

@@ -114,6 +114,7 @@ void Node::start() {
   if (admin_) admin_ports().loop.post([this] { admin_->start(); });
   start_heartbeat();
   watch_memory();
+  if (telemetry_) telemetry_->start();
   reloader_.watch(reload_scope_, config_);
   serving_ = true;
   for (const Endpoint& unused : runtime_.close_unused())

@@ -8,15 +8,11 @@
 #include "admin/session_control.h"
 #include "admin/traffic_control.h"
 #include "app/left_sessions.h"
-#include "app/node_metrics.h"
 #include "app/node_parts.h"
 #include "app/node_stores.h"
 #include "app/version.h"
 #include "cluster/links/node_key.h"
-#include "cluster/metrics.h"
-#include "gateway/request_metrics.h"
 #include "platform/limits.h"
-#include "platform/process_metrics.h"
 #include "runtime/awaited.h"
 #include "runtime/sync.h"
 #include "state/local_records.h"
@@ -159,26 +155,6 @@ Result<void> Node::build_admin() {
   return {};
 }
 
-void Node::collect_metrics(metrics::Samples& out) {
-  const MonoTime now = runtime_.control().now();
-  collect_node(config_, reloader_.outcome(), health(), out);
-  platform::collect_process(started_, out);
-  gateway::collect(*routes_, now, out);
-  for (const auto& worker : workers_) gateway::collect(worker->counters(), out);
-  for (const auto& cluster : clusters_) cluster::collect(*cluster, now, out);
-  if (!sessions().is_elsewhere())
-    out.gauge("sessions", "Sessions on this node, ended ones included until they would expire.", {},
-              sessions().size());
-}
-
-runtime::Task<std::string> Node::scrape() {
-  for (size_t i = 0; i < workers_.size(); ++i) {
-    auto update = [worker = workers_[i].get()] { return worker->update_gauges(); };
-    (void)co_await runtime::run_on<bool>(runtime_.control(), runtime_.worker(i), update);
-  }
-  co_return metrics_.scrape().text();
-}
-
 // Nodes that share sessions sign cookies with the same keys.
 Result<std::shared_ptr<const state::CookieKeys>> Node::build_sessions() {
   using Store = gateway::SessionConfig::Store;
@@ -294,9 +270,11 @@ Result<void> Node::build() {
                          runtime_.control_ports().entropy);
   state::restore_local_records(stores_->main().records, std::exchange(left_records_, {}),
                                runtime_.control().wall_now());
+  KITH_TRY_VOID(build_telemetry());
   KITH_TRY_VOID(build_workers());
   KITH_TRY_VOID(build_admin());
   serve_state();
+  serve_diagnostics();
 
   if (session_cluster_ == nullptr && routing_cluster_ == nullptr) return {};
   std::vector<cluster::Worker> handlers;
@@ -327,6 +305,7 @@ Result<void> Node::build_workers() {
                   .clients = std::make_shared<http::ClientConnections>(),
                   .is_short_of_memory = is_short_of_memory_,
                   .metrics = metrics_,
+                  .tracer = telemetry_ ? telemetry_->tracer() : nullptr,
                   .management = front_.get(),
                   .has_management_on_main = front_ && !config_.admin.enabled,
                   .files = platform::raise_file_limit(),

@@ -1,5 +1,6 @@
 // The parts of a running node. Only node*.cpp include this: node_build.cpp wires them, node.cpp runs them,
-// node_reload.cpp gives them a new configuration, and node_stop.cpp drains them.
+// node_reload.cpp gives them a new configuration, node_status.cpp reports on them, and node_stop.cpp drains
+// them.
 #pragma once
 
 #include <atomic>
@@ -20,6 +21,7 @@
 #include "runtime/dns.h"
 #include "state/global_revocations.h"
 #include "state/routed_sessions.h"
+#include "telemetry/exporter.h"
 
 namespace kith::app {
 
@@ -57,7 +59,12 @@ class Node final : public gateway::HealthSource {
   runtime::Ports& admin_ports() { return front_ ? runtime_.worker_ports(0) : runtime_.control_ports(); }
   runtime::Task<bool> stop_admin_listener();
   void collect_metrics(metrics::Samples& out);
+  runtime::Task<metrics::Samples> sample();
   runtime::Task<std::string> scrape();
+  Result<void> build_telemetry();
+  void serve_diagnostics();
+  runtime::Task<admin::ControlReply> status();
+  runtime::Task<admin::ControlReply> diagnostics();
   Result<void> add_stream_server(const net::StreamOptions& options,
                                  std::unique_ptr<net::StreamHandler> handler, const Log& log);
   cluster::Cluster* find_cluster(const std::string& name);
@@ -99,6 +106,7 @@ class Node final : public gateway::HealthSource {
   const std::unique_ptr<runtime::Dns> dns_ = runtime_.control().dns();
   const WallTime started_ = runtime_.control().wall_now();
   metrics::Registry metrics_;
+  std::unique_ptr<telemetry::Exporter> telemetry_;  // null: nothing is exported
   Reloader reloader_;
   const std::shared_ptr<cluster::Doorkeeper> doorkeeper_ = std::make_shared<cluster::Doorkeeper>();
   store::Counters counters_;  // of the session cluster, where there is one

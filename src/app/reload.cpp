@@ -18,7 +18,13 @@ std::vector<std::string> files_of(const Config& config) {
 }  // namespace
 
 Reloader::Reloader(runtime::Ports& ports, ConfigSource source, Apply apply, Log log)
-    : ports_(ports), source_(std::move(source)), apply_(std::move(apply)), log_(std::move(log)) {}
+    : ports_(ports), source_(std::move(source)), apply_(std::move(apply)), log_(std::move(log)) {
+  if (source_.remote) provider_pool_ = std::make_unique<platform::ThreadPool>(1, 4);
+}
+
+std::optional<RemoteSecrets::Status> Reloader::provider_status() const {
+  return source_.remote ? std::optional(source_.remote->status()) : std::nullopt;
+}
 
 void Reloader::note(const Config& running) {
   text_ = running.text;
@@ -30,6 +36,32 @@ void Reloader::watch(runtime::Scope& scope, const Config& config) {
   note(config);
   scope.spawn(watch_sources(scope, false));
   if (source_.file_stamp) scope.spawn(watch_sources(scope, true));
+  if (source_.remote) scope.spawn(watch_provider(scope));
+}
+
+runtime::Task<void> Reloader::refresh_provider() {
+  std::function<bool()> refresh = [remote = source_.remote] { return remote->refresh().has_value(); };
+  (void)co_await runtime::run_in_pool<bool>(ports_.loop, *provider_pool_, refresh);
+  const std::string error = source_.remote->status().error;
+  if (std::exchange(provider_error_, error) == error) co_return;
+  if (error.empty()) {
+    log_.info("the secret provider can be read again");
+  } else {
+    log_.warn("the secret provider cannot be read: its last values stay in force", {{"error", error}});
+  }
+}
+
+runtime::Task<void> Reloader::watch_provider(runtime::Scope& scope) {
+  uint64_t loaded = source_.remote->status().version;
+  while (!scope.stopping()) {
+    co_await runtime::sleep(ports_.loop, source_.remote->refresh_interval(), scope.stop_token());
+    if (scope.stopping()) co_return;
+    co_await refresh_provider();
+    const uint64_t version = source_.remote->status().version;
+    if (scope.stopping() || std::exchange(loaded, version) == version) continue;
+    std::string why = "secrets have changed at their provider";
+    (void)co_await load_in_turn(std::move(why), false);
+  }
 }
 
 runtime::Task<Result<Reloader::Taken>> Reloader::reload(std::string why) {
@@ -76,7 +108,9 @@ runtime::Task<Result<Reloader::Taken>> Reloader::load(const std::string& why, bo
   std::function<Loaded()> read = [source = source_.load, known = text_, with_file] {
     return source(with_file ? nullptr : &known);
   };
-  auto loaded = co_await runtime::run_in_pool<Loaded>(ports_.loop, ports_.pool, read);
+  if (source_.remote && with_file) co_await refresh_provider();
+  runtime::Pool& pool = provider_pool_ ? *provider_pool_ : ports_.pool;
+  auto loaded = co_await runtime::run_in_pool<Loaded>(ports_.loop, pool, read);
   if (!loaded) co_return Error(Code::limit, "too much work at hand");
   std::string errors;
   for (const config::Problem& problem : loaded->problems) {

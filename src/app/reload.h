@@ -11,6 +11,7 @@
 
 #include "app/sources.h"
 #include "base/log.h"
+#include "platform/pool.h"
 #include "runtime/ports.h"
 #include "runtime/scope.h"
 #include "runtime/sync.h"
@@ -41,10 +42,13 @@ class Reloader {
     WallTime last_success{};
   };
   const Outcome& outcome() const { return outcome_; }
+  std::optional<RemoteSecrets::Status> provider_status() const;  // nullopt: the provider is not a service
 
  private:
   void note(const Config& running);
   runtime::Task<void> watch_sources(runtime::Scope& scope, bool with_file);
+  runtime::Task<void> watch_provider(runtime::Scope& scope);
+  runtime::Task<void> refresh_provider();
   // One after the other. with_file: and not only secrets and certificates.
   runtime::Task<Result<Taken>> load_in_turn(std::string why, bool with_file);
   runtime::Task<Result<Taken>> load(const std::string& why, bool with_file);
@@ -54,6 +58,9 @@ class Reloader {
   Apply apply_;
   crypto::Secret text_;             // of the configuration that runs
   std::vector<std::string> files_;  // of certificates and keys
+  // For a provider that is a service: waiting for it must not take a thread from password hashes.
+  std::unique_ptr<platform::ThreadPool> provider_pool_;
+  std::string provider_error_;  // as it was last logged
   Outcome outcome_;
   bool at_work_ = false;
   runtime::Event free_;

@@ -151,7 +151,7 @@ std::string default_socket(const std::string& config_file) {
 }
 
 Loaded load_from_sources(const SourceOptions& options, config::Surroundings around,
-                         const crypto::Secret* known) {
+                         const crypto::Secret* known, RemoteSecrets* remote) {
   Loaded loaded;
   auto file = choose_config(options, around);
   if (!file) {
@@ -178,11 +178,17 @@ Loaded load_from_sources(const SourceOptions& options, config::Surroundings arou
   auto url = provider_url(options, around);
   if (!url) {
     add_error(of_provider, "environment", url.error().message());
+  } else if (RemoteSecrets::is_remote(*url)) {
+    const auto opened = remote != nullptr ? remote->open(*url, around) : Result<void>();
+    if (!opened) add_error(of_provider, "secret provider", opened.error().message());
+    if (remote == nullptr || !opened) secrets = std::make_unique<BrokenProvider>();
   } else if (!url->empty()) {
     secrets = config::open_secret_provider(*url, around, of_provider);
     if (!secrets) secrets = std::make_unique<BrokenProvider>();
   }
-  loaded = load_config(*text, *file == "-" ? "stdin" : shown, around, secrets.get());
+  config::SecretProvider* provider =
+      !secrets && remote != nullptr && remote->is_open() ? remote : secrets.get();
+  loaded = load_config(*text, *file == "-" ? "stdin" : shown, around, provider);
   loaded.problems.insert(loaded.problems.begin(), of_provider.begin(), of_provider.end());
   loaded.config.text = crypto::Secret(std::string_view(*text));
   apply_environment(loaded, options, around);

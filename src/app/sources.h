@@ -7,6 +7,7 @@
 #include <string>
 
 #include "app/config.h"
+#include "app/secrets/remote_secrets.h"
 
 namespace kith::app {
 
@@ -28,9 +29,10 @@ std::string default_socket(const std::string& config_file);
 
 // Chooses, reads, decodes, checks, and applies what the environment overrides: KITH_HTTP_ADDRESS /
 // MAVERICS_HTTP_ADDRESS, MAVERICS_DEBUG_MODE, -verbose. `around.directory` is set to the file's folder.
-// text: of the configuration, when it is known; null: it is read.
+// text: of the configuration, when it is known; null: it is read. remote: keeps the secrets of a provider
+// that is a service from one load to the next; null: such a provider is not asked.
 Loaded load_from_sources(const SourceOptions& options, config::Surroundings around,
-                         const crypto::Secret* text);
+                         const crypto::Secret* text, RemoteSecrets* remote = nullptr);
 
 // Changes when the place where secrets come from does, or one of the files. Empty when there is nothing that
 // can change (env://, no files).
@@ -49,6 +51,8 @@ struct ConfigSource {
   std::vector<std::string> run{}, check{};
   // Changes with the configuration file. Empty: the file is read again on request alone.
   std::function<std::string()> file_stamp = nullptr;
+  // Where load takes its secrets from. Null: the provider is not a service.
+  std::shared_ptr<RemoteSecrets> remote = nullptr;
 };
 
 // For ConfigSource::file_stamp: empty unless KITH_RELOAD_CONFIG or MAVERICS_RELOAD_CONFIG is true.

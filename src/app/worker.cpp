@@ -99,6 +99,7 @@ Result<std::unique_ptr<gateway::Gateway>> Worker::make_gateway(const Serving& se
           .management = setup.management,
           .under_way = &under_way_,
           .metrics = metrics_,
+          .tracer = setup.tracer,
           .tell = std::move(tell),
           .log = setup.log.named("gateway"),
       },

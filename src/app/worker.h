@@ -32,6 +32,7 @@ struct WorkerSetup {
   std::shared_ptr<http::ClientConnections> clients;
   std::shared_ptr<const std::atomic<bool>> is_short_of_memory;
   metrics::Registry& metrics;
+  telemetry::Tracer* tracer;        // null: traces are not exported
   gateway::Management* management;  // null: there is no admin API
   bool has_management_on_main;
   size_t files;  // that this process may have open

@@ -148,14 +148,10 @@ std::unique_ptr<SecretProvider> open_secret_provider(const std::string& url, con
     return std::make_unique<CredentialFiles>(rest, *around.files);
   }
   // Only the scheme is named: the rest of such URLs may hold a token.
-  static constexpr std::string_view kLater[] = {"hashivault",      "hashivaults",       "hashivault+https",
-                                                "hashivault+http", "awssecretsmanager", "delinea"};
-  if (std::find(std::begin(kLater), std::end(kLater), scheme) != std::end(kLater)) {
-    return refuse(scheme +
-                  ":// is not supported by this version; use secretfile://, env:// or credentials://");
-  }
-  return refuse("unknown kind \"" + printable(scheme, 40) +
-                "\"; use secretfile://, env:// or credentials://");
+  const std::string kinds =
+      "; use secretfile://, env://, credentials://, hashivault:// or awssecretsmanager://";
+  if (scheme == "delinea") return refuse(scheme + ":// is not supported by this version" + kinds);
+  return refuse("unknown kind \"" + printable(scheme, 40) + "\"" + kinds);
 }
 
 Result<crypto::Secret> find_secret(SecretProvider& provider, std::string_view text) {

@@ -15,6 +15,7 @@
 #include "gateway/policy/access.h"
 #include "gateway/policy/rate_limits.h"
 #include "gateway/request_metrics.h"
+#include "gateway/request_span.h"
 #include "gateway/session/session_manager.h"
 #include "gateway/session/session_phase.h"
 #include "gateway/signals/signals.h"
@@ -155,6 +156,7 @@ runtime::Task<void> Gateway::handle(http::Exchange& exchange, ListenerKind liste
   co_await run_phases(context, listener);
   const MonoTime finished = services_.ports.loop.now();
   metrics_->end(context, finished);
+  if (context.trace.is_recorded()) record_span(*services_.tracer, context, finished);
   if (routes_->config.http.access_log) {
     write_access_log(access_, routes_->config.http.access_log_level, context,
                      {.node_name = services_.node_name, .finished = finished});
@@ -173,6 +175,9 @@ void Gateway::prepare(RequestContext& context) {
   context.client = client_facts(context.request(), context.exchange.origin(), routes_->trusted_proxies);
   context.request_id = choose_request_id(context, services_.ports.entropy);
   context.trace.read(context.request().headers, services_.ports.entropy);
+  // Probes would bury the traces that somebody wants to see.
+  if (services_.tracer != nullptr && context.request().target.path != routes_->config.health.location)
+    context.trace.begin_span(*services_.tracer, services_.ports.entropy);
   http::Headers& ours = context.exchange.response_headers();
   ours.add_named(kNodeHeader, services_.node_name);
   ours.add_named(kRequestIdHeader, context.request_id);

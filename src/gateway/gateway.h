@@ -35,6 +35,10 @@
 #include "state/session_store.h"
 #include "state/stores.h"
 
+namespace kith::telemetry {
+class Tracer;
+}
+
 namespace kith::gateway {
 
 struct RequestContext;
@@ -78,6 +82,7 @@ struct Services {
   Management* management = nullptr;                  // null: there is no admin API
   UnderWay* under_way = nullptr;                     // of this loop; null: nobody wants to know
   std::shared_ptr<metrics::Cells> metrics = std::make_shared<metrics::Cells>();  // of this loop
+  telemetry::Tracer* tracer = nullptr;  // null: traces are not exported
   // Publishes an event to the cluster (docs/reference/events.md). Null: there is none.
   std::function<void(Level, std::string_view kind, json::object fields)> tell = nullptr;
   Log log;                                           // components "gateway" and "access" are named from it

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
+#include "telemetry/tracer.h"
 
 namespace kith::gateway {
 namespace {
@@ -44,10 +45,34 @@ void TraceContext::read(const http::Headers& headers, runtime::Entropy& entropy)
   made_.append("00-").append(digits, 0, kIdSize).append("-").append(digits, kIdSize).append("-00");
 }
 
+void TraceContext::begin_span(const telemetry::Tracer& tracer, runtime::Entropy& entropy) {
+  std::array<uint8_t, (kIdSize + kParentSize) / 2> random;
+  entropy.fill(random);
+  const std::string digits = hex(random);
+  std::string_view trace_id = std::string_view(digits).substr(0, kIdSize);
+  std::optional<bool> parent;
+  if (!received_.empty()) {
+    trace_id = received_;
+    const std::string_view traceparent(received_.data() - kId, kSize);
+    parent = std::string_view("13579bdf").find(traceparent.back()) != std::string_view::npos;
+  }
+  made_.assign("00-").append(trace_id).append("-").append(digits, kIdSize);
+  made_.append(tracer.samples(trace_id, parent) ? "-01" : "-00");
+}
+
+std::string_view TraceContext::span_id() const {
+  return std::string_view(made_).substr(kParent, kParentSize);
+}
+
+std::string_view TraceContext::parent_id() const {
+  return received_.empty() ? std::string_view()
+                           : std::string_view(received_.data() - kId + kParent, kParentSize);
+}
+
 void TraceContext::replace_in(http::Headers& headers) const {
   if (made_.empty()) return;
   headers.remove("traceparent");
-  headers.remove("tracestate");  // is of the trace that was not understood
+  if (received_.empty()) headers.remove("tracestate");  // is of the trace that was not understood
   headers.add("traceparent", made_);
 }
 

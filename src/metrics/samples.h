@@ -27,7 +27,6 @@ class Samples {
   // The Prometheus text exposition format, version 0.0.4.
   std::string text() const;
 
- private:
   enum class Type : uint8_t { counter, gauge, histogram };
   struct Series {
     double value = 0;  // of a histogram: the sum
@@ -39,6 +38,9 @@ class Samples {
     std::string help;
     std::map<Labels, Series> series;
   };
+  const std::map<std::string, Family>& families() const { return families_; }
+
+ private:
   Series& series(Type type, std::string_view name, std::string_view help, const Labels& labels);
 
   std::map<std::string, Family> families_;

@@ -5,6 +5,7 @@
 # shellcheck disable=SC2034,SC2191  # the lists are used by ./dev and tests.sh
 {
   build_packages=(g++ cmake=cmake ninja=ninja-build ccache=ccache ld.lld=lld pkg-config=pkg-config node=nodejs npm=npm
+    libprotozero-dev
     libboost1.81-dev libboost-json1.81-dev libssl-dev zlib1g-dev libyaml-cpp-dev libspdlog-dev libcli11-dev libsqlite3-dev
     libcjose-dev libjansson-dev libc-ares-dev libnghttp2-dev liburing-dev libre2-dev prometheus-cpp-dev)
   unit_packages=(python3=python3 libgtest-dev libgmock-dev redis-server=redis-server redis-cli=redis-tools node-llhttp)

@@ -24,9 +24,6 @@ namespace kith::app {
 
 namespace {
 
-constexpr int kDone = 0;
-constexpr int kFailed = 1;
-constexpr int kUsage = 2;
 constexpr size_t kMaxPassword = 1024;
 
 struct Options {
@@ -74,6 +71,7 @@ class Commands {
                          return stamp_sources(options.source, shell_.around, files);
                        }};
     again.file_stamp = watch_config_file(options.source, shell_.around);
+    if (remote_->is_open()) again.remote = remote_;
     if (options.source.config != "-") {
       again.run = options.arguments;
       again.check = check_arguments(options.source);
@@ -170,7 +168,7 @@ class Commands {
     // Standard input can be read once; a reload finds the same.
     if (options.source.config == "-" && !input_) input_.emplace(std::string_view(shell_.read_input()));
     if (input_) text = &*input_;
-    return load_from_sources(options.source, shell_.around, text);
+    return load_from_sources(options.source, shell_.around, text, remote_.get());
   }
 
   // To a new file that the owner alone may read, or to standard output.
@@ -188,12 +186,14 @@ class Commands {
   Shell& shell_;
   const RunNode& run_node_;
   std::optional<crypto::Secret> input_;
+  const std::shared_ptr<RemoteSecrets> remote_ = std::make_shared<RemoteSecrets>();
 };
 
 // The options that say which configuration: of the program, so that they may stand before a command too.
 // The help of a command shows only its own, hence the footer.
 constexpr const char* kConfigHelp = "The configuration file, or - for standard input";
-constexpr const char* kSecretsHelp = "The secret provider: secretfile:///path, env:// or credentials://";
+constexpr const char* kSecretsHelp =
+    "The secret provider: secretfile://, env://, credentials://, hashivault:// or awssecretsmanager://";
 constexpr const char* kVerboseHelp = "Log at debug level";
 
 std::string config_footer() {
@@ -295,7 +295,14 @@ void declare_node_commands(CLI::App& app, const Declare& command, NodeOptions& o
   forget->add_option("node", options.node, "The node's id, a prefix of its id, or its name")->required();
   CLI::App* health =
       command(app, "health", "Exit with status 0 if the running node is up", [&] { return node.health(); });
-  for (CLI::App* sub : {members, leave, reload, restart, forget, health}) add_node_options(*sub, options);
+  CLI::App* status = command(app, "status", "Show how the running node is doing, and what needs attention",
+                             [&] { return node.status(); });
+  add_format(*status, options.format, {"text", "json"});
+  CLI::App* debug =
+      command(app, "debug", "Write a bundle for a bug report, without secrets", [&] { return node.debug(); });
+  debug->add_option("--out", options.bundle, "The file to create (default: kith-debug-TIME.tar.gz)");
+  for (CLI::App* sub : {members, leave, reload, restart, forget, health, status, debug})
+    add_node_options(*sub, options);
 }
 
 void declare_admin(CLI::App& app, const Declare& command, NodeOptions& options, NodeCommands& node) {

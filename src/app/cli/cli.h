@@ -13,6 +13,9 @@
 
 namespace kith::app {
 
+inline constexpr int kDone = 0, kFailed = 1, kUsage = 2;
+inline constexpr int kUnconfirmed = 3;  // it stands, but not every member has confirmed it
+
 using AskNode = std::function<Result<ControlAnswer>(const std::string& socket, const std::string& method,
                                                     const std::string& path, Duration timeout)>;
 using ListenToNode =

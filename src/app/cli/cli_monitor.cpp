@@ -12,8 +12,6 @@
 namespace kith::app {
 namespace {
 
-constexpr int kDone = 0;
-constexpr int kFailed = 1;
 constexpr Duration kAskAgain = 200ms;
 
 // What was printed, as far back as a node can tell: after it was away, it is asked for everything again.

@@ -12,10 +12,6 @@ namespace kith::app {
 
 namespace {
 
-constexpr int kDone = 0;
-constexpr int kFailed = 1;
-constexpr int kUsage = 2;
-constexpr int kUnconfirmed = 3;
 constexpr Duration kAskAgain = 50ms;
 
 // Columns as wide as their widest cell; what comes from other nodes cannot steer the terminal.

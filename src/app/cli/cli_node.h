@@ -23,6 +23,7 @@ struct NodeOptions {
   std::string level = "info";      // monitor: the least
   std::string since;               // monitor: a duration; "": what happens from now on
   bool no_follow = false;          // monitor: only what has happened
+  std::string bundle;              // debug: the file to create
   AdminOptions admin;
   int timeout_seconds = 30;
 };
@@ -49,6 +50,8 @@ class NodeCommands {
   int flush_cache();
   int admin();
   int monitor();  // cli_monitor.cpp
+  int status();   // cli_status.cpp
+  int debug();    // cli_debug.cpp
 
  private:
   Result<std::string> socket() const;

@@ -1,0 +1,78 @@
+// kith status
+#include <boost/json/serialize.hpp>
+
+#include "app/cli/cli_node.h"
+#include "base/text.h"
+
+namespace kith::app {
+namespace {
+
+std::string uptime_text(int64_t seconds) {
+  if (seconds < 120) return std::to_string(seconds) + " s";
+  if (seconds < 7200) return std::to_string(seconds / 60) + " min";
+  return seconds < 172'800 ? std::to_string(seconds / 3600) + " h"
+                           : std::to_string(seconds / 86'400) + " days";
+}
+
+// Names come from other nodes too, and must not steer the terminal.
+std::string status_text(const json::object& from, std::string_view key) {
+  const json::value* value = find(from, key);
+  if (value == nullptr || value->is_null()) return "";
+  if (value->is_string()) return printable(value->get_string());
+  if (!value->is_array()) return json::serialize(*value);
+  std::string out;
+  for (const json::value& item : value->get_array())
+    if (item.is_string()) out.append(out.empty() ? "" : ", ").append(printable(item.get_string()));
+  return out;
+}
+
+json::array status_list(const json::object& from, std::string_view key) {
+  const json::value* value = find(from, key);
+  return value != nullptr && value->is_array() ? value->get_array() : json::array();
+}
+
+}  // namespace
+
+int NodeCommands::status() {
+  const auto body = ask("GET", "/v1/status");
+  if (!body) return kFailed;
+  const int exit_status = find_string(*body, "status") == "up" ? kDone : kFailed;
+  if (print_json(*body)) return exit_status;
+  auto text = [&body](std::string_view key) { return status_text(*body, key); };
+  auto number = [&text](std::string_view key) {
+    return static_cast<int64_t>(parse_u64(text(key)).value_or(0));
+  };
+  std::ostream& out = shell_.out;
+  auto row = [&out](std::string_view label, const std::string& value) {
+    if (!value.empty()) out << "  " << label << std::string(13 - label.size(), ' ') << value << '\n';
+  };
+  out << text("node") << " is " << text("status") << " (kith " << text("version") << ", running for "
+      << uptime_text(number("uptime_seconds")) << ")\n";
+  row("address", text("address"));
+  row("workers", text("workers"));
+  row("memory", std::to_string(number("memory_bytes") >> 20) + " MiB");
+  row("apps", text("apps"));
+  row("connectors", text("connectors"));
+  for (const json::value& each : status_list(*body, "clusters")) {
+    if (!each.is_object()) continue;
+    const json::object& cluster = each.get_object();
+    std::string line = status_text(cluster, "name");
+    line.append(": ").append(status_text(cluster, "members"));
+    line.append(status_text(cluster, "members") == "1" ? " member, " : " members, ")
+        .append(status_text(cluster, "phase"));
+    if (const std::string leader = status_text(cluster, "leader"); !leader.empty())
+      line.append(", led by ").append(leader);
+    row("cluster", line);
+  }
+  row("sessions", text("sessions"));
+  row("requests", std::to_string(number("requests")));
+  row("connections", text("connections"));
+  row("secrets", text("secret_provider"));
+  const json::array warnings = status_list(*body, "warnings");
+  if (warnings.empty() && exit_status == kDone) out << "Nothing needs attention.\n";
+  for (const json::value& warning : warnings)
+    if (warning.is_string()) out << "warning: " << printable(warning.get_string(), 600) << '\n';
+  return exit_status;
+}
+
+}  // namespace kith::app

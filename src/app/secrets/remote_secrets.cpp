@@ -1,0 +1,90 @@
+#include "app/secrets/remote_secrets.h"
+
+#include <boost/json/serialize.hpp>
+
+#include "base/json.h"
+#include "base/text.h"
+
+namespace kith::app {
+
+bool RemoteSecrets::is_remote(std::string_view url) {
+  const std::string scheme = lower(url.substr(0, url.find("://")));
+  return scheme == "hashivault" || scheme == "hashivaults" || scheme == "hashivault+https" ||
+         scheme == "hashivault+http" || scheme == "awssecretsmanager";
+}
+
+Result<void> RemoteSecrets::open(std::string_view text, const config::Surroundings& around) {
+  const std::lock_guard lock(calls_);
+  if (store_) return {};
+  KITH_TRY(const ProviderUrl url, ProviderUrl::parse(text));
+  if (const std::string every = url.get("refresh"); !every.empty()) {
+    const auto interval = parse_duration(every);
+    if (!interval || *interval < 100ms || *interval > 24h)
+      return Error(Code::invalid, "refresh: expected a duration from 100ms to 24h, such as 5m");
+    refresh_interval_ = *interval;
+  }
+  KITH_TRY(store_, (url.scheme == "awssecretsmanager" ? open_secrets_manager : open_vault)(url, around));
+  status_.provider = url.scheme;
+  return {};
+}
+
+Result<crypto::Secret> RemoteSecrets::document(const std::string& name) {
+  if (const auto known = documents_.find(name); known != documents_.end()) return known->second;
+  if (failure_) return *failure_;
+  auto read = store_->read(name);
+  if (read) {
+    documents_.emplace(name, *read);
+  } else if (read.error().code() != Code::not_found) {
+    failure_ = read.error();
+  }
+  return read;
+}
+
+Result<crypto::Secret> RemoteSecrets::find(std::string_view name) {
+  const std::lock_guard lock(calls_);
+  const SecretStore::Location place = store_->locate(name);
+  KITH_TRY(crypto::Secret value, document(place.document));
+  if (!place.key.empty()) {
+    const auto parsed = parse_json(value.reveal_text());
+    const json::value* member =
+        parsed && parsed->is_object() ? kith::find(parsed->get_object(), place.key) : nullptr;
+    if (member == nullptr || member->is_null())
+      return Error(Code::not_found,
+                   "\"" + printable(place.document) + "\" has no key \"" + printable(place.key) + "\"");
+    const std::string text =
+        member->is_string() ? std::string(member->get_string()) : json::serialize(*member);
+    value = crypto::Secret(std::string_view(text));
+  }
+  if (value.size() > config::kMaxSecretBytes) return Error(Code::limit, "it is longer than 64 KiB");
+  return value;
+}
+
+Result<void> RemoteSecrets::refresh() {
+  const std::lock_guard lock(calls_);
+  failure_.reset();
+  Result<void> outcome;
+  bool has_changed = false;
+  for (auto& [name, value] : documents_) {
+    auto read = store_->read(name);
+    if (read) {
+      has_changed = has_changed || *read != value;
+      value = std::move(*read);
+      continue;
+    }
+    outcome = read.error();
+    if (read.error().code() == Code::not_found) continue;
+    failure_ = read.error();
+    break;
+  }
+  const std::lock_guard status_lock(status_mutex_);
+  status_.error = outcome ? "" : outcome.error().message();
+  status_.version += has_changed ? 1 : 0;
+  return outcome;
+}
+
+RemoteSecrets::Status RemoteSecrets::status() const {
+  const std::lock_guard lock(status_mutex_);
+  return status_;
+}
+
+}  // namespace kith::app

@@ -1,0 +1,44 @@
+// The secrets of a provider that is a service, as they were last read. Every load of the configuration takes
+// them from here, so a provider that is down leaves the last values in force. From any thread.
+#pragma once
+
+#include <mutex>
+
+#include "app/secrets/secret_store.h"
+
+namespace kith::app {
+
+class RemoteSecrets final : public config::SecretProvider {
+ public:
+  static bool is_remote(std::string_view url);
+
+  // Checks the URL, and asks nothing yet. Does nothing once it has succeeded.
+  Result<void> open(std::string_view url, const config::Surroundings& around);
+  bool is_open() const { return store_ != nullptr; }
+  Duration refresh_interval() const { return refresh_interval_; }
+
+  // Blocks for a document that has not been read yet.
+  Result<crypto::Secret> find(std::string_view name) override;
+  // Reads all documents again, and blocks meanwhile. What cannot be read keeps its last value.
+  Result<void> refresh();
+
+  struct Status {
+    std::string provider;  // the URL's scheme
+    std::string error;     // of the last refresh; "": it succeeded
+    uint64_t version = 0;  // grows when a value has changed
+  };
+  Status status() const;  // never waits for the provider
+
+ private:
+  Result<crypto::Secret> document(const std::string& name);
+
+  std::mutex calls_;  // held while the store is asked; guards all but status_
+  std::unique_ptr<SecretStore> store_;
+  Duration refresh_interval_ = 30s;
+  std::map<std::string, crypto::Secret> documents_;
+  std::optional<Error> failure_;  // until the next refresh, so that each reference does not wait anew
+  mutable std::mutex status_mutex_;
+  Status status_;
+};
+
+}  // namespace kith::app

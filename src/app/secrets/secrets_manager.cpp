@@ -1,0 +1,102 @@
+// AWS Secrets Manager: a reference is a secret's name or ARN, and maybe ":KEY" of its JSON.
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <chrono>
+
+#include "app/secrets/aws_credentials.h"
+#include "app/secrets/secret_store.h"
+#include "base/text.h"
+
+namespace kith::app {
+namespace {
+
+// AWS hands out the next temporary credentials at least five minutes before the former ones expire.
+constexpr Duration kCredentialsAge = 4min;
+constexpr size_t kColonsOfAnArn = 6;  // arn:aws:secretsmanager:REGION:ACCOUNT:secret:NAME
+
+class SecretsManager final : public SecretStore {
+ public:
+  SecretsManager(ProviderUrl url, config::Surroundings around, std::string region)
+      : url_(std::move(url)), around_(std::move(around)), region_(std::move(region)) {}
+
+  Location locate(std::string_view name) const override {
+    size_t colon = name.find(':');
+    for (size_t i = 0; name.starts_with("arn:") && i < kColonsOfAnArn && colon != name.npos; ++i)
+      colon = name.find(':', colon + 1);
+    if (colon == name.npos) return {std::string(name), ""};
+    return {std::string(name.substr(0, colon)), std::string(name.substr(colon + 1))};
+  }
+
+  Result<crypto::Secret> read(const std::string& document) override {
+    KITH_TRY_VOID(keep_credentials());
+    BlockingRequest request{.method = "POST",
+                            .url = aws_endpoint(around_, "SECRETS_MANAGER", "secretsmanager", region_),
+                            .headers = {{"content-type", "application/x-amz-json-1.1"},
+                                        {"x-amz-target", "secretsmanager.GetSecretValue"}},
+                            .body = json::serialize(json::object{{"SecretId", document}})};
+    const WallTime now(std::chrono::system_clock::now().time_since_epoch() / 1ms * 1ms);
+    KITH_TRY_VOID(sign_for_aws(request, credentials_, region_, "secretsmanager", now));
+    auto response = fetch_blocking(request);
+    if (!response) return std::move(response).error().within("AWS Secrets Manager cannot be reached");
+    if (response->status != 200) return failure(document, *response);
+    if (find(response->object, "SecretString") != nullptr)
+      return crypto::Secret(find_string(response->object, "SecretString"));
+    auto binary = unbase64(find_string(response->object, "SecretBinary"));
+    if (!binary || binary->empty())
+      return Error(Code::protocol, "AWS Secrets Manager responded without a value");
+    return crypto::Secret(std::move(*binary));
+  }
+
+ private:
+  // Only the type of an error is passed on: AWS quotes the request in some messages, with its session token.
+  Error failure(const std::string& document, const BlockingResponse& response) {
+    std::string_view type = find_string(response.object, "__type");
+    type.remove_prefix(type.rfind('#') + 1);  // npos + 1 is 0
+    // A role that may read only some names is denied the others, whether they exist or not.
+    const bool is_absent = type == "ResourceNotFoundException" || type == "AccessDeniedException";
+    if (!is_absent) credentials_ = {};
+    return Error(is_absent ? Code::not_found : Code::unavailable,
+                 "AWS Secrets Manager responded with " + std::to_string(response.status) + " for \"" +
+                     printable(document) + "\"" + (type.empty() ? "" : ": " + printable(type, 80)));
+  }
+
+  Result<void> keep_credentials() {
+    const auto now = std::chrono::steady_clock::now();
+    if (!credentials_.key_id.empty() && now < found_at_ + kCredentialsAge) return {};
+    if (const std::string key_id = url_.get("accessKeyID"); !key_id.empty()) {
+      credentials_ = {key_id, crypto::Secret(std::string_view(url_.get("secretAccessKey"))), {}};
+    } else {
+      KITH_TRY(credentials_, find_aws_credentials(around_, region_));
+    }
+    found_at_ = now;
+    return {};
+  }
+
+  const ProviderUrl url_;
+  const config::Surroundings around_;
+  const std::string region_;
+  AwsCredentials credentials_;
+  std::chrono::steady_clock::time_point found_at_{};
+};
+
+}  // namespace
+
+Result<std::unique_ptr<SecretStore>> open_secrets_manager(const ProviderUrl& url,
+                                                          const config::Surroundings& around) {
+  KITH_TRY_VOID(url.check_names({"region", "accessKeyID", "secretAccessKey"}));
+  if ((!url.authority.empty() && url.authority != "amazonaws.com") || !url.path.empty())
+    return Error(Code::invalid,
+                 "expected awssecretsmanager://amazonaws.com?region=REGION; another endpoint is set with "
+                 "AWS_ENDPOINT_URL_SECRETS_MANAGER");
+  if (url.get("accessKeyID").empty() != url.get("secretAccessKey").empty())
+    return Error(Code::invalid, "accessKeyID and secretAccessKey are given together");
+  std::string region = url.get("region");
+  for (const char* name : {"AWS_REGION", "AWS_DEFAULT_REGION"})
+    if (region.empty()) region = around.env(name).value_or("");
+  auto fits = [](char c) { return is_digit(c) || (c >= 'a' && c <= 'z') || c == '-'; };
+  if (region.empty() || !std::all_of(region.begin(), region.end(), fits))
+    return Error(Code::invalid, "give a region such as eu-central-1: ?region=... or AWS_REGION");
+  return std::unique_ptr<SecretStore>(std::make_unique<SecretsManager>(url, around, std::move(region)));
+}
+
+}  // namespace kith::app

@@ -1,0 +1,183 @@
+// HashiCorp Vault: one secret of a KV engine, version 1 or 2, whose keys are the names of references.
+#include <boost/json/serialize.hpp>
+#include <chrono>
+
+#include "app/secrets/blocking_client.h"
+#include "app/secrets/secret_store.h"
+#include "base/text.h"
+
+namespace kith::app {
+namespace {
+
+constexpr const char* kServiceAccountToken = "/var/run/secrets/kubernetes.io/serviceaccount/token";
+
+const json::object* object_in(const json::object& parent, std::string_view key) {
+  const json::value* value = find(parent, key);
+  return value != nullptr ? value->if_object() : nullptr;
+}
+
+class Vault final : public SecretStore {
+ public:
+  Vault(ProviderUrl url, config::Surroundings around) : url_(std::move(url)), around_(std::move(around)) {}
+
+  Result<void> check() const {
+    KITH_TRY_VOID(
+        url_.check_names({"token", "token_file", "role_id", "secret_id", "secret_id_file", "role", "jwt_file",
+                          "auth_mount", "namespace", "ca_cert", "client_cert", "client_key"}));
+    if (url_.path.find('/') == std::string::npos || !http::parse_url(address(url_.path)))
+      return Error(Code::invalid, "expected hashivault://HOST:PORT/MOUNT/data/PATH, or /MOUNT/PATH for KV 1");
+    if (login_method().empty() && setting("token", "VAULT_TOKEN").empty() && url_.get("token_file").empty())
+      return Error(Code::invalid,
+                   "give a way to log in: token or token_file (or VAULT_TOKEN), role_id and secret_id for "
+                   "AppRole, role for Kubernetes, or client_cert and client_key");
+    return {};
+  }
+
+  Location locate(std::string_view name) const override { return {url_.path, std::string(name)}; }
+
+  Result<crypto::Secret> read(const std::string& document) override {
+    KITH_TRY_VOID(load_certificates());
+    const bool had_token = !token_.empty();
+    KITH_TRY_VOID(keep_token());
+    KITH_TRY(BlockingResponse response, call("GET", document, ""));
+    if (response.status == 403 && had_token && !login_method().empty()) {  // expired, or revoked
+      KITH_TRY_VOID(log_in());
+      KITH_TRY(response, call("GET", document, ""));
+    }
+    const json::object* data = object_in(response.object, "data");
+    if (response.status != 200 || data == nullptr) return failure("reading " + document, response);
+    const json::object* versioned = object_in(*data, "metadata") ? object_in(*data, "data") : nullptr;
+    return crypto::Secret(std::string_view(json::serialize(versioned != nullptr ? *versioned : *data)));
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  std::string address(const std::string& path) const {
+    return (url_.scheme == "hashivault+http" ? "http://" : "https://") + url_.authority + "/v1/" + path;
+  }
+
+  std::string setting(std::string_view parameter, const std::string& variable) const {
+    std::string value = url_.get(parameter);
+    return value.empty() ? around_.env(variable).value_or("") : value;
+  }
+
+  // The default mount of the auth method; "" where the token is given.
+  std::string login_method() const {
+    if (!url_.get("token").empty() || !url_.get("token_file").empty()) return "";
+    if (!url_.get("role_id").empty()) return "approle";
+    if (!url_.get("role").empty()) return "kubernetes";
+    return url_.get("client_cert").empty() ? "" : "cert";
+  }
+
+  Result<void> load_certificates() {
+    crypto::TlsProfile profile;
+    if (const std::string file = setting("ca_cert", "VAULT_CACERT"); !file.empty()) {
+      KITH_TRY(profile.ca_pem, read_credential(around_, file));
+      profile.system_cas = false;
+    }
+    if (const std::string file = url_.get("client_cert"); !file.empty()) {
+      KITH_TRY(profile.certificate_pem, read_credential(around_, file));
+      KITH_TRY(const std::string key, read_credential(around_, url_.get("client_key")));
+      profile.private_key_pem = crypto::Secret(std::string_view(key));
+    }
+    if (profile == profile_) return {};
+    KITH_TRY(tls_, crypto::make_client_context(profile));
+    profile_ = std::move(profile);
+    return {};
+  }
+
+  Result<BlockingResponse> call(std::string method, const std::string& path, std::string body) const {
+    BlockingRequest request{.method = std::move(method), .url = address(path), .body = std::move(body)};
+    request.tls = tls_;
+    request.headers.emplace_back("X-Vault-Request", "true");  // Vault Agent and Proxy may ask for it
+    if (!token_.empty()) request.headers.emplace_back("X-Vault-Token", token_.reveal_text());
+    if (const std::string space = setting("namespace", "VAULT_NAMESPACE"); !space.empty())
+      request.headers.emplace_back("X-Vault-Namespace", space);
+    auto response = fetch_blocking(request);
+    if (response) return response;
+    const char* hint = url_.scheme == "hashivault" ? " (over HTTPS; plain HTTP is hashivault+http://)" : "";
+    return Error(Code::unavailable, "Vault at " + url_.authority + " cannot be reached" + hint + ": " +
+                                        response.error().message());
+  }
+
+  Error failure(const std::string& doing, const BlockingResponse& response) const {
+    std::string said;
+    for (const char* list : {"errors", "warnings"}) {
+      const json::value* lines = find(response.object, list);
+      if (lines == nullptr || !lines->is_array()) continue;
+      for (const json::value& line : lines->get_array())
+        if (line.is_string()) said.append(": ").append(printable(line.get_string(), 400));
+    }
+    if (said.empty() && response.status == 404) said = ": there is no secret at this path";
+    return Error(Code::unavailable, "Vault at " + url_.authority + " responded with " +
+                                        std::to_string(response.status) + " to " + doing + said);
+  }
+
+  // A token is renewed at half of its lease. One that cannot be renewed serves until Vault refuses it.
+  void note_lease(const json::object* auth) {
+    const json::value* lease = auth != nullptr ? find(*auth, "lease_duration") : nullptr;
+    const int64_t seconds = lease != nullptr && lease->is_int64() ? lease->get_int64() : 0;
+    renew_at_ = Clock::now() + (seconds > 0 ? std::min<int64_t>(seconds, 7200) * 500ms : 1h);
+  }
+
+  Result<void> keep_token() {
+    if (const std::string file = url_.get("token_file"); !file.empty()) {  // its writer renews it
+      KITH_TRY(const std::string token, read_credential(around_, file));
+      token_ = crypto::Secret(std::string_view(token));
+      return {};
+    }
+    if (token_.empty() && !login_method().empty()) return log_in();
+    if (token_.empty()) token_ = crypto::Secret(std::string_view(setting("token", "VAULT_TOKEN")));
+    if (Clock::now() < renew_at_) return {};
+    KITH_TRY(const BlockingResponse response, call("POST", "auth/token/renew-self", "{}"));
+    if (response.status < 500) note_lease(object_in(response.object, "auth"));
+    return {};
+  }
+
+  Result<json::object> login_body(const std::string& method) const {
+    if (method == "kubernetes") {
+      const std::string file = url_.get("jwt_file");
+      KITH_TRY(const std::string jwt, read_credential(around_, file.empty() ? kServiceAccountToken : file));
+      return json::object{{"role", url_.get("role")}, {"jwt", jwt}};
+    }
+    if (method == "cert") return json::object();
+    std::string secret_id = url_.get("secret_id");
+    if (const std::string file = url_.get("secret_id_file"); !file.empty()) {
+      KITH_TRY(secret_id, read_credential(around_, file));
+    }
+    return json::object{{"role_id", url_.get("role_id")}, {"secret_id", secret_id}};
+  }
+
+  Result<void> log_in() {
+    const std::string method = login_method();
+    const std::string mount = url_.get("auth_mount").empty() ? method : url_.get("auth_mount");
+    KITH_TRY(const json::object body, login_body(method));
+    token_ = {};
+    KITH_TRY(const BlockingResponse response,
+             call("POST", "auth/" + mount + "/login", json::serialize(body)));
+    const json::object* auth = object_in(response.object, "auth");
+    if (auth == nullptr || find_string(*auth, "client_token").empty())
+      return failure("the login at auth/" + mount, response);
+    token_ = crypto::Secret(find_string(*auth, "client_token"));
+    note_lease(auth);
+    return {};
+  }
+
+  const ProviderUrl url_;
+  const config::Surroundings around_;
+  crypto::TlsProfile profile_;  // that tls_ was made from
+  std::shared_ptr<const crypto::TlsContext> tls_;
+  crypto::Secret token_;
+  Clock::time_point renew_at_{};
+};
+
+}  // namespace
+
+Result<std::unique_ptr<SecretStore>> open_vault(const ProviderUrl& url, const config::Surroundings& around) {
+  auto vault = std::make_unique<Vault>(url, around);
+  KITH_TRY_VOID(vault->check());
+  return std::unique_ptr<SecretStore>(std::move(vault));
+}
+
+}  // namespace kith::app

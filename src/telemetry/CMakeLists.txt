@@ -1,0 +1,1 @@
+kith_room(telemetry ROOMS base crypto runtime config metrics http)

@@ -1,0 +1,143 @@
+#include "telemetry/exporter.h"
+
+#include "runtime/sync.h"
+
+namespace kith::telemetry {
+namespace {
+
+constexpr Duration kSpanPoll = 100ms;
+constexpr Duration kFirstBackoff = 1s, kLongestBackoff = 30s;
+constexpr Duration kFlushTimeout = 2s;
+
+}  // namespace
+
+Exporter::Exporter(runtime::Ports& ports, std::unique_ptr<http::Client> client, TelemetryConfig config,
+                   Resource own, Scrape scrape, Log log)
+    : ports_(ports),
+      client_(std::move(client)),
+      config_(std::move(config)),
+      resource_(std::move(own)),
+      scrape_(std::move(scrape)),
+      log_(std::move(log)) {
+  for (const auto& [name, value] : config_.resource) resource_[name] = value;
+}
+
+Result<std::unique_ptr<Exporter>> Exporter::make(runtime::Ports& ports, std::unique_ptr<http::Client> client,
+                                                 TelemetryConfig config, Resource own, Scrape scrape,
+                                                 Log log) {
+  std::unique_ptr<Exporter> made(new Exporter(ports, std::move(client), std::move(config), std::move(own),
+                                              std::move(scrape), std::move(log)));
+  for (const MetricReaderConfig& reader : made->config_.readers)
+    KITH_TRY_VOID(made->add_collector("metrics", reader.otlp));
+  for (const SpanProcessorConfig& processor : made->config_.processors)
+    KITH_TRY_VOID(made->add_collector("traces", processor.otlp));
+  return made;
+}
+
+Result<void> Exporter::add_collector(std::string signal, const OtlpConfig& otlp) {
+  KITH_TRY(http::Url url, http::parse_url(otlp.endpoint));
+  collectors_.push_back({std::move(signal), otlp, std::move(url)});
+  if (otlp.ca_pem.empty()) return {};
+  crypto::TlsProfile profile;
+  profile.ca_pem = otlp.ca_pem;
+  profile.system_cas = false;
+  KITH_TRY(collectors_.back().tls, crypto::make_client_context(profile));
+  return {};
+}
+
+void Exporter::start() {
+  auto to = collectors_.begin();
+  for (const MetricReaderConfig& reader : config_.readers)
+    scope_.spawn(export_metrics(*to++, reader.interval));
+  for (size_t i = 0; i < config_.processors.size(); ++i)
+    scope_.spawn(export_spans(*to++, config_.processors[i], tracer_.queue(i)));
+  for (const Collector& one : collectors_)
+    log_.info("exporting by OTLP", {{"signal", one.signal}, {"collector", one.url.origin()}});
+}
+
+runtime::Task<void> Exporter::stop() {
+  const runtime::Timer deadline = ports_.loop.call_after(kFlushTimeout, [source = give_up_] {
+    std::stop_source own = source;  // the timer, with this function, goes when the last export ends
+    own.request_stop();
+  });
+  co_await scope_.close();
+  co_await client_->close();
+}
+
+runtime::Task<void> Exporter::export_metrics(Collector& to, Duration interval) {
+  for (bool goes_on = true; goes_on;) {
+    goes_on = co_await runtime::sleep(ports_.loop, interval, scope_.stop_token());
+    const metrics::Samples samples = co_await scrape_();
+    std::string body = encode_metrics(resource_, samples, started_, ports_.loop.wall_now());
+    (void)co_await send(to,
+                        std::move(body));  // the values are cumulative, so the next export makes up for it
+  }
+}
+
+runtime::Task<void> Exporter::export_spans(Collector& to, const SpanProcessorConfig& processor,
+                                           SpanQueue& queue) {
+  runtime::Loop& loop = ports_.loop;
+  const Duration delay = processor.is_batch ? processor.schedule_delay : Duration(0);
+  const size_t batch = std::min(processor.max_export_batch_size, processor.max_queue_size);
+  MonoTime due = loop.now() + delay;
+  Duration backoff(0);
+  for (bool goes_on = true; goes_on;) {
+    goes_on = co_await runtime::sleep(loop, std::max(kSpanPoll, backoff), scope_.stop_token());
+    if (goes_on && loop.now() < due && queue.size() < batch) continue;
+    due = loop.now() + delay;
+    for (size_t left = queue.size(); left > 0;) {
+      const std::vector<std::string> spans = queue.peek(std::min(left, batch));
+      std::string body = encode_traces(resource_, spans);
+      const Outcome outcome = co_await send(to, std::move(body));
+      backoff = outcome == Outcome::try_again ? std::clamp(2 * backoff, kFirstBackoff, kLongestBackoff) : 0s;
+      if (outcome == Outcome::try_again) break;
+      queue.pop(spans.size());
+      left -= spans.size();
+    }
+  }
+}
+
+runtime::Task<Exporter::Outcome> Exporter::send(Collector& to, std::string body) {
+  http::ClientRequest request;
+  request.url = to.url;
+  request.head.method = "POST";
+  request.head.headers.add("Content-Type", "application/x-protobuf");
+  for (const auto& [name, value] : to.otlp.headers) request.head.headers.add(name, value.reveal_text());
+  request.tls = to.tls;
+  request.use_proxy = true;
+  request.head_timeout = request.total_timeout = to.otlp.timeout;
+  request.stop = give_up_.get_token();
+  const auto response = co_await client_->fetch(std::move(request), std::move(body));
+  const int status = response ? response->head.status : 0;
+
+  const bool is_accepted = status / 100 == 2;
+  ++(is_accepted ? to.succeeded : to.failed);
+  const bool was_failing = std::exchange(to.is_failing, !is_accepted);
+  if (is_accepted && was_failing)
+    log_.info("the collector takes exports again", {{"signal", to.signal}, {"collector", to.url.origin()}});
+  if (is_accepted) co_return Outcome::accepted;
+  if (!was_failing)
+    log_.warn("an export failed",
+              {{"signal", to.signal},
+               {"collector", to.url.origin()},
+               {"error", response ? "status " + std::to_string(status) : response.error().message()}});
+  // OTLP/HTTP, "Retryable Response Codes".
+  const bool is_retryable = status == 0 || status == 429 || (status >= 502 && status <= 504);
+  co_return is_retryable ? Outcome::try_again : Outcome::rejected;
+}
+
+void Exporter::collect(metrics::Samples& out) const {
+  constexpr std::string_view kHelp = "OTLP exports, by signal and result.";
+  for (const Collector& one : collectors_) {
+    out.counter("telemetry_exports_total", kHelp, {{"signal", one.signal}, {"result", "succeeded"}},
+                one.succeeded);
+    out.counter("telemetry_exports_total", kHelp, {{"signal", one.signal}, {"result", "failed"}}, one.failed);
+    out.gauge("telemetry_collectors_failing", "Collectors whose last export failed.",
+              {{"signal", one.signal}}, one.is_failing);
+  }
+  if (!config_.processors.empty())
+    out.counter("telemetry_spans_dropped_total", "Spans that did not fit the queue of a collector.", {},
+                tracer_.dropped());
+}
+
+}  // namespace kith::telemetry

@@ -1,0 +1,58 @@
+// Sends a node's metrics and spans to their collectors. On one loop, and never in the way of a request: a
+// collector that is slow or down costs the spans that do not fit the queue, and nothing else.
+#pragma once
+
+#include <functional>
+
+#include "http/client/client.h"
+#include "telemetry/otlp.h"
+
+namespace kith::telemetry {
+
+class Exporter {
+ public:
+  using Scrape = std::function<runtime::Task<metrics::Samples>()>;
+
+  // own: the node's resource attributes, which the configuration may replace.
+  static Result<std::unique_ptr<Exporter>> make(runtime::Ports& ports, std::unique_ptr<http::Client> client,
+                                                TelemetryConfig config, Resource own, Scrape scrape, Log log);
+
+  Tracer* tracer() { return config_.processors.empty() ? nullptr : &tracer_; }
+  void start();
+  // Sends what is left, once and briefly.
+  runtime::Task<void> stop();
+
+  void collect(metrics::Samples& out) const;
+
+ private:
+  struct Collector {
+    std::string signal;
+    const OtlpConfig& otlp;
+    http::Url url;
+    std::shared_ptr<const crypto::TlsContext> tls{};
+    uint64_t succeeded = 0, failed = 0;
+    bool is_failing = false;
+  };
+  enum class Outcome : uint8_t { accepted, rejected, try_again };
+
+  Exporter(runtime::Ports& ports, std::unique_ptr<http::Client> client, TelemetryConfig config, Resource own,
+           Scrape scrape, Log log);
+  Result<void> add_collector(std::string signal, const OtlpConfig& otlp);
+  runtime::Task<void> export_metrics(Collector& to, Duration interval);
+  runtime::Task<void> export_spans(Collector& to, const SpanProcessorConfig& processor, SpanQueue& queue);
+  runtime::Task<Outcome> send(Collector& to, std::string body);
+
+  runtime::Ports& ports_;
+  const std::unique_ptr<http::Client> client_;
+  const TelemetryConfig config_;
+  Resource resource_;
+  const Scrape scrape_;
+  Log log_;
+  const WallTime started_ = ports_.loop.wall_now();
+  Tracer tracer_{config_};
+  std::deque<Collector> collectors_;  // of the readers, then of the processors
+  runtime::Scope scope_;
+  std::stop_source give_up_;  // ends the exports in flight
+};
+
+}  // namespace kith::telemetry

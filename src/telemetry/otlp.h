@@ -1,0 +1,18 @@
+// The protobuf messages of OTLP 1 (open-telemetry/opentelemetry-proto), written with protozero.
+#pragma once
+
+#include "metrics/samples.h"
+#include "telemetry/tracer.h"
+
+namespace kith::telemetry {
+
+using Resource = std::map<std::string, std::string>;
+
+std::string encode_span(const Span& span);
+// An ExportTraceServiceRequest of spans from encode_span().
+std::string encode_traces(const Resource& resource, const std::vector<std::string>& spans);
+// An ExportMetricsServiceRequest. Sums and histograms are cumulative since `start`.
+std::string encode_metrics(const Resource& resource, const metrics::Samples& samples, WallTime start,
+                           WallTime now);
+
+}  // namespace kith::telemetry

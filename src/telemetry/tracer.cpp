@@ -1,0 +1,64 @@
+#include "telemetry/tracer.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "telemetry/otlp.h"
+
+namespace kith::telemetry {
+
+void SpanQueue::push(const std::string& encoded) {
+  const std::lock_guard lock(mutex_);
+  if (spans_.size() < capacity_) {
+    spans_.push_back(encoded);
+  } else {
+    ++dropped_;
+  }
+}
+
+std::vector<std::string> SpanQueue::peek(size_t most) const {
+  const std::lock_guard lock(mutex_);
+  return {spans_.begin(), spans_.begin() + static_cast<ptrdiff_t>(std::min(most, spans_.size()))};
+}
+
+void SpanQueue::pop(size_t count) {
+  const std::lock_guard lock(mutex_);
+  spans_.erase(spans_.begin(), spans_.begin() + static_cast<ptrdiff_t>(count));
+}
+
+size_t SpanQueue::size() const {
+  const std::lock_guard lock(mutex_);
+  return spans_.size();
+}
+
+uint64_t SpanQueue::dropped() const {
+  const std::lock_guard lock(mutex_);
+  return dropped_;
+}
+
+Tracer::Tracer(const TelemetryConfig& config) : sampler_(config.sampler) {
+  for (const SpanProcessorConfig& processor : config.processors)
+    queues_.emplace_back(processor.max_queue_size);
+}
+
+bool Tracer::samples(std::string_view trace_id, std::optional<bool> parent) const {
+  if (parent && sampler_.is_parent_based) return *parent;
+  // The last seven bytes are the random ones (W3C Trace Context, level 2).
+  constexpr size_t kDigits = 14;
+  uint64_t random = 0;
+  std::from_chars(trace_id.end() - kDigits, trace_id.end(), random, 16);
+  return sampler_.ratio >= 1 || static_cast<double>(random) < sampler_.ratio * 0x1p56;
+}
+
+uint64_t Tracer::dropped() const {
+  uint64_t sum = 0;
+  for (const SpanQueue& queue : queues_) sum += queue.dropped();
+  return sum;
+}
+
+void Tracer::record(const Span& span) {
+  const std::string encoded = encode_span(span);
+  for (SpanQueue& queue : queues_) queue.push(encoded);
+}
+
+}  // namespace kith::telemetry
