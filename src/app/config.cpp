@@ -50,6 +50,7 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
                   [](const config::Entry& entry) { return entry.key.starts_with("x-"); });
     take_server_files(document.root, around);
     const Overrides overrides = take_control_plane_variables(document.root, file, around, loaded.problems);
+    prepare_for_modes(document.root, file, around, loaded.problems);
     config::Reader reader(file, around, secrets, loaded.problems);
     config_codec().read(reader, document.root, loaded.config);
     complete_control_plane(loaded.config, file, reader);

@@ -189,6 +189,7 @@ void complete_control_plane(Config& config, const std::string& file, config::Rea
   plane.enabled = plane.cluster.enabled || !plane.server.master_key.empty() ||
                   !plane.admin.connector.empty() || !plane.storage.path.empty() ||
                   !plane.storage.cluster.empty();
+  config.gateway.master_key = plane.server.master_key;
   if (!plane.enabled) return;
   if (plane.storage.path.empty())
     plane.storage.path = default_database(plane.cluster, file, reader.around().directory);

@@ -100,9 +100,14 @@ Key<Config> admin_key() {
   return base;
 }
 
+const std::vector<gateway::ModeType>& all_modes() {
+  static const std::vector<gateway::ModeType> modes = mode_types();
+  return modes;
+}
+
 Keys<Config> make_top_keys() {
   using gateway::GatewayConfig;
-  const std::vector<gateway::ModeType> modes = mode_types();
+  const std::vector<gateway::ModeType>& modes = all_modes();
   auto in_gateway = [](Keys<GatewayConfig> keys) { return of(&Config::gateway, std::move(keys)); };
   auto section = [&](std::string name, std::string doc, Keys<GatewayConfig> keys) {
     return in_gateway({group<GatewayConfig>(std::move(name), std::move(doc), std::move(keys))});
@@ -195,6 +200,15 @@ const Codec<Config>& config_codec() {
   return codec;
 }
 
-void hold_config(const Config& running, Config& next) { hold_keys(top_keys(), running, next); }
+void prepare_for_modes(config::Node& root, const std::string& file, const Surroundings& around,
+                       Problems& problems) {
+  for (const gateway::ModeType& mode : all_modes())
+    if (mode.prepare != nullptr) mode.prepare(root, file, around, problems);
+}
+
+void hold_config(const Config& running, Config& next) {
+  hold_keys(top_keys(), running, next);
+  next.gateway.master_key = next.control_plane.server.master_key;
+}
 
 }  // namespace kith::app

@@ -13,6 +13,9 @@ std::vector<gateway::ModeType> mode_types();
 
 // Made once: that takes milliseconds, and a reload uses it several times on the control loop.
 const config::Codec<Config>& config_codec();
+// Calls ModeType::prepare of each mode.
+void prepare_for_modes(config::Node& root, const std::string& file, const config::Surroundings& around,
+                       config::Problems& problems);
 // Puts into `next` the running values of all keys that need a restart.
 void hold_config(const Config& running, Config& next);
 

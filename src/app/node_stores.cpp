@@ -3,6 +3,7 @@
 #include "cluster/cluster.h"
 #include "cluster/services/cluster_cache.h"
 #include "state/events_store.h"
+#include "state/rows_store.h"
 
 namespace kith::app {
 namespace {
@@ -44,6 +45,11 @@ std::shared_ptr<const state::Stores> build_stores(const Config& config,
       stores->add("", cluster_store(*cluster, std::string(kMainCacheSpace), state::AckLevel::local, *stores));
   }
   if (session.store == Sessions::local) stores->add_local("", entropy);
+  for (const auto& cluster : clusters) {
+    if (cluster->name() != config.control_plane.storage.cluster) continue;
+    const std::string name(state::kRowsStore);
+    stores->add(name, cluster_store(*cluster, name, state::AckLevel::local, *stores));
+  }
   for (const auto& cluster : clusters) {
     if (cluster->name() != events_cluster_name(config)) continue;
     stores->add_global_revocations(cluster->sessions());

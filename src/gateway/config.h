@@ -212,6 +212,7 @@ struct GatewayConfig {
   std::vector<AppConfig> apps;
   // Top-level blocks of modes, by key. Each is served as an app of that name.
   std::map<std::string, AppConfig, std::less<>> blocks;
+  crypto::Secret master_key;  // a copy of server.master_key, for modes that accept it
 };
 
 }  // namespace kith::gateway

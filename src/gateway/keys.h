@@ -18,6 +18,9 @@ namespace kith::gateway {
 struct ModeType {
   std::vector<std::pair<std::string, config::Codec<AppConfig>>> apps;  // by `type`, see app_type
   config::Keys<GatewayConfig> blocks;                                  // top-level keys, see block_key
+  // Edits the document before it is decoded, for what a mode takes from the environment. May be null.
+  void (*prepare)(config::Node& root, const std::string& file, const config::Surroundings& around,
+                  config::Problems& problems) = nullptr;
 };
 
 config::Keys<SessionConfig> session_keys();

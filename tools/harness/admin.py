@@ -6,14 +6,13 @@ import dataclasses
 import hashlib
 import http.client
 import json
-import os
 import pathlib
 import subprocess
 import urllib.parse
 import uuid
 from typing import Any
 
-from .process import Failure, Run, wait_until
+from .process import Failure, Run, inherited_environment, wait_until
 
 MASTER_KEY = "test-master-key-0123456789abcdef0123456789"
 API = "/admin/api/v1"
@@ -131,7 +130,7 @@ class EnvironmentNode:
             capture_output=True,
             text=True,
             timeout=120,
-            env=os.environ | self.env,
+            env=inherited_environment() | self.env,
             cwd=self.process.cwd,
         )
 

@@ -15,6 +15,12 @@ import time
 SANITIZER_REPORT = re.compile(r"(ERROR|WARNING): (Address|Leak|Thread)Sanitizer|\S+:\d+:\d+: runtime error: ")
 
 
+def inherited_environment():
+    """Without the variables that declare model providers: a test must never call a developer's own accounts."""
+    endings = ("_API_KEY", "_BASE_URL", "_API_VERSION", "_MODELS")
+    return {name: value for name, value in os.environ.items() if not name.endswith(endings)}
+
+
 class Failure(Exception):
     """An expectation about the processes did not hold; the message says which."""
 
@@ -85,7 +91,7 @@ class Process:
         with open(self.log, "ab") as out:
             self._child = subprocess.Popen(
                 self.argv, stdin=subprocess.DEVNULL, stdout=out, stderr=subprocess.STDOUT,
-                env={**os.environ, **(self.env or {})}, cwd=self.cwd, start_new_session=True,
+                env={**inherited_environment(), **(self.env or {})}, cwd=self.cwd, start_new_session=True,
                 pass_fds=self.pass_fds)
         return self
 
@@ -205,7 +211,7 @@ def terminate_as_exit():
 def run_tool(argv, text=None, timeout=60, env=None):
     """Runs a short command with `text` as its input; its standard output."""
     done = subprocess.run([str(part) for part in argv], input=text or "", capture_output=True, text=True,
-                          timeout=timeout, env={**os.environ, **(env or {})})
+                          timeout=timeout, env={**inherited_environment(), **(env or {})})
     if done.returncode != 0:
         raise Failure(f"{' '.join(map(str, argv))}: exit status {done.returncode}\n{done.stdout}{done.stderr}")
     return done.stdout
