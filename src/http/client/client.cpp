@@ -325,7 +325,12 @@ class LoopClient final : public Client {
     uint64_t left = request.head.content_length.value_or(0);
     RelayBuffer buffer;
     for (;;) {
-      KITH_CO_TRY(const ByteView piece, co_await buffer.fill(*request.body));
+      // A body that is all in memory leaves from where it lies, in one write with the head.
+      ByteView piece = request.body->here();
+      const bool is_in_place = !chunked && piece.size() == left;
+      if (!is_in_place) {
+        KITH_CO_TRY(piece, co_await buffer.fill(*request.body));
+      }
       const size_t n = piece.size();
       if (!chunked && (n > left || (n == 0 && left > 0)))
         co_return Error(Code::internal, "the request body is not of its Content-Length");
@@ -336,6 +341,7 @@ class LoopClient final : public Client {
       if (!chunked) pieces[1] = pieces[3] = {};
       KITH_CO_TRY_VOID(co_await write(connection, pieces, total));
       head.clear();
+      if (is_in_place) co_return request.body->pass(n);
       if (n == 0 || (!chunked && left == 0)) co_return Result<void>();
     }
   }
