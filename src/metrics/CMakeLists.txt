@@ -1,1 +1,1 @@
-kith_room(metrics ROOMS base PRIVATE_LIBS PkgConfig::prometheus)
+kith_room(metrics ROOMS base)
