@@ -19,7 +19,10 @@ using Kind = TlsContext::Kind;
 constexpr char kSuites12[] =
     "ECDHE-ECDSA-AES128-GCM-SHA256:ECDHE-RSA-AES128-GCM-SHA256:ECDHE-ECDSA-AES256-GCM-SHA384:"
     "ECDHE-RSA-AES256-GCM-SHA384:ECDHE-ECDSA-CHACHA20-POLY1305:ECDHE-RSA-CHACHA20-POLY1305";
-constexpr char kGroups[] = "X25519:P-256:P-384";
+constexpr char kGroups[] = "X25519:P-256:P-384:P-521";
+// OpenSSL 3.5 and later: the post-quantum hybrid first. A star sends a key share in the first flight, so that
+// a peer without the hybrid costs no further round trip.
+constexpr char kHybridGroups[] = "*X25519MLKEM768:*X25519:P-256:P-384:P-521";
 // OpenSSL's level 2: at least 112 bits of strength, so no SHA-1 signatures and no RSA below 2048 bits.
 constexpr int kSecurityLevel = 2;
 constexpr long kMaxClientChain = 32 << 10;
@@ -76,7 +79,10 @@ Result<void> set_versions(SSL_CTX* ctx, int min_version) {
   const int min = min_version == 13 ? TLS1_3_VERSION : TLS1_2_VERSION;
   KITH_CHECK(SSL_CTX_set_min_proto_version(ctx, min) == 1);
   KITH_CHECK(SSL_CTX_set_max_proto_version(ctx, TLS1_3_VERSION) == 1);
-  KITH_CHECK(SSL_CTX_set1_groups_list(ctx, kGroups) == 1);
+  if (SSL_CTX_set1_groups_list(ctx, kHybridGroups) != 1) {
+    ERR_clear_error();
+    KITH_CHECK(SSL_CTX_set1_groups_list(ctx, kGroups) == 1);
+  }
   return {};
 }
 
