@@ -1,5 +1,7 @@
 #include "admin/control_server.h"
 
+#include <sys/stat.h>
+
 namespace kith::admin {
 namespace {
 
@@ -23,6 +25,8 @@ ControlServer::ControlServer(platform::Runtime& runtime, Log log)
 ControlServer::~ControlServer() = default;
 
 Result<void> ControlServer::listen(const std::string& path) {
+  // /run is empty after a boot. If this fails, so does listening, with the reason.
+  if (path.starts_with("/run/kith/")) ::mkdir("/run/kith", 0750);
   network_ = runtime_.control().local_network(path);
   KITH_TRY(listener_, network_->listen({}));
   server_ = http::make_server(runtime_.control_ports(), control_options(), *this, nullptr, log_);

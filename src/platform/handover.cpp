@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
+#include <sys/auxv.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -13,6 +14,7 @@
 #include <cerrno>
 #include <chrono>
 #include <cstdlib>
+#include <filesystem>
 #include <map>
 
 #include "platform/socket.h"
@@ -69,6 +71,15 @@ std::vector<char*> pointers(const std::string& program, const std::vector<std::s
   for (const std::string& argument : arguments) out.push_back(const_cast<char*>(argument.c_str()));
   out.push_back(nullptr);
   return out;
+}
+
+// $PWD where it is right, since it keeps the links that the kernel's answer has resolved.
+std::filesystem::path working_directory() {
+  std::error_code failed;
+  const char* logical = std::getenv("PWD");
+  if (logical != nullptr && *logical == '/' && std::filesystem::equivalent(logical, ".", failed))
+    return logical;
+  return std::filesystem::current_path(failed);
 }
 
 }  // namespace
@@ -175,6 +186,14 @@ Result<std::string> run_program(const std::string& program, const std::vector<st
 }
 
 std::string own_program() {
+  // What execve(2) was given. A process that was started through a descriptor or /proc has only argv[0].
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): that is how the auxiliary vector holds it
+  const auto* executed = reinterpret_cast<const char*>(::getauxval(AT_EXECFN));
+  const std::string_view given = executed == nullptr ? "" : executed;
+  const bool is_indirect = given.empty() || given.starts_with("/proc/") || given.starts_with("/dev/fd/");
+  const std::string_view name = is_indirect ? program_invocation_name : given;
+  if (name.starts_with('/')) return std::string(name);
+  if (!is_indirect || name.find('/') != std::string_view::npos) return working_directory() / name;
   char path[4096];
   const ssize_t size = ::readlink("/proc/self/exe", path, sizeof path);
   if (size <= 0) return "";

@@ -41,7 +41,8 @@ Error become(const std::string& program, const std::vector<std::string>& argumen
 Result<std::string> run_program(const std::string& program, const std::vector<std::string>& arguments,
                                 Duration timeout);
 
-// The file this process was started from. What is there by now may be a newer version.
+// The absolute path by which this process was started, with its links unresolved. It names the program that
+// is installed now, whether the old one was replaced, renamed or linked away.
 std::string own_program();
 
 }  // namespace kith::platform

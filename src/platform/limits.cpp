@@ -20,6 +20,12 @@ std::string first_line(const std::string& path) {
   return line;
 }
 
+// In the form of cpu.max.
+std::string quota_in(const std::string& group, bool is_version_2) {
+  if (is_version_2) return first_line(group + "/cpu.max");
+  return first_line(group + "/cpu.cfs_quota_us") + " " + first_line(group + "/cpu.cfs_period_us");
+}
+
 }  // namespace
 
 size_t raise_file_limit() {
@@ -37,15 +43,33 @@ size_t processors_of_quota(std::string_view cpu_max) {
   return quota && period && *period > 0 ? static_cast<size_t>((*quota + *period - 1) / *period) : 0;
 }
 
+size_t processors_of_cgroups(const std::string& membership_file, const std::string& root) {
+  size_t least = 0;
+  std::ifstream file(membership_file);
+  // "0::/system.slice/kith.service" in version 2, "4:cpu,cpuacct:/docker/ID" in version 1.
+  for (std::string line; std::getline(file, line);) {
+    const size_t first = line.find(':'), second = line.find(':', first + 1);
+    if (second == std::string::npos) continue;
+    const std::string controllers = line.substr(first + 1, second - first - 1);
+    const auto names = split(controllers, ',');
+    if (!controllers.empty() && std::find(names.begin(), names.end(), "cpu") == names.end()) continue;
+    const std::string mount = root + (controllers.empty() ? "" : "/cpu");
+    // Up to the root: a parent's quota binds too, and a container may see its own group there.
+    for (std::string group = line.substr(second + 1);; group.resize(group.rfind('/'))) {
+      const size_t quota = processors_of_quota(quota_in(mount + group, controllers.empty()));
+      if (quota > 0 && (least == 0 || quota < least)) least = quota;
+      if (group.find('/') == std::string::npos) break;
+    }
+  }
+  return least;
+}
+
 size_t usable_processors() {
   size_t count = std::thread::hardware_concurrency();
   cpu_set_t bound;
   if (::sched_getaffinity(0, sizeof bound, &bound) == 0) count = static_cast<size_t>(CPU_COUNT(&bound));
-  const std::string group = first_line("/proc/self/cgroup");  // "0::/system.slice/kith.service" (cgroup v2)
-  if (group.starts_with("0::/")) {
-    const size_t quota = processors_of_quota(first_line("/sys/fs/cgroup" + group.substr(3) + "/cpu.max"));
-    if (quota > 0) count = std::min(count, quota);
-  }
+  const size_t quota = processors_of_cgroups("/proc/self/cgroup", "/sys/fs/cgroup");
+  if (quota > 0) count = std::min(count, quota);
   return std::max<size_t>(count, 1);
 }
 

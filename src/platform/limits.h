@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 #include <string_view>
 
 namespace kith::platform {
@@ -15,5 +16,8 @@ size_t raise_file_limit();
 size_t usable_processors();
 // Of the line in a cgroup's cpu.max, "QUOTA PERIOD" or "max PERIOD": rounded up; 0 = no limit.
 size_t processors_of_quota(std::string_view cpu_max);
+// The tightest quota of the cgroups (version 1 or 2) that a file like /proc/self/cgroup names, and of their
+// parents; 0 = no limit. root: where they are mounted.
+size_t processors_of_cgroups(const std::string& membership_file, const std::string& root);
 
 }  // namespace kith::platform

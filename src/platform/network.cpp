@@ -23,8 +23,9 @@ class EpollNetwork final : public runtime::Network {
  public:
   explicit EpollNetwork(LoopState& loop) : loop_(loop) {}
 
-  Result<std::unique_ptr<runtime::Listener>> listen(const Endpoint& at,
+  Result<std::unique_ptr<runtime::Listener>> listen(const Endpoint& wanted,
                                                     const runtime::ListenOptions& options) override {
+    const Endpoint at = with_available_family(wanted);
     KITH_TRY(Fd socket, listening_socket(at, options.shared));
     if (options.shared)  // by clients, whose connections have it from here
       set_option(socket.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, kMaxUnsent);
@@ -58,6 +59,13 @@ class EpollNetwork final : public runtime::Network {
  private:
   static Error failed(int error, const Endpoint& to) {
     return system_error(error, "connecting to " + to.text());
+  }
+
+  // "::" means every address, which on a kernel without IPv6 is 0.0.0.0.
+  static Endpoint with_available_family(const Endpoint& at) {
+    if (at.address.is_v4() || !at.address.is_unspecified()) return at;
+    const Fd probe(::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    return probe.get() < 0 && errno == EAFNOSUPPORT ? Endpoint{IpAddress::v4(0, 0, 0, 0), at.port} : at;
   }
 
   Result<Fd> listening_socket(const Endpoint& at, bool shared) {

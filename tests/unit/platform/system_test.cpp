@@ -53,6 +53,31 @@ TEST_F(SystemFilesTest, ReadNamesWhatIsMissingAndStopsAtTheLimit) {
   EXPECT_EQ(files_.read(path("big"), 10).error().code(), Code::limit);
 }
 
+TEST(Processors, AreLimitedByTheTightestCgroupOfEitherVersion) {
+  const auto root = std::filesystem::temp_directory_path() / ("kith_cgroups_" + std::to_string(::getpid()));
+  const auto write = [&](const std::string& name, const std::string& text) {
+    std::filesystem::create_directories((root / name).parent_path());
+    ASSERT_TRUE(SystemFiles().write(root / name, text + "\n", 0600));
+  };
+  const auto processors = [&](const std::string& membership) {
+    write("self", membership);
+    return processors_of_cgroups(root / "self", root);
+  };
+  write("pods/cpu.max", "300000 100000");
+  write("pods/a/cpu.max", "max 100000");
+  write("pods/b/cpu.max", "150000 100000");
+  EXPECT_EQ(processors("0::/"), 0u);
+  EXPECT_EQ(processors("0::/pods/a"), 3u);
+  EXPECT_EQ(processors("0::/pods/b"), 2u);
+  write("cpu/cpu.cfs_period_us", "100000");
+  write("cpu/cpu.cfs_quota_us", "-1");
+  EXPECT_EQ(processors("4:cpu,cpuacct:/docker/1\n0::/"), 0u);
+  write("cpu/cpu.cfs_quota_us", "400000");
+  EXPECT_EQ(processors("5:memory:/docker/1\n4:cpu,cpuacct:/docker/1\n0::/"), 4u);
+  EXPECT_EQ(processors("3:cpuset:/docker/1\nnonsense"), 0u);
+  std::filesystem::remove_all(root);
+}
+
 TEST(Processors, AreThoseThatThisProcessMayUse) {
   EXPECT_EQ(processors_of_quota("max 100000"), 0u);
   EXPECT_EQ(processors_of_quota("200000 100000"), 2u);
