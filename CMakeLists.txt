@@ -4,6 +4,7 @@ project(kith VERSION 0.1.0 LANGUAGES CXX)
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(Options)   # language level, warnings, hardening, sanitizers
 include(Libraries) # the borrowed libraries, each looked up once
+include(Commit)    # kith_commit()
 include(Rooms)     # kith_room(), kith_mode()
 include(Tests)     # kith_test(), kith_fuzzer()
 
@@ -36,6 +37,7 @@ add_subdirectory(src/gateway)
 add_subdirectory(src/platform)
 add_subdirectory(web)
 add_subdirectory(src/admin)
+add_subdirectory(src/demo)
 add_subdirectory(src/app)
 add_subdirectory(sim)
 add_subdirectory(examples)

@@ -1,6 +1,7 @@
-kith_room(app ROOMS config gateway identity cluster redis platform admin telemetry PRIVATE_LIBS ZLIB::ZLIB
+kith_room(app ROOMS config gateway identity cluster redis platform admin demo telemetry PRIVATE_LIBS ZLIB::ZLIB
           ALONE version.cpp cli/cli.cpp cli/cli_monitor.cpp)
-set_source_files_properties(version.cpp PROPERTIES COMPILE_DEFINITIONS KITH_VERSION="${PROJECT_VERSION}")
+kith_commit(commit)
+set_property(SOURCE version.cpp PROPERTY COMPILE_DEFINITIONS KITH_VERSION="${PROJECT_VERSION}" KITH_COMMIT="${commit}")
 
 # A mode is a folder in src/modes and a line here.
 kith_mode_list(modes

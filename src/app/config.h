@@ -36,6 +36,7 @@ struct Config {
   std::string version;  // any text or number; only shown
   std::map<std::string, bool> features;
   bool clusters_enabled = false;  // features: {experimental.clusters: true}
+  size_t workers = 0;             // 0: one for each usable processor
   NodeConfig node;
   ControlConfig control;
   admin::ControlPlaneConfig control_plane;

@@ -17,7 +17,7 @@ constexpr Duration kDigestRepeat = 5s;    // a notification is lost with its lin
 std::string shared_digest(const Config& config) {
   json::object shown = show_config(config).as_object();
   for (const char* own : {"node", "control", "admin", "server", "storage", "http", "tls", "logger", "health",
-                          "features", "cluster", "clusters", "caches", "events"})
+                          "features", "cluster", "clusters", "caches", "events", "workers"})
     shown.erase(own);
   if (json::value* session = shown.if_contains("session")) session->as_object().erase("store");
   // Erasing reorders an object, and nodes differ in which keys there were to erase.

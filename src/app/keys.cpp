@@ -21,6 +21,7 @@ using namespace config;
 namespace {
 
 constexpr const char* kClustersFeature = "experimental.clusters";
+constexpr int64_t kMaxWorkers = 1024;
 
 // On: true or "enabled", in any case, as a YAML boolean or a text. Everything else is off.
 Key<Config> features_key() {
@@ -123,6 +124,11 @@ Keys<Config> make_top_keys() {
                     "The Unix socket through which commands such as `kith members` reach the running node.",
                     of(&Config::control, control_keys()))
           .needs_restart(&Config::control),
+      key("workers", &Config::workers, number<size_t>(0, kMaxWorkers),
+          "The number of threads that serve requests. With 0 there is one for each processor that the "
+          "process "
+          "may use, given its CPU affinity and the CPU quota of its cgroup.")
+          .needs_restart(&Config::workers),
       admin_key(),
   };
   keys = std::move(keys) + of_control_plane(admin::control_plane_keys());

@@ -128,6 +128,7 @@ void Node::start() {
   // Last, since a signal may end what has to have begun.
   runtime_.control().on_signal({SIGTERM, SIGINT, SIGHUP, SIGUSR2}, [this](int signal) { on_signal(signal); });
   hold_signals_to_end(SIG_UNBLOCK);
+  service_.start();
   const http::HttpConfig& http = config_.gateway.http;
   log_.info("serving", {{"node", name_},
                         {"version", version()},
@@ -188,7 +189,8 @@ int Node::run() {
 // Both say in the log what became of it.
 runtime::Task<void> Node::obey(int signal) {
   if (signal == SIGHUP) {
-    (void)co_await reloader_.reload("SIGHUP");
+    auto reload = service_.reloading(reloader_.reload("SIGHUP"));
+    (void)co_await std::move(reload);
   } else {
     (void)co_await restart();
   }
@@ -209,6 +211,7 @@ bool Node::end(Aim how, Log::Fields why) {
   const Aim former = aim_;
   if (former == how || former == Aim::stop) return false;
   aim_ = how;
+  service_.draining(how == Aim::restart);
   if (former == Aim::restart) {
     log_.info("stopping, and not starting again", why);
     left_ = {};
@@ -233,8 +236,8 @@ int run_node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSourc
              {{"files", files}});
   platform::Handover before = platform::take_handover();
   // Each socket has a queue that one worker has to serve, also when there are fewer cores than before.
-  const size_t workers =
-      std::max(platform::usable_processors(), platform::most_of_one_address(before.sockets));
+  const size_t workers = std::max(config.workers > 0 ? config.workers : platform::usable_processors(),
+                                  platform::most_of_one_address(before.sockets));
   const std::vector<std::string> again = source.run;
   std::optional<platform::Handover> left;
   {

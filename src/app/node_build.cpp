@@ -103,20 +103,22 @@ Result<void> Node::build_control() {
   if (!opened)
     log_.warn("no control socket: kith members and its like cannot reach this node",
               {{"error", opened.error().message()}});
-  serve_node(
-      *control_,
-      {.name = name_,
-       .loop = runtime_.control(),
-       .clusters = clusters_,
-       .digests = digests_,
-       .health = *this,
-       .workers = workers_,
-       .leave =
-           [this] {
-             (void)end(Aim::stop, {{"asked", "control socket"}});
-           },
-       .reload = [this] { return runtime::await_in(reload_scope_, reloader_.reload("control socket")); },
-       .restart = [this] { return runtime::await_in(reload_scope_, restart()); }});
+  serve_node(*control_, {.name = name_,
+                         .loop = runtime_.control(),
+                         .clusters = clusters_,
+                         .digests = digests_,
+                         .health = *this,
+                         .workers = workers_,
+                         .leave =
+                             [this] {
+                               (void)end(Aim::stop, {{"asked", "control socket"}});
+                             },
+                         .reload =
+                             [this] {
+                               return runtime::await_in(
+                                   reload_scope_, service_.reloading(reloader_.reload("control socket")));
+                             },
+                         .restart = [this] { return runtime::await_in(reload_scope_, restart()); }});
   admin::serve_events(*control_, runtime_.control(), clusters_);
   return {};
 }

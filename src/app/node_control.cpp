@@ -85,7 +85,10 @@ void serve_node(admin::ControlServer& server, NodeControl node) {
   server.on("GET /v1/members",
             [node](const admin::ControlRequest&) { return admin::reply_now(members(node)); });
   server.on("GET /v1/health", [node](const admin::ControlRequest&) {
-    return admin::reply_now({200, {{"status", gateway::to_string(node.health.health())}}});
+    return admin::reply_now({200,
+                             {{"status", gateway::to_string(node.health.health())},
+                              {"version", version()},
+                              {"commit", commit()}}});
   });
   server.on("POST /v1/leave", [node](const admin::ControlRequest&) {
     node.leave();

@@ -12,6 +12,7 @@
 #include "app/node_control.h"
 #include "app/node_redis.h"
 #include "app/reload.h"
+#include "app/service_status.h"
 #include "app/tls_profiles.h"
 #include "app/worker.h"
 #include "cluster/cluster.h"
@@ -108,6 +109,7 @@ class Node final : public gateway::HealthSource {
   metrics::Registry metrics_;
   std::unique_ptr<telemetry::Exporter> telemetry_;  // null: nothing is exported
   Reloader reloader_;
+  ServiceStatus service_{runtime_, *this};
   const std::shared_ptr<cluster::Doorkeeper> doorkeeper_ = std::make_shared<cluster::Doorkeeper>();
   store::Counters counters_;  // of the session cluster, where there is one
   std::vector<std::unique_ptr<cluster::Cluster>> clusters_;

@@ -116,6 +116,7 @@ runtime::Task<void> Node::shut_down() {
   co_await control_->stop(loop.now() + kLeaveTimeout);
   if (plane_) co_await plane_->stop();
   if (redis_.sessions) co_await redis_.sessions->stop();
+  service_.stop();
   log_.info("stopped");
   runtime_.stop();
 }

@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "app/control_plane_config.h"
+#include "app/mounted_secrets.h"
 #include "base/text.h"
 #include "http/keys.h"
 
@@ -153,6 +154,8 @@ std::string default_socket(const std::string& config_file) {
 Loaded load_from_sources(const SourceOptions& options, config::Surroundings around,
                          const crypto::Secret* known, RemoteSecrets* remote) {
   Loaded loaded;
+  read_secret_variables(around, loaded.problems);
+  if (!loaded.ok()) return loaded;
   auto file = choose_config(options, around);
   if (!file) {
     add_error(loaded.problems, "kith", file.error().message());
@@ -185,6 +188,8 @@ Loaded load_from_sources(const SourceOptions& options, config::Surroundings arou
   } else if (!url->empty()) {
     secrets = config::open_secret_provider(*url, around, of_provider);
     if (!secrets) secrets = std::make_unique<BrokenProvider>();
+  } else {
+    secrets = open_default_secrets(around, of_provider);
   }
   config::SecretProvider* provider =
       !secrets && remote != nullptr && remote->is_open() ? remote : secrets.get();
@@ -204,6 +209,13 @@ namespace {
 std::string stamp_secrets(const SourceOptions& options, const config::Surroundings& around) {
   auto url = provider_url(options, around);
   if (!url) return "";
+  if (url->empty()) {
+    std::string out;
+    for (const std::string& source :
+         default_secret_sources(around, folder_of(choose_config(options, around).value_or(""))))
+      out += around.stamp(source.substr(source.find("://") + 3));
+    return out;
+  }
   size_t end = url->find("://");
   if (end == std::string::npos) return "";
   std::string scheme = lower(url->substr(0, end));
@@ -242,12 +254,7 @@ config::Surroundings system_surroundings(runtime::Files& files) {
             if (!value) return std::nullopt;
             return std::string(value);
           },
-          [](const std::string& path) {
-            struct stat about {};
-            constexpr mode_t kTooMuch = S_IROTH | S_IWOTH | S_IWGRP;
-            return stat(path.c_str(), &about) == 0 && (about.st_mode & kTooMuch) != 0;
-          },
-          ".", stamp_of};
+          is_exposed_file, ".", stamp_of};
 }
 
 }  // namespace kith::app

@@ -143,7 +143,8 @@ class Restart(ProcessTest):
         self.cluster.customize = elsewhere
         node.write_config()
         done = subprocess.run([copy, "restart", "-c", node.config_file], capture_output=True, text=True, timeout=60)
-        self.assertEqual((done.returncode, done.stdout), (0, "restarted, and up\n"), done.stderr)
+        version = subprocess.run([copy, "version"], capture_output=True, text=True, timeout=60).stdout
+        self.assertEqual((done.returncode, done.stdout), (0, "restarted, and up\n" + version), done.stderr)
         self.assertEqual(os.readlink(f"/proc/{node.process.pid}/exe"), str(copy))
         self.assertEqual(node.members()["members"][0]["zone"], "z2")
 

@@ -9,6 +9,7 @@
 #include <iostream>
 
 #include "app/cli/cli_explain.h"
+#include "app/cli/cli_init.h"
 #include "app/cli/cli_node.h"
 #include "app/keys.h"
 #include "app/sources.h"
@@ -17,6 +18,7 @@
 #include "config/yaml_text.h"
 #include "crypto/ed25519.h"
 #include "crypto/password.h"
+#include "demo/demo.h"
 #include "platform/system.h"
 #include "redis/server/keyspace.h"
 
@@ -31,6 +33,8 @@ struct Options {
   SourceOptions source;
   NodeOptions node;
   ExplainOptions explain;
+  InitOptions init;
+  demo::Options demo;
   std::string format = "text";
   std::string show_format = "yaml";
   std::string schema_format = "json";
@@ -113,6 +117,9 @@ class Commands {
     for (const config::Problem& problem : loaded.problems) shell_.err << config::to_line(problem) << '\n';
     return loaded.ok() ? explain_request(shell_, loaded.config, options.explain) : kFailed;
   }
+
+  int init(const Options& options) { return write_first_config(shell_, options.init); }
+  int demo(const Options& options) { return demo::run(options.demo, shell_.out, shell_.err); }
 
   int schema(const Options& options) {
     config::Shape shape = config_codec().shape;
@@ -353,11 +360,29 @@ void declare_explain(CLI::App& app, const Declare& command, Options& all, Comman
   add_format(*explain, options.format, {"text", "json"});
 }
 
+void declare_first_steps(CLI::App& app, const Declare& command, Options& all, Commands& commands) {
+  CLI::App* demo = command(app, "demo", "Run three nodes on this machine and show what they do",
+                           [&] { return commands.demo(all); });
+  demo->add_flag("--once", all.demo.once, "Exit after the checks, with status 0 if all of them pass");
+  demo->add_option("--port", all.demo.port, "The port of the load balancer, if it is free")
+      ->check(CLI::Range(1, 65'535))
+      ->capture_default_str();
+  CLI::App* init = command(app, "init", "Write a commented configuration and its secrets",
+                           [&] { return commands.init(all); });
+  init->add_option("folder", all.init.folder, "Where to write them")->capture_default_str();
+  init->add_option("--nodes", all.init.nodes, "The number of nodes, all on this machine")
+      ->check(CLI::Range(1, InitOptions::kMaxNodes));
+  init->add_option("--hosts", all.init.hosts, "The names or addresses of several machines, with commas")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  init->add_flag("--force", all.init.force, "Replace existing configurations (secrets are always kept)");
+}
+
 // Declares the commands; the chosen one is left in `chosen`.
 void declare(CLI::App& app, Options& options, Commands& commands, NodeCommands& node_commands,
              std::function<int()>& chosen) {
   app.require_subcommand(0, 1);
-  app.set_version_flag("--version", "kith " + std::string(version()));
+  app.set_version_flag("--version", version_line());
   app.add_option("-c,--config", options.source.config, kConfigHelp);
   app.add_option("--secretProvider,--secret-provider", options.source.secret_provider, kSecretsHelp);
   app.add_flag("-v,--verbose", options.source.verbose, kVerboseHelp);
@@ -398,6 +423,7 @@ void declare(CLI::App& app, Options& options, Commands& commands, NodeCommands& 
   }
   command(app, "hash-password", "Hash a password from standard input for a local connector",
           [&] { return commands.hash_password(); });
+  declare_first_steps(app, command, options, commands);
   declare_explain(app, command, options, commands);
   declare_node_commands(app, command, options.node, node_commands);
   declare_session_commands(app, command, options.node, node_commands);
@@ -448,9 +474,9 @@ int run_cli(const std::vector<std::string>& arguments, Shell& shell, const RunNo
   try {
     CLI::App app("kith: a clustered identity gateway", "kith");
     declare(app, options, commands, node_commands, chosen);
-    app.add_subcommand("version", "Print the version")->callback([&] {
+    app.add_subcommand("version", "Print the version and the commit")->callback([&] {
       chosen = [&] {
-        shell.out << "kith " << version() << '\n';
+        shell.out << version_line() << '\n';
         return kDone;
       };
     });

@@ -250,12 +250,16 @@ int NodeCommands::restart() {
   if (!ask("POST", "/v1/restart")) return kFailed;
   shell_.err << "restarting: requests in flight finish, new connections wait\n";
   std::string status;
+  json::object health;
   const bool is_back = wait_for_health([&](const Result<ControlAnswer>& answer) {
-    status = answer ? find_string(answer->body, "status") : "";
+    health = answer ? answer->body : json::object();
+    status = find_string(health, "status");
     return status != "" && status != "draining" && status != "starting" && status != "syncing";
   });
   if (is_back) {
     shell_.out << "restarted, and " << printable(status, 40) << '\n';
+    if (health.contains("version"))  // release 0.1.0 does not say
+      shell_.out << "kith " << cell(health, "version") << " (commit " << cell(health, "commit") << ")\n";
     return kDone;
   }
   shell_.err << "kith: the node does not serve yet after " << options_.timeout_seconds << " s\n";

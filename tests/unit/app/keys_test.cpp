@@ -130,6 +130,8 @@ std::vector<Row> top_rows() {
        "node: {region: [eu]}", "node.region: expected a region of at most 64 bytes"},
       {"node.zone", "node: {zone: eu-1}", [](const Config& c) { return c.node.zone == "eu-1"; },
        "node: {zone: " + std::string(65, 'z') + "}", "node.zone: expected a zone of at most 64 bytes"},
+      {"workers", "workers: 3", [](const Config& c) { return c.workers == 3; }, "workers: many",
+       "workers: expected a whole number from 0 to 1024"},
       {"control", "control: {}", [](const Config& c) { return c.control.enabled && c.control.is_default; },
        "control: off", "control: expected a map"},
       {"control.disabled", "control: {disabled: true}", [](const Config& c) { return !c.control.enabled; },

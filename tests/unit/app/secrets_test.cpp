@@ -39,7 +39,7 @@ TEST(Secrets, a_secret_file_that_others_may_read_is_refused) {
   EXPECT_EQ(lines(problems), std::string("/s.yaml: error: secret file: ") + kExposed + "\n");
 }
 
-TEST(Secrets, a_file_is_exposed_when_others_read_or_change_it_or_its_group_changes_it) {
+TEST(Secrets, a_file_is_exposed_when_others_read_or_change_it) {
   auto path = std::filesystem::temp_directory_path() / ("kith_exposed_" + std::to_string(::getpid()));
   std::ofstream(path) << "x";
   platform::SystemFiles files;
@@ -48,8 +48,8 @@ TEST(Secrets, a_file_is_exposed_when_others_read_or_change_it_or_its_group_chang
     std::filesystem::permissions(path, static_cast<std::filesystem::perms>(mode));
     return around.is_exposed(path.string());
   };
-  for (unsigned mode : {0400, 0600, 0440, 0640}) EXPECT_FALSE(is_exposed(mode)) << std::oct << mode;
-  for (unsigned mode : {0644, 0660, 0602, 0604, 0666}) EXPECT_TRUE(is_exposed(mode)) << std::oct << mode;
+  for (unsigned mode : {0400, 0600, 0440, 0640, 0660}) EXPECT_FALSE(is_exposed(mode)) << std::oct << mode;
+  for (unsigned mode : {0644, 0664, 0602, 0604, 0666}) EXPECT_TRUE(is_exposed(mode)) << std::oct << mode;
   std::filesystem::remove(path);
   EXPECT_FALSE(around.is_exposed(path.string())) << "not there";
 }

@@ -1,4 +1,4 @@
-#include "page.h"
+#include "demo/page.h"
 
 #include <boost/json.hpp>
 
@@ -73,7 +73,8 @@ std::string render_page(const Visit& visit) {
                         : "handed over inside the cluster by node " + escape_html(visit.forwarded_by);
   std::string out =
       "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\">"
-      "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\"><link rel=\"icon\" href=\"data:,\">"
+      "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\"><link rel=\"icon\" "
+      "href=\"data:,\">"
       "<title>Kith demo: node ";
   out += escape_html(node) + "</title><style>" + std::string(kStyle) + "</style></head><body><main class=\"" +
          std::string(tint(node)) + "\"><header><p>This page came through node</p><strong id=\"node\">" +

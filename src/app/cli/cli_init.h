@@ -1,0 +1,24 @@
+// `kith init`: a first configuration with comments, and new secrets for it.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "app/cli/cli.h"
+
+namespace kith::app {
+
+struct InitOptions {
+  static constexpr int kMaxNodes = 64;
+
+  std::string folder = ".";
+  int nodes = 0;                   // 0: not given, so one node or as many as there are hosts
+  std::vector<std::string> hosts;  // empty: all nodes are on this machine
+  bool force = false;
+};
+
+// Writes kith.yaml, or node-N.yaml for several nodes on this machine, and secrets.yaml unless there is one.
+// Writes nothing when a configuration exists, without `force`. Returns the exit status.
+int write_first_config(Shell& shell, const InitOptions& options);
+
+}  // namespace kith::app

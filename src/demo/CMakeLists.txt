@@ -1,0 +1,1 @@
+kith_room(demo ROOMS http platform)

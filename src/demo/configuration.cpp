@@ -1,0 +1,112 @@
+// The configuration of a demo node. People read it in the demo's folder, so it has comments.
+
+#include "demo/site.h"
+
+namespace kith::demo {
+namespace {
+
+constexpr std::string_view kNodeTemplate =
+    R"yaml(# Node @NAME@ of `kith demo`. Secret references are looked up in secrets.yaml beside this file.
+version: "1"
+features: { experimental.clusters: true }
+node: { name: @NAME@, region: local, zone: zone-@NAME@ }
+workers: 1
+
+http:
+  address: 127.0.0.1:@HTTP_PORT@
+  trustedProxies: [127.0.0.1]      # the load balancer
+  routing: { enabled: true, type: cluster, cluster: { name: demo } }
+
+clusters:
+  - name: demo
+    addresses:
+      membership: /ip4/127.0.0.1/tcp/@MEMBERSHIP_PORT@
+      data: /ip4/127.0.0.1/tcp/@DATA_PORT@
+    discovery:
+      method: static
+      static:
+        nodes:                     # the same list everywhere; a node skips itself
+          - endpoints: { membership: /ip4/127.0.0.1/tcp/@SEED_A@ }
+          - endpoints: { membership: /ip4/127.0.0.1/tcp/@SEED_B@ }
+          - endpoints: { membership: /ip4/127.0.0.1/tcp/@SEED_C@ }
+    encryption: { psk: <mesh-key>, nodeKey: { file: @NAME@.key } }
+
+session:
+  store: { type: cluster, cluster: { name: demo } }   # every node holds every session
+  cookie: { disableSecure: true }  # the demo speaks plain HTTP; leave this out behind HTTPS
+singleLogout: { logoutURL: "@ORIGIN@/logout" }
+
+server: { master_key: <master-key> }   # turns on the admin API and the dashboard
+admin:                             # who else may use them
+  connector: people
+  roleClaim: email
+  roles: { admin: [alice@example.test], viewer: [bob@example.test] }
+
+caches:                            # one replicated cache, served over the Redis protocol
+  - name: shared
+    type: cluster
+    cluster: { name: demo }
+    endpoint: { address: "127.0.0.1:@REDIS_PORT@" }
+
+connectors:
+  - name: people                   # built-in users; a real site has an identity provider here
+    type: local
+    enabled: true
+    users:
+      - { username: alice, passwordHash: <alice>, claims: { name: Alice Archer, email: alice@example.test } }
+      - { username: bob, passwordHash: <bob>, claims: { name: Bob Baker, email: bob@example.test } }
+
+oidcProvider:
+  discovery: { issuer: "@ORIGIN@" }
+
+apps:
+  - name: demo
+    type: proxy
+    routePatterns: ["/"]
+    upstream: http://127.0.0.1:@APP_PORT@
+    headers:
+      - { name: X-User, value: "{{ people.sub }}" }
+      - { name: X-Name, value: "{{ people.name }}" }
+      - { name: X-Email, value: "{{ people.email }}" }
+    policies:
+      - { location: /, authentication: { idps: [people] }, authorization: { allowAll: true } }
+
+  - name: wiki                     # behind another proxy, which asks Kith about each request
+    type: forwardAuth
+    routePatterns: [wiki.example.test]
+    headers:
+      - { name: X-User, value: "{{ people.sub }}" }
+    policies:
+      - { location: /, authentication: { idps: [people] }, authorization: { allowAll: true } }
+
+  - name: reports                  # a machine that gets OAuth tokens from Kith
+    type: oidc
+    clientID: reports
+    credentials: { secrets: [<client-secret>] }
+    grantTypes: [client_credentials]
+)yaml";
+
+}  // namespace
+
+std::string configuration_of(const Site& site, const Node& node) {
+  std::string text(kNodeTemplate);
+  const auto fill = [&text](std::string_view mark, const std::string& value) {
+    for (size_t at = text.find(mark); at != std::string::npos; at = text.find(mark, at + value.size()))
+      text.replace(at, mark.size(), value);
+  };
+  fill("@NAME@", node.name);
+  fill("@ORIGIN@", site.origin());
+  const std::pair<std::string_view, uint16_t> ports[] = {{"@HTTP_PORT@", node.http_port},
+                                                         {"@MEMBERSHIP_PORT@", node.membership_port},
+                                                         {"@DATA_PORT@", node.data_port},
+                                                         {"@REDIS_PORT@", node.redis_port},
+                                                         {"@LDAP_PORT@", node.ldap_port},
+                                                         {"@APP_PORT@", site.app_port},
+                                                         {"@SEED_A@", site.nodes[0].membership_port},
+                                                         {"@SEED_B@", site.nodes[1].membership_port},
+                                                         {"@SEED_C@", site.nodes[2].membership_port}};
+  for (const auto& [mark, port] : ports) fill(mark, std::to_string(port));
+  return text;
+}
+
+}  // namespace kith::demo
