@@ -1,0 +1,64 @@
+// What callers of the quota table (table.h) ask for, and what they hold afterwards.
+#pragma once
+
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+
+namespace kith::metering {
+
+// Requests, tokens or billionths of a dollar. Sums saturate here, which is above every limit.
+using Amount = uint64_t;
+inline constexpr Amount kMaxAmount = Amount{1} << 62;
+constexpr Amount plus(Amount one, Amount other) {
+  return one + other < kMaxAmount ? one + other : kMaxAmount;
+}
+constexpr Amount minus(Amount one, Amount other) { return one > other ? one - other : 0; }
+
+using LimitId = Id<16, struct LimitTag>;
+
+// One limit in one window of time.
+struct Window {
+  int64_t ends_ms = 0;
+  LimitId limit;
+  auto operator<=>(const Window&) const = default;
+};
+
+enum class Unit : uint8_t { requests, tokens, money };
+
+// One call's share of one limit. It gets `most` if that much is left. Otherwise it gets half of what is left,
+// but `usual` if that is more, and is refused when less than `least` is left.
+struct Share {
+  Window window;
+  Unit unit = Unit::requests;  // requests are spent when they are taken; the others when they are settled
+  Amount limit = 0;
+  Amount most = 1, usual = 1, least = 1;
+  // Set by the table.
+  Amount taken = 0;
+  Amount left = 0;  // afterwards, as far as this node knows
+};
+
+class QuotaTable;
+
+// The shares of one call. They are released when a hold is destroyed unsettled.
+class Hold {
+ public:
+  Hold() = default;
+  Hold(Hold&& other) noexcept
+      : shares(std::move(other.shares)), table_(std::exchange(other.table_, nullptr)) {}
+  Hold& operator=(Hold&&) = delete;
+  ~Hold() { settle(0, 0); }
+
+  // Spends these amounts in place of the reserved ones. Only the first call counts. From any thread.
+  void settle(Amount tokens, Amount money);
+
+  std::vector<Share> shares;
+
+ private:
+  friend class QuotaTable;
+  QuotaTable* table_ = nullptr;  // while the shares are reserved
+};
+
+}  // namespace kith::metering

@@ -1,0 +1,252 @@
+#include "metering/quota/quotas.h"
+
+#include <algorithm>
+
+namespace kith::metering {
+namespace {
+
+constexpr Duration kTickWhileJoining = 20ms;
+constexpr Duration kJoiningFor = 5s;    // after the start
+constexpr Duration kCyclePause = 1ms;   // after a cycle that served nobody
+constexpr size_t kMaxWaiters = 50'000;  // beyond, a call is refused at once
+constexpr size_t kFewestVoters = 3;     // that an eviction leaves: two tolerate no failure either way
+
+QuotaTable& filled(QuotaTable& table, const SavedQuotas& saved) {
+  (void)table.merge(saved.entries, 0);  // a table that is full grants nothing more
+  return table;
+}
+
+}  // namespace
+
+Quotas::Quotas(runtime::Loop& loop, QuotaPorts& ports, std::string name, Life life, const SavedQuotas& saved)
+    : loop_(loop),
+      ports_(ports),
+      name_(std::move(name)),
+      table_(life),
+      sync_(loop, ports, filled(table_, saved), saved.voter, saved.roster) {}
+
+void Quotas::start() {
+  scope_.spawn(tend_loop());
+  scope_.spawn(roster_loop());
+  scope_.spawn(claim_loop());
+}
+
+runtime::Task<void> Quotas::leave(MonoTime deadline) {
+  is_leaving_ = true;
+  table_.release_all();
+  const Roster& roster = sync_.roster();
+  const bool is_seated = roster.role_of(sync_.voter()) != Roster::Role::out;
+  const auto stays = [&](VoterId voter) {
+    return voter != sync_.voter() && roster.role_of(voter) == Roster::Role::voting;
+  };
+  if (is_seated && has_quorum() && std::ranges::any_of(sync_.live_voters(), stays)) {
+    advance(sync_.voter(), Roster::Role::leaving);
+    co_await commit_changes(deadline);
+  }
+  runtime::Task<bool> telling = sync_.round(deadline);
+  (void)co_await std::move(telling);
+}
+
+runtime::Task<void> Quotas::stop() {
+  scope_.request_stop();
+  co_await sync_.stop();
+  co_await scope_.close();
+  (void)co_await sync_.save();
+}
+
+runtime::Task<void> Quotas::refresh(std::vector<Window> windows) {
+  if (windows.empty()) co_return;
+  runtime::Task<bool> asking = sync_.round(loop_.now() + kPatience / 2, std::move(windows));
+  (void)co_await std::move(asking);
+}
+
+// ---------------------------------------------------------------- claims
+
+runtime::Task<Verdict> Quotas::take(runtime::Loop& here, Hold& hold) {
+  auto waiting = [this, held = &hold] { return wait(held); };
+  co_return co_await runtime::run_on<Verdict>(here, loop_, waiting);
+}
+
+runtime::Task<Verdict> Quotas::wait(Hold* hold) {
+  const Verdict at_once = table_.take(*hold, true);
+  if (at_once.kind != Verdict::Kind::unclaimed) co_return at_once;
+  if (scope_.stopping() || waiters_.size() >= kMaxWaiters)
+    co_return Verdict{Verdict::Kind::unavailable, at_once.share};
+  runtime::OneShot<Verdict> verdict;
+  waiters_.push_back({hold, loop_.now() + kPatience, cycles_, &verdict});
+  has_work_.notify_all();
+  co_return co_await verdict.wait();
+}
+
+// Whether any waiter got its verdict.
+bool Quotas::serve_waiters(const Refuse& refuse) {
+  std::vector<std::pair<runtime::OneShot<Verdict>*, Verdict>> served;
+  const MonoTime now = loop_.now();
+  for (auto at = waiters_.begin(); at != waiters_.end();) {
+    std::optional<Verdict> verdict = table_.take(*at->hold, true);
+    if (verdict->kind == Verdict::Kind::unclaimed) {
+      const Verdict late{Verdict::Kind::unavailable, verdict->share};
+      verdict = now >= at->deadline ? std::optional(late) : refuse(*at);
+    }
+    if (verdict) served.emplace_back(at->verdict, *verdict);
+    at = verdict ? waiters_.erase(at) : std::next(at);
+  }
+  for (const auto& [waiter, verdict] : served) waiter->set(verdict);
+  return !served.empty();
+}
+
+runtime::Task<void> Quotas::claim_loop() {
+  const std::stop_token stop = scope_.stop_token();
+  while (!stop.stop_requested()) {
+    if (waiters_.empty() && !runs_low_) {
+      (void)co_await has_work_.wait_until(loop_, kNever, stop);
+      continue;
+    }
+    runs_low_ = false;
+    const bool has_served = co_await claim_once();
+    if (waiters_.empty()) {
+      table_.withdraw();
+    } else if (!has_served) {
+      (void)co_await runtime::sleep(loop_, sync_.roster().size() == 0 ? kTickWhileJoining : kCyclePause,
+                                    stop);
+    }
+  }
+  serve_waiters([](const Waiter&) { return std::optional(Verdict()); });
+}
+
+runtime::Task<bool> Quotas::claim_once() {
+  const uint64_t cycle = ++cycles_;
+  const MonoTime deadline = loop_.now() + kPatience / 2;
+  QuotaTable::Plan plan;
+  std::set<Life> answered;
+  bool has_votes = sync_.roster().is_quorum(sync_.maybe_voters());
+  if (has_votes) {
+    std::vector<const Hold*> holds;
+    holds.reserve(waiters_.size());
+    for (const Waiter& waiter : waiters_) holds.push_back(waiter.hold);
+    plan = table_.plan(holds, sync_.live_lives());
+  }
+  if (!plan.claims.empty()) {
+    runtime::Task<bool> writing = sync_.round(deadline);
+    has_votes = co_await std::move(writing);
+  }
+  if (has_votes && (!plan.claims.empty() || !plan.reclaims.empty())) {
+    runtime::Task<bool> reading = sync_.round(deadline, plan.reclaims, &answered);
+    has_votes = co_await std::move(reading);
+  }
+  if (has_votes) table_.confirm(plan);
+
+  // Only a cycle that began after a call came can refuse it. A cluster that is being founded is waited for.
+  const bool is_founded = sync_.roster().size() > 0;
+  co_return serve_waiters([&](const Waiter& waiter) -> std::optional<Verdict> {
+    if (waiter.cycle >= cycle || !is_founded) return std::nullopt;
+    if (!has_votes) return Verdict();
+    for (size_t i = 0; i < waiter.hold->shares.size(); ++i) {
+      const Share& share = waiter.hold->shares[i];
+      if (std::ranges::binary_search(plan.reclaims, share.window) && !table_.could_fit(share, answered))
+        return Verdict{Verdict::Kind::reserved, i};
+    }
+    return std::nullopt;
+  });
+}
+
+runtime::Task<void> Quotas::tend_loop() {
+  const MonoTime joining_until = loop_.now() + kJoiningFor;
+  for (bool goes_on = true; goes_on;) {
+    runs_low_ = table_.tend(loop_.now(), loop_.wall_now(), sync_.live_lives().size() + 1) && !is_leaving_;
+    if (runs_low_) has_work_.notify_all();
+    sync_.tend();
+    const Duration pause = loop_.now() < joining_until ? kTickWhileJoining : kTick;
+    goes_on = co_await runtime::sleep(loop_, pause, scope_.stop_token());
+  }
+}
+
+// ---------------------------------------------------------------- the roster
+
+void Quotas::advance(VoterId voter, Roster::Role role) {
+  const std::string_view name = voter == sync_.voter() ? std::string_view(name_) : std::string_view();
+  sync_.roster().advance(voter, role, name, unix_ms(loop_.wall_now()));
+}
+
+runtime::Task<void> Quotas::roster_loop() {
+  for (bool goes_on = true; goes_on;) {
+    if (!is_leaving_) {
+      propose_changes();
+      co_await commit_changes(loop_.now() + kPatience);
+    }
+    const Roster& roster = sync_.roster();
+    const bool is_settled =
+        roster.role_of(sync_.voter()) == Roster::Role::voting || roster.size() >= Roster::kMaxVoters;
+    goes_on = co_await runtime::sleep(loop_, is_settled ? 5 * kTick : kTickWhileJoining, scope_.stop_token());
+  }
+}
+
+void Quotas::propose_changes() {
+  using Role = Roster::Role;
+  const Roster& roster = sync_.roster();
+  const std::set<VoterId> live = sync_.live_voters();
+  if (!sync_.is_saved()) return;
+  if (roster.size() == 0) {
+    if (ports_.may_found() && sync_.has_greeted_all() && *live.begin() == sync_.voter())
+      advance(sync_.voter(), Role::voting);
+    return;
+  }
+  if (!roster.is_quorum(live)) return;
+  const Role own = roster.role_of(sync_.voter());
+  if (own == Role::leaving || (own == Role::out && roster.size() < Roster::kMaxVoters))
+    advance(sync_.voter(), Role::joining);
+
+  std::map<VoterId, MonoTime> silent;
+  for (const auto& [voter, seat] : roster.seats()) {
+    if (seat.role() != Role::voting || live.contains(voter)) continue;
+    const auto known = silent_since_.find(voter);
+    silent[voter] = known != silent_since_.end() ? known->second : loop_.now();
+  }
+  silent_since_ = std::move(silent);
+  if (roster.count(Role::voting) < silent_since_.size() + kFewestVoters) return;
+  for (const auto& [voter, since] : silent_since_)
+    if (loop_.now() - since >= kEvictAfter) advance(voter, Role::leaving);
+}
+
+// The first round collects all that was confirmed under the former roster; the second hands it to the next.
+runtime::Task<void> Quotas::commit_changes(MonoTime deadline) {
+  using Role = Roster::Role;
+  const Roster& roster = sync_.roster();
+  std::map<VoterId, uint64_t> pending;
+  for (const auto& [voter, seat] : roster.seats())
+    if (seat.is_pending()) pending[voter] = seat.stage;
+  if (pending.empty() || !roster.is_quorum(sync_.live_voters())) co_return;
+  for (int i = 0; i < 2; ++i) {
+    runtime::Task<bool> voting = sync_.round(deadline);
+    const bool has_votes = co_await std::move(voting);
+    if (!has_votes) co_return;
+  }
+  for (const Role role : {Role::joining, Role::leaving}) {
+    for (const auto& [voter, stage] : pending) {
+      if (roster.role_of(voter) != role || roster.seats().at(voter).stage != stage) continue;
+      if (role == Role::joining) advance(voter, Role::voting);
+      if (role == Role::leaving && roster.count(Role::voting) > 0) advance(voter, Role::out);
+    }
+  }
+  sync_.tend();
+}
+
+runtime::Task<std::vector<std::string>> Quotas::drop_silent_voters() {
+  runtime::Task<bool> asking = sync_.round(loop_.now() + kPatience / 2);
+  const bool has_votes = co_await std::move(asking);
+  std::vector<std::string> names;
+  if (has_votes) co_return names;
+  const std::set<VoterId> live = sync_.live_voters();
+  const std::map<VoterId, Roster::Seat> seats = sync_.roster().seats();
+  for (const auto& [voter, seat] : seats) {
+    if (seat.role() == Roster::Role::out || live.contains(voter)) continue;
+    names.push_back(seat.name);
+    advance(voter, Roster::Role::out);
+  }
+  if (sync_.roster().size() == 0) advance(sync_.voter(), Roster::Role::voting);
+  runtime::Task<bool> telling = sync_.round(loop_.now() + kPatience / 2);
+  (void)co_await std::move(telling);
+  co_return names;
+}
+
+}  // namespace kith::metering

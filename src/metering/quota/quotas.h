@@ -1,0 +1,80 @@
+// Limits that a whole cluster never exceeds, through splits, crashes and restarts.
+//
+// Each life of a node claims a part of a limit and spends from that claim. It writes the claim to a quorum of
+// the voters, then reads a quorum, and may use what the claims of all others leave. Of any number of
+// concurrent claims the one that reads last sees them all, so the usable parts never add up to more than the
+// limit. Lowering a claim needs nobody's consent. What a crashed life had claimed counts as spent.
+// Source: O'Neil, "The escrow transactional method" (1986); Attiya, Bar-Noy and Dolev (1995) for the quorums.
+//
+// Everything runs on one loop, unless a method says otherwise.
+#pragma once
+
+#include <list>
+
+#include "metering/quota/sync.h"
+
+namespace kith::metering {
+
+class Quotas {
+ public:
+  static constexpr Duration kTick = 100ms;  // how often lenient spending is sent to the others
+  static constexpr Duration kPatience = 5s;
+  static constexpr Duration kEvictAfter = 10s;  // a voter that does not answer, if three others are left
+
+  // saved: from the disk; its voter is never 0. The ports outlive this.
+  Quotas(runtime::Loop& loop, QuotaPorts& ports, std::string name, Life life, const SavedQuotas& saved);
+
+  void start();
+  // When no call is in flight any more: hands back this life's claims and its seat among the voters.
+  runtime::Task<void> leave(MonoTime deadline);
+  runtime::Task<void> stop();
+
+  // From any thread. Enough for most calls; after Kind::unclaimed go on with take().
+  Verdict try_take(Hold& hold, bool is_strict) { return table_.take(hold, is_strict); }
+  // Strict, from any loop. Waits up to kPatience for a claim.
+  runtime::Task<Verdict> take(runtime::Loop& here, Hold& hold);
+
+  // Brings these windows up to date from every linked node.
+  runtime::Task<void> refresh(std::vector<Window> windows);
+  // For a majority that is lost for good: the silent voters lose their seats without a quorum. If one of them
+  // still runs, both sides can spend the rest of each limit. Returns their names.
+  runtime::Task<std::vector<std::string>> drop_silent_voters();
+
+  const QuotaTable& table() const { return table_; }
+  QuotaSync& sync() { return sync_; }
+  const QuotaSync& sync() const { return sync_; }
+  bool has_quorum() const { return sync_.roster().is_quorum(sync_.live_voters()); }
+
+ private:
+  struct Waiter {
+    Hold* hold;
+    MonoTime deadline;
+    uint64_t cycle;  // the one during which it came
+    runtime::OneShot<Verdict>* verdict;
+  };
+  using Refuse = std::function<std::optional<Verdict>(const Waiter& waiter)>;
+
+  runtime::Task<Verdict> wait(Hold* hold);
+  runtime::Task<void> claim_loop();
+  runtime::Task<bool> claim_once();
+  bool serve_waiters(const Refuse& refuse);
+  runtime::Task<void> tend_loop();
+  runtime::Task<void> roster_loop();
+  void propose_changes();
+  runtime::Task<void> commit_changes(MonoTime deadline);
+  void advance(VoterId voter, Roster::Role role);
+
+  runtime::Loop& loop_;
+  QuotaPorts& ports_;
+  const std::string name_;
+  QuotaTable table_;
+  QuotaSync sync_;
+  std::list<Waiter> waiters_;
+  uint64_t cycles_ = 0;
+  bool runs_low_ = false, is_leaving_ = false;
+  std::map<VoterId, MonoTime> silent_since_;
+  runtime::Event has_work_;
+  runtime::Scope scope_;
+};
+
+}  // namespace kith::metering

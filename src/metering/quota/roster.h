@@ -1,0 +1,59 @@
+// The nodes that vote on quota claims, and how that set changes without a leader.
+//
+// Each seat has a stage that only grows: out, joining, voting, leaving, out, and so on. Rosters merge by the
+// maximum. A change first marks the seat as joining or leaving. While it is marked, a quorum has to be a
+// majority with and without it, and the change is committed once such a quorum has been read and written.
+// Source: Kuznetsov, Rieutord and Tucci-Piergiovanni, "Reconfigurable lattice agreement" (OPODIS 2019).
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "base/codec.h"
+
+namespace kith::metering {
+
+// Random, and stored with the votes: a node that lost its disk is another voter.
+using VoterId = uint64_t;
+
+class Roster {
+ public:
+  static constexpr size_t kMaxVoters = 7;  // more would only add messages
+  static constexpr size_t kMaxName = 64;
+
+  enum class Role : uint8_t { out, joining, voting, leaving };
+  struct Seat {
+    uint64_t stage = 0;
+    int64_t since_ms = 0;  // orders the seats that are out, of which only the latest are kept
+    std::string name;      // for people
+    Role role() const { return static_cast<Role>(stage % 4); }
+    bool is_pending() const { return stage % 2 == 1; }
+  };
+
+  const std::map<VoterId, Seat>& seats() const { return seats_; }
+  Role role_of(VoterId voter) const;
+  size_t count(Role role) const;
+  size_t size() const { return seats_.size() - count(Role::out); }
+  bool is_quorum(const std::set<VoterId>& votes) const;
+  // Of the seats that are not out; 0 when there are none.
+  uint64_t digest() const { return digest_; }
+  uint64_t revision() const { return revision_; }  // grows with each change
+
+  // To the next stage that has this role.
+  void advance(VoterId voter, Role role, std::string_view name, int64_t now_ms);
+  void merge(const Roster& other);
+
+  void write(Writer& out) const;
+  static Roster read(Reader& in);  // in.ok() tells whether it was well-formed
+
+ private:
+  void changed();
+
+  std::map<VoterId, Seat> seats_;
+  uint64_t digest_ = 0, revision_ = 0;
+};
+
+std::string_view to_string(Roster::Role role);
+
+}  // namespace kith::metering

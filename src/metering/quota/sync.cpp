@@ -1,0 +1,230 @@
+#include "metering/quota/sync.h"
+
+#include <algorithm>
+
+namespace kith::metering {
+namespace {
+
+constexpr Duration kExchangeEvery = 2s;     // with a voter, when nothing changes here
+constexpr Duration kRetryAfter = 500ms;     // an exchange or a save that failed
+constexpr Duration kReclaimPatience = 1s;   // for a node that hangs
+constexpr size_t kMaxExchangePages = 1000;  // three times what a full table takes
+
+}  // namespace
+
+QuotaSync::QuotaSync(runtime::Loop& loop, QuotaPorts& ports, QuotaTable& table, VoterId voter, Roster roster)
+    : loop_(loop),
+      ports_(ports),
+      table_(table),
+      voter_(voter),
+      roster_(std::move(roster)),
+      saved_sequence_(table.sequence()) {}
+
+void QuotaSync::refresh() {
+  for (auto& [id, peer] : peers_) peer.is_linked = false;
+  for (const NodeId& id : ports_.linked()) peers_[id].is_linked = true;
+  std::erase_if(peers_, [](const auto& each) { return !each.second.is_linked && !each.second.is_running; });
+}
+
+// A peer whose last exchange failed may have come back with another disk.
+bool QuotaSync::may_vote(const Peer& peer) const {
+  return peer.is_linked && (!peer.is_live() || roster_.role_of(peer.voter) != Roster::Role::out);
+}
+
+void QuotaSync::tend() {
+  if (scope_.stopping()) return;
+  refresh();
+  const MonoTime now = loop_.now();
+  const uint64_t sequence = table_.sequence();
+  for (auto& [id, peer] : peers_) {
+    if (!peer.is_linked || peer.is_running) continue;
+    const bool lacks_roster = peer.is_live() && peer.roster_digest != roster_.digest();
+    const bool lacks_slots = peer.is_live() && peer.pushed < sequence;
+    const bool is_watched = may_vote(peer) || roster_.digest() == 0;
+    if (lacks_roster || (is_watched && (lacks_slots || now >= peer.due))) request(id, peer, ++rounds_);
+  }
+  const bool is_unsaved = saved_sequence_ < sequence || saved_revision_ != roster_.revision();
+  if (is_unsaved && !is_saving_ && now >= next_save_) scope_.spawn(save_unawaited());
+}
+
+std::set<Life> QuotaSync::live_lives() const {
+  std::set<Life> lives;
+  for (const auto& [id, peer] : peers_)
+    if (peer.is_live()) lives.insert(peer.life);
+  return lives;
+}
+
+std::set<VoterId> QuotaSync::live_voters() const {
+  std::set<VoterId> voters;
+  if (is_disk_working_) voters.insert(voter_);
+  for (const auto& [id, peer] : peers_)
+    if (peer.is_live()) voters.insert(peer.voter);
+  return voters;
+}
+
+std::set<VoterId> QuotaSync::maybe_voters() const {
+  std::set<VoterId> voters{voter_};
+  for (const NodeId& id : ports_.linked()) {
+    const auto peer = peers_.find(id);
+    if (peer != peers_.end() && peer->second.is_live()) {
+      voters.insert(peer->second.voter);
+      continue;
+    }
+    for (const auto& [voter, seat] : roster_.seats()) voters.insert(voter);
+    break;
+  }
+  return voters;
+}
+
+bool QuotaSync::has_greeted_all() const {
+  return std::ranges::all_of(peers_, [](const auto& each) { return each.second.finished > 0; });
+}
+
+// ---------------------------------------------------------------- the disk
+
+runtime::Task<void> QuotaSync::save_unawaited() { (void)co_await save(); }
+
+runtime::Task<bool> QuotaSync::save() {
+  const uint64_t sequence = table_.sequence(), revision = roster_.revision();
+  while (saved_sequence_ < sequence || !saved_revision_ || *saved_revision_ < revision) {
+    if (is_saving_) {
+      (void)co_await saved_.wait_until(loop_, kNever);
+      if (!is_disk_working_) co_return false;
+      continue;
+    }
+    is_saving_ = true;
+    QuotaTable::Changes changes = table_.changes(saved_sequence_, 0, SIZE_MAX);
+    const uint64_t saving_revision = roster_.revision();
+    runtime::Task<Result<void>> saving = ports_.save({voter_, roster_, std::move(changes.entries)});
+    const Result<void> saved = co_await std::move(saving);
+    is_saving_ = false;
+    is_disk_working_ = saved.has_value();
+    if (saved) {
+      saved_sequence_ = changes.cursor;
+      saved_revision_ = saving_revision;
+    } else {
+      next_save_ = loop_.now() + kRetryAfter;
+    }
+    saved_.notify_all();
+    if (!saved) co_return false;
+  }
+  co_return true;
+}
+
+// ---------------------------------------------------------------- exchanges
+
+QuotaMessage QuotaSync::message() const {
+  QuotaMessage made;
+  made.life = table_.life();
+  made.voter = voter_;
+  made.roster_digest = roster_.digest();
+  return made;
+}
+
+runtime::Task<Result<Bytes>> QuotaSync::respond(Bytes request) {
+  KITH_CO_TRY(const QuotaMessage theirs, decode_quota_message(request));
+  KITH_CO_TRY_VOID(table_.merge(theirs.entries, theirs.life));
+  if (theirs.roster) roster_.merge(*theirs.roster);
+  table_.release(theirs.reclaims);
+  const uint64_t cursor = theirs.cursor_life == table_.life() ? theirs.cursor : 0;
+  QuotaTable::Changes changes = table_.changes(cursor, theirs.life, QuotaMessage::kMaxEntries);
+  QuotaMessage ours = message();
+  if (theirs.roster_digest != ours.roster_digest) ours.roster = roster_;
+  ours.cursor = changes.cursor;
+  ours.has_more = changes.has_more;
+  ours.entries = std::move(changes.entries);
+  const bool is_saved = co_await save();
+  if (!is_saved) co_return Error(Code::io, "the quotas cannot be saved");
+  co_return encode(ours);
+}
+
+void QuotaSync::request(const NodeId& id, Peer& peer, uint64_t number) {
+  peer.wanted = number;
+  if (!std::exchange(peer.is_running, true)) scope_.spawn(run(id));
+}
+
+runtime::Task<void> QuotaSync::run(NodeId id) {
+  Peer& peer = peers_.at(id);  // stays while is_running is set
+  while (peer.finished < peer.wanted) {
+    const uint64_t number = peer.wanted;
+    const Result<void> exchanged = co_await exchange(id, peer);
+    peer.finished = number;
+    if (exchanged) peer.succeeded = number;
+    peer.due = loop_.now() + (exchanged ? kExchangeEvery : kRetryAfter);
+    // Later, so that whoever wakes does not change the peers under a caller that walks them.
+    if (progress_.has_waiters()) (void)co_await runtime::sleep(loop_, Duration(0));
+    progress_.notify_all();
+  }
+  peer.is_running = false;
+}
+
+runtime::Task<Result<void>> QuotaSync::exchange(NodeId id, Peer& peer) {
+  std::set<Window> reclaims = std::exchange(peer.reclaims, {});
+  for (size_t page = 0; page < kMaxExchangePages && !scope_.stopping(); ++page) {
+    QuotaMessage ours = message();
+    if (peer.roster_digest != ours.roster_digest) ours.roster = roster_;
+    ours.cursor_life = peer.life;
+    ours.cursor = peer.pulled;
+    while (!reclaims.empty() && ours.reclaims.size() < QuotaMessage::kMaxReclaims)
+      ours.reclaims.push_back(reclaims.extract(reclaims.begin()).value());
+    QuotaTable::Changes changes = table_.changes(peer.pushed, peer.life, QuotaMessage::kMaxEntries);
+    ours.entries = std::move(changes.entries);
+    runtime::Task<Result<Bytes>> asking = ports_.ask(id, encode(ours));
+    KITH_CO_TRY(const Bytes response, co_await std::move(asking));
+    KITH_CO_TRY(const QuotaMessage theirs, decode_quota_message(response));
+    if (theirs.voter == voter_)
+      co_return Error(Code::conflict, "a peer has a copy of this node's quota file");
+    KITH_CO_TRY_VOID(table_.merge(theirs.entries, theirs.life));
+    if (theirs.roster) roster_.merge(*theirs.roster);
+    const bool has_restarted = peer.life != 0 && peer.life != theirs.life;
+    peer.life = theirs.life;
+    peer.voter = theirs.voter;
+    peer.roster_digest = theirs.roster_digest;
+    peer.pulled = theirs.cursor;
+    peer.pushed = has_restarted ? 0 : changes.cursor;
+    const bool has_more = has_restarted || changes.has_more || theirs.has_more || !reclaims.empty();
+    if (!has_more && theirs.roster_digest == roster_.digest()) co_return Result<void>();
+  }
+  co_return Error(Code::unavailable, "the exchange of quotas did not end");
+}
+
+QuotaSync::Tally QuotaSync::tally(uint64_t number, uint64_t digest) const {
+  Tally found;
+  for (const auto& [id, peer] : peers_) {
+    if (peer.wanted >= number && peer.finished < number) found.is_complete = false;
+    if (peer.succeeded < number) continue;
+    found.lives.insert(peer.life);
+    if (peer.roster_digest == digest) found.votes.insert(peer.voter);
+  }
+  return found;
+}
+
+runtime::Task<bool> QuotaSync::round(MonoTime deadline, std::vector<Window> reclaims,
+                                     std::set<Life>* answered) {
+  const MonoTime patient_until = reclaims.empty() ? MonoTime() : loop_.now() + kReclaimPatience;
+  // Votes count for one roster, so a change of it starts the round over.
+  while (!scope_.stopping() && loop_.now() < deadline) {
+    refresh();
+    const uint64_t number = ++rounds_, digest = roster_.digest();
+    for (auto& [id, peer] : peers_) {
+      if (reclaims.empty() ? !may_vote(peer) : !peer.is_linked) continue;
+      peer.reclaims.insert(reclaims.begin(), reclaims.end());
+      request(id, peer, number);
+    }
+    const bool is_saved = co_await save();
+    while (roster_.digest() == digest && !scope_.stopping()) {
+      Tally votes = tally(number, digest);
+      if (is_saved) votes.votes.insert(voter_);
+      const bool is_quorum = roster_.is_quorum(votes.votes);
+      const MonoTime until = is_quorum ? std::min(patient_until, deadline) : deadline;
+      if (votes.is_complete || loop_.now() >= until) {
+        if (answered != nullptr) *answered = std::move(votes.lives);
+        co_return is_quorum;
+      }
+      (void)co_await progress_.wait_until(loop_, until, scope_.stop_token());
+    }
+  }
+  co_return false;
+}
+
+}  // namespace kith::metering

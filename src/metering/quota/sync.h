@@ -1,0 +1,100 @@
+// Keeps the quota table and the roster on this node's disk and on the other nodes.
+//
+// There is one operation between two nodes, the exchange: each sends the other all that it lacks, and the
+// responder saves before it responds. An exchange with a quorum, a round, is therefore both a write and a
+// read. Everything here runs on one loop.
+#pragma once
+
+#include "base/node.h"
+#include "metering/quota/table.h"
+#include "runtime/scope.h"
+#include "runtime/sync.h"
+
+namespace kith::metering {
+
+struct SavedQuotas {
+  VoterId voter = 0;
+  Roster roster;
+  std::vector<SlotEntry> entries;
+};
+
+class QuotaPorts {
+ public:
+  virtual ~QuotaPorts() = default;
+  virtual std::vector<NodeId> linked() const = 0;
+  // Has the peer's QuotaSync::respond called. Ends within a few seconds.
+  virtual runtime::Task<Result<Bytes>> ask(NodeId peer, Bytes request) = 0;
+  // Durably, and all or nothing. The entries replace those of the same window and life. One call at a time.
+  virtual runtime::Task<Result<void>> save(SavedQuotas changes) = 0;
+  // Whether this node has found all the members that it is going to find.
+  virtual bool may_found() const = 0;
+};
+
+class QuotaSync {
+ public:
+  // The table and the ports outlive this.
+  QuotaSync(runtime::Loop& loop, QuotaPorts& ports, QuotaTable& table, VoterId voter, Roster roster);
+
+  VoterId voter() const { return voter_; }
+  Roster& roster() { return roster_; }
+  const Roster& roster() const { return roster_; }
+
+  // Several times a second: saves, greets new peers and sends the voters what they lack.
+  void tend();
+  runtime::Task<Result<Bytes>> respond(Bytes request);
+  // Whether a quorum has saved all that this node knew at the call, and this node has all that it knew.
+  // With reclaims every linked node is asked, and waited for a moment; `answered` gets their lives.
+  runtime::Task<bool> round(MonoTime deadline, std::vector<Window> reclaims = {},
+                            std::set<Life>* answered = nullptr);
+  runtime::Task<bool> save();
+  runtime::Task<void> stop() { return scope_.close(); }
+
+  std::set<Life> live_lives() const;       // of the peers whose last exchange succeeded
+  std::set<VoterId> live_voters() const;   // likewise, and this node if its disk works
+  std::set<VoterId> maybe_voters() const;  // every voter, unless it is certain that there is no link to it
+  bool has_greeted_all() const;
+  bool is_saved() const { return is_disk_working_; }
+
+ private:
+  struct Peer {
+    Life life = 0;  // 0: it has not answered yet
+    VoterId voter = 0;
+    std::optional<uint64_t> roster_digest;
+    uint64_t pushed = 0, pulled = 0;                   // cursors into our changes and into its
+    uint64_t wanted = 0, finished = 0, succeeded = 0;  // numbers of rounds
+    std::set<Window> reclaims;
+    MonoTime due{};
+    bool is_linked = false, is_running = false;
+    bool is_live() const { return is_linked && life != 0 && succeeded == finished; }
+  };
+  struct Tally {
+    std::set<VoterId> votes;
+    std::set<Life> lives;
+    bool is_complete = true;
+  };
+
+  void refresh();
+  bool may_vote(const Peer& peer) const;
+  void request(const NodeId& id, Peer& peer, uint64_t number);
+  runtime::Task<void> run(NodeId id);
+  runtime::Task<Result<void>> exchange(NodeId id, Peer& peer);
+  runtime::Task<void> save_unawaited();
+  QuotaMessage message() const;
+  Tally tally(uint64_t number, uint64_t digest) const;
+
+  runtime::Loop& loop_;
+  QuotaPorts& ports_;
+  QuotaTable& table_;
+  const VoterId voter_;
+  Roster roster_;
+  std::map<NodeId, Peer> peers_;
+  uint64_t rounds_ = 0;
+  runtime::Event progress_, saved_;
+  uint64_t saved_sequence_ = 0;
+  std::optional<uint64_t> saved_revision_;
+  bool is_saving_ = false, is_disk_working_ = false;
+  MonoTime next_save_{};
+  runtime::Scope scope_;
+};
+
+}  // namespace kith::metering
