@@ -1,4 +1,4 @@
-kith_room(admin ROOMS gateway cluster redis rows platform
+kith_room(admin ROOMS gateway cluster redis rows metering platform
   PRIVATE_LIBS kith_dashboard PkgConfig::sqlite3 ${re2_LINK_LIBRARIES} yaml-cpp ALONE event_control.cpp)
 
 # The OpenAPI document is part of the program.

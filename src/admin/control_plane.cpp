@@ -44,6 +44,8 @@ runtime::Task<void> ControlPlane::stop() {
   co_await store_->stop();
 }
 
+metering::Meter* ControlPlane::meter() const { return nullptr; }
+
 const std::string& ControlPlane::node_id() const {
   return config_.cluster.enabled ? config_.cluster.node_id : node_name_;
 }

@@ -7,7 +7,13 @@
 #include "admin/storage/replicator.h"
 #include "metrics/samples.h"
 
+namespace kith::metering {
+class Meter;
+}
+
 namespace kith::admin {
+
+class Metering;
 
 class ControlPlane {
  public:
@@ -17,6 +23,7 @@ class ControlPlane {
   // Before start(). cluster: the one that shares the rows, or null. requests: how many the node has served.
   void attach(cluster::Cluster* cluster, RouteTable& routes, std::function<uint64_t()> requests);
   void start();
+  runtime::Task<void> leave(MonoTime deadline);  // after the last request, before the cluster leaves
   runtime::Task<void> stop();  // after the cluster's and the listeners'
 
   // From any thread.
@@ -25,6 +32,7 @@ class ControlPlane {
   const ApiSpec& spec() const { return spec_; }
   RowStore& store() { return *store_; }
   const RowStore& store() const { return *store_; }
+  metering::Meter* meter() const;
   runtime::Ports& ports() const { return ports_; }
 
   cluster::Cluster* cluster() const { return cluster_; }
@@ -53,6 +61,7 @@ class ControlPlane {
   std::unique_ptr<RowStore> store_;
   cluster::Cluster* cluster_ = nullptr;
   std::unique_ptr<Replicator> replicator_;
+  std::shared_ptr<Metering> metering_;  // shared, so that the type may be incomplete here
   std::function<uint64_t()> requests_;
 };
 

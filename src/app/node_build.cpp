@@ -310,6 +310,7 @@ Result<void> Node::build_workers() {
                   .tracer = telemetry_ ? telemetry_->tracer() : nullptr,
                   .management = front_.get(),
                   .has_management_on_main = front_ && !config_.admin.enabled,
+                  .meter = plane_ ? plane_->meter() : nullptr,
                   .files = platform::raise_file_limit(),
                   .log = log_});
   const http::HttpConfig& http = config_.gateway.http;

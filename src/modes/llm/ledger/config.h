@@ -1,0 +1,26 @@
+// The keys `limits`, `usage` and `audit` of the LLM gateway.
+#pragma once
+
+#include <cstdint>
+
+#include "config/schema.h"
+
+namespace kith::modes::llm::ledger {
+
+struct Config {
+  enum class Enforcement : uint8_t { strict, lenient };
+  enum class Unpriced : uint8_t { refuse, allow };
+
+  Enforcement enforcement = Enforcement::strict;
+  Unpriced unpriced = Unpriced::refuse;
+  uint64_t reserved_output_tokens = 4096;
+  bool usage = true;
+  uint32_t usage_retention_days = 90;
+  bool audit = true;
+  uint32_t audit_retention_days = 30;
+  bool audit_bodies = false;
+};
+
+config::Keys<Config> keys();
+
+}  // namespace kith::modes::llm::ledger

@@ -1,0 +1,43 @@
+#include "config/values.h"
+#include "modes/llm/ledger/config.h"
+
+namespace kith::modes::llm::ledger {
+
+config::Keys<Config> keys() {
+  using config::group;
+  using config::key;
+  const auto days = config::number<uint32_t>(0, 36'500);
+  const auto enforcement = config::choice<Config::Enforcement>(
+      {{"strict", Config::Enforcement::strict}, {"lenient", Config::Enforcement::lenient}});
+  const auto unpriced = config::choice<Config::Unpriced>(
+      {{"refuse", Config::Unpriced::refuse}, {"allow", Config::Unpriced::allow}});
+  return {
+      group<Config>(
+          "limits", "How the rate limits of keys and the budgets are enforced.",
+          {key("enforcement", &Config::enforcement, enforcement,
+               "strict: the cluster never exceeds a limit, and nodes without a majority fail closed. "
+               "lenient: "
+               "each node decides at once by what it knows, and each side of a partition can spend what is "
+               "left."),
+           key("unpricedModels", &Config::unpriced, unpriced,
+               "What happens to a call under a budget when its model has no price. With allow it is not "
+               "charged."),
+           key("reservedOutputTokens", &Config::reserved_output_tokens,
+               config::number<uint64_t>(1, 10'000'000),
+               "The output tokens reserved for a call that states no maximum. A call whose maximum does not "
+               "fit a limit is admitted if this many do.")}),
+      group<Config>("usage", "The tokens and cost of each call, in each node's database.",
+                    {key("enabled", &Config::usage, config::flag(),
+                         "Records usage. Limits and budgets hold without it."),
+                     key("retentionDays", &Config::usage_retention_days, days,
+                         "How long usage is kept. 0 keeps it for ever.")}),
+      group<Config>("audit", "Who sent each request and how it ended, in each node's database.",
+                    {key("enabled", &Config::audit, config::flag(), "Records requests in the audit log."),
+                     key("retentionDays", &Config::audit_retention_days, days,
+                         "How long these entries are kept. 0 keeps them for ever."),
+                     key("logBodies", &Config::audit_bodies, config::flag(),
+                         "Also stores the first 64 KiB of each request and response, prompts included.")}),
+  };
+}
+
+}  // namespace kith::modes::llm::ledger

@@ -1,0 +1,106 @@
+// What a model call is checked against before it is made, and what is recorded of it afterwards: the key's
+// rate limits, budgets, prices, usage, the audit log and the GenAI metrics.
+//
+//   Ticket ticket;
+//   auto refusal = co_await ledger.admit(call, demand, ticket);   // may be skipped for a request that failed
+//   ...
+//   ledger.settle(call, ticket, outcome);                         // once for every authenticated request
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "gateway/mode.h"
+#include "metering/key_limits.h"
+#include "metering/quota/hold.h"
+#include "modes/llm/dialects/dialect.h"
+#include "modes/llm/dialects/usage.h"
+#include "modes/llm/ledger/config.h"
+
+namespace kith::modes::llm::ledger {
+
+struct Model {
+  std::string_view provider_name;
+  std::string_view provider_type;
+  std::string_view id;  // the provider's own
+};
+
+// Who asks for what. The views last until settle() returns.
+struct Call {
+  const gateway::RequestContext* context = nullptr;  // for the request id, method, path, client and start
+  std::string_view auth_method;                      // "api_key", "master_key" or "bearer"
+  std::string_view key_id;                           // of a managed key
+  std::string_view subject;                          // of a bearer token
+  const metering::KeyLimits* limits = nullptr;       // keep KeyLimits::of(id, fields) with the parsed key
+  std::string_view tenant = "default";
+  std::string_view user_path = "/";     // canonical
+  std::string_view operation = "chat";  // a constant: "chat", "embeddings", "count_tokens" or "passthrough"
+  std::string_view requested_model;
+  std::string_view workflow_id;
+  bool is_stream = false;
+  bool checks_budgets = true;  // these three are the workflow's features
+  bool records_usage = true;
+  bool records_audit = true;
+};
+
+// What the call may consume.
+struct Demand {
+  // Each model that may answer; the dearest is reserved for. None: the call consumes no tokens (a cache hit,
+  // counting tokens, a file), and only counts as a request.
+  std::span<const Model> models;
+  std::string_view body;
+  std::optional<uint64_t> max_tokens;  // as the client states it; 0 for embeddings
+  uint64_t choices = 1;
+};
+
+// What admit() has reserved. Destroying a ticket that was not settled releases it.
+struct Ticket {
+  metering::Hold hold;
+  // For dialects::Target::max_tokens. Not 0 when a strict limit covers less output than the client allows.
+  uint64_t max_tokens = 0;
+};
+
+struct Refusal {
+  dialects::ApiError error;
+  std::vector<std::pair<std::string, std::string>> headers;  // Retry-After, X-RateLimit-*, x-should-retry
+};
+
+struct Outcome {
+  int status = 0;               // as sent to the client; 499 when it left first
+  std::string_view error_type;  // empty on success; else a constant, such as "provider_error"
+  std::string_view error_message;
+  Model model;                           // that answered or was tried last; empty when there was none
+  std::optional<dialects::Usage> usage;  // none: nothing was consumed. Of a cache hit: the stored response's
+  bool is_cache_hit = false;
+  std::string_view response_id;
+  std::optional<MonoTime> first_chunk;  // of a stream
+  std::string_view request_body;        // these two are read only if Ledger::logs_bodies()
+  std::string_view response_body;
+};
+
+// One for each Mode, on its loop.
+class Ledger {
+ public:
+  Ledger(const Config& config, const gateway::ModeServices& services);
+  ~Ledger();
+
+  void start();  // from Mode::start()
+  // Usually completes at once. The arguments outlive the task.
+  runtime::Task<std::optional<Refusal>> admit(const Call& call, const Demand& demand, Ticket& ticket);
+  // Charges the real usage in place of the reservation, and records the request. Never waits.
+  void settle(const Call& call, Ticket& ticket, const Outcome& outcome);
+  // X-RateLimit-* of the key's tightest limit, for the response to an admitted call.
+  void add_limit_headers(const Ticket& ticket, http::Headers& headers) const;
+  bool logs_bodies() const;
+
+ private:
+  class Parts;
+  std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace kith::modes::llm::ledger
