@@ -61,7 +61,8 @@ Result<std::unique_ptr<gateway::Gateway>> Worker::make_gateway(const Serving& se
                                              .tls = *serving.tls,
                                              .attempts = setup.attempts,
                                              .stores = &setup.stores,
-                                             .log = setup.log.named("identity")};
+                                             .log = setup.log.named("identity"),
+                                             .health = serving.routes->connector_health};
   for (const identity::ConnectorConfig& entry : serving.routes->config.connectors) {
     KITH_TRY(auto connector, identity::make_connector(*entry, services));
     connectors.push_back(std::move(connector));

@@ -9,6 +9,7 @@
 #include "gateway/assertion/assertions.h"
 #include "gateway/context.h"
 #include "gateway/hooks/hooks.h"
+#include "gateway/login/health_watch.h"
 #include "gateway/login/login.h"
 #include "gateway/login/logout.h"
 #include "gateway/mode.h"
@@ -79,7 +80,11 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
       log_(services_.log.named("gateway")),
       access_(services_.log.named("access")) {
   KITH_CHECK(services_.cookie_keys);
+  for (const auto& connector : services_.connectors) connector->link(services_.connectors);
   for (const auto& connector : services_.connectors) {
+    if (&connector->active() != connector.get()) continue;
+    for (const identity::Publication& publication : connector->publications())
+      callbacks_.push_back({{"", publication.path}, connector.get(), false});
     for (auto& place : connector->login_callbacks())
       callbacks_.push_back({std::move(place), connector.get(), false});
     for (auto& place : connector->logout_callbacks())
@@ -99,6 +104,7 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
   if (signals_) login_->consult(signals_->ledger());
   logout_ = std::make_unique<LogoutFlow>(*routes_, services_.ports, scope_, *sessions_, services_.connectors,
                                          keys, log_);
+  if (signals_) logout_->consult(signals_->ledger());
   assertions_ = std::make_unique<Assertions>(*routes_, keys, log_);
   refresh_phase_ = std::make_unique<RefreshPhase>(services_, *routes_, *sessions_, scope_, log_);
   sessions_->watch_tokens_with([this](std::shared_ptr<const VerifiedToken> token,
@@ -124,6 +130,7 @@ Gateway::~Gateway() = default;
 void Gateway::start() {
   for (const auto& mode : modes_) mode->start();
   if (signals_) signals_->start(scope_);
+  watch_connectors(services_, *routes_, scope_);
 }
 
 // A request, from its first phase to its last byte.

@@ -4,6 +4,7 @@
 #include "gateway/policy/wildcards.h"
 #include "gateway/signals/scopes.h"
 #include "gateway/upstream/headers.h"
+#include "identity/health.h"
 #include "state/stores.h"
 
 namespace kith::gateway {
@@ -68,6 +69,8 @@ Result<std::shared_ptr<const Routes>> make_routes(GatewayConfig config, const Pl
                                                 .logout_path = {}});
   const GatewayConfig& from = routes->config;
   routes->receives_signals = receives_signals(from);
+  routes->connector_health = std::make_shared<identity::ConnectorHealth>(
+      from.connectors, former != nullptr ? former->connector_health.get() : nullptr);
   routes->cookies = CookieJar(from.session.cookie);
   std::vector<const AppConfig*> apps;
   apps.reserve(from.apps.size() + from.blocks.size());

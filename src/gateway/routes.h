@@ -14,6 +14,10 @@
 #include "gateway/session/cookies.h"
 #include "gateway/upstream/servers.h"
 
+namespace kith::identity {
+class ConnectorHealth;
+}
+
 namespace kith::gateway {
 
 struct App {
@@ -38,6 +42,7 @@ struct Routes {
   bool receives_signals = false;
   // Set by the one loop that looks after the event streams.
   std::shared_ptr<std::atomic<bool>> signals_started = std::make_shared<std::atomic<bool>>(false);
+  std::shared_ptr<identity::ConnectorHealth> connector_health{};
 };
 
 // Fails (side config) on a bad route pattern, regular expression, trusted proxy, header name or URL.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/checks.h"
+#include "http/keys.h"
 #include "identity/connector_type.h"
 #include "identity/connectors.h"
 #include "identity/keys.h"
@@ -18,6 +19,8 @@ void check(config::Reader& reader, const std::vector<ConnectorConfig>& connector
     if (!connectors[i]) continue;
     const std::string path = item("connectors", i);
     connectors[i]->check_keys({reader, connectors, profiles}, path);
+    if (const auto& health = connectors[i]->health_check)
+      http::check_tls_reference(reader, profiles, path + ".healthCheck.customEndpoint.tls", health->tls);
     // What the room itself refuses, unless it was reported already.
     if (reader.failed(path)) continue;
     auto usable = check_connector(*connectors[i]);

@@ -3,7 +3,9 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "base/time.h"
@@ -13,6 +15,21 @@ namespace kith::identity {
 class Connector;
 struct ConnectorChecks;
 struct ConnectorServices;
+
+struct HealthCheck {  // healthCheck; see health.h
+  bool enabled = false;
+  Duration interval = 30s;
+  Duration timeout = 30s;
+  size_t healthy_threshold = 2;
+  size_t unhealthy_threshold = 2;
+  std::string endpoint;                // customEndpoint; "" = the connector's own probe
+  std::string tls;                     // a client profile for it
+  std::vector<int> expected_statuses;  // none = 2xx
+  std::string body_contains;
+  bool simulates = false;  // simulation
+  Duration simulation_start = 1min;
+  Duration simulation_downtime = 1min;
+};
 
 struct ConnectorSettings {
   virtual ~ConnectorSettings() = default;
@@ -26,10 +43,15 @@ struct ConnectorSettings {
   // For how long after its issue a bearer token is accepted at most, which a revocation has to outlast.
   // Zero: the connector accepts none.
   virtual Duration bearer_max_age() const { return Duration(0); }
+  // Whether its provider may end sessions by Connector::read_logout.
+  virtual bool receives_logouts() const { return false; }
+  // The URLs to which its provider sends browsers back, for checks of cookies and hosts, and their key.
+  virtual std::pair<std::string, std::vector<std::string>> return_urls() const { return {}; }
 
   std::string name;
   std::string type;        // in lower case
   std::string error_page;  // errorPage: where a browser goes when a login fails; "" = as the app says
+  std::optional<HealthCheck> health_check;
 };
 
 // Null for an item whose type could not be read, which no valid configuration has.

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -39,8 +40,15 @@ struct Identity {
   ClaimMap claims;
   std::string id_token;  // kept for the logout hint; "" when there is none
   std::string acr;
+  WallTime
+      session_ends{};  // set at a login, and not stored: the session may not last longer; zero = no limit
   ProviderTokens tokens{};
 };
+
+// In an identity of a continuity connector: the name of the connector that the user logged in with.
+inline constexpr std::string_view kProviderClaim = "kith.idp";
+// The connector whose identity provider knows this login, and by whose name its signals come.
+const std::string& provider_of(const Identity& identity);
 
 // What a connector wants back at the callback: nonce, verifier, redirect URI ... It travels sealed.
 using Private = std::map<std::string, std::string>;
@@ -67,6 +75,7 @@ struct LoginOptions {
 struct LoginStart {
   std::string redirect;  // absolute URL, or a local path for a built-in page
   Private remember;
+  std::vector<std::pair<std::string, std::string>> form{};  // if any, a page posts it to `redirect`
 };
 
 // Where a browser is sent: by a redirect, or with a form by a page that posts it there.
@@ -81,6 +90,7 @@ struct Callback {
   std::string path;
   std::map<std::string, std::string> params;  // of the query (GET) or the form (POST)
   IpAddress client{};                         // who sent it, as far as trusted proxies tell
+  std::string query{};                        // of a GET, as received: a signature may cover it
 };
 
 struct Page {
@@ -91,6 +101,27 @@ struct Page {
 };
 
 using LoginResult = std::variant<Identity, Page>;
+
+// A login that the provider began.
+struct UnsolicitedLogin {
+  Identity identity;
+  std::string target;  // where the browser is to go, still unchecked; may be ""
+};
+
+// What a provider sent to a logout callback: its response to our request, or a request of its own.
+struct LogoutMessage {
+  std::string state;              // of a response
+  std::string subject;            // of a request: whose sessions end
+  std::vector<std::string> sids;  // ... and which of them; none = all
+  Navigation reply;               // ... and where the browser goes then; no URL = nowhere
+};
+
+// What a connector publishes on every host, such as its metadata.
+struct Publication {
+  std::string path;
+  std::string content_type;
+  std::string body;
+};
 
 // Checks a name and a password without a browser, as the password grant needs it.
 class PasswordVerifier {
@@ -118,6 +149,8 @@ class Connector {
     std::string state_parameter = "state";  // names the transaction
     size_t max_bytes = 64 << 10;            // of a form that is posted here
     bool cross_site = false;                // another site may post it, and so without our cookies
+    bool short_state = false;               // the provider may refuse a state of more than 80 bytes
+    bool reads_messages = false;            // accept_unsolicited or read_logout is to be asked here
   };
   virtual std::vector<Place> login_callbacks() const = 0;
   virtual std::vector<Place> logout_callbacks() const = 0;
@@ -134,6 +167,20 @@ class Connector {
   // place. `state` comes back to a logout callback.
   virtual runtime::Task<std::optional<Navigation>> start_logout(const Identity& identity, std::string state,
                                                                 std::string origin) = 0;
+
+  // At a login callback with reads_messages, when the browser has no transaction for it. Fails with not_found
+  // for the response to a request of ours, else as finish_login.
+  virtual runtime::Task<Result<UnsolicitedLogin>> accept_unsolicited(Callback callback);
+  // At a logout callback with reads_messages. A request in the result is authentic and was not seen before.
+  virtual runtime::Task<Result<LogoutMessage>> read_logout(Callback callback);
+  virtual std::span<const Publication> publications() const { return {}; }
+
+  // One health check: whether the provider could log somebody in now. Takes at most about `timeout`.
+  virtual runtime::Task<Result<void>> probe(Duration timeout, std::stop_token stop);
+  // Called once, when all connectors of the loop exist. They live as long as this one.
+  virtual void link(const std::vector<std::unique_ptr<Connector>>& /*connectors*/) {}
+  // The connector at which a login would begin now. If that is another one, so are the callbacks' owners.
+  virtual const Connector& active() const { return *this; }
 
   // Parts of the connector that not every one has; null without.
   virtual PasswordVerifier* password_verifier() { return nullptr; }

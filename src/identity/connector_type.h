@@ -27,7 +27,10 @@ struct ConnectorChecks {
   const std::vector<http::TlsProfileConfig>& profiles;
 };
 
-// The keys `name` and `type`, which come first in each table. types: those that share the table.
+config::Codec<HealthCheck> health_check_codec();
+
+// The keys `name`, `type` and `healthCheck`, which come first in each table. types: those that share the
+// table.
 template <class Settings>
 config::Keys<Settings> connector_keys(const std::vector<std::string>& types, std::string doc) {
   std::vector<std::pair<std::string, std::string>> words;
@@ -35,11 +38,14 @@ config::Keys<Settings> connector_keys(const std::vector<std::string>& types, std
   for (const std::string& type : types) words.emplace_back(type, type);
   std::string Settings::*const name = &ConnectorSettings::name;
   std::string Settings::*const type = &ConnectorSettings::type;
+  std::optional<HealthCheck> Settings::*const health = &ConnectorSettings::health_check;
   return {
       config::key("name", name, config::name("a name for the connector", false),
                   "The name by which policies and templates refer to the connector.")
           .required(),
-      config::key("type", type, config::choice<std::string>(std::move(words)), std::move(doc)).required()};
+      config::key("type", type, config::choice<std::string>(std::move(words)), std::move(doc)).required(),
+      config::optional_key("healthCheck", health, health_check_codec(),
+                           "Probes of the identity provider, by which a continuity connector fails over.")};
 }
 
 template <class Settings>

@@ -2,6 +2,24 @@
 
 namespace kith::identity {
 
+const std::string& provider_of(const Identity& identity) {
+  const auto found = identity.claims.find(kProviderClaim);
+  return found == identity.claims.end() || found->second.values.empty() ? identity.connector
+                                                                        : found->second.values.front();
+}
+
+runtime::Task<Result<UnsolicitedLogin>> Connector::accept_unsolicited(Callback /*callback*/) {
+  co_return Error(Code::not_found, "this connector takes no unsolicited logins", Side::client);
+}
+
+runtime::Task<Result<LogoutMessage>> Connector::read_logout(Callback /*callback*/) {
+  co_return Error(Code::invalid, "this connector reads no logout messages", Side::client);
+}
+
+runtime::Task<Result<void>> Connector::probe(Duration /*timeout*/, std::stop_token /*stop*/) {
+  co_return Result<void>();
+}
+
 const std::string& connector_name(const ConnectorConfig& config) {
   static const std::string none;
   return config ? config->name : none;

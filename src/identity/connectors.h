@@ -17,6 +17,8 @@ class Stores;
 
 namespace kith::identity {
 
+class ConnectorHealth;
+
 // Client TLS contexts by profile name (`tls:` of the configuration).
 using TlsContexts = std::map<std::string, std::shared_ptr<const crypto::TlsSlot>, std::less<>>;
 
@@ -28,6 +30,7 @@ struct ConnectorServices {
   AttemptLimiter& attempts;               // one for the process
   const state::Stores* stores = nullptr;  // to refuse a replayed assertion; null only in unit tests
   Log log = {};
+  std::shared_ptr<const ConnectorHealth> health = {};  // null: all are healthy
 };
 
 // "" for a connector that could not be read.

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "gateway/login/diagnosis.h"
 #include "gateway/login/login.h"
+#include "gateway/login/participants.h"
 #include "gateway/login/return_target.h"
 #include "gateway/signals/ledger.h"
 #include "http/read_body.h"
@@ -37,21 +38,6 @@ identity::Connector::Place place_of(const RequestContext& context, const identit
   return {};
 }
 
-runtime::Task<Result<identity::Callback>> read_callback(RequestContext& context, size_t max_bytes) {
-  const http::RequestHead& request = context.request();
-  std::string text = request.target.query;
-  if (request.method == "POST") {
-    KITH_CO_TRY(text, co_await http::read_form(context.exchange, max_bytes));
-  } else if (request.method != "GET") {
-    co_return Error(Code::invalid, "method not served here", Side::client);
-  }
-  KITH_CO_TRY(auto pairs, http::parse_form(text));
-  identity::Callback callback{
-      .method = request.method, .path = request.target.path, .params = {}, .client = context.client.address};
-  for (auto& [name, value] : pairs) callback.params.emplace(std::move(name), std::move(value));
-  co_return callback;
-}
-
 std::string parameter_of(const identity::Callback& callback, const std::string& name) {
   const auto found = callback.params.find(name);
   return found == callback.params.end() ? std::string() : found->second;
@@ -68,9 +54,37 @@ runtime::Task<void> repost(RequestContext& context, std::map<std::string, std::s
   return answer_page(context, 200, std::move(page), {}, identity::repost_policy());
 }
 
+runtime::Task<void> publish(RequestContext& context, const identity::Publication& publication) {
+  context.decision = "allow";
+  http::ResponseHead head;
+  head.headers.add("Cache-Control", "public, max-age=300");
+  head.headers.add("X-Content-Type-Options", "nosniff");
+  std::string body = publication.body;
+  std::string type = publication.content_type;
+  (void)co_await context.exchange.respond(std::move(head), std::move(body), std::move(type));
+}
+
 }  // namespace
 
+runtime::Task<Result<identity::Callback>> read_callback(RequestContext& context, size_t max_bytes) {
+  const http::RequestHead& request = context.request();
+  std::string text = request.target.query;
+  if (request.method == "POST") {
+    KITH_CO_TRY(text, co_await http::read_form(context.exchange, max_bytes));
+  } else if (request.method != "GET") {
+    co_return Error(Code::invalid, "method not served here", Side::client);
+  }
+  KITH_CO_TRY(auto pairs, http::parse_form(text));
+  identity::Callback callback{
+      .method = request.method, .path = request.target.path, .params = {}, .client = context.client.address};
+  for (auto& [name, value] : pairs) callback.params.emplace(std::move(name), std::move(value));
+  if (request.method == "GET") callback.query = std::move(text);
+  co_return callback;
+}
+
 runtime::Task<void> LoginFlow::callback(RequestContext& context, identity::Connector& connector) {
+  for (const identity::Publication& publication : connector.publications())
+    if (publication.path == context.request().target.path) co_return co_await publish(context, publication);
   context.decision = "login";
   const identity::Connector::Place place = place_of(context, connector);
   auto callback = co_await read_callback(context, place.max_bytes);
@@ -92,8 +106,10 @@ runtime::Task<void> LoginFlow::callback(RequestContext& context, identity::Conne
       if (own == nullptr || place_of(context, *own).path.empty()) return recover(context, connector, "");
       return complete(context, *own, std::move(*callback), std::move(*transaction), state);
     }
-    if (callback->method == "POST" && place.cross_site && !is_reposted && !state.empty())
+    if (callback->method == "POST" && place.cross_site && !is_reposted &&
+        (!state.empty() || place.reads_messages))
       return repost(context, std::move(callback->params));
+    if (place.reads_messages) return accept_unsolicited(context, connector, std::move(*callback), state);
     return recover(context, connector, state);
   };
   runtime::Task<void> responding = respond();
@@ -121,6 +137,9 @@ runtime::Task<void> LoginFlow::complete(RequestContext& context, identity::Conne
   request.return_url = safe_return_target(transaction.return_target);
   identity::Private remembered = transaction.remembered;
   remembered.erase(kReplacesIdentity);
+  if (const auto kept = remembered.extract(kKeptTicket)) {
+    if (auto ticket = tickets_.open(kept.mapped(), transaction.state)) request = std::move(ticket->request);
+  }
   // With a damaged ticket the connector finds that the state is not the one that it sent.
   if (auto ticket = state == transaction.state ? std::nullopt : recall(context, connector, state)) {
     request = std::move(ticket->request);
@@ -167,6 +186,48 @@ runtime::Task<void> LoginFlow::authenticate_again(RequestContext& context, const
                {.request = std::move(request), .restarted = false});
 }
 
+// The result is the value of its Set-Cookie header.
+runtime::Task<Result<std::string>> LoginFlow::create_session(RequestContext& context,
+                                                             identity::Identity identity) {
+  auto created = co_await sessions_.create(context.session, std::move(identity), context.now);
+  if (!created) co_return std::move(created).error();
+  if (created->former && created->former->was_live)
+    scope_.spawn(sessions_.follow(created->key, *created->former, scope_.stop_token()));
+  if (created->former && participants_ != nullptr)
+    co_await participants_->session_replaced(created->former->key, created->key);
+  co_return std::move(created->cookie);
+}
+
+runtime::Task<void> LoginFlow::accept_unsolicited(RequestContext& context, identity::Connector& connector,
+                                                  identity::Callback callback, std::string state) {
+  auto accepting = connector.accept_unsolicited(std::move(callback));
+  auto login = co_await runtime::within(ports_.loop, scope_, context.endpoint_deadline, std::move(accepting));
+  if (!login && login.error().code() == Code::not_found) {
+    auto recovering = recover(context, connector, state);
+    co_return co_await std::move(recovering);
+  }
+  Result<std::string> cookie = std::string();
+  if (login) {
+    login->identity.connector = connector.name();
+    SignalLedger::Login verdict = SignalLedger::Login::accept;
+    if (ledger_ != nullptr) verdict = co_await ledger_->judge_login(login->identity, false);
+    if (verdict == SignalLedger::Login::accept) {
+      auto creating = create_session(context, std::move(login->identity));
+      cookie = co_await std::move(creating);
+    } else {
+      cookie = Error(Code::denied, "a signal asked for a new authentication", Side::upstream);
+    }
+  }
+  const auto respond = [&]() -> runtime::Task<void> {
+    if (!login || !cookie) return fail(context, login ? cookie.error() : login.error(), {});
+    context.reason = "logged in";
+    auto target = login->target.empty() ? std::nullopt : allowed_return_url(context, login->target);
+    return go_on(context, target ? *std::move(target) : home_url(context), {std::move(*cookie)});
+  };
+  runtime::Task<void> responding = respond();
+  co_await std::move(responding);
+}
+
 runtime::Task<void> LoginFlow::finish(RequestContext& context, const Transaction& transaction,
                                       identity::Identity identity, LoginRequest request) {
   const http::Headers& headers = context.request().headers;
@@ -177,15 +238,14 @@ runtime::Task<void> LoginFlow::finish(RequestContext& context, const Transaction
                        !transaction.remembered.contains(kReplacesIdentity) && !request.options.forces_login();
   Cookies cookies;
   if (!is_done) {
-    auto created = co_await sessions_.create(context.session, std::move(identity), context.now);
+    auto creating = create_session(context, std::move(identity));
+    Result<std::string> created = co_await std::move(creating);
     if (!created) {
       auto failing = fail(context, created.error(), request);
       co_await std::move(failing);
       co_return;
     }
-    if (created->former && created->former->was_live)
-      scope_.spawn(sessions_.follow(created->key, *created->former, scope_.stop_token()));
-    cookies.push_back(std::move(created->cookie));
+    cookies.push_back(std::move(*created));
   }
   context.reason = "logged in";
   cookies.push_back(transactions_.end(transaction));

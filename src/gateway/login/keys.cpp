@@ -6,7 +6,6 @@
 #include "config/typing.h"
 #include "gateway/login/diagnosis.h"
 #include "gateway/login/return_target.h"
-#include "identity/connectors/oidc/config.h"
 #include "identity/pages.h"
 
 namespace kith::gateway {
@@ -56,9 +55,8 @@ config::Codec<PagesConfig::Layout> layout_codec(LayoutNeeds needs) {
 
 std::vector<http::Url> redirect_urls(const identity::ConnectorConfig& connector) {
   std::vector<http::Url> urls;
-  const auto* oidc = dynamic_cast<const identity::OidcConnectorConfig*>(connector.get());
-  if (oidc == nullptr) return urls;
-  for (const std::string& text : oidc->login_redirect_urls)
+  if (!connector) return urls;
+  for (const std::string& text : connector->return_urls().second)
     if (auto url = http::parse_url(text)) urls.push_back(std::move(*url));
   return urls;
 }
@@ -131,7 +129,8 @@ void check_logins(const Checks& checks) {
   for (size_t i = 0; i < gateway.connectors.size(); ++i) {
     const std::vector<http::Url> urls = redirect_urls(gateway.connectors[i]);
     if (urls.empty()) continue;
-    check_redirect_urls(checks, config::item("connectors", i) + ".oauthLoginRedirect", urls);
+    const std::string key = gateway.connectors[i]->return_urls().first;
+    check_redirect_urls(checks, config::item("connectors", i).append(".").append(key), urls);
     for (size_t app = 0; app < gateway.apps.size(); ++app)
       check_app_hosts(checks, app, gateway.connectors[i]->name, urls);
   }

@@ -16,6 +16,8 @@ constexpr size_t kLoopLogins = 3;
 constexpr auto kLoopWindow = 60s;
 // For whom a tab stays at the provider beyond the login's timeout, the link is still known.
 constexpr Duration kBookmarkGrace = 2h;
+// What fits into a transaction's cookie. A longer ticket travels in the state, for providers that take it.
+constexpr size_t kMaxKeptTicket = 2400;
 
 // Such a login is written as 0.1.0 writes all, so that a node of that release can finish it.
 bool needs_no_ticket(const Ticket& ticket) {
@@ -31,7 +33,24 @@ bool drop_query(std::string& url) {
   return query != std::string::npos;
 }
 
+runtime::Task<void> send_to_login(RequestContext& context, const identity::LoginStart& start,
+                                  Cookies cookies) {
+  if (start.form.empty()) return answer_onward(context, 302, start.redirect, std::move(cookies), 401);
+  // A forward auth proxy would take 2xx for permission, and a browser runs the page at either status.
+  const bool is_relayed = context.app == nullptr || context.app->config.mode->relays();
+  return answer_page(context, is_relayed ? 200 : 401,
+                     identity::repost_page(start.redirect, {start.form.begin(), start.form.end()}),
+                     std::move(cookies), identity::repost_policy());
+}
+
 }  // namespace
+
+runtime::Task<void> answer_navigation(RequestContext& context, const identity::Navigation& to,
+                                      Cookies cookies) {
+  if (to.form.empty()) return answer_onward(context, 303, to.url, std::move(cookies), 200);
+  return answer_page(context, 200, identity::repost_page(to.url, {to.form.begin(), to.form.end()}),
+                     std::move(cookies), identity::repost_policy());
+}
 
 ChosenCallback choose_callback(const RequestContext& context,
                                const std::vector<identity::Connector::Place>& places) {
@@ -110,7 +129,7 @@ std::string LoginFlow::link_to(const RequestContext& context, Ticket ticket) {
   using Host = ChosenCallback::Host;
   std::vector<identity::Connector::Place> places;
   for (const std::string& name : ticket.request.connectors) {
-    const auto own = find_connector(name)->login_callbacks();
+    const auto own = find_connector(name)->active().login_callbacks();
     places.insert(places.end(), own.begin(), own.end());
   }
   if (places.empty()) return {};
@@ -146,7 +165,7 @@ runtime::Task<void> LoginFlow::begin(RequestContext& context, LoginRequest reque
     return answer_error(context, 403, "There is no way to sign in to this page.");
   }
   identity::Connector& first = *find_connector(names.front());
-  const ChosenCallback::Host host = choose_callback(context, first.login_callbacks()).host;
+  const ChosenCallback::Host host = choose_callback(context, first.active().login_callbacks()).host;
   if (names.size() > 1 || host == ChosenCallback::Host::shares_cookie)
     return answer_onward(context, 302, link_to(context, std::move(ticket)), {}, 401);
   return start(context, first, std::move(ticket));
@@ -192,7 +211,8 @@ runtime::Task<void> LoginFlow::start(RequestContext& context, identity::Connecto
     co_await report_loop(context, cause, std::move(return_url));
     co_return;
   }
-  if (choose_callback(context, connector.login_callbacks()).host == ChosenCallback::Host::unrelated) {
+  const ChosenCallback chosen = choose_callback(context, connector.active().login_callbacks());
+  if (chosen.host == ChosenCallback::Host::unrelated) {
     log_.warn("this login cannot finish: add a redirect URL on this host, or set session.cookie.domain",
               {{"request_id", context.request_id},
                {"connector", connector.name()},
@@ -204,8 +224,10 @@ runtime::Task<void> LoginFlow::start(RequestContext& context, identity::Connecto
                           .return_target = is_bookmarked ? request.return_url : "/",
                           .remembered = {},
                           .created = context.now};
+  const std::string sealed = is_bookmarked ? "" : seal(context, ticket, transaction.state);
+  const bool keeps_ticket = !is_bookmarked && chosen.place.short_state && sealed.size() <= kMaxKeptTicket;
   const std::string state =
-      is_bookmarked ? transaction.state : transaction.state + "." + seal(context, ticket, transaction.state);
+      is_bookmarked || keeps_ticket ? transaction.state : transaction.state + "." + sealed;
   auto starting = connector.start_login(state, context.client.origin(), request.options);
   auto started =
       co_await runtime::within(ports_.loop, scope_, context.endpoint_deadline, std::move(starting));
@@ -215,6 +237,7 @@ runtime::Task<void> LoginFlow::start(RequestContext& context, identity::Connecto
     // The ticket stays out of the cookie; complete() puts it back.
     for (auto& entry : transaction.remembered)
       if (entry.second == state) entry.second = transaction.state;
+    if (keeps_ticket) transaction.remembered[kKeptTicket] = sealed;
     if (context.claims().authenticated(connector.name())) transaction.remembered[kReplacesIdentity] = "";
     cookies = transactions_.begin(headers, transaction);
   }
@@ -228,7 +251,7 @@ runtime::Task<void> LoginFlow::start(RequestContext& context, identity::Connecto
                                       routes_.config.session.login_timeout + kBookmarkGrace));
   }
   counters_.logins_started.add();
-  auto leaving = answer_onward(context, 302, std::move(started->redirect), std::move(*cookies), 401);
+  auto leaving = send_to_login(context, *started, std::move(*cookies));
   co_await std::move(leaving);
 }
 

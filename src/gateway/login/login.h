@@ -15,6 +15,7 @@
 
 namespace kith::gateway {
 
+class SessionParticipants;
 class SignalLedger;
 
 class LoginFlow {
@@ -36,11 +37,15 @@ class LoginFlow {
   runtime::Task<void> callback(RequestContext& context, identity::Connector& connector);
   // From now on each login is shown to the ledger, which outlives this.
   void consult(SignalLedger& ledger) { ledger_ = &ledger; }
+  // From now on they hear of each session that is replaced. They outlive the last request.
+  void notify(SessionParticipants& participants) { participants_ = &participants; }
 
  private:
   static constexpr std::string_view kTicketParameter = "kith_login";
   // Marks a transaction that began although the session had an identity of its connector.
   static constexpr const char* kReplacesIdentity = "kith.replaces";
+  // Holds the ticket of a login whose provider takes only a short state.
+  static constexpr const char* kKeptTicket = "kith.ticket";
 
   identity::Connector* find_connector(std::string_view name) const;
   Ticket checked(const RequestContext& context, LoginRequest request) const;
@@ -61,6 +66,9 @@ class LoginFlow {
   // When a signal has asked for a new authentication that this login has not brought.
   runtime::Task<void> authenticate_again(RequestContext& context, const Transaction& transaction,
                                          LoginRequest request, bool may_prompt);
+  runtime::Task<void> accept_unsolicited(RequestContext& context, identity::Connector& connector,
+                                         identity::Callback callback, std::string state);
+  runtime::Task<Result<std::string>> create_session(RequestContext& context, identity::Identity identity);
   runtime::Task<void> recover(RequestContext& context, identity::Connector& connector,
                               std::string_view state);
   runtime::Task<void> go_on(RequestContext& context, std::string return_url, Cookies cookies);
@@ -75,6 +83,7 @@ class LoginFlow {
   Tickets tickets_;
   Bookmarks bookmarks_;
   SignalLedger* ledger_ = nullptr;
+  SessionParticipants* participants_ = nullptr;
   Counters& counters_;
   Log log_;
 };
@@ -88,5 +97,11 @@ struct ChosenCallback {
 };
 ChosenCallback choose_callback(const RequestContext& context,
                                const std::vector<identity::Connector::Place>& places);
+
+// The query of a GET or the form of a POST, which may be max_bytes long.
+runtime::Task<Result<identity::Callback>> read_callback(RequestContext& context, size_t max_bytes);
+// Sends the browser there, by a redirect or by a page that posts the form.
+runtime::Task<void> answer_navigation(RequestContext& context, const identity::Navigation& to,
+                                      Cookies cookies = {});
 
 }  // namespace kith::gateway

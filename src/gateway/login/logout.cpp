@@ -6,6 +6,7 @@
 #include "base/html.h"
 #include "base/text.h"
 #include "gateway/login/login.h"
+#include "gateway/login/participants.h"
 #include "gateway/login/return_target.h"
 #include "runtime/within.h"
 
@@ -24,13 +25,6 @@ runtime::Task<Result<std::optional<identity::Navigation>>> ask_provider(identity
                                                                         std::string origin) {
   auto asking = connector.start_logout(identity, std::move(state), std::move(origin));
   co_return co_await std::move(asking);
-}
-
-runtime::Task<void> send_to_provider(RequestContext& context, const identity::Navigation& to,
-                                     Cookies cookies) {
-  if (to.form.empty()) return answer_onward(context, 303, to.url, std::move(cookies), 200);
-  return answer_page(context, 200, identity::repost_page(to.url, {to.form.begin(), to.form.end()}),
-                     std::move(cookies), identity::repost_policy());
 }
 
 }  // namespace
@@ -99,12 +93,22 @@ runtime::Task<void> LogoutFlow::callback(RequestContext& context) {
     for (const auto& [name, value] : *params)
       if (name == "state") state = value;
   }
+  const http::RequestHead& request = context.request();
+  if (context.connector != nullptr && !state && (request.method == "POST" || !request.target.query.empty())) {
+    for (const identity::Connector::Place& place : context.connector->logout_callbacks())
+      if (place.reads_messages && place.path == request.target.path) return receive(context, place.max_bytes);
+  }
+  return resume(context, state, params.has_value());
+}
+
+runtime::Task<void> LogoutFlow::resume(RequestContext& context, const std::optional<std::string>& state,
+                                       bool is_readable) {
   std::optional<Progress> progress = state ? open_progress(*state, context.now) : std::nullopt;
   if (!progress) {
     const auto cookie = http::find_cookie(context.request().headers, routes_.cookies.logout_name());
     if (cookie.value) progress = open_progress(*cookie.value, context.now);
     // Some providers do not send the state back; another's is not ours to act on.
-    if (progress && (!params || (state && *state != progress->state))) progress.reset();
+    if (progress && (!is_readable || (state && *state != progress->state))) progress.reset();
   }
   if (progress && (!context.session.known || progress->session == context.session.known->key().hex()))
     return advance(context, *std::move(progress));
@@ -132,12 +136,17 @@ runtime::Task<void> LogoutFlow::advance(RequestContext& context, Progress progre
     if (!url) continue;
     Cookies cookies = {
         routes_.cookies.set_short(routes_.cookies.logout_name(), seal_progress(progress), kLifetime)};
-    if (std::all_of(identities.begin(), identities.end(), is_visited)) {
+    const bool is_last = std::all_of(identities.begin(), identities.end(), is_visited);
+    if (is_last) {
       bool ended = co_await end_session(context);
       if (!ended) co_return;
       for (std::string& cookie : ended_cookies(context)) cookies.push_back(std::move(cookie));
     }
-    auto leaving = send_to_provider(context, *url, std::move(cookies));
+    const auto send = [&] {
+      return is_last ? leave(context, *url, std::move(cookies))
+                     : answer_navigation(context, *url, std::move(cookies));
+    };
+    auto leaving = send();
     co_await std::move(leaving);
     co_return;
   }
@@ -190,12 +199,25 @@ runtime::Task<void> LogoutFlow::finish(RequestContext& context, std::string retu
   Cookies cookies = ended_cookies(context);
   cookies.insert(cookies.begin(), routes_.cookies.expire_short(routes_.cookies.logout_name()));
   if (return_url.empty()) return_url = routes_.config.single_logout.post_logout_redirect_url;
-  if (!return_url.empty()) return answer_redirect(context, 303, std::move(return_url), std::move(cookies));
-  return answer_notice(context, {.kind = PageKind::logged_out,
-                                 .title = "Logged out",
-                                 .message = "You have been logged out.",
-                                 .links = {{.text = "Sign in again", .url = home_url(context)}},
-                                 .cookies = std::move(cookies)});
+  return leave(context, {.url = std::move(return_url)}, std::move(cookies));
+}
+
+// After the session has ended.
+runtime::Task<void> LogoutFlow::leave(RequestContext& context, identity::Navigation last, Cookies cookies) {
+  if (participants_ != nullptr && context.session.known) {
+    auto visiting = participants_->visit_before(context, std::move(last));
+    last = co_await std::move(visiting);
+  }
+  const auto respond = [&] {
+    if (!last.url.empty()) return answer_navigation(context, last, std::move(cookies));
+    return answer_notice(context, {.kind = PageKind::logged_out,
+                                   .title = "Logged out",
+                                   .message = "You have been logged out.",
+                                   .links = {{.text = "Sign in again", .url = home_url(context)}},
+                                   .cookies = std::move(cookies)});
+  };
+  runtime::Task<void> responding = respond();
+  co_await std::move(responding);
 }
 
 std::string LogoutFlow::seal_progress(const Progress& progress) {

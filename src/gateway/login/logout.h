@@ -13,6 +13,9 @@
 
 namespace kith::gateway {
 
+class SessionParticipants;
+class SignalLedger;
+
 struct LogoutRequest {
   // Where the browser goes afterwards, instead of singleLogout.postLogout.redirectURL. The caller vouches for
   // it: it is registered, or has passed allowed_return_url().
@@ -38,6 +41,10 @@ class LogoutFlow {
   runtime::Task<void> begin(RequestContext& context, LogoutRequest request);
   // Answers a browser that a provider sent back.
   runtime::Task<void> callback(RequestContext& context);
+  // The ledger ends the sessions that a provider's own logout request names. It outlives this.
+  void consult(SignalLedger& ledger) { ledger_ = &ledger; }
+  // From now on a browser visits them once its session has ended. They outlive the last request.
+  void notify(SessionParticipants& participants) { participants_ = &participants; }
 
  private:
   struct Progress {
@@ -49,6 +56,11 @@ class LogoutFlow {
   };
   std::optional<Progress> open_progress(std::string_view text, WallTime now) const;
   std::string seal_progress(const Progress& progress);
+  runtime::Task<void> receive(RequestContext& context, size_t max_bytes);
+  runtime::Task<void> end_for_provider(RequestContext& context, identity::LogoutMessage message);
+  runtime::Task<void> resume(RequestContext& context, const std::optional<std::string>& state,
+                             bool is_readable);
+  runtime::Task<void> leave(RequestContext& context, identity::Navigation last, Cookies cookies);
   runtime::Task<void> advance(RequestContext& context, Progress progress);
   runtime::Task<bool> end_session(RequestContext& context);
   runtime::Task<void> finish(RequestContext& context, std::string return_url);
@@ -63,6 +75,8 @@ class LogoutFlow {
   SessionManager& sessions_;
   const std::vector<std::unique_ptr<identity::Connector>>& connectors_;
   Sealer sealer_;
+  SignalLedger* ledger_ = nullptr;
+  SessionParticipants* participants_ = nullptr;
   Log log_;
 };
 

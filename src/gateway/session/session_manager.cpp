@@ -159,6 +159,7 @@ runtime::Task<Result<SessionManager::Created>> SessionManager::create(const Sess
   KITH_CO_TRY_VOID(co_await limit.admit());
   const SessionView nobody;
   drop_unused_tokens(identity, routes_.config);
+  const WallTime provider_limit = identity.session_ends;
   SessionBody body{.identities = merged(still ? old : nobody, std::move(identity)), .former = {}};
   if (old.known) body.former = {.key = old.known->key(), .expires = latest_end(old, now), .was_live = still};
   const Identities& identities = body.identities;
@@ -172,6 +173,13 @@ runtime::Task<Result<SessionManager::Created>> SessionManager::create(const Sess
     record.scopes.push_back(scope_of(each.connector, each.subject));
     record.scopes.push_back(scope_of(each.connector));
   }
+  // A revocation by the name of an identity provider also ends logins that came through continuity.
+  for (const identity::Identity& each : identities) {
+    if (provider_of(each) == each.connector || record.scopes.size() + 2 > store::kMaxScopes) continue;
+    record.scopes.push_back(scope_of(provider_of(each), each.subject));
+    record.scopes.push_back(scope_of(provider_of(each)));
+  }
+  if (provider_limit != WallTime()) record.expires = std::min(record.expires, provider_limit);
   if (routes_.receives_signals) {
     // A late signal about an identity that was taken over must still find this session old enough.
     if (identities.size() > 1) record.created = first_login;

@@ -106,7 +106,7 @@ runtime::Task<Result<void>> SignalLedger::demand_authentication(std::vector<stor
 
 runtime::Task<SignalLedger::Login> SignalLedger::judge_login(const identity::Identity& identity,
                                                              bool was_prompted) {
-  const std::vector<store::Key> users = user_scopes(identity.connector, subject_of(identity));
+  const std::vector<store::Key> users = user_scopes(provider_of(identity), subject_of(identity));
   for (const store::Key& user : users) {
     const std::string key = "demand " + user.hex();
     auto reading = get(key);
@@ -122,8 +122,8 @@ runtime::Task<SignalLedger::Login> SignalLedger::judge_login(const identity::Ide
     auto writing = set(key, encode_demand(time, true), longest_);
     (void)co_await std::move(writing);
   }
-  if (!identity.sid.empty() && has_front_channel(identity.connector)) {
-    auto writing = set("sid " + identity.connector + " " + identity.sid, Bytes(1), longest_);
+  if (!identity.sid.empty() && has_front_channel(provider_of(identity))) {
+    auto writing = set("sid " + provider_of(identity) + " " + identity.sid, Bytes(1), longest_);
     (void)co_await std::move(writing);
   }
   co_return Login::accept;

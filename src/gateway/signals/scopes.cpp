@@ -31,6 +31,7 @@ store::Key email_scope(std::string_view connector, std::string_view email) {
 bool receives_signals(const GatewayConfig& config) {
   const auto takes_logouts = [](const identity::ConnectorConfig& connector) {
     const auto* oidc = dynamic_cast<const identity::OidcConnectorConfig*>(connector.get());
+    if (connector && connector->receives_logouts()) return true;
     return oidc != nullptr &&
            !(oidc->backchannel_logout_path.empty() && oidc->frontchannel_logout_path.empty());
   };
@@ -55,12 +56,14 @@ bool add_signal_scopes(std::vector<store::Key>& scopes, const Identities& identi
   };
   // The most common forms of a signal first.
   for (const identity::Identity& who : identities)
-    add(provider_session_scope(who.connector, who.subject, who.sid));
+    add(provider_session_scope(provider_of(who), who.subject, who.sid));
+  for (const identity::Identity& who : identities)
+    if (provider_of(who) != who.connector) add(scope_of(provider_of(who), who.subject));
   for (const identity::Identity& who : identities)
     if (const std::string email = subject_of(who).email; !email.empty())
-      add(email_scope(who.connector, email));
+      add(email_scope(provider_of(who), email));
   for (const identity::Identity& who : identities)
-    if (!who.sid.empty()) add(provider_session_scope(who.connector, "", who.sid));
+    if (!who.sid.empty()) add(provider_session_scope(provider_of(who), "", who.sid));
   return is_complete;
 }
 

@@ -42,6 +42,11 @@ bool names_connector(const AppConfig& app, const std::string& connector) {
 void add_scopes(std::vector<store::Key>& scopes, const identity::Identity& who) {
   scopes.push_back(scope_of(who.connector));
   scopes.push_back(scope_of(who.connector, who.subject));
+  if (provider_of(who) != who.connector) {
+    identity::Identity at_provider = who;
+    at_provider.connector = provider_of(who);
+    add_scopes(scopes, at_provider);
+  }
   for (const char* name : {"preferred_username", "email"}) {
     const auto claim = who.claims.find(name);
     if (claim == who.claims.end()) continue;

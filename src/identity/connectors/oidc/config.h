@@ -66,6 +66,9 @@ struct OidcConnectorConfig final : ConnectorSettings {
   void check_keys(const ConnectorChecks& checks, const std::string& path) const override;
   Result<void> check() const override;
   Result<std::unique_ptr<Connector>> make(const ConnectorServices& services) const override;
+  std::pair<std::string, std::vector<std::string>> return_urls() const override {
+    return {"oauthLoginRedirect", login_redirect_urls};
+  }
   Duration bearer_max_age() const override {
     return bearer_tokens.enabled ? bearer_tokens.max_age : Duration(0);
   }

@@ -264,7 +264,6 @@ Keys<Oidc> other_keys() {
                   "oauthLogoutRedirect.urls with one URL"),
       old_url_key("logoutCallbackURL", &Oidc::logout_redirect_urls, "oauthLogoutRedirect.urls with one URL"),
       key("domain", &Oidc::domain, text("a host name", 253), "Has no effect. Accepted for Auth0 connectors."),
-      unsupported<Oidc>("healthCheck", "health checks of connectors"),
   };
 }
 

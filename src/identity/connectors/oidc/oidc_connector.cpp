@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "identity/connectors.h"
+#include "identity/health.h"
 #include "identity/oidc/flow.h"
 
 namespace kith::identity::oidc {
@@ -61,6 +62,8 @@ OidcConnector::OidcConnector(OidcConnectorConfig config, const ConnectorServices
       login_urls_(parse_all(config_.login_redirect_urls)),
       logout_urls_(parse_all(config_.logout_redirect_urls)),
       ports_(services.ports),
+      client_(services.client),
+      tls_(tls),
       log_(services.log),
       provider_(config_, services, std::move(tls)) {}
 
@@ -177,6 +180,17 @@ runtime::Task<std::optional<Navigation>> OidcConnector::start_logout(const Ident
     co_return std::nullopt;
   }
   co_return logout_navigation(**metadata, request);
+}
+
+// The discovery URL comes first because that request can be stopped, and a fetch of the metadata cannot.
+runtime::Task<Result<void>> OidcConnector::probe(Duration timeout, std::stop_token stop) {
+  const std::shared_ptr<const crypto::TlsContext> tls = tls_ ? tls_->get() : nullptr;
+  KITH_CO_TRY(const http::Url discovery, http::parse_url(discovery_url(config_)));
+  auto reaching = probe_url(client_, discovery, tls, timeout, stop);
+  KITH_CO_TRY_VOID(co_await std::move(reaching));
+  KITH_CO_TRY(const MetadataPtr metadata, co_await provider_.metadata());
+  auto probing = probe_url(client_, metadata->authorization_endpoint, tls, timeout, stop);
+  co_return co_await std::move(probing);
 }
 
 }  // namespace kith::identity::oidc

@@ -26,6 +26,7 @@ class OidcConnector final : public Connector {
   runtime::Task<Result<LoginResult>> finish_login(Callback callback, Private remembered) override;
   runtime::Task<std::optional<Navigation>> start_logout(const Identity& identity, std::string state,
                                                         std::string origin) override;
+  runtime::Task<Result<void>> probe(Duration timeout, std::stop_token stop) override;
   Refresher* refresher() override { return config_.offline_access ? &refresher_ : nullptr; }
   BearerVerifier* bearer_verifier() override {
     return config_.bearer_tokens.enabled ? &bearer_verifier_ : nullptr;
@@ -42,6 +43,8 @@ class OidcConnector final : public Connector {
   const std::vector<http::Url> login_urls_;
   const std::vector<http::Url> logout_urls_;
   runtime::Ports& ports_;
+  http::Client& client_;
+  const std::shared_ptr<const crypto::TlsSlot> tls_;
   const Log log_;
   Provider provider_;
   OidcRefresher refresher_{provider_};

@@ -1,0 +1,28 @@
+// The keys of `type: continuity`.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "identity/config.h"
+
+namespace kith::identity {
+
+struct ContinuityAttribute {  // attributes[]
+  std::string name;
+  std::map<std::string, std::string> mapping;  // a claim's name, by connector
+  std::optional<std::string> fallback;         // default
+};
+
+struct ContinuityConfig final : ConnectorSettings {
+  std::vector<std::string> idps;  // failover.idps, in the order of preference
+  std::vector<ContinuityAttribute> attributes;
+
+  void check_keys(const ConnectorChecks& checks, const std::string& path) const override;
+  Result<void> check() const override;
+  Result<std::unique_ptr<Connector>> make(const ConnectorServices& services) const override;
+};
+
+}  // namespace kith::identity
