@@ -12,6 +12,7 @@
 #include "app/node_stores.h"
 #include "app/version.h"
 #include "cluster/links/node_key.h"
+#include "gateway/mode_listener.h"
 #include "platform/limits.h"
 #include "runtime/awaited.h"
 #include "runtime/sync.h"
@@ -274,6 +275,7 @@ Result<void> Node::build() {
                                runtime_.control().wall_now());
   KITH_TRY_VOID(build_telemetry());
   KITH_TRY_VOID(build_workers());
+  KITH_TRY_VOID(build_mode_listeners());
   KITH_TRY_VOID(build_admin());
   serve_state();
   serve_diagnostics();
@@ -285,6 +287,19 @@ Result<void> Node::build() {
   // Requests are taken from the members of one cluster; a node that does not route itself still takes them.
   cluster::Cluster* from = routing_cluster_ != nullptr ? routing_cluster_ : session_cluster_;
   from->hub().set_workers(std::move(handlers));
+  return {};
+}
+
+Result<void> Node::build_mode_listeners() {
+  for (const gateway::App& app : routes_->apps) {
+    const auto* source = dynamic_cast<const gateway::ListenerSource*>(app.mode.get());
+    if (source == nullptr) continue;
+    for (const gateway::ModeListener& listener : source->listeners()) {
+      auto added = add_stream_server(listener.options, listener.make_handler(tls_.server(listener.tls)),
+                                     log_.named(app.config.name));
+      if (!added) return std::move(added).error().within(app.config.name);
+    }
+  }
   return {};
 }
 

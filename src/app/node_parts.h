@@ -52,6 +52,7 @@ class Node final : public gateway::HealthSource {
  private:
   Result<void> build_clusters();
   Result<void> build_workers();
+  Result<void> build_mode_listeners();
   Result<void> build_caches();
   Result<void> build_control();
   Result<void> build_admin();
