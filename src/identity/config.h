@@ -40,6 +40,8 @@ struct ConnectorSettings {
   virtual Result<void> check() const = 0;
   // For one worker loop, after check().
   virtual Result<std::unique_ptr<Connector>> make(const ConnectorServices& services) const = 0;
+  // Whether the connector has a UserDirectory.
+  virtual bool has_directory() const { return false; }
   // For how long after its issue a bearer token is accepted at most, which a revocation has to outlast.
   // Zero: the connector accepts none.
   virtual Duration bearer_max_age() const { return Duration(0); }

@@ -31,6 +31,12 @@ struct ProviderTokens {
   uint64_t flight = 0;        // the fencing number of the refresh that brought them; 0 = the login
 };
 
+// What an attribute provider or a script adds for one request. It is never stored, and proves nothing.
+struct Attributes {
+  std::string source;  // the first part of {{ source.NAME }}
+  std::shared_ptr<const ClaimMap> claims;
+};
+
 struct Identity {
   std::string connector;  // name of the connector that proved it
   std::string issuer;
@@ -43,6 +49,7 @@ struct Identity {
   WallTime
       session_ends{};  // set at a login, and not stored: the session may not last longer; zero = no limit
   ProviderTokens tokens{};
+  std::vector<Attributes> attributes{};
 };
 
 // In an identity of a continuity connector: the name of the connector that the user logged in with.
@@ -134,6 +141,7 @@ class PasswordVerifier {
 
 class BearerVerifier;  // tokens.h
 class Refresher;
+class UserDirectory;  // user_directory.h
 
 class Connector {
  public:
@@ -184,6 +192,7 @@ class Connector {
 
   // Parts of the connector that not every one has; null without.
   virtual PasswordVerifier* password_verifier() { return nullptr; }
+  virtual UserDirectory* user_directory() { return nullptr; }
   virtual Refresher* refresher() { return nullptr; }
   virtual BearerVerifier* bearer_verifier() { return nullptr; }
 };

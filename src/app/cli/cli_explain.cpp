@@ -73,8 +73,10 @@ std::optional<identity::Identity> find_local_user(const Config& config, const st
   for (const identity::ConnectorConfig& settings : config.gateway.connectors) {
     const auto* local = dynamic_cast<const identity::LocalConnectorConfig*>(settings.get());
     if (local == nullptr || local->name != connector) continue;
-    const auto user = std::ranges::find(local->users, name, &identity::LocalUser::username);
-    if (user == local->users.end()) break;
+    const identity::LocalUser* user = nullptr;
+    for (size_t i = 0; i < local->user_count(); ++i)
+      if (local->user(i).username == name) user = &local->user(i);
+    if (user == nullptr) break;
     identity::Identity who = identity_named(connector, name);
     who.issuer = "urn:kith:local:" + connector;
     who.claims = user->claims;

@@ -15,13 +15,28 @@ struct LocalUser {
   ClaimMap claims;            // further attributes: email, name, groups ...
 };
 
+struct LocalUsersFile {  // usersFile
+  std::string path;
+  std::shared_ptr<const std::vector<LocalUser>> users;  // checked, and sorted by name; null: there is no file
+};
+// Of a file with one JSON object on each line. A failure names the line.
+Result<std::vector<LocalUser>> parse_local_users(std::string_view text);
+
 struct LocalConnectorConfig final : ConnectorSettings {  // type: local, built in, for demos and emergencies
   bool enabled = false;                     // off by default: must be switched on by `enabled: true`
   std::string login_path = "/.kith/login";  // loginPath
   std::vector<LocalUser> users;
+  LocalUsersFile file;
+
+  // Of `users` and the file together.
+  size_t user_count() const { return users.size() + (file.users ? file.users->size() : 0); }
+  const LocalUser& user(size_t index) const {
+    return index < users.size() ? users[index] : (*file.users)[index - users.size()];
+  }
 
   void check_keys(const ConnectorChecks& checks, const std::string& path) const override;
   Result<void> check() const override;
+  bool has_directory() const override { return true; }
   Result<std::unique_ptr<Connector>> make(const ConnectorServices& services) const override;
 };
 

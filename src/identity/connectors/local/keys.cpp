@@ -45,6 +45,21 @@ Codec<Claim> claim_value() {
           }};
 }
 
+Codec<LocalUsersFile> users_file() {
+  static constexpr size_t kMaxBytes = 64 << 20;  // about 300,000 users
+  const Shape shape{Shape::Kind::text, "a file with one user on each line, as JSON"};
+  const auto read = [shape](config::Reader& reader, const Node& node, LocalUsersFile& out) {
+    const auto name = reader.scalar(node, shape.expected);
+    if (!name) return;
+    out.path = reader.absolute(name->text);
+    const auto content = reader.around().files->read(out.path, kMaxBytes);
+    auto users = content ? parse_local_users(*content) : content.error();
+    if (!users) return reader.mismatch(node, shape.expected, users.error().message());
+    out.users = std::make_shared<const std::vector<LocalUser>>(std::move(*users));
+  };
+  return {shape, read, [](const LocalUsersFile& file) { return json::value(file.path); }};
+}
+
 Keys<LocalConnectorConfig> local_keys() {
   Keys<LocalUser> user = {
       key("username", &LocalUser::username, text("a user name", 200), "The name with which the user logs in.")
@@ -63,6 +78,9 @@ Keys<LocalConnectorConfig> local_keys() {
                  "The path of the login page."),
              key("users", &LocalConnectorConfig::users,
                  list(object<LocalUser>(std::move(user)), "a list of users"), "The users who may log in."),
+             key("usersFile", &LocalConnectorConfig::file, users_file(),
+                 "A file of further users. Each line is a JSON object with username, passwordHash and "
+                 "claims."),
          };
 }
 

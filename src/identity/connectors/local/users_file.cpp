@@ -1,0 +1,83 @@
+// `usersFile`: more users than a configuration file has room for, as JSON Lines.
+
+#include <algorithm>
+
+#include "base/json.h"
+#include "base/text.h"
+#include "crypto/password.h"
+#include "identity/connectors/local/config.h"
+#include "identity/password_connector.h"
+
+namespace kith::identity {
+namespace {
+
+Error bad_user_line(std::string why) { return Error(Code::invalid, std::move(why), Side::config); }
+
+Result<Claim> claim_in_file(const json::value& value) {
+  const auto text_of = [](const json::value& one) -> std::optional<std::string> {
+    if (one.is_string()) return std::string(one.get_string());
+    if (one.is_int64()) return std::to_string(one.get_int64());
+    if (one.is_bool()) return one.get_bool() ? "true" : "false";
+    return std::nullopt;
+  };
+  Claim claim{.values = {}, .list = value.is_array()};
+  const std::span<const json::value> items =
+      claim.list ? std::span(value.get_array().data(), value.get_array().size()) : std::span(&value, 1);
+  if (items.size() > kMaxClaimValues) return bad_user_line("it has more than 4096 values");
+  for (const json::value& item : items) {
+    std::optional<std::string> text = text_of(item);
+    if (!text) return bad_user_line("expected a text or a list of texts");
+    claim.values.push_back(std::move(*text));
+  }
+  return claim;
+}
+
+Result<LocalUser> user_in_file(std::string_view line) {
+  const Result<json::value> parsed = parse_json(line);
+  if (!parsed || !parsed->is_object()) return bad_user_line("expected a JSON object on one line");
+  LocalUser user;
+  for (const auto& [key, value] : parsed->get_object()) {
+    if (key == "username" && value.is_string()) {
+      user.username = value.get_string();
+    } else if (key == "passwordHash" && value.is_string()) {
+      user.password_hash = value.get_string();
+    } else if (key == "claims" && value.is_object()) {
+      for (const auto& [name, given] : value.get_object()) {
+        Result<Claim> claim = claim_in_file(given);
+        if (!claim) return std::move(claim).error().within("claim " + printable(name, 60));
+        user.claims.emplace(name, std::move(*claim));
+      }
+    } else {
+      return bad_user_line("expected the texts username and passwordHash and the object claims, found \"" +
+                           printable(key, 60) + "\"");
+    }
+  }
+  if (user.username.empty() || user.username.size() > kMaxUsernameBytes)
+    return bad_user_line("the username is missing or longer than 256 bytes");
+  KITH_TRY_VOID(crypto::check_password_hash(user.password_hash));
+  return user;
+}
+
+}  // namespace
+
+Result<std::vector<LocalUser>> parse_local_users(std::string_view text) {
+  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff"))
+    return bad_user_line("the file is in UTF-16: save it as UTF-8");
+  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
+  std::vector<LocalUser> users;
+  for (size_t number = 1; !text.empty(); ++number) {
+    const std::string_view line = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(line.size() + 1, text.size()));
+    if (line.find_first_not_of(" \t\r") == std::string_view::npos) continue;
+    Result<LocalUser> user = user_in_file(line);
+    if (!user) return std::move(user).error().within("line " + std::to_string(number));
+    users.push_back(std::move(*user));
+  }
+  std::ranges::sort(users, {}, &LocalUser::username);
+  const auto twice = std::ranges::adjacent_find(users, {}, &LocalUser::username);
+  if (twice != users.end())
+    return bad_user_line("the user \"" + printable(twice->username, 80) + "\" is given twice");
+  return users;
+}
+
+}  // namespace kith::identity

@@ -1,0 +1,114 @@
+#include "identity/password_connector.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "identity/pages.h"
+
+namespace kith::identity {
+namespace {
+
+// Takes the value out of the parameters and leaves no copy behind.
+crypto::Secret take_password(std::map<std::string, std::string>& params) {
+  auto it = params.find("password");
+  if (it == params.end()) return {};
+  crypto::Secret secret{std::string_view(it->second)};
+  crypto::wipe(MutableByteView(reinterpret_cast<uint8_t*>(it->second.data()), it->second.size()));
+  params.erase(it);
+  return secret;
+}
+
+}  // namespace
+
+PasswordConnector::PasswordConnector(std::string name, Place form, const runtime::Clock& clock,
+                                     AttemptLimiter& attempts, Log log)
+    : name_(std::move(name)),
+      form_(std::move(form)),
+      clock_(clock),
+      attempts_(attempts),
+      log_(std::move(log)) {}
+
+PasswordConnector::Attempt::Attempt(PasswordConnector& connector, IpAddress client)
+    : connector_(connector), client_(client), time_(connector.clock_.wall_now()) {}
+
+bool PasswordConnector::Attempt::count(const std::string& account) {
+  std::string key = connector_.name_ + '\0' + account;
+  if (std::ranges::find(counted_, key) != counted_.end()) return true;
+  if (!connector_.attempts_.take(key, client_, time_)) {
+    connector_.log_.warn(
+        "too many login attempts",
+        {{"connector", connector_.name_}, {"user", printable(account)}, {"client_ip", client_.text()}});
+    return false;
+  }
+  counted_.push_back(std::move(key));
+  return true;
+}
+
+void PasswordConnector::Attempt::refund() {
+  for (const std::string& key : std::exchange(counted_, {})) connector_.attempts_.refund(key, client_, time_);
+}
+
+Error PasswordConnector::wrong_password() {
+  return Error(Code::unauthenticated, "wrong username or password", Side::client);
+}
+
+Error PasswordConnector::too_many_attempts() { return Error(Code::limit, "too many attempts", Side::client); }
+
+runtime::Task<Result<LoginStart>> PasswordConnector::start_login(std::string state, std::string,
+                                                                 LoginOptions options) {
+  if (options.prompt == Prompt::none) co_return Error(Code::denied, "a password is needed", Side::client);
+  LoginStart start;
+  if (!form_.host.empty()) start.redirect = form_.scheme + "://" + form_.host;
+  start.redirect += form_.path + "?state=" + http::encode_component(state);
+  start.remember["state"] = std::move(state);
+  co_return start;
+}
+
+runtime::Task<Result<LoginResult>> PasswordConnector::finish_login(Callback callback, Private remembered) {
+  crypto::Secret password = take_password(callback.params);
+  const std::string state = remembered["state"];
+  if (state.empty() || !crypto::equal_constant_time(as_bytes(callback.params["state"]), as_bytes(state)))
+    co_return Error(Code::protocol, "the form's state is not the one that was sent", Side::client);
+  if (callback.method != "POST") co_return LoginResult(form(200, state, "", ""));
+  std::string username = callback.params["username"];
+  const std::string shown = username.substr(0, kMaxUsernameBytes);
+  auto verified = co_await verify_password(std::move(username), std::move(password), callback.client);
+  if (verified) co_return LoginResult(std::move(*verified));
+  const Code code = verified.error().code();
+  if (code == Code::unauthenticated)
+    co_return LoginResult(form(403, state, shown, "Wrong username or password."));
+  if (code == Code::limit)
+    co_return LoginResult(form(429, state, shown, "Too many attempts. Wait a minute, then try again."));
+  co_return LoginResult(form(503, state, shown, "The server is busy. Try again in a moment."));
+}
+
+runtime::Task<Result<Identity>> PasswordConnector::verify_password(std::string username,
+                                                                   crypto::Secret password,
+                                                                   IpAddress client) {
+  if (username.empty() || username.size() > kMaxUsernameBytes || password.empty() ||
+      password.size() > kMaxPasswordBytes) {
+    co_return wrong_password();
+  }
+  Attempt attempt(*this, client);
+  if (!attempt.count(account_of(username))) co_return too_many_attempts();
+  const std::string shown = printable(username);
+  auto checked = co_await check_password(std::move(username), std::move(password), attempt);
+  if (!checked && checked.error().code() == Code::unauthenticated) {
+    log_.info("login refused", {{"connector", name_}, {"user", shown}});
+  } else {
+    attempt.refund();
+  }
+  co_return checked;
+}
+
+runtime::Task<std::optional<Navigation>> PasswordConnector::start_logout(const Identity&, std::string,
+                                                                         std::string) {
+  co_return std::nullopt;
+}
+
+Page PasswordConnector::form(int status, const std::string& state, const std::string& username,
+                             std::string_view error) const {
+  return Page{status, login_form({form_.path, state, username, std::string(error)}), "Sign in"};
+}
+
+}  // namespace kith::identity

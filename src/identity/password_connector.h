@@ -1,0 +1,67 @@
+// A connector that is its own provider: the browser is sent to a login form on a path of ours, and a derived
+// class checks the name and the password that it posts.
+#pragma once
+
+#include "base/log.h"
+#include "identity/attempt_limiter.h"
+#include "identity/connector.h"
+
+namespace kith::identity {
+
+inline constexpr size_t kMaxUsernameBytes = 256;
+inline constexpr size_t kMaxPasswordBytes = 1024;
+
+class PasswordConnector : public Connector, public PasswordVerifier {
+ public:
+  const std::string& name() const override { return name_; }
+  std::vector<Place> login_callbacks() const override { return {form_}; }
+  std::vector<Place> logout_callbacks() const override { return {}; }
+  runtime::Task<Result<LoginStart>> start_login(std::string state, std::string origin,
+                                                LoginOptions options) override;
+  runtime::Task<Result<LoginResult>> finish_login(Callback callback, Private remembered) override;
+  runtime::Task<std::optional<Navigation>> start_logout(const Identity& identity, std::string state,
+                                                        std::string origin) override;
+  PasswordVerifier* password_verifier() override { return this; }
+  // Limits guesses (attempt_limiter.h). An empty password is never a login.
+  runtime::Task<Result<Identity>> verify_password(std::string username, crypto::Secret password,
+                                                  IpAddress client) final;
+
+ protected:
+  // form: where the login form is served. The clock and the attempts outlive the connector.
+  PasswordConnector(std::string name, Place form, const runtime::Clock& clock, AttemptLimiter& attempts,
+                    Log log);
+
+  // Counts an attempt at the account, once for each name. False when there were too many: the password must
+  // then not be checked.
+  class Attempt {
+   public:
+    Attempt(PasswordConnector& connector, IpAddress client);
+    bool count(const std::string& account);
+    void refund();
+
+   private:
+    PasswordConnector& connector_;
+    const IpAddress client_;
+    const WallTime time_;
+    std::vector<std::string> counted_;
+  };
+
+  // The name by which attempts are counted: the same for all spellings of one account.
+  virtual std::string account_of(const std::string& username) const { return username; }
+  // Name and password are not empty, and the attempt is counted. Failures as of verify_password.
+  virtual runtime::Task<Result<Identity>> check_password(std::string username, crypto::Secret password,
+                                                         Attempt& attempt) = 0;
+  static Error wrong_password();
+  static Error too_many_attempts();
+
+ private:
+  Page form(int status, const std::string& state, const std::string& username, std::string_view error) const;
+
+  const std::string name_;
+  const Place form_;
+  const runtime::Clock& clock_;
+  AttemptLimiter& attempts_;
+  const Log log_;
+};
+
+}  // namespace kith::identity

@@ -1,0 +1,24 @@
+// Reads users without their passwords: for attribute providers, scripts and the LDAP provider.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "identity/connector.h"
+
+namespace kith::identity {
+
+// Belongs to the connector's loop. Failures are unavailable (the directory cannot be reached or is busy),
+// limit and protocol.
+class UserDirectory {
+ public:
+  virtual ~UserDirectory() = default;
+  // What a login of that user would give. It proves nothing. nullopt when no user, or more than one, has the
+  // name.
+  virtual runtime::Task<Result<std::optional<Identity>>> find_user(std::string username) = 0;
+  // All users, with their subjects and claims.
+  virtual runtime::Task<Result<std::vector<Identity>>> list_users() = 0;
+};
+
+}  // namespace kith::identity
