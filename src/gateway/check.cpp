@@ -6,6 +6,7 @@
 
 #include "config/checks.h"
 #include "gateway/assertion/keys.h"
+#include "gateway/attributes/keys.h"
 #include "gateway/keys.h"
 #include "gateway/login/keys.h"
 #include "gateway/policy/wildcards.h"
@@ -59,6 +60,7 @@ class AppChecker {
       check_patterns(path, app, patterns);
       app.mode->check(checks_, path, app);
       check_headers(path, app);
+      check_attr_providers(checks_, path, app);
       check_policies(checks_, path, app);
       check_rate_limits(path + ".rateLimits", app.rate_limits);
     }

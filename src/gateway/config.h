@@ -177,6 +177,12 @@ struct UpstreamConfig {               // of an app that has servers behind it
   std::string tls;            // client profile for an https upstream
 };
 
+struct AttrProviderConfig {  // apps[].attrProviders[]
+  std::string connector;
+  Template username;          // usernameMapping
+  Duration cache_ttl = 1min;  // cacheTTL
+};
+
 class ModeConfig;
 
 struct AppConfig {  // apps[]: what all types have in common
@@ -190,6 +196,7 @@ struct AppConfig {  // apps[]: what all types have in common
   std::vector<HeaderConfig> headers;
   std::vector<PolicyConfig> policies;
   std::vector<RateLimitConfig> rate_limits;
+  std::vector<AttrProviderConfig> attr_providers;
   std::string unauthorized_page;  // unauthorizedPage: redirect target of a denied browser; "" = 403
   std::string error_page;         // errorPage: redirect target of a browser after a failure; "" = our page
   AssertionConfig assertion;

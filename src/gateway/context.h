@@ -19,6 +19,7 @@ namespace kith::gateway {
 
 class Assertions;
 class Hooks;
+class AttributeLoader;
 class LoginFlow;
 
 // What we answer ourselves, beside health.
@@ -72,6 +73,7 @@ struct RequestContext {
   Assertions* assertions = nullptr;          // for the application's headers
   Hooks* hooks = nullptr;
   HookEffects hook_effects;
+  AttributeLoader* attributes = nullptr;  // for a mode whose clients have attribute providers
   SessionView session;
   Bearer bearer = Bearer::ignored;
   std::string bearer_error;  // why it is not valid, for the log

@@ -7,6 +7,7 @@
 #include "gateway/access_log.h"
 #include "gateway/answers.h"
 #include "gateway/assertion/assertions.h"
+#include "gateway/attributes/attributes.h"
 #include "gateway/context.h"
 #include "gateway/hooks/hooks.h"
 #include "gateway/login/health_watch.h"
@@ -106,6 +107,7 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
                                          keys, log_);
   if (signals_) logout_->consult(signals_->ledger());
   assertions_ = std::make_unique<Assertions>(*routes_, keys, log_);
+  attributes_ = std::make_unique<AttributeLoader>(services_, log_);
   refresh_phase_ = std::make_unique<RefreshPhase>(services_, *routes_, *sessions_, scope_, log_);
   sessions_->watch_tokens_with([this](std::shared_ptr<const VerifiedToken> token,
                                       std::function<void()> on_end) {
@@ -179,6 +181,7 @@ void Gateway::prepare(RequestContext& context) {
   context.login = login_.get();
   context.assertions = assertions_.get();
   context.hooks = hooks_.get();
+  context.attributes = attributes_.get();
   context.client = client_facts(context.request(), context.exchange.origin(), routes_->trusted_proxies);
   context.request_id = choose_request_id(context, services_.ports.entropy);
   context.trace.read(context.request().headers, services_.ports.entropy);
@@ -215,6 +218,8 @@ runtime::Task<void> Gateway::run_phases(RequestContext& context, ListenerKind li
   if (!answer && !interceptors_.empty()) answer = intercept_phase(context);
   if (!answer && bearer_phase_->applies(context) && !bearer_phase_->recognize(context))
     co_await bearer_phase_->verify(context);
+  if (!answer && context.app != nullptr && !context.app->config.attr_providers.empty())
+    answer = co_await attributes_phase(context);
   if (!answer) answer = access_phase(context);
   if (!answer && !context.app->config.rate_limits.empty()) answer = co_await limits_phase(context);
   if (!answer) {
@@ -344,6 +349,19 @@ runtime::Task<void> Gateway::refuse_ambiguous(RequestContext& context, std::stri
       "request refused",
       {{"request_id", context.request_id}, {"host", target.host}, {"path", target.path}, {"rule", rule}});
   return answer_error(context, 400, "This address can be read in more than one way.");
+}
+
+// Fails closed, but for a public path: rules and the application count on the attributes.
+runtime::Task<Gateway::Answer> Gateway::attributes_phase(RequestContext& context) {
+  const Result<void> loaded = co_await attributes_->load(context.app->config.attr_providers, context.session);
+  if (loaded || judge_request(*context.app, context.request(), Claims()).decision == Decision::allow)
+    co_return std::nullopt;
+  context.decision = "deny";
+  context.reason = "attribute provider failed";
+  http::Headers extra;
+  extra.add("Retry-After", "5");
+  co_return answer_error(context, 503, "The directory cannot be reached. Try again in a moment.",
+                         std::move(extra));
 }
 
 Gateway::Answer Gateway::access_phase(RequestContext& context) {

@@ -48,6 +48,7 @@ namespace kith::gateway {
 struct RequestContext;
 class Assertions;
 class Hooks;
+class AttributeLoader;
 class SessionManager;
 class Signals;
 class LoginFlow;
@@ -133,6 +134,7 @@ class Gateway final : public http::Handler {
   Answer standing_phase(RequestContext& context);
   void route_phase(RequestContext& context);
   Answer endpoint_phase(RequestContext& context);
+  runtime::Task<Answer> attributes_phase(RequestContext& context);
   Answer access_phase(RequestContext& context);
   Answer policy_phase(RequestContext& context);
   runtime::Task<Answer> hooked_policy_phase(RequestContext& context);  // hooks/policy_phase.cpp
@@ -160,6 +162,7 @@ class Gateway final : public http::Handler {
   std::unique_ptr<LoginFlow> login_;
   std::unique_ptr<LogoutFlow> logout_;
   std::unique_ptr<Assertions> assertions_;
+  std::unique_ptr<AttributeLoader> attributes_;
   std::unique_ptr<RateLimits> limits_;
   std::unique_ptr<Upstream> upstream_;
   std::unique_ptr<RequestMetrics> metrics_;

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "gateway/assertion/keys.h"
+#include "gateway/attributes/keys.h"
 #include "gateway/keys.h"
 #include "gateway/policy/pattern.h"
 #include "gateway/upstream/headers.h"
@@ -162,7 +163,7 @@ Keys<AppConfig> access_keys() {
           "page. "
           "The query parameters status and request_id are added."),
       assertion_key(),
-      unsupported<AppConfig>("attrProviders", "attribute providers"),
+      attr_providers_key(),
       unsupported<AppConfig>("loadAttrsSE", "service extensions"),
       unsupported<AppConfig>("handleUnauthorizedSE", "service extensions"),
   };

@@ -22,4 +22,14 @@ runtime::Task<Result<std::unique_ptr<runtime::Stream>>> ObservedExchange::upgrad
   return inner_.upgrade(std::move(head));
 }
 
+void ObservedExchange::adapt_response(std::function<void(http::ResponseHead&)> adapt) {
+  if (adapt_) {
+    adapt = [earlier = std::move(adapt_), later = std::move(adapt)](http::ResponseHead& head) {
+      earlier(head);
+      later(head);
+    };
+  }
+  adapt_ = std::move(adapt);
+}
+
 }  // namespace kith::gateway

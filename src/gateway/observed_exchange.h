@@ -40,8 +40,8 @@ class ObservedExchange final : public http::Exchange {
   void replace_request(http::RequestHead head) { replaced_ = std::move(head); }
   // Likewise body(), once the client's has been read to its end.
   void replace_body(std::unique_ptr<http::BodyReader> body) { body_ = std::move(body); }
-  // Has the last word on the head of a response that starts here.
-  void adapt_response(std::function<void(http::ResponseHead&)> adapt) { adapt_ = std::move(adapt); }
+  // Has the last word on the head of a response that starts here, after those that were given earlier.
+  void adapt_response(std::function<void(http::ResponseHead&)> adapt);
 
  private:
   void observe(http::ResponseHead& head);

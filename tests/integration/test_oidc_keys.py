@@ -12,7 +12,7 @@ ISSUER = "https://id.example.test/realm"
 ENDPOINTS = "wellKnown jwks auth token userinfo introspect revoke endSession par deviceAuth deviceVerification".split()
 UNSUPPORTED = {
     "oidcProvider.buildUserInfoClaimsSE",
-    *(f"apps[].{key}" for key in ("attrProviders", "loadAttrsSE", "buildIDTokenClaimsSE", "buildAccessTokenClaimsSE")),
+    *(f"apps[].{key}" for key in ("loadAttrsSE", "buildIDTokenClaimsSE", "buildAccessTokenClaimsSE")),
     *(f"apps[].authentication.{key}" for key in ("isAuthenticatedSE", "authenticateSE", "backchannel")),
 }
 SHARED_WITH_PROXY_APPS = ("oidcProvider.rateLimits[]", "apps[].authorization.")

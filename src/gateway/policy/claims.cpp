@@ -14,6 +14,18 @@ void append_joined(std::string& text, std::span<const std::string> values) {
   }
 }
 
+std::optional<ClaimValues> find_attribute(const std::vector<identity::Identity>& identities,
+                                          std::string_view source, std::string_view name) {
+  for (const identity::Identity& identity : identities) {
+    for (const identity::Attributes& attributes : identity.attributes) {
+      if (attributes.source != source) continue;
+      if (auto found = attributes.claims->find(name); found != attributes.claims->end())
+        return ClaimValues{.values = found->second.values, .list = found->second.list};
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 const identity::Identity* Claims::find_identity(std::string_view connector) const {
@@ -30,8 +42,12 @@ std::optional<ClaimValues> Claims::find(std::string_view name) const {
   // The name of a connector holds no dot; that of a claim may, such as "https://example.test/role".
   const size_t dot = name.find('.');
   const identity::Identity* identity = dot == name.npos ? nullptr : find_identity(name.substr(0, dot));
-  if (!identity) return std::nullopt;
   const std::string_view claim = name.substr(dot + 1);
+  if (identities_ != nullptr && dot != name.npos && claim != "authenticated") {
+    // They are fresher than what a login at the same directory left in the session.
+    if (auto attribute = find_attribute(*identities_, name.substr(0, dot), claim)) return attribute;
+  }
+  if (!identity) return std::nullopt;
   if (claim == "authenticated") return one(yes);
   if (claim == "access_token" && !identity->tokens.access_token.empty())
     return one(identity->tokens.access_token);

@@ -2,6 +2,7 @@
 
 #include "base/html.h"
 #include "gateway/answers.h"
+#include "gateway/attributes/attributes.h"
 #include "modes/oidc/user_claims.h"
 
 namespace kith::modes::oidc {
@@ -42,6 +43,7 @@ Task<Result<CurrentUser>> current_user(Services& services, RequestContext& conte
     context.session.live = false;
     context.session.holds = nullptr;
   }
+  KITH_CO_TRY_VOID(co_await context.attributes->load(client.attr_providers, context.session));
   user.identity = find_identity(client, context.session.identities());
   co_return user;
 }

@@ -4,6 +4,7 @@
 
 #include <boost/json/serialize.hpp>
 
+#include "gateway/attributes/keys.h"
 #include "http/keys.h"
 #include "modes/oidc/config.h"
 #include "modes/oidc/uris.h"
@@ -260,7 +261,6 @@ Keys<ClientConfig> user_keys() {
       key("claimsMapping", &C::claims, map_of(mapped_claim(), "a map from claim names to connector.claim"),
           "Claims for the ID token and userinfo, whatever the scopes. A mapping of sub also applies to "
           "access tokens."),
-      unsupported<C>("attrProviders", "attribute providers"),
       unsupported<C>("loadAttrsSE", "service extensions"),
       unsupported<C>("buildIDTokenClaimsSE", "service extensions"),
       unsupported<C>("buildAccessTokenClaimsSE", "service extensions"),
@@ -306,6 +306,7 @@ Keys<ClientConfig> token_keys() {
 gateway::ModeType mode_type() {
   auto client = gateway::app_keys("oidc", "A client of the OpenID provider.") +
                 gateway::mode_keys(registration_keys() + user_keys() + token_keys());
+  client.push_back(gateway::attr_providers_key());
   auto provider = gateway::mode_keys(provider_keys());
   provider.push_back(key_named(gateway::access_keys(), "rateLimits"));
   return {

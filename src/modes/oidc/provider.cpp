@@ -168,6 +168,7 @@ Result<std::shared_ptr<const Provider>> make_provider(const ProviderConfig& conf
     const auto* client_config = gateway::find_mode<ClientConfig>(app);
     if (client_config == nullptr) continue;
     KITH_TRY(Client client, make_client(app.name, *client_config, config.default_algorithm()));
+    client.attr_providers = app.attr_providers;
     add_client(*provider, std::move(client));
   }
   provider->metadata = make_metadata(*provider);

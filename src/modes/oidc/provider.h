@@ -23,6 +23,7 @@ struct Client {
   std::vector<crypto::Digest> secret_hashes;  // of equal length, so that a comparison gives none away
   Strings origins;                            // for CORS
   jose::Algorithm access_token_algorithm, id_token_algorithm;
+  std::vector<gateway::AttrProviderConfig> attr_providers{};
 
   const std::string& id() const { return config.client_id; }
   const ScopeConfig* find_custom_scope(std::string_view scope) const;

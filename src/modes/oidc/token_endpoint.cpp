@@ -1,6 +1,7 @@
 #include "modes/oidc/token_endpoint.h"
 
 #include <boost/json/serialize.hpp>
+#include "gateway/attributes/attributes.h"
 
 #include "modes/oidc/user_claims.h"
 
@@ -151,6 +152,7 @@ Task<Result<std::string>> grant_password(Services& services, const TokenRequest&
               requested_audiences(request.params, request.client.config.allowed_audiences));
   gateway::Identities identities(1);
   KITH_CO_TRY(identities.front(), co_await verify_user_password(services, request));
+  KITH_CO_TRY_VOID(co_await request.context.attributes->load(request.client.attr_providers, identities));
   Result<Approval> approval = approve_user(provider, request.client, identities, identities.front(),
                                            std::move(scopes), std::move(audiences));
   if (!approval) co_return invalid_grant("The user may not use this application.");
