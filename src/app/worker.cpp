@@ -62,7 +62,8 @@ Result<std::unique_ptr<gateway::Gateway>> Worker::make_gateway(const Serving& se
                                              .attempts = setup.attempts,
                                              .stores = &setup.stores,
                                              .log = setup.log.named("identity"),
-                                             .health = serving.routes->connector_health};
+                                             .health = serving.routes->connector_health,
+                                             .metrics = metrics_.get()};
   for (const identity::ConnectorConfig& entry : serving.routes->config.connectors) {
     KITH_TRY(auto connector, identity::make_connector(*entry, services));
     connectors.push_back(std::move(connector));

@@ -15,6 +15,10 @@ namespace kith::state {
 class Stores;
 }
 
+namespace kith::metrics {
+class Cells;
+}
+
 namespace kith::identity {
 
 class ConnectorHealth;
@@ -31,6 +35,7 @@ struct ConnectorServices {
   const state::Stores* stores = nullptr;  // to refuse a replayed assertion; null only in unit tests
   Log log = {};
   std::shared_ptr<const ConnectorHealth> health = {};  // null: all are healthy
+  metrics::Cells* metrics = nullptr;                   // of the loop; null only in unit tests
 };
 
 // "" for a connector that could not be read.

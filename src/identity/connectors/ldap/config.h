@@ -1,0 +1,51 @@
+// The keys of a connector whose users are in an LDAP directory or in Active Directory.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "identity/config.h"
+#include "identity/ldap/messages.h"
+#include "identity/ldap/url.h"
+
+namespace kith::identity::ldap {
+
+struct GroupsConfig {  // groups
+  bool enabled = true;
+  std::string base_dn;  // baseDN; "" = the connector's
+  Filter filter;
+  std::string name_attribute = "cn";  // nameAttribute
+  bool nested = true;
+};
+
+struct LdapConnectorConfig final : ConnectorSettings {  // type: ldap, activedirectory
+  std::vector<ServerUrl> urls;                          // url
+  bool start_tls = false;                               // startTLS
+  std::string tls;                                      // a client profile; "" = the system's trusted CAs
+  std::string bind_name;                                // serviceAccountUsername; "" = anonymous
+  crypto::Secret bind_password;                         // serviceAccountPassword
+  std::string base_dn;                                  // baseDN
+  Scope scope = Scope::subtree;                         // searchScope
+  std::string username_key;                             // usernameSearchKey
+  std::string rdn_key;                                  // userRDNKey
+  Filter user_filter;                                   // userFilter; may be empty
+  std::vector<std::string> attributes;
+  std::map<std::string, std::string> attribute_mapping;  // attributeMapping: by claim
+  std::string attribute_delimiter = ",";                 // attributeDelimiter
+  GroupsConfig groups;
+  std::string login_url = "/.ldap-login";  // loginURL: a path or a URL
+  Duration timeout = 5s;
+  size_t page_size = 500;       // pageSize; Active Directory gives 1000 at most, slapd 500
+  size_t max_connections = 16;  // maxConnections: of each loop
+
+  // Users bind by a DN that is made of their name, and read their own entry.
+  bool binds_directly() const { return bind_name.empty() && !rdn_key.empty(); }
+
+  void check_keys(const ConnectorChecks& checks, const std::string& path) const override;
+  Result<void> check() const override;
+  Result<std::unique_ptr<Connector>> make(const ConnectorServices& services) const override;
+  bool has_directory() const override { return true; }
+};
+
+}  // namespace kith::identity::ldap

@@ -1,0 +1,173 @@
+// Logs users in at a directory by "search and bind": the service account finds the entry, and a bind with its
+// DN proves the password (RFC 4513 section 5.1.3). A bind without a password would succeed as anonymous
+// (section 5.1.2), which PasswordConnector never lets come this far.
+
+#include <algorithm>
+
+#include "identity/connectors.h"
+#include "identity/connectors/ldap/queries.h"
+#include "identity/connectors/ldap/server_pool.h"
+#include "identity/ldap/names.h"
+#include "identity/password_connector.h"
+#include "identity/user_directory.h"
+
+namespace kith::identity::ldap {
+namespace {
+
+Connector::Place login_place(const std::string& login_url) {
+  const Result<http::Url> url = http::parse_url(login_url);
+  if (!url) return {.host = "", .path = login_url};
+  return {.host = url->authority(), .path = url->target.path, .scheme = url->scheme};
+}
+
+// Directories also use these codes for an account that is locked, disabled or expired.
+bool refuses_user(ResultCode code) {
+  constexpr ResultCode kCodes[] = {ResultCode::invalid_credentials,  ResultCode::inappropriate_authentication,
+                                   ResultCode::unwilling_to_perform, ResultCode::insufficient_access_rights,
+                                   ResultCode::constraint_violation, ResultCode::no_such_object,
+                                   ResultCode::invalid_dn_syntax};
+  return std::ranges::find(kCodes, code) != std::end(kCodes);
+}
+
+class LdapConnector final : public PasswordConnector, public UserDirectory {
+ public:
+  LdapConnector(const LdapConnectorConfig& config, const ConnectorServices& services,
+                std::shared_ptr<const crypto::TlsSlot> tls)
+      : PasswordConnector(config.name, login_place(config.login_url), services.ports.loop, services.attempts,
+                          services.log),
+        config_(config),
+        loop_(services.ports.loop),
+        log_(services.log),
+        queries_(config_),
+        servers_(config_, services.ports, std::move(tls), services.metrics, services.log) {}
+
+  UserDirectory* user_directory() override { return this; }
+
+  // Each server has the connector's own timeout.
+  runtime::Task<Result<void>> probe(Duration /*timeout*/, std::stop_token /*stop*/) override {
+    return servers_.run([this](Connection& connection) {
+      connection.bound_as = Connection::BoundAs::nobody;
+      return queries_.bind_service_account(connection);
+    });
+  }
+
+  runtime::Task<Result<std::optional<Identity>>> find_user(std::string username) override {
+    std::optional<Identity> found;
+    auto running = servers_.run([&](Connection& connection) { return look_up(connection, username, found); });
+    KITH_CO_TRY_VOID(co_await std::move(running));
+    co_return found;
+  }
+
+  runtime::Task<Result<std::vector<Identity>>> list_users() override {
+    std::vector<Identity> users;
+    auto running = servers_.run([&](Connection& connection) { return list(connection, users); });
+    KITH_CO_TRY_VOID(co_await std::move(running));
+    co_return users;
+  }
+
+ private:
+  struct Login {
+    std::string username;
+    crypto::Secret password;
+    Attempt& attempt;
+    Identity identity;
+  };
+
+  std::string account_of(const std::string& username) const override { return fold_case(username); }
+
+  runtime::Task<Result<Identity>> check_password(std::string username, crypto::Secret password,
+                                                 Attempt& attempt) override {
+    Login login{std::move(username), std::move(password), attempt, {}};
+    auto running = servers_.run([&](Connection& connection) {
+      return config_.binds_directly() ? bind_and_read(connection, login) : search_and_bind(connection, login);
+    });
+    KITH_CO_TRY_VOID(co_await std::move(running));
+    login.identity.authenticated = loop_.wall_now();
+    co_return std::move(login.identity);
+  }
+
+  runtime::Task<Result<void>> search_and_bind(Connection& connection, Login& login) {
+    KITH_CO_TRY_VOID(co_await queries_.bind_service_account(connection));
+    const std::string anywhere;
+    KITH_CO_TRY(const auto user, co_await queries_.find_user(connection, login.username, anywhere));
+    // The directory may take more spellings for this name than account_of() does, and the entry may have
+    // several names.
+    if (user && !login.attempt.count(account_of(queries_.subject_of(*user)))) co_return too_many_attempts();
+    // An unknown name costs the same round trips as a wrong password.
+    const std::string dn = user ? user->dn : "cn=kith-unknown-user," + config_.base_dn;
+    KITH_CO_TRY_VOID(co_await bind_user(connection, dn, login));
+    if (!user) co_return wrong_password();
+    if (config_.groups.enabled && !config_.bind_name.empty())
+      KITH_CO_TRY_VOID(co_await queries_.bind_service_account(connection));
+    KITH_CO_TRY(login.identity, co_await queries_.identify(connection, *user));
+    co_return Result<void>();
+  }
+
+  runtime::Task<Result<void>> bind_and_read(Connection& connection, Login& login) {
+    const std::string dn = config_.rdn_key + "=" + escape_dn_value(login.username) + "," + config_.base_dn;
+    // Without a search, one counter stands for all names whose other spellings we cannot know.
+    const bool is_ascii = std::ranges::all_of(login.username, [](char c) { return c >= ' ' && c <= '~'; });
+    if (!is_ascii && !login.attempt.count("")) co_return too_many_attempts();
+    KITH_CO_TRY_VOID(co_await bind_user(connection, dn, login));
+    KITH_CO_TRY(const auto user, co_await queries_.find_user(connection, login.username, dn));
+    if (!user) co_return wrong_password();
+    KITH_CO_TRY(login.identity, co_await queries_.identify(connection, *user));
+    co_return Result<void>();
+  }
+
+  runtime::Task<Result<void>> bind_user(Connection& connection, const std::string& dn, const Login& login) {
+    connection.bound_as = Connection::BoundAs::user;
+    auto binding = connection.bind(dn, login.password);
+    KITH_CO_TRY(const Outcome outcome, co_await std::move(binding));
+    if (outcome.code == ResultCode::success) co_return Result<void>();
+    if (!refuses_user(outcome.code))
+      co_return Error(Code::protocol, describe("bind", outcome), Side::upstream);
+    log_.debug("bind refused",
+               {{"connector", config_.name}, {"dn", dn}, {"error", describe("bind", outcome)}});
+    co_return wrong_password();
+  }
+
+  runtime::Task<Result<void>> look_up(Connection& connection, const std::string& username,
+                                      std::optional<Identity>& found) {
+    KITH_CO_TRY_VOID(co_await queries_.bind_service_account(connection));
+    const std::string anywhere;
+    KITH_CO_TRY(const auto user, co_await queries_.find_user(connection, username, anywhere));
+    if (!user) co_return Result<void>();
+    KITH_CO_TRY(found, co_await queries_.identify(connection, *user));
+    co_return Result<void>();
+  }
+
+  runtime::Task<Result<void>> list(Connection& connection, std::vector<Identity>& users) {
+    KITH_CO_TRY_VOID(co_await queries_.bind_service_account(connection));
+    KITH_CO_TRY(users, co_await queries_.list_users(connection));
+    co_return Result<void>();
+  }
+
+  const LdapConnectorConfig config_;
+  runtime::Loop& loop_;
+  const Log log_;
+  const Queries queries_;
+  ServerPool servers_;
+};
+
+// Null when no server uses TLS.
+Result<std::shared_ptr<const crypto::TlsSlot>> client_tls(const LdapConnectorConfig& config,
+                                                          const TlsContexts& profiles) {
+  if (!config.tls.empty()) {
+    const auto profile = profiles.find(config.tls);
+    if (profile == profiles.end()) return Error(Code::invalid, "no TLS profile " + config.tls, Side::config);
+    return profile->second;
+  }
+  if (!config.start_tls && std::ranges::none_of(config.urls, &ServerUrl::is_ldaps)) return nullptr;
+  KITH_TRY(auto context, crypto::make_client_context({}));
+  return std::make_shared<const crypto::TlsSlot>(std::move(context));
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Connector>> LdapConnectorConfig::make(const ConnectorServices& services) const {
+  KITH_TRY(auto slot, client_tls(*this, services.tls));
+  return std::unique_ptr<Connector>(std::make_unique<LdapConnector>(*this, services, std::move(slot)));
+}
+
+}  // namespace kith::identity::ldap
