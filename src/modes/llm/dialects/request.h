@@ -11,8 +11,6 @@
 
 namespace kith::modes::llm::dialects {
 
-// Deep enough for any JSON Schema of a tool that a provider accepts.
-inline constexpr size_t kMaxJsonDepth = 128;
 // The version that translated requests are written for: the later one refuses `temperature`.
 inline constexpr std::string_view kAnthropicVersion = "2023-06-01";
 
@@ -23,12 +21,13 @@ struct Request {
   std::string model;     // never empty
   std::string provider;  // the body's `provider` where that is a string, which no provider is sent
   bool stream = false;
-  bool wants_usage = false;            // chat: stream_options.include_usage
-  std::optional<uint64_t> max_tokens;  // under whichever name the dialect has for it
-  uint64_t choices = 1;                // chat: n
-  std::string previous_response_id;    // responses
-  bool store = true;                   // responses
-  bool background = false;             // responses
+  bool wants_usage = false;             // chat: stream_options.include_usage
+  std::optional<uint64_t> max_tokens;   // under whichever name the dialect has for it
+  uint64_t choices = 1;                 // chat: n
+  uint64_t estimated_input_tokens = 0;  // by the size of the body, in which base64 media counts little
+  std::string previous_response_id;     // responses
+  bool store = true;                    // responses
+  bool background = false;              // responses
 
   // The members of the body, in their order.
   struct Member {

@@ -1,0 +1,114 @@
+// JSON (RFC 8259) read in place. One pass validates a text and notes where its values are; nothing is decoded
+// until somebody asks. A DOM would respell numbers and escapes and refuse lone surrogates, and here a schema
+// or a signature has to reach the provider as the client wrote it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace kith::modes::llm::dialects {
+
+// Deep enough for any JSON Schema of a tool that a provider accepts.
+inline constexpr size_t kMaxJsonDepth = 128;
+// Of the values that are noted, at 12 bytes each. A conversation of 10 MB has a tenth of this.
+inline constexpr size_t kMaxJsonValues = 2'000'000;
+
+class Json;
+
+class JsonIndex {
+ public:
+  // Validates all of the text, and notes the values of its first `levels` levels below the root. Deeper
+  // containers look empty, but have their raw text. The text has to outlive the values.
+  [[nodiscard]] bool parse(std::string_view text, size_t levels = kMaxJsonDepth);
+  // Absent after a failed parse.
+  Json root() const;
+  // Why the parse failed: "is not valid JSON (at byte 17)".
+  std::string problem() const;
+  // The size of long base64 strings, such as images, which cost far fewer tokens than text of that size.
+  size_t media_bytes() const { return media_bytes_; }
+
+ private:
+  friend class Json;
+  friend class JsonScanner;
+
+  struct Node {
+    uint32_t offset = 0;
+    uint32_t size = 0;
+    uint32_t next = 0;  // the node after this one and its children; a member is a key's node and a value's
+  };
+
+  std::string_view text_;
+  std::vector<Node> nodes_;
+  const char* problem_ = "";
+  size_t problem_offset_ = 0;
+  size_t media_bytes_ = 0;
+};
+
+// A value in an index, or an absent one. Asking a value for what it is not gives an empty result, so a path
+// such as chunk["choices"].first()["delta"] needs no checks on the way.
+class Json {
+ public:
+  Json() = default;
+
+  // Present and not null.
+  explicit operator bool() const { return kind() != 'n'; }
+  bool is_string() const { return kind() == '"'; }
+  bool is_object() const { return kind() == '{'; }
+  bool is_array() const { return kind() == '['; }
+  bool is_true() const { return kind() == 't'; }
+  bool is_false() const { return kind() == 'f'; }
+
+  std::string_view raw() const;
+  size_t offset() const { return index_ == nullptr ? 0 : index_->nodes_[at_].offset; }
+  // A string between its quotes. Such pieces can be joined and written out again as they are.
+  std::string_view escaped() const;
+  // A string in UTF-8, with U+FFFD for a lone surrogate.
+  std::string text() const;
+  bool operator==(std::string_view other) const;
+  std::optional<double> number() const;
+  // A whole number from 0 to 2^53.
+  std::optional<uint64_t> count() const;
+
+  // The last member of this name, which is the one that most parsers keep.
+  Json operator[](std::string_view name) const;
+  // Iteration gives the items of an array, or the values of an object, which have a key().
+  Json first() const;
+  Json key() const { return {index_, at_ - 1}; }
+
+  class Iterator {
+   public:
+    Iterator(const JsonIndex* index, uint32_t at, uint32_t key_nodes)
+        : index_(index), at_(at), key_nodes_(key_nodes) {}
+    Json operator*() const { return {index_, at_ + key_nodes_}; }
+    void operator++() { at_ = index_->nodes_[at_ + key_nodes_].next; }
+    bool operator==(const Iterator& other) const { return at_ == other.at_; }
+
+   private:
+    const JsonIndex* index_;
+    uint32_t at_;
+    uint32_t key_nodes_;
+  };
+  Iterator begin() const { return {index_, index_ == nullptr ? 0 : at_ + 1, is_object() ? 1U : 0U}; }
+  Iterator end() const { return {index_, index_ == nullptr ? 0 : index_->nodes_[at_].next, 0}; }
+  bool empty() const { return begin() == end(); }
+
+ private:
+  friend class JsonIndex;
+  Json(const JsonIndex* index, uint32_t at) : index_(index), at_(at) {}
+  char kind() const { return index_ == nullptr ? 'n' : index_->text_[offset()]; }
+
+  const JsonIndex* index_ = nullptr;
+  uint32_t at_ = 0;
+};
+
+// The inside of a valid JSON string as UTF-8.
+std::string unescape(std::string_view escaped);
+// The size of the UTF-8 sequence of several bytes at the start of the text, or 0 if there is none.
+size_t utf8_sequence_size(std::string_view text);
+// Whether a parser that ignores case, as Go's does, takes this key for the lower-case name.
+bool folds_to(Json key, std::string_view name);
+
+}  // namespace kith::modes::llm::dialects

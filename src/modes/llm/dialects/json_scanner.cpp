@@ -1,0 +1,243 @@
+// The validating pass of JsonIndex. It keeps its own stack, so input cannot exhaust the thread's.
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <cstring>
+
+#include "base/text.h"
+#include "modes/llm/dialects/json_index.h"
+
+namespace kith::modes::llm::dialects {
+
+namespace {
+
+constexpr size_t kMinMediaBytes = 8192;
+
+// The number of bytes at the start of these eight that a string holds as they are.
+size_t plain_prefix(const char* bytes) {
+  static_assert(std::endian::native == std::endian::little);
+  constexpr uint64_t kOnes = 0x0101010101010101, kHighBits = kOnes * 0x80;
+  uint64_t word = 0;
+  std::memcpy(&word, bytes, sizeof word);
+  // A borrow can mark bytes after the first special one, but none before it.
+  const uint64_t special =
+      word | (word - kOnes * ' ') | ((word ^ (kOnes * '"')) - kOnes) | ((word ^ (kOnes * '\\')) - kOnes);
+  return static_cast<size_t>(std::countr_zero(special & kHighBits)) / 8;
+}
+
+bool is_json_hex_digit(char c) { return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'f'); }
+
+bool looks_like_media(std::string_view string) {
+  constexpr size_t kDataUrlPrefixBytes = 128;
+  const std::string_view data = string.substr(kDataUrlPrefixBytes);
+  return std::all_of(data.begin(), data.end(), [](char c) { return c >= '+' && c <= 'z' && c != ','; });
+}
+
+}  // namespace
+
+size_t utf8_sequence_size(std::string_view text) {
+  const auto byte = [text](size_t at) { return at < text.size() ? static_cast<uint8_t>(text[at]) : 0; };
+  const int lead = byte(0);
+  if (lead < 0xC2 || lead > 0xF4) return 0;
+  const size_t size = lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : 4;
+  // RFC 3629 section 4: no overlong forms, no surrogates, nothing above U+10FFFF.
+  const int low = lead == 0xE0 ? 0xA0 : lead == 0xF0 ? 0x90 : 0x80;
+  const int high = lead == 0xED ? 0x9F : lead == 0xF4 ? 0x8F : 0xBF;
+  if (byte(1) < low || byte(1) > high) return 0;
+  for (size_t at = 2; at < size; ++at) {
+    if ((byte(at) & 0xC0) != 0x80) return 0;
+  }
+  return size;
+}
+
+class JsonScanner {
+ public:
+  JsonScanner(JsonIndex& index, size_t levels) : index_(index), text_(index.text_), levels_(levels) {}
+
+  bool run() {
+    if (text_.starts_with("\xEF\xBB\xBF")) at_ = 3;
+    do {
+      const size_t depth_before = depth_;
+      if (!value()) return false;
+      const bool opened = depth_ > depth_before;
+      if (!(opened && peek() != closers_[depth_ - 1]) && !after_value()) return false;
+      if (depth_ > 0 && closers_[depth_ - 1] == '}' && !key()) return false;
+    } while (depth_ > 0);
+    peek();
+    return at_ == text_.size() || fail();
+  }
+
+ private:
+  bool fail(const char* problem = "is not valid JSON") {
+    index_.problem_ = problem;
+    index_.problem_offset_ = at_;
+    return false;
+  }
+
+  char current() const { return at_ < text_.size() ? text_[at_] : '\0'; }
+
+  char peek() {
+    for (;; ++at_) {
+      const char c = current();
+      if (c != ' ' && c != '\n' && c != '\r' && c != '\t') return c;
+    }
+  }
+
+  bool take(char c) {
+    if (current() != c) return false;
+    ++at_;
+    return true;
+  }
+
+  bool note(size_t start) {
+    if (depth_ > levels_) return true;
+    auto& nodes = index_.nodes_;
+    if (nodes.size() == kMaxJsonValues) return fail("has too many values");
+    nodes.push_back({static_cast<uint32_t>(start), static_cast<uint32_t>(at_ - start),
+                     static_cast<uint32_t>(nodes.size() + 1)});
+    return true;
+  }
+
+  bool value() {
+    const char c = peek();
+    const size_t start = at_;
+    if (c == '{' || c == '[') {
+      if (depth_ == kMaxJsonDepth) return fail("is nested more than 128 levels deep");
+      open_nodes_[depth_] = static_cast<uint32_t>(index_.nodes_.size());
+      closers_[depth_] = c == '{' ? '}' : ']';
+      if (!note(at_++)) return false;
+      ++depth_;
+      return true;
+    }
+    switch (c) {
+      case '"': return string() && note(start);
+      case 't': return word("true") && note(start);
+      case 'f': return word("false") && note(start);
+      case 'n': return word("null") && note(start);
+      default: return number() && note(start);
+    }
+  }
+
+  // Closes the containers that end here, and takes the comma before the next value.
+  bool after_value() {
+    while (depth_ > 0) {
+      peek();
+      if (take(',')) return true;
+      if (!take(closers_[depth_ - 1])) return fail();
+      if (--depth_ > levels_) continue;
+      JsonIndex::Node& node = index_.nodes_[open_nodes_[depth_]];
+      node.size = static_cast<uint32_t>(at_) - node.offset;
+      node.next = static_cast<uint32_t>(index_.nodes_.size());
+    }
+    return true;
+  }
+
+  bool key() {
+    if (peek() != '"') return fail();
+    const size_t start = at_;
+    if (!string() || !note(start)) return false;
+    peek();
+    return take(':') || fail();
+  }
+
+  bool word(std::string_view expected) {
+    if (!text_.substr(at_).starts_with(expected)) return fail();
+    at_ += expected.size();
+    return true;
+  }
+
+  bool digits() {
+    const size_t start = at_;
+    while (is_digit(current())) ++at_;
+    return at_ > start || fail();
+  }
+
+  bool number() {
+    take('-');
+    if (!take('0') && !digits()) return false;
+    if (take('.') && !digits()) return false;
+    if (!take('e') && !take('E')) return true;
+    if (!take('+')) take('-');
+    return digits();
+  }
+
+  bool string() {
+    const size_t start = ++at_;
+    for (;;) {
+      skip_plain_words();
+      const auto c = static_cast<uint8_t>(current());
+      if (c == '"') break;
+      if (c == '\\') {
+        if (!escape()) return false;
+      } else if (c >= 0x80) {
+        const size_t size = utf8_sequence_size(text_.substr(at_));
+        if (size == 0) return fail("is not UTF-8");
+        at_ += size;
+      } else if (c >= ' ') {
+        ++at_;
+      } else {
+        return fail();
+      }
+    }
+    const size_t size = at_++ - start;
+    if (size >= kMinMediaBytes && looks_like_media(text_.substr(start, size))) index_.media_bytes_ += size;
+    return true;
+  }
+
+  void skip_plain_words() {
+    const char* const data = text_.data();
+    const size_t size = text_.size();
+    size_t at = at_;
+    while (at + 8 <= size) {
+      const size_t plain = plain_prefix(data + at);
+      if (plain < 8) {
+        at += plain;
+        break;
+      }
+      at += 8;
+    }
+    at_ = at;
+  }
+
+  bool escape() {
+    ++at_;
+    switch (current()) {
+      case '"':
+      case '\\':
+      case '/':
+      case 'b':
+      case 'f':
+      case 'n':
+      case 'r':
+      case 't': ++at_; return true;
+      case 'u': break;
+      default: return fail();
+    }
+    const std::string_view code = text_.substr(at_ + 1, 4);
+    if (code.size() < 4 || !std::all_of(code.begin(), code.end(), is_json_hex_digit)) return fail();
+    at_ += 5;
+    return true;
+  }
+
+  JsonIndex& index_;
+  std::string_view text_;
+  size_t levels_;
+  size_t at_ = 0;
+  size_t depth_ = 0;
+  std::array<char, kMaxJsonDepth> closers_{};
+  std::array<uint32_t, kMaxJsonDepth> open_nodes_{};
+};
+
+bool JsonIndex::parse(std::string_view text, size_t levels) {
+  constexpr size_t kUsualNodes = 48;
+  text_ = text;
+  nodes_.clear();
+  nodes_.reserve(kUsualNodes);
+  media_bytes_ = 0;
+  problem_ = "is too large";
+  if (text.size() < UINT32_MAX && JsonScanner(*this, levels).run()) return true;
+  nodes_.clear();
+  return false;
+}
+
+}  // namespace kith::modes::llm::dialects

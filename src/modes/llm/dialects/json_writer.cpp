@@ -1,0 +1,86 @@
+#include "modes/llm/dialects/json_writer.h"
+
+namespace kith::modes::llm::dialects {
+
+JsonWriter& JsonWriter::end_object() {
+  out_.push_back('}');
+  return *this;
+}
+
+JsonWriter& JsonWriter::end_array() {
+  out_.push_back(']');
+  return *this;
+}
+
+JsonWriter& JsonWriter::raw(std::string_view key, std::string_view json) {
+  // The blank is the one after an event's "data:".
+  const char last = out_.empty() ? ' ' : out_.back();
+  if (last != '{' && last != '[' && last != ':' && last != ' ') out_.push_back(',');
+  if (!key.empty()) out_.append("\"").append(key).append("\":");
+  out_.append(json);
+  return *this;
+}
+
+JsonWriter& JsonWriter::escaped(std::string_view key, std::string_view inside) {
+  raw(key, "\"");
+  out_.append(inside).push_back('"');
+  return *this;
+}
+
+JsonWriter& JsonWriter::text(std::string_view key, std::string_view value) {
+  return escaped(key, escape(value));
+}
+
+JsonWriter& JsonWriter::number(std::string_view key, uint64_t value) {
+  return raw(key, std::to_string(value));
+}
+
+JsonWriter& JsonWriter::member(Json value) {
+  raw({}, value.key().raw());
+  out_.append(":").append(value.raw());
+  return *this;
+}
+
+std::string escape(std::string_view text) {
+  constexpr std::string_view kHexDigits = "0123456789abcdef";
+  std::string out;
+  out.reserve(text.size());
+  for (size_t at = 0; at < text.size(); ++at) {
+    const auto c = static_cast<uint8_t>(text[at]);
+    if (c >= 0x80) {
+      const size_t size = utf8_sequence_size(text.substr(at));
+      out.append(size == 0 ? std::string_view("\xEF\xBF\xBD") : text.substr(at, size));
+      if (size > 0) at += size - 1;
+    } else if (c == '\n') {
+      out.append("\\n");
+    } else if (c < ' ') {
+      out.append("\\u00").append(1, kHexDigits[c >> 4]).push_back(kHexDigits[c & 15]);
+    } else {
+      if (c == '"' || c == '\\') out.push_back('\\');
+      out.push_back(text[at]);
+    }
+  }
+  return out;
+}
+
+std::string quote(std::string_view text) {
+  std::string out;
+  JsonWriter(out).text({}, text);
+  return out;
+}
+
+std::string compact(std::string_view json) {
+  std::string out;
+  out.reserve(json.size());
+  bool in_string = false;
+  for (size_t at = 0; at < json.size(); ++at) {
+    const char c = json[at];
+    if (!in_string && (c == ' ' || c == '\n' || c == '\r' || c == '\t')) continue;
+    out.push_back(c);
+    if (c == '\\') out.push_back(json[++at]);
+    if (c == '"') in_string = !in_string;
+  }
+  return out;
+}
+
+}  // namespace kith::modes::llm::dialects

@@ -1,0 +1,213 @@
+#include "modes/llm/dialects/meter.h"
+
+#include <algorithm>
+
+namespace kith::modes::llm::dialects {
+
+namespace {
+
+// Ids and names are stored with each usage row.
+constexpr size_t kMaxMeteredNameBytes = 512;
+
+void read_count(Json value, uint64_t& count) {
+  if (const auto number = value.count()) count = std::min(*number, kMaxTokenCount);
+}
+
+void read_short_text(Json value, std::string& text) {
+  if (!value.escaped().empty() && value.escaped().size() <= kMaxMeteredNameBytes) text = value.text();
+}
+
+// The generated text in a chat message or delta, or in a Messages block or delta.
+uint64_t generated_bytes(Json holder) {
+  uint64_t bytes = 0;
+  if (!holder.is_object()) return bytes;
+  for (const Json member : holder) {
+    const std::string_view key = member.key().escaped();
+    if (key == "content" || key == "text" || key == "reasoning_content" || key == "reasoning" ||
+        key == "thinking" || key == "partial_json" || key == "refusal") {
+      bytes += member.escaped().size();
+    } else if (key == "tool_calls") {
+      for (const Json call : member) bytes += call["function"]["arguments"].escaped().size();
+    } else if (key == "input" || key == "functionCall") {
+      bytes += member.raw().size();
+    }
+  }
+  return bytes;
+}
+
+uint64_t gemini_audio_tokens(Json details) {
+  uint64_t tokens = 0;
+  for (const Json detail : details) {
+    if (detail["modality"] == "AUDIO") read_count(detail["tokenCount"], tokens);
+  }
+  return tokens;
+}
+
+}  // namespace
+
+Meter::Event Meter::read_event(Json event) {
+  if (provider_ == Dialect::responses) return read_responses(event);
+  if (event["error"]) {
+    if (provider_ == Dialect::chat) read_chat(event);
+    return Event::error;
+  }
+  if (provider_ == Dialect::chat) return read_chat(event);
+  if (provider_ == Dialect::messages) return read_messages(event);
+  read_gemini(event);
+  return Event::content;
+}
+
+void Meter::read_response(Json response) {
+  if (provider_ == Dialect::gemini) {
+    read_gemini(response);
+    final_counts_ = response["usageMetadata"].is_object();
+    return;
+  }
+  read_names(response["id"], response["model"]);
+  if (provider_ == Dialect::chat) {
+    read_chat(response);
+  } else if (provider_ == Dialect::messages) {
+    read_finish_reason(response["stop_reason"]);
+    for (const Json block : response["content"]) output_bytes_ += generated_bytes(block);
+    read_anthropic_usage(response["usage"]);
+  } else {
+    read_finish_reason(response["status"]);
+    read_finish_reason(response["incomplete_details"]["reason"]);
+    if (output_bytes_ == 0 && !response["output"].empty()) output_bytes_ = response["output"].raw().size();
+    read_openai_usage(response["usage"]);
+  }
+  final_counts_ = !response["usage"].empty();
+}
+
+Meter::Event Meter::read_chat(Json chunk) {
+  if (outcome_.id.empty()) read_names(chunk["id"], chunk["model"]);
+  const Json choices = chunk["choices"], usage = chunk["usage"];
+  for (const Json choice : choices) {
+    const Json delta = choice["delta"];
+    output_bytes_ += generated_bytes(delta ? delta : choice["message"]);
+    read_finish_reason(choice["finish_reason"]);
+  }
+  if (usage.empty()) return Event::content;
+  read_openai_usage(usage);
+  // Some servers put running totals into every chunk.
+  final_counts_ = choices.empty() || !outcome_.finish_reason.empty();
+  return choices.empty() ? Event::usage_only : Event::content;
+}
+
+Meter::Event Meter::read_messages(Json event) {
+  const Json type = event["type"];
+  if (type == "content_block_delta") {
+    output_bytes_ += generated_bytes(event["delta"]);
+  } else if (type == "message_start") {
+    const Json message = event["message"];
+    read_names(message["id"], message["model"]);
+    read_anthropic_usage(message["usage"]);
+  } else if (type == "message_delta") {
+    read_finish_reason(event["delta"]["stop_reason"]);
+    read_anthropic_usage(event["usage"]);
+    final_counts_ = final_counts_ || (!event["usage"].empty() && !outcome_.finish_reason.empty());
+  } else if (type == "message_stop") {
+    return Event::terminal;
+  }
+  return Event::content;
+}
+
+Meter::Event Meter::read_responses(Json event) {
+  const Json type = event["type"];
+  output_bytes_ += event["delta"].escaped().size();
+  if (const Json response = event["response"]) read_response(response);
+  if (type == "response.completed" || type == "response.incomplete") return Event::terminal;
+  return type == "response.failed" || type == "error" || event["error"] ? Event::error : Event::content;
+}
+
+void Meter::read_gemini(Json chunk) {
+  if (outcome_.id.empty()) read_names(chunk["responseId"], chunk["modelVersion"]);
+  const Json candidate = chunk["candidates"].first(), counts = chunk["usageMetadata"];
+  for (const Json part : candidate["content"]["parts"]) output_bytes_ += generated_bytes(part);
+  read_finish_reason(candidate["finishReason"]);
+  if (chunk["promptFeedback"]["blockReason"]) outcome_.finish_reason = "SAFETY";
+  if (counts.empty()) return;
+  Usage& usage = outcome_.usage;
+  uint64_t answer_tokens = usage.output_tokens - usage.reasoning_tokens;
+  read_count(counts["promptTokenCount"], usage.input_tokens);
+  read_count(counts["cachedContentTokenCount"], usage.cache_read_tokens);
+  read_count(counts["candidatesTokenCount"], answer_tokens);
+  read_count(counts["thoughtsTokenCount"], usage.reasoning_tokens);
+  usage.output_tokens = answer_tokens + usage.reasoning_tokens;
+  usage.input_audio_tokens = gemini_audio_tokens(counts["promptTokensDetails"]);
+  usage.output_audio_tokens = gemini_audio_tokens(counts["candidatesTokensDetails"]);
+  final_counts_ = !outcome_.finish_reason.empty();
+}
+
+void Meter::read_names(Json id, Json model) {
+  read_short_text(id, outcome_.id);
+  read_short_text(model, outcome_.model);
+}
+
+void Meter::read_finish_reason(Json reason) { read_short_text(reason, outcome_.finish_reason); }
+
+void Meter::read_openai_usage(Json counts) {
+  constexpr double kTicksPerDollar = 1e10;
+  const bool chat = provider_ == Dialect::chat;
+  const Json input = counts[chat ? "prompt_tokens" : "input_tokens"];
+  const Json output = counts[chat ? "completion_tokens" : "output_tokens"];
+  const Json input_details = counts[chat ? "prompt_tokens_details" : "input_tokens_details"];
+  const Json output_details = counts[chat ? "completion_tokens_details" : "output_tokens_details"];
+  Usage& usage = outcome_.usage;
+  // Some servers give only the total for embeddings.
+  read_count(input || output ? input : counts["total_tokens"], usage.input_tokens);
+  read_count(output, usage.output_tokens);
+  read_count(counts["prompt_cache_hit_tokens"], usage.cache_read_tokens);  // DeepSeek
+  read_count(input_details["cached_tokens"], usage.cache_read_tokens);
+  read_count(input_details["cache_write_tokens"], usage.cache_write_tokens);
+  read_count(input_details["audio_tokens"], usage.input_audio_tokens);
+  read_count(output_details["reasoning_tokens"], usage.reasoning_tokens);
+  read_count(output_details["audio_tokens"], usage.output_audio_tokens);
+  // xAI leaves reasoning out of the output, which shows in its total.
+  if (output && counts["total_tokens"].count() == usage.total_tokens() + usage.reasoning_tokens)
+    usage.output_tokens += usage.reasoning_tokens;
+  if (const auto cost = counts["cost"].number(); cost >= 0.0) usage.cost_usd = cost;
+  if (const auto ticks = counts["cost_in_usd_ticks"].number(); ticks >= 0.0)
+    usage.cost_usd = *ticks / kTicksPerDollar;
+}
+
+void Meter::read_anthropic_usage(Json counts) {
+  Usage& usage = outcome_.usage;
+  read_count(counts["input_tokens"], uncached_input_tokens_);
+  read_count(counts["cache_read_input_tokens"], usage.cache_read_tokens);
+  read_count(counts["cache_creation_input_tokens"], usage.cache_write_tokens);
+  read_count(counts["cache_creation"]["ephemeral_1h_input_tokens"], usage.cache_write_1h_tokens);
+  read_count(counts["output_tokens"], usage.output_tokens);
+  read_count(counts["output_tokens_details"]["thinking_tokens"], usage.reasoning_tokens);
+  usage.input_tokens = uncached_input_tokens_ + usage.cache_read_tokens + usage.cache_write_tokens;
+}
+
+Outcome Meter::outcome(uint64_t estimated_input_tokens) const {
+  Outcome outcome = outcome_;
+  Usage& usage = outcome.usage;
+  usage.estimated = !final_counts_;
+  if (usage.estimated) {
+    if (usage.input_tokens == 0) usage.input_tokens = estimated_input_tokens;
+    usage.output_tokens = std::max(usage.output_tokens, estimate_tokens(output_bytes_));
+  }
+  // Whatever a provider says, no part exceeds its whole.
+  usage.cache_read_tokens = std::min(usage.cache_read_tokens, usage.input_tokens);
+  usage.cache_write_tokens = std::min(usage.cache_write_tokens, usage.input_tokens - usage.cache_read_tokens);
+  usage.cache_write_1h_tokens = std::min(usage.cache_write_1h_tokens, usage.cache_write_tokens);
+  usage.input_audio_tokens = std::min(usage.input_audio_tokens, usage.input_tokens);
+  usage.reasoning_tokens = std::min(usage.reasoning_tokens, usage.output_tokens);
+  usage.output_audio_tokens = std::min(usage.output_audio_tokens, usage.output_tokens);
+  return outcome;
+}
+
+std::string error_message_of(Json error) {
+  // Gemini wraps the error of a stream that never began in an array.
+  if (error.is_array()) error = error.first();
+  for (const Json message : {error["error"]["message"], error["response"]["error"]["message"], error["error"],
+                             error["message"], error["detail"]}) {
+    if (message.is_string()) return message.text();
+  }
+  return {};
+}
+
+}  // namespace kith::modes::llm::dialects

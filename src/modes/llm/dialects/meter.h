@@ -1,0 +1,54 @@
+// Reads what accounting needs from a provider's response or from the events of its stream: usage, ids, how it
+// ended. For each count the last value present wins; counts are never added up.
+#pragma once
+
+#include <string>
+
+#include "modes/llm/dialects/json_index.h"
+#include "modes/llm/dialects/response.h"
+
+namespace kith::modes::llm::dialects {
+
+// The levels of a response or an event that hold all that a meter reads.
+inline constexpr size_t kMeteredLevels = 7;
+
+class Meter {
+ public:
+  explicit Meter(Dialect provider) : provider_(provider) {}
+
+  enum class Event : uint8_t {
+    content,
+    usage_only,  // the chunk that include_usage adds to a chat stream
+    terminal,
+    error,
+  };
+  Event read_event(Json event);
+  void read_response(Json response);
+
+  // Without final counts, what is missing is estimated from the request and from the text so far.
+  Outcome outcome(uint64_t estimated_input_tokens) const;
+  const std::string& id() const { return outcome_.id; }
+  const std::string& model() const { return outcome_.model; }
+  const std::string& finish_reason() const { return outcome_.finish_reason; }
+
+ private:
+  Event read_chat(Json chunk);
+  Event read_messages(Json event);
+  Event read_responses(Json event);
+  void read_gemini(Json chunk);
+  void read_names(Json id, Json model);
+  void read_finish_reason(Json reason);
+  void read_openai_usage(Json usage);
+  void read_anthropic_usage(Json usage);
+
+  Dialect provider_;
+  Outcome outcome_;
+  uint64_t uncached_input_tokens_ = 0;
+  uint64_t output_bytes_ = 0;
+  bool final_counts_ = false;
+};
+
+// The message in an error body or an error event of any dialect; empty if there is none.
+std::string error_message_of(Json error);
+
+}  // namespace kith::modes::llm::dialects

@@ -1,0 +1,78 @@
+#include "modes/llm/dialects/response.h"
+
+#include "modes/llm/dialects/meter.h"
+#include "modes/llm/dialects/translate/reply.h"
+#include "modes/llm/dialects/translate/translation.h"
+
+namespace kith::modes::llm::dialects {
+
+namespace {
+
+Error bad_response(std::string_view problem) {
+  return {Code::protocol, std::string("the provider's response ").append(problem), Side::upstream};
+}
+
+Result<std::string> translate_response(const Bridge& bridge, Json response, Outcome& outcome) {
+  if (bridge.operation == Operation::embed)
+    return embeddings_from_gemini(response, bridge, outcome.usage.input_tokens);
+  if (bridge.operation == Operation::count_tokens) {
+    const std::optional<uint64_t> tokens = response["totalTokens"].count();
+    if (!tokens) return bad_response("holds no count of tokens");
+    std::string out;
+    JsonWriter(out).object().number("input_tokens", *tokens).end_object();
+    return out;
+  }
+  ReplyBuilder builder(bridge, false);
+  builder.start(outcome.id, outcome.model);
+  const auto reader = make_reply_reader(bridge.provider);
+  if (!reader->read_response(response, builder)) return bad_response("holds no message");
+  reader->flush(builder);
+  KITH_TRY_VOID(builder.end(outcome.finish_reason, outcome.usage));
+  outcome.id = builder.response_id();
+  return builder.whole_response();
+}
+
+}  // namespace
+
+Result<Outcome> convert_response(const Bridge& bridge, std::string& body) {
+  // Vectors, and the log probabilities of a long text, have millions of values that nobody here reads.
+  size_t levels = bridge.translates() ? kMeteredLevels : 4;
+  if (bridge.operation == Operation::embed) levels = 2;
+  JsonIndex index;
+  if (!index.parse(body, levels)) return bad_response(index.problem());
+  const Json response = index.root();
+  if (!response.is_object()) return bad_response("is not a JSON object");
+  // A Responses object that failed is still one. The error's text is left out, since it may quote the
+  // credential.
+  if (response["error"] && !response["id"]) return bad_response("is an error with a status of success");
+  Meter meter(bridge.provider);
+  meter.read_response(response);
+  Outcome outcome =
+      bridge.operation == Operation::count_tokens ? Outcome() : meter.outcome(bridge.estimated_input_tokens);
+  if (!bridge.translates()) return outcome;
+  KITH_TRY(std::string translated, translate_response(bridge, response, outcome));
+  body = std::move(translated);
+  return outcome;
+}
+
+void convert_error(const Bridge& bridge, int status, std::string_view credential, std::string& body) {
+  constexpr size_t kShownBytes = 300;
+  redact(body, credential);
+  JsonIndex index;
+  const bool is_json = index.parse(body, 3);
+  if (is_json && !bridge.translates()) return;
+  const Json root = index.root().is_array() ? index.root().first() : index.root(), details = root["error"];
+  ApiError error{.status = status, .message = error_message_of(root), .param = details["param"].text()};
+  for (const std::string_view key : {"code", "status", "type"}) {
+    if (error.code.empty()) error.code = details[key].text();
+  }
+  if (error.message.empty()) {
+    error.message = "The provider responded with status " + std::to_string(status);
+    error.message.append(body.empty() ? "." : ": ").append(body, 0, kShownBytes);
+  }
+  body = error_body(bridge.client, error);
+  // Decoding can reveal a credential that was escaped twice.
+  redact(body, credential);
+}
+
+}  // namespace kith::modes::llm::dialects

@@ -1,0 +1,205 @@
+#include "modes/llm/dialects/stream.h"
+
+#include <optional>
+
+#include "http/event_stream.h"
+#include "modes/llm/dialects/meter.h"
+#include "modes/llm/dialects/translate/reply.h"
+
+namespace kith::modes::llm::dialects {
+
+namespace {
+
+// A translator may keep what it has read. The longest answers, at one token a chunk, are a third of this.
+constexpr size_t kMaxTranslatedBytes = 128 << 20;
+// After a larger event the index gives its memory back.
+constexpr size_t kUsualEventBytes = 4096;
+
+}  // namespace
+
+class StreamRelay::Impl {
+ public:
+  Impl(Bridge bridge, std::string_view credential)
+      : bridge_(std::move(bridge)), credential_(credential), meter_(bridge_.provider) {
+    if (!bridge_.translates()) return;
+    builder_.emplace(bridge_, true);
+    reader_ = make_reply_reader(bridge_.provider);
+  }
+
+  void feed(std::string_view bytes, std::string& out) {
+    if (ended_) return;
+    if (builder_) builder_->write_to(out);
+    fed_bytes_ += bytes.size();
+    parser_.feed(bytes);
+    while (!ended_ && parser_.next()) {
+      const http::ServerSentEvent& event = parser_.event();
+      handle(event, out);
+      if (event.raw.size() > kUsualEventBytes) index_ = {};
+    }
+    if (!ended_ && (parser_.too_large() || (builder_ && fed_bytes_ > kMaxTranslatedBytes)))
+      fail("The provider's stream is too large.", out);
+  }
+
+  void finish(std::string& out, std::string_view reason) {
+    if (builder_) builder_->write_to(out);
+    // Some servers leave out the blank line after their last event.
+    at_end_ = true;
+    if (!ended_ && parser_.has_partial_event()) feed("\n\n", out);
+    if (ended_) return;
+    // Gemini has no terminal event: its stream is whole once a finish reason has come.
+    if (builder_ && bridge_.provider == Dialect::gemini && !meter_.finish_reason().empty())
+      return complete(out);
+    fail(std::string(reason.empty() ? "The provider's stream ended before the response was complete."
+                                    : reason),
+         out);
+  }
+
+  bool ended() const { return ended_; }
+
+  Outcome outcome() const {
+    Outcome outcome = meter_.outcome(bridge_.estimated_input_tokens);
+    if (builder_ && builder_->started()) outcome.id = builder_->response_id();
+    outcome.error = error_;
+    return outcome;
+  }
+
+  std::string_view final_response() const { return final_response_; }
+
+ private:
+  void handle(const http::ServerSentEvent& event, std::string& out) {
+    if (bridge_.provider == Dialect::chat && event.data.starts_with("[DONE]")) {
+      if (builder_) return complete(out);
+      ended_ = true;
+      return pass_last(event.raw, out);
+    }
+    if (!event.has_data || !index_.parse(event.data, kMeteredLevels)) return handle_other(event, out);
+    const Json data = index_.root();
+    Meter::Event kind = meter_.read_event(data);
+    if (event.type == "error") kind = Meter::Event::error;
+    if (kind == Meter::Event::error) return handle_error(event, data, out);
+    if (builder_) return translate(kind, data, out);
+    if (bridge_.client == Dialect::responses) {
+      if (const auto number = data["sequence_number"].count()) next_sequence_number_ = *number + 1;
+      if (kind == Meter::Event::terminal) final_response_ = data["response"].raw();
+    }
+    ended_ = kind == Meter::Event::terminal;
+    if (ended_) return pass_last(event.raw, out);
+    if (kind != Meter::Event::usage_only || bridge_.wants_usage) out.append(event.raw);
+  }
+
+  // A comment, or data that is no JSON.
+  void handle_other(const http::ServerSentEvent& event, std::string& out) {
+    if (at_end_) return;
+    if (!builder_) {
+      std::string raw(event.raw);
+      redact(raw, credential_);
+      out.append(raw);
+    } else if (!event.data.empty()) {
+      fail("The provider sent an event that " + index_.problem() + ".", out);
+    } else if (event.raw != "\n") {
+      ping(out);
+    }
+  }
+
+  void handle_error(const http::ServerSentEvent& event, Json data, std::string& out) {
+    std::string message = error_message_of(data);
+    if (message.empty()) message = "The provider's stream reported an error.";
+    if (builder_) return fail(std::move(message), out);
+    redact(message, credential_);
+    error_ = std::move(message);
+    std::string raw(event.raw);
+    redact(raw, credential_);
+    // In a Responses stream an `error` event is followed by response.failed, which is ours if need be.
+    ended_ = bridge_.client != Dialect::responses || data["type"] == "response.failed";
+    if (const auto number = data["sequence_number"].count()) next_sequence_number_ = *number + 1;
+    pass_last(raw, out);
+  }
+
+  void translate(Meter::Event kind, Json data, std::string& out) {
+    if (kind == Meter::Event::terminal) return complete(out);
+    if (bridge_.provider == Dialect::messages && data["type"] == "ping") return ping(out);
+    // Azure begins with a chunk that has no id and no choices.
+    if (bridge_.provider != Dialect::chat || !data["choices"].empty())
+      builder_->start(meter_.id(), meter_.model());
+    reader_->read_event(data, *builder_);
+  }
+
+  // Nothing is read after the last event, whose final CRLF may have come only in part.
+  static void pass_last(std::string_view raw, std::string& out) {
+    out.append(raw).append(raw.ends_with("\r\n\r") ? "\n" : "");
+  }
+
+  void ping(std::string& out) const {
+    if (bridge_.client == Dialect::messages && builder_->started()) {
+      http::append_event(out, "ping", R"({"type":"ping"})");
+    } else {
+      http::append_comment(out, "ping");
+    }
+  }
+
+  void complete(std::string& out) {
+    if (!builder_->started()) return fail("The provider's stream held no response.", out);
+    reader_->flush(*builder_);
+    const auto done =
+        builder_->end(meter_.finish_reason(), meter_.outcome(bridge_.estimated_input_tokens).usage);
+    if (!done) return fail("The provider ended its response with " + meter_.finish_reason() + ".", out);
+    ended_ = true;
+    if (bridge_.client == Dialect::responses) final_response_ = builder_->whole_response().value_or("");
+  }
+
+  void fail(std::string message, std::string& out) {
+    redact(message, credential_);
+    if (error_.empty()) error_ = std::move(message);
+    ended_ = true;
+    const ApiError error{.status = 502, .message = error_, .code = "stream_interrupted"};
+    if (builder_) return builder_->fail(error);
+    if (bridge_.client == Dialect::responses) return write_response_failed(out);
+    http::append_event(out, bridge_.client == Dialect::messages ? "error" : "",
+                       error_body(bridge_.client, error));
+  }
+
+  // With the provider's id, after response.created if the provider got no further.
+  void write_response_failed(std::string& out) {
+    const bool created = !meter_.id().empty();
+    const std::string& id = created ? meter_.id() : bridge_.response_id;
+    const auto write = [&](std::string_view type, bool failed) {
+      JsonWriter json = begin_typed_event(out, type).number("sequence_number", next_sequence_number_++);
+      json.object("response").text("id", id.empty() ? "resp_failed" : id).escaped("object", "response");
+      json.number("created_at", bridge_.created_s).escaped("status", failed ? "failed" : "in_progress");
+      json.text("model", meter_.model().empty() ? bridge_.model : meter_.model()).raw("output", "[]");
+      if (failed) json.object("error").escaped("code", "server_error").text("message", error_).end_object();
+      json.end_object();
+      end_typed_event(out);
+    };
+    if (!created) write("response.created", false);
+    write("response.failed", true);
+  }
+
+  Bridge bridge_;
+  std::string_view credential_;
+  http::EventStreamParser parser_{kMaxEventBytes};
+  JsonIndex index_;
+  Meter meter_;
+  std::optional<ReplyBuilder> builder_;  // both only when translating
+  std::unique_ptr<ReplyReader> reader_;
+  std::string error_;
+  std::string final_response_;
+  uint64_t next_sequence_number_ = 0;
+  size_t fed_bytes_ = 0;
+  bool at_end_ = false;
+  bool ended_ = false;
+};
+
+StreamRelay::StreamRelay(Bridge bridge, std::string_view credential)
+    : impl_(std::make_unique<Impl>(std::move(bridge), credential)) {}
+StreamRelay::StreamRelay(StreamRelay&&) noexcept = default;
+StreamRelay& StreamRelay::operator=(StreamRelay&&) noexcept = default;
+StreamRelay::~StreamRelay() = default;
+
+void StreamRelay::feed(std::string_view bytes, std::string& out) { impl_->feed(bytes, out); }
+void StreamRelay::finish(std::string& out, std::string_view reason) { impl_->finish(out, reason); }
+bool StreamRelay::ended() const { return impl_->ended(); }
+Outcome StreamRelay::outcome() const { return impl_->outcome(); }
+std::string_view StreamRelay::final_response() const { return impl_->final_response(); }
+
+}  // namespace kith::modes::llm::dialects

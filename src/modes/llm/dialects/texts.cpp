@@ -1,0 +1,200 @@
+#include "modes/llm/dialects/texts.h"
+
+#include <algorithm>
+
+#include "modes/llm/dialects/json_writer.h"
+#include "modes/llm/dialects/patch.h"
+#include "modes/llm/dialects/translate/translation.h"
+
+namespace kith::modes::llm::dialects {
+
+namespace {
+
+bool key_among(Json member, Names names) {
+  return std::any_of(names.begin(), names.end(),
+                     [member](std::string_view name) { return folds_to(member.key(), name); });
+}
+
+// All dialects keep their texts under a few keys, so one walk serves them, and also block types that are
+// newer than this file. It visits every member, whatever its case and however often a key occurs: a provider
+// may read any of them.
+class TextCollector {
+ public:
+  explicit TextCollector(bool skips_signed) : skips_signed_(skips_signed) {}
+
+  void add(Json value, std::string_view role) {
+    pending_.push_back({value, role, false});
+    while (!pending_.empty()) {
+      const Pending next = pending_.back();
+      pending_.pop_back();
+      visit(next);
+    }
+  }
+
+  std::vector<Text> take() {
+    std::sort(texts_.begin(), texts_.end(), [](const Text& a, const Text& b) { return a.offset < b.offset; });
+    return std::move(texts_);
+  }
+
+ private:
+  struct Pending {
+    Json value;
+    std::string_view role;
+    bool free_form;  // the arguments of a call, in which every string is text
+  };
+
+  void visit(const Pending& at) {
+    const Json value = at.value;
+    if (value.is_string()) {
+      texts_.push_back({at.role, value.text(), value.offset(), value.raw().size()});
+    } else if (value.is_array() || at.free_form) {
+      for (const Json item : value) pending_.push_back({item, at.role, at.free_form});
+    } else if (value.is_object()) {
+      visit_object(value, role_of(value, at.role));
+    }
+  }
+
+  void visit_object(Json object, std::string_view role) {
+    const std::string_view signature = object["signature"].escaped();
+    const bool sealed = skips_signed_ && !signature.empty() && !signature.starts_with(kCarrierPrefix) &&
+                        is_one_of(object["type"], {"thinking", "reasoning.text"});
+    for (const Json member : object) {
+      if (sealed && (member.key() == "thinking" || (member.key() == "text" && object["type"] != "thinking")))
+        continue;
+      if (key_among(member, {"input", "arguments"})) {
+        pending_.push_back({member, role, true});
+      } else if (key_among(member,
+                           {"content", "text", "refusal", "output", "message", "tool_calls", "function",
+                            "function_call", "custom", "thinking", "reasoning", "reasoning_content",
+                            "reasoning_details", "summary", "transcript", "audio", "title", "context"}) ||
+                 (key_among(member, {"source"}) && member.is_object()) ||
+                 (key_among(member, {"data"}) && object["type"] == "text")) {
+        pending_.push_back({member, role, false});
+      }
+    }
+  }
+
+  static std::string_view role_of(Json object, std::string_view inherited) {
+    const Json role = object["role"], type = object["type"];
+    if (is_one_of(role, {"system", "developer"})) return "system";
+    if (is_one_of(role, {"tool", "function"})) return "tool";
+    if (role) return role == "assistant" ? "assistant" : "user";
+    if (type.escaped().ends_with("tool_result") || type.escaped().ends_with("_call_output")) return "tool";
+    return type == "reasoning" || type.escaped().ends_with("_call") ? "assistant" : inherited;
+  }
+
+  bool skips_signed_;
+  std::vector<Pending> pending_;
+  std::vector<Text> texts_;
+};
+
+Error unreadable_body(const JsonIndex& index, Side side) {
+  return {Code::invalid, "the body " + (index.root() ? "is not a JSON object" : index.problem()), side};
+}
+
+bool is_instruction(Json message) {
+  return is_one_of(message["role"], {"system", "developer"}) && message["type"] != "additional_tools";
+}
+
+// The conversation with `first` before it, and unless they are kept without its instructions.
+std::string rebuilt_conversation(Json messages, std::string_view first, bool keep_instructions) {
+  std::string out;
+  JsonWriter json(out);
+  json.array().list(first);
+  for (const Json message : messages) {
+    if (keep_instructions || !is_instruction(message)) json.list(message.raw());
+  }
+  json.end_array();
+  return out;
+}
+
+// The value of `system` or `instructions` with the prompt before what it has.
+std::string decorated_instructions(Json existing, std::string_view prompt) {
+  std::string out;
+  JsonWriter json(out);
+  if (existing.is_array()) {
+    json.array().object().escaped("type", "text").text("text", prompt).end_object();
+    for (const Json block : existing) json.list(block.raw());
+    json.end_array();
+  } else {
+    json.escaped(
+        {}, escape(prompt).append(existing.escaped().empty() ? "" : "\\n\\n").append(existing.escaped()));
+  }
+  return out;
+}
+
+}  // namespace
+
+Result<std::vector<Text>> request_texts(Dialect /*dialect*/, std::string_view body) {
+  JsonIndex index;
+  if (!index.parse(body) || !index.root().is_object()) return unreadable_body(index, Side::client);
+  TextCollector collector(true);
+  for (const Json member : index.root()) {
+    if (key_among(member, {"system", "instructions"})) collector.add(member, "system");
+    if (key_among(member, {"messages", "input", "prediction"})) collector.add(member, "user");
+  }
+  return collector.take();
+}
+
+Result<std::vector<Text>> response_texts(Dialect /*dialect*/, std::string_view body) {
+  JsonIndex index;
+  if (!index.parse(body) || !index.root().is_object()) return unreadable_body(index, Side::upstream);
+  TextCollector collector(false);
+  for (const Json member : index.root()) {
+    if (key_among(member, {"choices", "content", "output", "output_text"}))
+      collector.add(member, "assistant");
+  }
+  return collector.take();
+}
+
+std::string with_texts(std::string_view body, const std::vector<Text>& texts) {
+  std::string out;
+  out.reserve(body.size());
+  size_t copied = 0;
+  for (const Text& text : texts) {
+    if (unescape(body.substr(text.offset + 1, text.size - 2)) == text.text) continue;
+    out.append(body.substr(copied, text.offset - copied)).append(quote(text.text));
+    copied = text.offset + text.size;
+  }
+  out.append(body.substr(copied));
+  return out;
+}
+
+Result<std::string> with_system_prompt(Dialect dialect, std::string_view body, SystemPrompt mode,
+                                       std::string_view prompt) {
+  JsonIndex index;
+  if (!index.parse(body, 3) || !index.root().is_object()) return unreadable_body(index, Side::client);
+  const std::string_view list_key = dialect == Dialect::responses ? "input" : "messages";
+  const std::string_view field_key = dialect == Dialect::responses ? "instructions" : "system";
+  const Json root = index.root(), messages = root[list_key].is_array() ? root[list_key] : Json();
+  const Json field = dialect == Dialect::chat ? Json() : root[field_key];
+  bool in_conversation = false;
+  for (const Json message : messages) in_conversation = in_conversation || is_instruction(message);
+  if (mode == SystemPrompt::inject && (in_conversation || !field.empty() || !field.escaped().empty()))
+    return std::string(body);
+
+  const bool keep = mode != SystemPrompt::override;
+  std::vector<MemberEdit> edits;
+  if (dialect == Dialect::chat) {
+    if (!messages) return Error(Code::invalid, "the field messages must be an array", Side::client);
+    std::string first;
+    JsonWriter(first).object().escaped("role", "system").text("content", prompt).end_object();
+    edits.push_back({list_key, rebuilt_conversation(messages, first, keep)});
+  } else {
+    edits.push_back({field_key, decorated_instructions(keep ? field : Json(), prompt)});
+    if (in_conversation && !keep) edits.push_back({list_key, rebuilt_conversation(messages, "", false)});
+  }
+  return patch_members(body, members_of(root), edits);
+}
+
+std::string simple_chat_request(std::string_view model, std::string_view system, std::string_view user,
+                                uint64_t max_tokens) {
+  std::string out;
+  JsonWriter json(out);
+  json.object().text("model", model).number("max_tokens", max_tokens).array("messages");
+  json.object().escaped("role", "system").text("content", system).end_object();
+  json.object().escaped("role", "user").text("content", user).end_object().end_array().end_object();
+  return out;
+}
+
+}  // namespace kith::modes::llm::dialects

@@ -1,0 +1,55 @@
+// The content of a chat message, collected from the parts of another dialect.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "modes/llm/dialects/json_writer.h"
+
+namespace kith::modes::llm::dialects {
+
+class ChatContent {
+ public:
+  void add_text(std::string_view escaped, Json cache_mark = {}) {
+    joined_text_.append(parts_.empty() ? "" : "\\n\\n").append(escaped);
+    JsonWriter json(parts_);
+    json.object()
+        .escaped("type", "text")
+        .escaped("text", escaped)
+        .copy("cache_control", cache_mark)
+        .end_object();
+    only_text_ = only_text_ && !cache_mark;
+  }
+
+  // Writes {"type": TYPE, TYPE: {MEMBERS}}, the shape of every part but text.
+  void add_media(std::string_view type, std::string_view members, Json cache_mark = {}) {
+    JsonWriter json(parts_);
+    json.object().escaped("type", type).object(type).list(members).end_object();
+    json.copy("cache_control", cache_mark).end_object();
+    only_text_ = false;
+  }
+
+  bool empty() const { return parts_.empty(); }
+
+  // Text alone becomes one string, which every server takes in every role.
+  void write(JsonWriter& json) const {
+    if (only_text_) {
+      json.escaped("content", joined_text_);
+    } else {
+      json.array("content").list(parts_).end_array();
+    }
+  }
+
+  void write_message(JsonWriter& json, std::string_view role) const {
+    json.object().escaped("role", role);
+    write(json);
+    json.end_object();
+  }
+
+ private:
+  std::string parts_;
+  std::string joined_text_;
+  bool only_text_ = true;
+};
+
+}  // namespace kith::modes::llm::dialects

@@ -1,0 +1,301 @@
+// A chat request as a Messages request.
+#include <algorithm>
+
+#include "base/text.h"
+#include "modes/llm/dialects/translate/translation.h"
+
+namespace kith::modes::llm::dialects {
+
+namespace {
+
+// 45 for "claude-sonnet-4-5" and 40 for "claude-opus-4-20250514"; 0 where the name does not tell.
+int claude_version(std::string_view model) {
+  const size_t major = model.find_first_of("0123456789", model.find("claude"));
+  if (major == std::string_view::npos) return 0;
+  const auto digit = [model](size_t at) { return at < model.size() && is_digit(model[at]); };
+  if (digit(major + 1)) return 0;
+  return (model[major] - '0') * 10 + (digit(major + 2) && !digit(major + 3) ? model[major + 2] - '0' : 0);
+}
+
+// Anthropic takes only letters, digits, "_" and "-" in an id. Other providers hand out ids such as
+// "fn.read:0".
+std::string claude_call_id(std::string_view escaped) {
+  std::string id;
+  for (const char c : unescape(escaped)) {
+    if (is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '_' || c == '-') {
+      id.push_back(c);
+    } else {
+      id.append("_").append(std::to_string(static_cast<uint8_t>(c)));
+    }
+  }
+  return id;
+}
+
+class ChatToMessages {
+ public:
+  explicit ChatToMessages(Translation& translation)
+      : translation_(translation), version_(claude_version(translation.target.model)) {}
+
+  std::string run(Json body) {
+    translation_.check_fields(
+        body,
+        {"messages", "max_tokens", "max_completion_tokens", "stream_options", "n", "temperature", "top_p",
+         "top_k", "stop", "user", "tools", "tool_choice", "parallel_tool_calls", "response_format",
+         "reasoning_effort", "reasoning", "thinking", "cache_control", "modalities"},
+        {"logprobs", "top_logprobs", "logit_bias", "audio", "web_search_options", "functions",
+         "function_call"});
+    if (translation_.request.choices > 1) translation_.refuse_unsupported("n");
+    for (const Json modality : body["modalities"]) {
+      if (modality != "text") translation_.refuse_unsupported("modalities", modality);
+    }
+    if (!body["messages"]) translation_.refuse("messages", "is required");
+    size_t index = 0;
+    for (const Json message : translation_.array("messages", body["messages"]))
+      add_message(message, item_path("", "messages", index++));
+    // Anthropic has no mode for JSON without a schema.
+    if (body["response_format"]["type"] == "json_object")
+      add_text(system_, "Respond with one JSON object and nothing else.", {});
+
+    json_.object().text("model", translation_.target.model);
+    if (!system_.empty()) json_.array("system").list(system_).end_array();
+    json_.array("messages");
+    turns_.write(json_, "content");
+    json_.end_array();
+    write_tools(body);
+    const bool thinks = write_thinking(body);
+    write_sampling(body, thinks);
+    write_output_config(body["response_format"]);
+    if (body["user"].is_string()) json_.object("metadata").copy("user_id", body["user"]).end_object();
+    json_.copy("cache_control", body["cache_control"]);
+    if (translation_.out.stream) json_.raw("stream", "true");
+    json_.end_object();
+    return std::move(out_);
+  }
+
+ private:
+  void add_message(Json message, const std::string& at) {
+    const Json role = message["role"];
+    // Only the newest models take instructions in the middle of a conversation.
+    if (role == "system" || role == "developer") return add_content(system_, message, at);
+    if (role == "user") return add_content(turns_.parts("user"), message, at);
+    if (role == "tool") return add_result(message, at);
+    if (role != "assistant") return translation_.refuse_unsupported(at + ".role", role);
+    std::string& blocks = turns_.parts("assistant");
+    const bool thought = add_thinking(blocks, message);
+    add_content(blocks, message, at);
+    add_text(blocks, message["refusal"].escaped(), {});
+    size_t index = 0;
+    for (const Json call : translation_.array(at + ".tool_calls", message["tool_calls"])) {
+      const std::string call_at = item_path(at, "tool_calls", index++);
+      JsonWriter json(blocks);
+      json.object().escaped("type", "tool_use");
+      json.escaped("id", claude_call_id(translation_.string(call_at, call, "id")));
+      json.escaped("name", translation_.string(call_at + ".function", call["function"], "name"));
+      json.raw("input", call_arguments(call, call_at, translation_));
+      json.copy("cache_control", call["cache_control"]).end_object();
+    }
+    // Claude thinks at the start of a tool turn, and need not at each further step.
+    turn_thought_ = index > 0 && (turn_thought_ || thought);
+    in_tool_turn_ = index > 0;
+  }
+
+  // Only what Claude signed goes back; it refuses any other thinking. Streams may deliver the text in pieces.
+  bool add_thinking(std::string& blocks, Json message) {
+    const size_t before = blocks.size();
+    JsonWriter json(blocks);
+    std::string text;
+    for (const Json detail : message["reasoning_details"]) {
+      if (translation_.target.drop_reasoning || detail["format"] != kClaudeFormat) continue;
+      if (detail["type"] == "reasoning.encrypted") {
+        json.object().escaped("type", "redacted_thinking").copy("data", detail["data"]).end_object();
+        continue;
+      }
+      text.append(detail["text"].escaped());
+      if (detail["signature"].escaped().empty()) continue;
+      json.object().escaped("type", "thinking").escaped("thinking", text);
+      json.copy("signature", detail["signature"]).end_object();
+      text.clear();
+    }
+    const bool added = blocks.size() > before;
+    if (!added && (!message["reasoning_details"].empty() || !message["reasoning_content"].escaped().empty()))
+      translation_.drop("reasoning");
+    return added;
+  }
+
+  void add_result(Json message, const std::string& at) {
+    std::string content;
+    const Json mark = add_parts(content, message["content"], at, true);
+    JsonWriter json(turns_.parts("user"));
+    json.object().escaped("type", "tool_result");
+    json.escaped("tool_use_id", claude_call_id(translation_.string(at, message, "tool_call_id")));
+    if (!content.empty()) json.array("content").list(content).end_array();
+    json.copy("cache_control", message["cache_control"] ? message["cache_control"] : mark).end_object();
+  }
+
+  // A mark on the message goes to its last block.
+  void add_content(std::string& blocks, Json message, const std::string& at) {
+    const size_t before = blocks.size();
+    const Json last_mark = add_parts(blocks, message["content"], at, false);
+    if (blocks.size() == before || last_mark || !message["cache_control"]) return;
+    blocks.pop_back();
+    JsonWriter(blocks).copy("cache_control", message["cache_control"]).end_object();
+  }
+
+  // Returns the cache mark of the last part. Inside a result marks are not allowed, and the last of any is
+  // returned.
+  Json add_parts(std::string& blocks, Json parts, const std::string& at, bool in_result) {
+    Json last_mark;
+    if (parts.is_string()) add_text(blocks, parts.escaped(), {});
+    size_t index = 0;
+    for (const Json part : translation_.array(at + ".content", parts.is_string() ? Json() : parts)) {
+      const size_t before = blocks.size();
+      const Json mark = part["cache_control"];
+      add_part(blocks, part, item_path(at, "content", index++), in_result ? Json() : mark);
+      if (in_result ? static_cast<bool>(mark) : blocks.size() > before) last_mark = mark;
+    }
+    return last_mark;
+  }
+
+  void add_part(std::string& blocks, Json part, const std::string& at, Json mark) {
+    const Json type = part["type"];
+    if (type == "text" || type == "refusal")
+      return add_text(blocks, translation_.string(at, part, type == "text" ? "text" : "refusal"), mark);
+    const bool image = type == "image_url";
+    if (!image && type != "file") return translation_.refuse_unsupported(at + ".type", type);
+    const Json url = image ? part["image_url"]["url"] : part["file"]["file_data"];
+    JsonWriter json(blocks);
+    json.object().escaped("type", image ? "image" : "document").object("source");
+    if (const auto data = parse_data_url(url)) {
+      json.escaped("type", "base64").escaped("media_type", data->media_type).escaped("data", data->base64);
+    } else if (image && url.escaped().starts_with("http")) {
+      json.escaped("type", "url").copy("url", url);
+    } else if (image) {
+      translation_.refuse(at + ".image_url.url", "must be an HTTP URL or a base64 data URL");
+    } else {
+      translation_.refuse(at + ".file.file_data", "must be a base64 data URL");
+    }
+    json.end_object().copy("cache_control", mark).end_object();
+  }
+
+  // Anthropic refuses a block of blank text.
+  static void add_text(std::string& blocks, std::string_view escaped, Json mark) {
+    const bool maybe_blank = escaped.find_first_not_of(" \\nrt") == std::string_view::npos;
+    if (maybe_blank && unescape(escaped).find_first_not_of(" \n\r\t") == std::string::npos) return;
+    JsonWriter json(blocks);
+    json.object().escaped("type", "text").escaped("text", escaped).copy("cache_control", mark).end_object();
+  }
+
+  void write_tools(Json body) {
+    const Json tools = translation_.array("tools", body["tools"]);
+    if (tools.empty()) return;
+    json_.array("tools");
+    size_t index = 0;
+    for (const Json tool : tools) {
+      const std::string at = item_path("", "tools", index++);
+      const Json function = tool["function"], schema = function["parameters"];
+      if (tool["type"] != "function") translation_.refuse_unsupported(at + ".type", tool["type"]);
+      json_.object().escaped("name", translation_.string(at + ".function", function, "name"));
+      json_.copy("description", function["description"]).object("input_schema");
+      if (!schema["type"]) json_.escaped("type", "object");
+      for (const Json member : schema.is_object() ? schema : Json()) json_.member(member);
+      json_.end_object();
+      if (function["strict"].is_true()) json_.raw("strict", "true");
+      json_.copy("cache_control", tool["cache_control"] ? tool["cache_control"] : function["cache_control"]);
+      json_.end_object();
+    }
+    json_.end_array();
+    write_tool_choice(body["tool_choice"], body["parallel_tool_calls"].is_false());
+  }
+
+  void write_tool_choice(Json choice, bool one_at_a_time) {
+    if (!choice && !one_at_a_time) return;
+    json_.object("tool_choice");
+    forces_tool_ = choice["type"] == "function" || choice == "required";
+    if (choice["type"] == "function") {
+      json_.escaped("type", "tool");
+      json_.escaped("name", translation_.string("tool_choice.function", choice["function"], "name"));
+    } else if (!choice || is_one_of(choice, {"auto", "none", "required"})) {
+      json_.escaped("type", forces_tool_ ? "any" : choice == "none" ? "none" : "auto");
+    } else {
+      translation_.refuse_unsupported("tool_choice", choice.is_string() ? choice : choice["type"]);
+    }
+    if (one_at_a_time && choice != "none") json_.raw("disable_parallel_tool_use", "true");
+    json_.end_object();
+  }
+
+  // Also writes max_tokens, which Anthropic requires and which has to exceed a budget. Says if the model
+  // thinks.
+  bool write_thinking(Json body) {
+    constexpr uint64_t kMinBudget = 1024;
+    const Json effort = chat_effort(body), native = body["thinking"];
+    const bool adaptive = version_ >= 46;
+    uint64_t budget = native["budget_tokens"].count().value_or(effort ? thinking_budget(effort) : 0);
+    const uint64_t limit = translation_.max_tokens().value_or(version_ >= 37 ? 32000 : 4096 + budget);
+    json_.number("max_tokens", limit);
+    if (native) {
+      json_.copy("thinking", native);
+      return native["type"] != "disabled";
+    }
+    if (budget == 0) return false;
+    budget = std::min(budget, std::max(limit * 3 / 4, kMinBudget));
+    if (forces_tool_ || (!adaptive && (budget >= limit || (in_tool_turn_ && !turn_thought_)))) {
+      translation_.drop("reasoning_effort");
+      return false;
+    }
+    if (adaptive) {
+      json_.raw("thinking", R"({"type":"adaptive"})");
+      effort_ = is_one_of(effort, {"minimal", "low"}) ? "low" : effort == "medium" ? "medium" : "high";
+    } else {
+      json_.object("thinking").escaped("type", "enabled").number("budget_tokens", budget).end_object();
+    }
+    return true;
+  }
+
+  // Thinking excludes these settings, and Claude since 4.1 takes only one of temperature and top_p.
+  void write_sampling(Json body, bool thinks) {
+    const Json temperature = body["temperature"];
+    for (const std::string_view key : {"temperature", "top_p", "top_k"}) {
+      if (!body[key]) continue;
+      if (thinks || (key == "top_p" && temperature && version_ >= 41)) {
+        translation_.drop(key);
+      } else {
+        // OpenAI's scale goes up to 2, Anthropic's to 1.
+        json_.raw(key, key == "temperature" && temperature.number() > 1.0 ? "1" : body[key].raw());
+      }
+    }
+    const Json stop = body["stop"];
+    if (stop.is_string()) json_.array("stop_sequences").list(stop.raw()).end_array();
+    if (!stop.empty()) json_.copy("stop_sequences", stop);
+  }
+
+  void write_output_config(Json format) {
+    const Json type = format["type"];
+    if (format && !is_one_of(type, {"text", "json_object", "json_schema"}))
+      translation_.refuse_unsupported("response_format.type", type);
+    if (effort_.empty() && type != "json_schema") return;
+    json_.object("output_config");
+    if (!effort_.empty()) json_.escaped("effort", effort_);
+    if (type == "json_schema")
+      json_.object("format").copy("type", type).copy("schema", format["json_schema"]["schema"]).end_object();
+    json_.end_object();
+  }
+
+  Translation& translation_;
+  int version_;
+  std::string out_;
+  JsonWriter json_{out_};
+  std::string system_;
+  Turns turns_;
+  std::string_view effort_;
+  bool forces_tool_ = false;
+  bool in_tool_turn_ = false;
+  bool turn_thought_ = false;
+};
+
+}  // namespace
+
+std::string chat_to_messages(Json body, Translation& translation) {
+  return ChatToMessages(translation).run(body);
+}
+
+}  // namespace kith::modes::llm::dialects

@@ -1,0 +1,236 @@
+// A Messages request as a chat request.
+#include "modes/llm/dialects/translate/chat_content.h"
+#include "modes/llm/dialects/translate/translation.h"
+
+namespace kith::modes::llm::dialects {
+
+namespace {
+
+class MessagesToChat {
+ public:
+  explicit MessagesToChat(Translation& translation) : translation_(translation) {}
+
+  std::string run(Json body) {
+    translation_.check_fields(
+        body,
+        {"messages", "system", "max_tokens", "temperature", "top_p", "top_k", "tools", "tool_choice",
+         "stop_sequences", "metadata", "thinking", "output_config", "output_format"},
+        {"mcp_servers", "container"});
+    json_.object();
+    translation_.write_chat_settings(json_);
+    json_.array("messages");
+    write_user_side("system", body["system"], "", "system");
+    if (!body["messages"]) translation_.refuse("messages", "is required");
+    size_t index = 0;
+    for (const Json message : translation_.array("messages", body["messages"]))
+      write_message(message, item_path("", "messages", index++));
+    json_.end_array();
+    write_tools(body);
+    write_sampling(body);
+    write_output(body);
+    json_.end_object();
+    return std::move(out_);
+  }
+
+ private:
+  // Other chat providers cache by themselves, and some refuse the mark.
+  Json cache_mark(Json block) {
+    const Json mark = block["cache_control"];
+    if (!mark || translation_.target.provider_type == "openrouter") return mark;
+    translation_.drop("cache_control");
+    return {};
+  }
+
+  void write_message(Json message, const std::string& at) {
+    const Json role = message["role"];
+    if (role == "assistant") return write_assistant(message["content"], at);
+    if (role != "user" && role != "system") return translation_.refuse_unsupported(at + ".role", role);
+    if (!message["content"]) return translation_.refuse(at + ".content", "is required");
+    write_user_side(role.escaped(), message["content"], at, "content");
+  }
+
+  // Results of tools come first, since chat wants them straight after the calls.
+  void write_user_side(std::string_view role, Json blocks, const std::string& at, std::string_view key) {
+    ChatContent content;
+    if (blocks.is_string()) {
+      content.add_text(blocks.escaped());
+    } else {
+      size_t index = 0;
+      for (const Json block : translation_.array(at.empty() ? std::string(key) : at + ".content", blocks)) {
+        const std::string block_at = item_path(at, key, index++);
+        if (block["type"] == "tool_result") {
+          write_result(block, block_at, content);
+        } else {
+          add_block(block, block_at, content, content);
+        }
+      }
+    }
+    if (!content.empty()) content.write_message(json_, role);
+  }
+
+  // A tool message holds text only, so its images go into the user message that follows.
+  void write_result(Json result, const std::string& at, ChatContent& following) {
+    ChatContent content;
+    if (result["is_error"].is_true()) content.add_text("The tool call failed.");
+    const Json blocks = result["content"];
+    if (blocks.is_string()) {
+      content.add_text(blocks.escaped());
+    } else {
+      size_t index = 0;
+      for (const Json block : translation_.array(at + ".content", blocks))
+        add_block(block, item_path(at, "content", index++), content, following);
+    }
+    json_.object().escaped("role", "tool");
+    json_.escaped("tool_call_id", translation_.string(at, result, "tool_use_id"));
+    content.write(json_);
+    json_.copy("cache_control", cache_mark(result)).end_object();
+  }
+
+  void add_block(Json block, const std::string& at, ChatContent& text, ChatContent& media) {
+    const Json type = block["type"], source = block["source"];
+    if (type == "text") return text.add_text(translation_.string(at, block, "text"), cache_mark(block));
+    if (type != "image" && type != "document") return translation_.refuse_unsupported(at + ".type", type);
+    const std::string source_at = at + ".source";
+    if (type == "document" && source["type"] == "text")
+      return text.add_text(translation_.string(source_at, source, "data"), cache_mark(block));
+    std::string url;
+    if (source["type"] == "base64") {
+      url.append("data:").append(translation_.string(source_at, source, "media_type"));
+      url.append(";base64,").append(translation_.string(source_at, source, "data"));
+    } else if (source["type"] == "url" && type == "image") {
+      url = translation_.string(source_at, source, "url");
+    } else {
+      return translation_.refuse_unsupported(source_at + ".type", source["type"]);
+    }
+    std::string members;
+    JsonWriter json(members);
+    if (type == "image") {
+      json.escaped("url", url);
+    } else {
+      json.escaped("filename", block["title"].is_string() ? block["title"].escaped() : "document.pdf");
+      json.escaped("file_data", url);
+    }
+    media.add_media(type == "image" ? "image_url" : "file", members, cache_mark(block));
+  }
+
+  void write_assistant(Json blocks, const std::string& at) {
+    ChatContent content;
+    CarriedReasoning reasoning;
+    std::string calls;
+    if (blocks.is_string()) content.add_text(blocks.escaped());
+    size_t index = 0;
+    for (const Json block : translation_.array(at + ".content", blocks.is_string() ? Json() : blocks)) {
+      const std::string block_at = item_path(at, "content", index++);
+      const Json type = block["type"];
+      if (type == "text") {
+        content.add_text(translation_.string(block_at, block, "text"), cache_mark(block));
+      } else if (type == "thinking") {
+        reasoning.add(block["signature"], block["thinking"].escaped(), translation_);
+      } else if (type == "redacted_thinking") {
+        translation_.drop("reasoning");
+      } else if (type == "tool_use") {
+        JsonWriter call(calls);
+        call.object().escaped("id", translation_.string(block_at, block, "id")).escaped("type", "function");
+        call.object("function").escaped("name", translation_.string(block_at, block, "name"));
+        call.text("arguments", block["input"] ? compact(block["input"].raw()) : "{}").end_object();
+        call.copy("cache_control", cache_mark(block)).end_object();
+      } else {
+        translation_.refuse_unsupported(block_at + ".type", type);
+      }
+    }
+    if (content.empty() && calls.empty()) return;
+    json_.object().escaped("role", "assistant");
+    if (content.empty()) {
+      json_.null("content");
+    } else {
+      content.write(json_);
+    }
+    reasoning.write(json_, translation_.target);
+    if (!calls.empty()) json_.array("tool_calls").list(calls).end_array();
+    json_.end_object();
+  }
+
+  void write_tools(Json body) {
+    const Json tools = translation_.array("tools", body["tools"]);
+    if (tools.empty()) return;
+    json_.array("tools");
+    size_t index = 0;
+    for (const Json tool : tools) {
+      const std::string at = item_path("", "tools", index++);
+      if (tool["type"] && tool["type"] != "custom")
+        translation_.refuse_unsupported(at + ".type", tool["type"]);
+      json_.object().escaped("type", "function").object("function");
+      json_.escaped("name", translation_.string(at, tool, "name")).copy("description", tool["description"]);
+      json_.copy("parameters", tool["input_schema"]).copy("strict", tool["strict"]).end_object();
+      json_.copy("cache_control", cache_mark(tool)).end_object();
+    }
+    json_.end_array();
+    const Json choice = body["tool_choice"], type = choice["type"];
+    if (type == "tool") {
+      json_.object("tool_choice").escaped("type", "function").object("function");
+      json_.escaped("name", translation_.string("tool_choice", choice, "name")).end_object().end_object();
+    } else if (is_one_of(type, {"auto", "none", "any"})) {
+      json_.escaped("tool_choice", type == "any" ? "required" : type.escaped());
+    } else if (choice) {
+      translation_.refuse_unsupported("tool_choice.type", type);
+    }
+    if (choice["disable_parallel_tool_use"].is_true()) json_.raw("parallel_tool_calls", "false");
+  }
+
+  void write_sampling(Json body) {
+    // OpenAI refuses a longer `user`, and Claude Code's is.
+    constexpr size_t kMaxUserBytes = 64;
+    const Target& target = translation_.target;
+    json_.copy("temperature", body["temperature"]).copy("top_p", body["top_p"]);
+    if (!body["stop_sequences"].empty()) json_.copy("stop", body["stop_sequences"]);
+    if (target.dialect == Dialect::gemini || target.provider_type == "openrouter" ||
+        target.provider_type == "vllm") {
+      json_.copy("top_k", body["top_k"]);
+    } else if (body["top_k"]) {
+      translation_.drop("top_k");
+    }
+    const Json user = body["metadata"]["user_id"];
+    if (target.dialect == Dialect::chat && user.escaped().size() <= kMaxUserBytes) {
+      json_.copy("user", user);
+    } else if (user) {
+      translation_.drop("metadata");
+    }
+  }
+
+  void write_output(Json body) {
+    const Json thinking = body["thinking"], config = body["output_config"], effort = config["effort"];
+    if (effort.is_string()) {
+      const bool common = is_one_of(effort, {"low", "medium"});
+      translation_.write_chat_effort(json_, common ? effort.escaped() : "high", "output_config.effort");
+    } else if (thinking && thinking["type"] != "disabled") {
+      const uint64_t budget = thinking["budget_tokens"].count().value_or(8192);
+      translation_.write_chat_effort(json_,
+                                     budget < 4096    ? "low"
+                                     : budget < 16384 ? "medium"
+                                                      : "high",
+                                     "thinking");
+    }
+    for (const Json setting : config.is_object() ? config : Json()) {
+      if (!is_one_of(setting.key(), {"effort", "format"}))
+        translation_.drop(std::string("output_config.").append(setting.key().escaped()));
+    }
+    const Json format = config["format"] ? config["format"] : body["output_format"];
+    if (!format) return;
+    if (format["type"] != "json_schema")
+      return translation_.refuse_unsupported("output_config.format.type", format["type"]);
+    json_.object("response_format").escaped("type", "json_schema").object("json_schema");
+    json_.escaped("name", "response").copy("schema", format["schema"]).end_object().end_object();
+  }
+
+  Translation& translation_;
+  std::string out_;
+  JsonWriter json_{out_};
+};
+
+}  // namespace
+
+std::string messages_to_chat(Json body, Translation& translation) {
+  return MessagesToChat(translation).run(body);
+}
+
+}  // namespace kith::modes::llm::dialects

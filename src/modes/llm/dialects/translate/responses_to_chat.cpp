@@ -1,0 +1,287 @@
+// A Responses request as a chat request. Chat knows only functions in one flat list, so a tool in a namespace
+// gets a longer name, and a custom tool becomes a function with one string. The bridge remembers both for the
+// way back.
+#include <set>
+#include <utility>
+
+#include "base/bytes.h"
+#include "crypto/hash.h"
+#include "modes/llm/dialects/translate/chat_content.h"
+#include "modes/llm/dialects/translate/translation.h"
+
+namespace kith::modes::llm::dialects {
+
+namespace {
+
+constexpr std::string_view kCustomToolParameters =
+    R"({"type":"object","properties":{"input":{"type":"string","description":"The tool's input, as plain text."}},)"
+    R"("required":["input"],"additionalProperties":false})";
+
+// Escaped, like its arguments.
+std::string flat_function_name(std::string_view name_space, std::string_view name) {
+  constexpr size_t kMaxFunctionNameBytes = 64, kDigestBytes = 8;
+  if (name_space.empty() || name_space == "functions") return std::string(name);
+  std::string flat = unescape(name_space);
+  flat.append(flat.ends_with("__") ? "" : "__").append(unescape(name));
+  if (flat.size() > kMaxFunctionNameBytes) {
+    const std::string digest = hex(crypto::sha256(as_bytes(flat))).substr(0, kDigestBytes);
+    flat.resize(kMaxFunctionNameBytes - kDigestBytes);
+    flat.append(digest);
+  }
+  return escape(flat);
+}
+
+class ResponsesToChat {
+ public:
+  explicit ResponsesToChat(Translation& translation) : translation_(translation) {}
+
+  std::string run(Json body) {
+    translation_.check_fields(
+        body,
+        {"input", "instructions", "max_output_tokens", "temperature", "top_p", "tools", "tool_choice",
+         "parallel_tool_calls", "reasoning", "text", "store", "include", "metadata", "user", "stream_options",
+         "prompt_cache_key"},
+        {"previous_response_id", "conversation", "background", "prompt", "top_logprobs"});
+    add_tools(body["tools"], "", "");
+    json_.object();
+    translation_.write_chat_settings(json_);
+    json_.array("messages");
+    write_content_message("system", body["instructions"], "", "instructions");
+    write_input(body["input"]);
+    json_.end_array();
+    if (!tools_.empty()) write_tools(body);
+    json_.copy("temperature", body["temperature"]).copy("top_p", body["top_p"]).copy("user", body["user"]);
+    write_output(body);
+    json_.end_object();
+    echo_settings(body);
+    return std::move(out_);
+  }
+
+ private:
+  // The items of one assistant turn, which chat has in one message.
+  struct AssistantTurn {
+    ChatContent content;
+    CarriedReasoning reasoning;
+    std::string calls;
+  };
+
+  void write_input(Json input) {
+    if (!input) return translation_.refuse("input", "is required");
+    if (input.is_string()) return write_content_message("user", input, "", "input");
+    size_t index = 0;
+    for (const Json item : translation_.array("input", input))
+      add_item(item, item_path("", "input", index++));
+    flush_assistant();
+    flush_result_media();
+  }
+
+  void add_item(Json item, const std::string& at) {
+    const Json type = item["type"], role = item["role"];
+    if (type == "additional_tools") return add_tools(item["tools"], at, "");
+    if (type == "function_call_output" || type == "custom_tool_call_output") return write_result(item, at);
+    flush_result_media();
+    if (type == "function_call" || type == "custom_tool_call") return add_call(item, at);
+    if (type == "reasoning") {
+      std::string text;
+      for (const Json part : item["summary"]) text.append(part["text"].escaped());
+      return turn_.reasoning.add(item["encrypted_content"], text, translation_);
+    }
+    if (type && type != "message") return translation_.refuse_unsupported(at + ".type", type);
+    if (role == "assistant") return add_parts(item["content"], at, "content", turn_.content, turn_.content);
+    if (!is_one_of(role, {"user", "system", "developer"}))
+      return translation_.refuse_unsupported(at + ".role", role);
+    flush_assistant();
+    write_content_message(role == "user" ? "user" : "system", item["content"], at, "content");
+  }
+
+  void write_content_message(std::string_view role, Json parts, const std::string& at, std::string_view key) {
+    ChatContent content;
+    add_parts(parts, at, key, content, content);
+    if (!content.empty()) content.write_message(json_, role);
+  }
+
+  void add_parts(Json parts, const std::string& at, std::string_view key, ChatContent& text,
+                 ChatContent& media) {
+    if (parts.is_string()) return text.add_text(parts.escaped());
+    size_t index = 0;
+    for (const Json part : translation_.array(std::string(at.empty() ? at : at + ".").append(key), parts)) {
+      const std::string part_at = item_path(at, key, index++);
+      const Json type = part["type"];
+      std::string members;
+      if (is_one_of(type, {"input_text", "output_text", "refusal"})) {
+        text.add_text(translation_.string(part_at, part, type == "refusal" ? "refusal" : "text"));
+      } else if (type == "input_image" && part["image_url"]) {
+        JsonWriter(members).copy("url", part["image_url"]).copy("detail", part["detail"]);
+        media.add_media("image_url", members);
+      } else if (type == "input_file" && part["file_data"]) {
+        JsonWriter(members).copy("filename", part["filename"]).copy("file_data", part["file_data"]);
+        media.add_media("file", members);
+      } else if (part["file_id"] || part["file_url"]) {
+        translation_.refuse_unsupported(part_at + (part["file_id"] ? ".file_id" : ".file_url"));
+      } else {
+        translation_.refuse_unsupported(part_at + ".type", type);
+      }
+    }
+  }
+
+  void add_call(Json item, const std::string& at) {
+    JsonWriter call(turn_.calls);
+    call.object().escaped("id", translation_.string(at, item, "call_id")).escaped("type", "function");
+    call.object("function");
+    call.escaped("name",
+                 flat_function_name(item["namespace"].escaped(), translation_.string(at, item, "name")));
+    if (item["type"] == "custom_tool_call") {
+      std::string wrapped;
+      JsonWriter(wrapped).object().escaped("input", translation_.string(at, item, "input")).end_object();
+      call.text("arguments", wrapped);
+    } else {
+      call.escaped("arguments", translation_.string(at, item, "arguments"));
+    }
+    call.end_object().end_object();
+  }
+
+  void write_result(Json item, const std::string& at) {
+    flush_assistant();
+    ChatContent content;
+    add_parts(item["output"], at, "output", content, result_media_);
+    json_.object().escaped("role", "tool").escaped("tool_call_id", translation_.string(at, item, "call_id"));
+    content.write(json_);
+    json_.end_object();
+  }
+
+  void flush_assistant() {
+    const AssistantTurn turn = std::exchange(turn_, {});
+    if (turn.content.empty() && turn.calls.empty()) return;
+    json_.object().escaped("role", "assistant");
+    if (turn.content.empty()) {
+      json_.null("content");
+    } else {
+      turn.content.write(json_);
+    }
+    turn.reasoning.write(json_, translation_.target);
+    if (!turn.calls.empty()) json_.array("tool_calls").list(turn.calls).end_array();
+    json_.end_object();
+  }
+
+  // A tool message holds text only, so images follow the last result in a user message.
+  void flush_result_media() {
+    if (!result_media_.empty()) std::exchange(result_media_, {}).write_message(json_, "user");
+  }
+
+  void add_tools(Json tools, const std::string& parent, std::string_view name_space) {
+    size_t index = 0;
+    for (const Json tool : translation_.array(parent.empty() ? "tools" : parent + ".tools", tools)) {
+      const std::string at = item_path(parent, "tools", index++);
+      const Json type = tool["type"];
+      if (type == "function" || type == "custom") {
+        add_function(tool, at, name_space);
+      } else if (type == "namespace" && name_space.empty() && !tool["name"].escaped().empty()) {
+        add_tools(tool["tools"], at, tool["name"].escaped());
+      } else if (type.escaped().starts_with("web_search") || type == "tool_search") {
+        // Codex offers these to every model, and works without them.
+        translation_.drop(std::string("tools.").append(type.escaped()));
+      } else {
+        translation_.refuse_unsupported(at + ".type", type);
+      }
+    }
+  }
+
+  void add_function(Json tool, const std::string& at, std::string_view name_space) {
+    const std::string_view name = translation_.string(at, tool, "name");
+    const std::string flat = flat_function_name(name_space, name);
+    const bool custom = tool["type"] == "custom";
+    // A long conversation can announce a tool again.
+    if (!function_names_.insert(flat).second) return;
+    JsonWriter json(tools_);
+    json.object().escaped("type", "function").object("function").escaped("name", flat);
+    if (custom) {
+      std::string description(tool["description"].escaped());
+      if (const Json grammar = tool["format"]["definition"])
+        description.append("\\n\\nThe input must follow this grammar:\\n").append(grammar.escaped());
+      json.escaped("description", description).raw("parameters", kCustomToolParameters);
+    } else {
+      json.copy("description", tool["description"]).copy("parameters", tool["parameters"]);
+      json.copy("strict", tool["strict"]);
+    }
+    json.end_object().end_object();
+    if (custom || !name_space.empty())
+      translation_.out.bridge.wrapped_tools.push_back(
+          {flat, std::string(name), std::string(name_space), custom});
+  }
+
+  void write_tools(Json body) {
+    json_.array("tools").list(tools_).end_array().copy("parallel_tool_calls", body["parallel_tool_calls"]);
+    const Json choice = body["tool_choice"];
+    if (!choice || choice.is_string()) {
+      json_.copy("tool_choice", choice);
+    } else if (is_one_of(choice["type"], {"function", "custom"})) {
+      const std::string_view name = translation_.string("tool_choice", choice, "name");
+      json_.object("tool_choice").escaped("type", "function").object("function");
+      json_.escaped("name", flat_function_name(choice["namespace"].escaped(), name))
+          .end_object()
+          .end_object();
+    } else {
+      translation_.refuse_unsupported("tool_choice.type", choice["type"]);
+    }
+  }
+
+  void write_output(Json body) {
+    if (const Json effort = body["reasoning"]["effort"]; effort.is_string())
+      translation_.write_chat_effort(json_, effort.escaped(), "reasoning.effort");
+    if (translation_.target.provider_type == "openai") {
+      json_.copy("prompt_cache_key", body["prompt_cache_key"]);
+    } else if (body["prompt_cache_key"]) {
+      translation_.drop("prompt_cache_key");
+    }
+    for (const Json wanted : body["include"]) {
+      if (wanted != "reasoning.encrypted_content") translation_.drop("include");
+    }
+    if (body["text"]["verbosity"]) translation_.drop("text.verbosity");
+    const Json format = body["text"]["format"], type = format["type"];
+    if (!format || type == "text") return;
+    if (!is_one_of(type, {"json_object", "json_schema"}))
+      return translation_.refuse_unsupported("text.format.type", type);
+    json_.object("response_format").copy("type", type);
+    if (type == "json_schema") {
+      json_.object("json_schema");
+      for (const std::string_view key : {"name", "description", "schema", "strict"})
+        json_.copy(key, format[key]);
+      json_.end_object();
+    }
+    json_.end_object();
+  }
+
+  void echo_settings(Json body) {
+    using Setting = std::pair<std::string_view, std::string_view>;
+    const std::initializer_list<Setting> defaults = {{"instructions", "null"},
+                                                     {"max_output_tokens", "null"},
+                                                     {"metadata", "{}"},
+                                                     {"parallel_tool_calls", "true"},
+                                                     {"reasoning", "null"},
+                                                     {"store", "true"},
+                                                     {"temperature", "null"},
+                                                     {"text", R"({"format":{"type":"text"}})"},
+                                                     {"tool_choice", R"("auto")"},
+                                                     {"tools", "[]"},
+                                                     {"top_p", "null"}};
+    JsonWriter json(translation_.out.bridge.echoed_members);
+    for (const auto& [key, fallback] : defaults)
+      json.raw(key, body[key] ? compact(body[key].raw()) : std::string(fallback));
+  }
+
+  Translation& translation_;
+  std::string out_;
+  JsonWriter json_{out_};
+  AssistantTurn turn_;
+  ChatContent result_media_;
+  std::string tools_;
+  std::set<std::string> function_names_;
+};
+
+}  // namespace
+
+std::string responses_to_chat(Json body, Translation& translation) {
+  return ResponsesToChat(translation).run(body);
+}
+
+}  // namespace kith::modes::llm::dialects

@@ -1,0 +1,189 @@
+#include "modes/llm/dialects/translate/translation.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "base/text.h"
+
+namespace kith::modes::llm::dialects {
+
+namespace {
+
+// The names go into one response header.
+constexpr size_t kMaxDroppedFields = 16, kMaxShownNameBytes = 48;
+
+std::string shown_name(std::string_view name) {
+  std::string out(name.substr(0, kMaxShownNameBytes));
+  for (char& c : out) {
+    if (!is_digit(c) && (lower(c) < 'a' || lower(c) > 'z') && c != '.' && c != '-') c = '_';
+  }
+  return out;
+}
+
+bool asks_for_nothing(Json value) {
+  if (value.is_array() || value.is_object()) return value.empty();
+  return !value || value.is_false() || value == "" || value.number() == 0.0;
+}
+
+bool is_openai(const Target& target) {
+  return target.dialect == Dialect::chat &&
+         (target.provider_type == "openai" || target.provider_type == "azure");
+}
+
+}  // namespace
+
+void Translation::refuse(std::string_view field, std::string_view problem) {
+  if (error) return;
+  std::string message = "The field ";
+  message.append(field).append(" ").append(problem).append(".");
+  error = {.message = std::move(message), .code = "unsupported_parameter", .param = std::string(field)};
+}
+
+void Translation::refuse_unsupported(std::string_view field, Json value) {
+  if (error) return;
+  std::string problem = value.is_string() ? "is " + shown_name(value.escaped()) + ", which " : "";
+  problem.append("has no equivalent in the ").append(to_string(target.dialect));
+  refuse(field, problem.append(" dialect of this model's provider"));
+}
+
+void Translation::drop(std::string_view field) {
+  std::string name = shown_name(field);
+  std::vector<std::string>& dropped = out.dropped;
+  if (dropped.size() < kMaxDroppedFields && std::find(dropped.begin(), dropped.end(), name) == dropped.end())
+    dropped.push_back(std::move(name));
+}
+
+void Translation::check_fields(Json body, Names handled, Names refused) {
+  for (const Json value : body) {
+    const Json key = value.key();
+    if (asks_for_nothing(value) || is_one_of(key, handled) || is_one_of(key, {"model", "stream"}) ||
+        (key == "provider" && value.is_string()))
+      continue;
+    if (is_one_of(key, refused)) {
+      refuse_unsupported(key.text());
+    } else {
+      drop(key.escaped());
+    }
+  }
+}
+
+Json Translation::array(std::string_view field, Json value) {
+  if (value.is_array()) return value;
+  if (value) refuse(field, "must be an array");
+  return {};
+}
+
+std::string_view Translation::string(std::string_view at, Json object, std::string_view key) {
+  const Json value = object[key];
+  if (!value.is_string()) refuse(std::string(at).append(".").append(key), "must be a string");
+  return value.escaped();
+}
+
+std::optional<uint64_t> Translation::max_tokens() const {
+  if (target.max_tokens == 0) return request.max_tokens;
+  return std::min(target.max_tokens, request.max_tokens.value_or(UINT64_MAX));
+}
+
+void Translation::write_chat_settings(JsonWriter& json) const {
+  json.text("model", target.model);
+  if (const auto limit = max_tokens()) json.number(chat_limit_field(target), *limit);
+  if (out.stream) json.raw("stream", "true").raw("stream_options", R"({"include_usage":true})");
+}
+
+void Translation::write_chat_effort(JsonWriter& json, std::string_view effort, std::string_view field) {
+  // Coding clients ask every model to think, and OpenAI refuses that for its models that cannot.
+  if (is_openai(target) && (target.model.starts_with("gpt-3") || target.model.starts_with("gpt-4")))
+    return drop(field);
+  json.escaped("reasoning_effort", effort);
+}
+
+bool is_one_of(Json value, Names names) {
+  return std::any_of(names.begin(), names.end(), [value](std::string_view name) { return value == name; });
+}
+
+std::string item_path(std::string_view parent, std::string_view key, size_t index) {
+  std::string path(parent);
+  path.append(parent.empty() ? "" : ".").append(key).append("[").append(std::to_string(index)).append("]");
+  return path;
+}
+
+std::string_view chat_limit_field(const Target& target) {
+  return is_openai(target) ? "max_completion_tokens" : "max_tokens";
+}
+
+std::string_view gemini_model(const Target& target) {
+  constexpr std::string_view kPrefix = "models/";
+  return target.model.substr(target.model.starts_with(kPrefix) ? kPrefix.size() : 0);
+}
+
+Json chat_effort(Json body) {
+  const Json effort = body["reasoning_effort"];
+  return effort ? effort : body["reasoning"]["effort"];
+}
+
+uint64_t thinking_budget(Json effort) {
+  if (effort == "none") return 0;
+  if (effort == "minimal") return 1024;
+  if (effort == "low") return 2048;
+  return effort == "medium" ? 8192 : 16384;
+}
+
+std::string call_arguments(Json call, const std::string& at, Translation& translation) {
+  const Json arguments = call["function"]["arguments"];
+  if (!arguments || arguments == "") return "{}";
+  const std::string text = arguments.is_object() ? std::string(arguments.raw()) : arguments.text();
+  JsonIndex index;
+  if (index.parse(text, 0) && index.root().is_object()) return std::string(index.root().raw());
+  translation.refuse(at + ".function.arguments", "must hold a JSON object");
+  return "{}";
+}
+
+std::optional<DataUrl> parse_data_url(Json url) {
+  constexpr std::string_view kScheme = "data:", kEncoding = ";base64,";
+  const std::string_view text = url.escaped();
+  const size_t encoding = text.starts_with(kScheme) ? text.find(kEncoding) : std::string_view::npos;
+  if (encoding == std::string_view::npos) return std::nullopt;
+  return DataUrl{text.substr(kScheme.size(), text.find(';') - kScheme.size()),
+                 text.substr(encoding + kEncoding.size())};
+}
+
+std::string& Turns::parts(std::string_view role) {
+  if (!turns_.empty() && turns_.back().parts.empty()) turns_.pop_back();
+  if (turns_.empty() || turns_.back().role != role) turns_.push_back({role, ""});
+  return turns_.back().parts;
+}
+
+void Turns::write(JsonWriter& json, std::string_view parts_key) const {
+  for (const Turn& turn : turns_) {
+    if (turn.parts.empty()) continue;
+    json.object().escaped("role", turn.role).array(parts_key).list(turn.parts).end_array().end_object();
+  }
+}
+
+std::string pack_carrier(std::string_view details) {
+  std::string list;
+  JsonWriter(list).array().list(details).end_array();
+  return std::string(kCarrierPrefix) + base64url(as_bytes(list));
+}
+
+void CarriedReasoning::add(Json carrier, std::string_view escaped_text, Translation& translation) {
+  const std::string_view packed = carrier.escaped();
+  const bool ours = packed.starts_with(kCarrierPrefix);
+  if (translation.target.drop_reasoning || (!ours && !packed.empty())) return translation.drop("reasoning");
+  text_.append(escaped_text);
+  if (!ours) return;
+  const std::optional<Bytes> list = unbase64url(packed.substr(kCarrierPrefix.size()));
+  JsonIndex index;
+  if (!list || !index.parse(as_text(*list), 1) || !index.root().is_array())
+    return translation.drop("reasoning");
+  for (const Json detail : index.root()) JsonWriter(details_).list(detail.raw());
+}
+
+void CarriedReasoning::write(JsonWriter& json, const Target& target) const {
+  // Groq sends reasoning and refuses to be sent any.
+  if (target.provider_type == "groq") return;
+  if (!text_.empty()) json.escaped("reasoning_content", text_);
+  if (!details_.empty()) json.array("reasoning_details").list(details_).end_array();
+}
+
+}  // namespace kith::modes::llm::dialects

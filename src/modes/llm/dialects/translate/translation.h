@@ -1,0 +1,108 @@
+// What the translators of requests share. Each turns one body into another, and the chat dialect lies between
+// the others. A field that changes what the answer must contain and has no equivalent is refused; one that
+// only tunes the answer, or that we do not know, is dropped and reported. Nothing is lost silently.
+#pragma once
+
+#include <initializer_list>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "modes/llm/dialects/json_writer.h"
+#include "modes/llm/dialects/request.h"
+
+namespace kith::modes::llm::dialects {
+
+using Names = std::initializer_list<std::string_view>;
+
+// A translator goes on after a refusal, and its output is then thrown away.
+struct Translation {
+  const Request& request;
+  const Target& target;
+  ProviderRequest& out;
+  std::optional<ApiError> error;
+
+  // `problem` continues "The field X …". The first refusal counts.
+  void refuse(std::string_view field, std::string_view problem);
+  void refuse_unsupported(std::string_view field, Json value = {});
+  void drop(std::string_view field);
+  // Refuses the members in `refused`, and drops the others that are not in `handled`. One that is null,
+  // false, zero or empty asks for nothing.
+  void check_fields(Json body, Names handled, Names refused);
+  // The value if it is an array or absent. Otherwise refuses it and returns an absent one.
+  Json array(std::string_view field, Json value);
+  // The inside of a string; refuses another value.
+  std::string_view string(std::string_view at, Json object, std::string_view key);
+
+  // The client's limit on output tokens within the target's.
+  std::optional<uint64_t> max_tokens() const;
+  // The model, the limit and the fields of a stream, in a chat request.
+  void write_chat_settings(JsonWriter& json) const;
+  void write_chat_effort(JsonWriter& json, std::string_view effort, std::string_view field);
+};
+
+std::string messages_to_chat(Json body, Translation& translation);
+std::string responses_to_chat(Json body, Translation& translation);
+std::string chat_to_messages(Json body, Translation& translation);
+std::string chat_to_gemini(Json body, Translation& translation);
+std::string embeddings_to_gemini(Json body, Translation& translation);
+Result<std::string> embeddings_from_gemini(Json body, const Bridge& bridge, uint64_t input_tokens);
+
+bool is_one_of(Json value, Names names);
+// "messages[2]", or with a parent "messages[2].content[0]".
+std::string item_path(std::string_view parent, std::string_view key, size_t index);
+std::string_view chat_limit_field(const Target& target);
+// Without the "models/" that Gemini's list puts before each id.
+std::string_view gemini_model(const Target& target);
+// The effort that a chat request asks for, in OpenAI's field or OpenRouter's.
+Json chat_effort(Json body);
+// The tokens of thinking that stand for an effort, for models that take a number.
+uint64_t thinking_budget(Json effort);
+// The arguments of a chat tool call as a JSON object.
+std::string call_arguments(Json call, const std::string& at, Translation& translation);
+
+// Both parts are escaped.
+struct DataUrl {
+  std::string_view media_type;
+  std::string_view base64;
+};
+std::optional<DataUrl> parse_data_url(Json url);
+
+// Messages and Gemini want roles to alternate, so neighbours of one role become one turn.
+class Turns {
+ public:
+  // The bare list of parts of the last turn, which is a new one if its role differs.
+  std::string& parts(std::string_view role);
+  void write(JsonWriter& json, std::string_view parts_key) const;
+
+ private:
+  struct Turn {
+    std::string_view role;
+    std::string parts;
+  };
+  std::vector<Turn> turns_;
+};
+
+// Signed reasoning travels in chat as `reasoning_details`, whose `format` names the signer. For Messages and
+// Responses clients that list is packed into the opaque field that they send back: the carrier.
+inline constexpr std::string_view kCarrierPrefix = "kith.v1.";
+inline constexpr std::string_view kClaudeFormat = "anthropic-claude-v1", kGeminiFormat = "google-gemini-v1";
+// Begins the ids that we give to Gemini's calls, which it may leave without one.
+inline constexpr std::string_view kOwnCallPrefix = "call_kith";
+std::string pack_carrier(std::string_view details);
+
+// The reasoning of one assistant message on its way back to a provider.
+class CarriedReasoning {
+ public:
+  // Drops reasoning that a provider of the client's own dialect signed.
+  void add(Json carrier, std::string_view escaped_text, Translation& translation);
+  void write(JsonWriter& json, const Target& target) const;
+
+ private:
+  std::string text_;
+  std::string details_;
+};
+
+}  // namespace kith::modes::llm::dialects
