@@ -10,6 +10,7 @@
   resp       the Redis protocol as a client speaks it
   redis      a real redis-server
   peers      npm folders and packages of conda-forge, installed when they are needed
+  model_provider  a strict mock of OpenAI, Anthropic and Gemini
   tiers      @heavy: the tests that only `./dev test all` runs
 
 Python's standard library only. Network traffic goes to loopback only.
