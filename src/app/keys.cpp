@@ -6,6 +6,8 @@
 #include "base/text.h"
 #include "cluster/keys.h"
 #include "gateway/assertion/keys.h"
+#include "gateway/hooks/apis.h"
+#include "gateway/hooks/keys.h"
 #include "gateway/login/keys.h"
 #include "gateway/signals/keys.h"
 #include "http/keys.h"
@@ -174,13 +176,15 @@ Keys<Config> make_top_keys() {
                          "The identity providers that authenticate users."),
                      key("apps", &GatewayConfig::apps, gateway::apps_codec(modes),
                          "The applications that this gateway serves.")});
+  keys = std::move(keys) + in_gateway({gateway::apis_key()}) +
+         section("hooks", "What Lua hooks (the keys that end in SE) may reach and use.",
+                 of(&GatewayConfig::hooks, gateway::hooks_keys()));
   for (const gateway::ModeType& mode : modes) keys = std::move(keys) + in_gateway(mode.blocks);
   Keys<Config> missing = {
-      unsupported<Config>("apis", "endpoints of service extensions"),
       unsupported<Config>("samlProvider", "the SAML provider"),
       unsupported<Config>("ldapProvider", "the LDAP provider"),
       unsupported<Config>("mcpProvider", "the AI gateway"),
-      unsupported<Config>("serviceExtensions", "service extensions"),
+      unsupported<Config>("serviceExtensions", "a list of scripts; each hook names its own file"),
       unsupported<Config>("orchestratorGroups", "the old spelling of clusters"),
       unsupported<Config>("appgateways", "the old form of apps with the type proxy"),
       unsupported<Config>("authProviders", "the old form of connectors"),

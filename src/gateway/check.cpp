@@ -7,6 +7,7 @@
 #include "config/checks.h"
 #include "gateway/assertion/keys.h"
 #include "gateway/attributes/keys.h"
+#include "gateway/hooks/keys.h"
 #include "gateway/keys.h"
 #include "gateway/login/keys.h"
 #include "gateway/policy/wildcards.h"
@@ -47,6 +48,7 @@ class AppChecker {
     check_twice(reader_, "session.lifetime.maxTimeout", "session.maxLifetimeSeconds");
     check_twice(reader_, "session.lifetime.idleTimeout", "session.idleTimeoutSeconds");
     check_twice(reader_, "session.cookie.domain", "session.cookieDomain");
+    check_twice(reader_, "singleLogout.postLogout.postLogoutSE", "singleLogout.postLogoutSE");
     check_twice(reader_, "singleLogout.postLogout.redirectURL", "singleLogout.postLogoutRedirectURL");
   }
 
@@ -157,6 +159,7 @@ void check(const Checks& checks) {
   checker.check_apps();
   check_logins(checks);
   check_assertions(checks);
+  check_hooks(checks);
   check_signals(checks);
   for (const auto& [key, block] : checks.gateway.blocks) block.mode->check(checks, key, block);
 }

@@ -106,11 +106,8 @@ class PolicyChecker {
     for (const auto& part : value.parts) {
       if (!part.is_claim) continue;
       std::string connector = part.text.substr(0, part.text.find('.'));
-      if (connector == "se") {
-        reader_.error_at(path, "\"{{ se.NAME }}\" is not supported by this version of kith");
-      } else {
+      if (connector != kHookConnector)
         identity::check_reference(reader_, gateway_.connectors, path, connector);
-      }
     }
   }
 
@@ -135,11 +132,15 @@ class PolicyChecker {
       if (idp.empty()) continue;
       identity::check_reference(reader_, gateway_.connectors, item(path + ".authentication.idps", i), idp);
     }
-    if (policy.idps.empty() && !policy.allow_unauthenticated) {
+    if (policy.allow_unauthenticated && (policy.is_authenticated || policy.authenticate))
+      reader_.warn_at(path + ".authentication", "with allowUnauthenticated these hooks never run");
+    if (policy.idps.empty() && policy.authenticate && !policy.is_authenticated) {
+      reader_.error_at(path + ".authentication.authenticateSE", "needs isAuthenticatedSE or idps beside it");
+    } else if (policy.idps.empty() && !policy.allow_unauthenticated && !policy.is_authenticated) {
       reader_.warn_at(path,
                       "neither authentication.idps nor allowUnauthenticated is given, so nobody gets in");
     }
-    if (!policy.allow_all && policy.rules.empty()) {
+    if (!policy.allow_all && policy.rules.empty() && !policy.is_authorized) {
       reader_.warn_at(path, "neither authorization.allowAll nor rules are given, so every request is denied");
     }
     if (policy.fail_closed) check_fails_closed(path + ".failClosed");

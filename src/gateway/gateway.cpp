@@ -10,6 +10,7 @@
 #include "gateway/attributes/attributes.h"
 #include "gateway/context.h"
 #include "gateway/hooks/hooks.h"
+#include "gateway/hooks/phases.h"
 #include "gateway/login/health_watch.h"
 #include "gateway/login/login.h"
 #include "gateway/login/logout.h"
@@ -70,6 +71,13 @@ std::string choose_request_id(const RequestContext& context, runtime::Entropy& e
   std::array<uint8_t, kRequestIdBytes> random;
   entropy.fill(random);
   return hex(random);
+}
+
+// A logout goes on whatever a hook would say, also when the hook is broken.
+bool needs_expiry_hooks(const RequestContext& context) {
+  const SessionConfig& session = context.routes.config.session;
+  return (session.eval_max_lifetime || session.eval_idle_timeout) && context.own_place != OwnPlace::logout &&
+         context.own_place != OwnPlace::logout_callback;
 }
 
 }  // namespace
@@ -212,7 +220,8 @@ runtime::Task<void> Gateway::run_phases(RequestContext& context, ListenerKind li
       if (step == Step::answered) co_return;
     }
     if (sessions_->has_former(context.session)) co_await sessions_->end_former(context.session);
-    answer = endpoint_phase(context);
+    if (context.session.live && needs_expiry_hooks(context)) answer = co_await run_expiry_hooks(context);
+    if (!answer) answer = endpoint_phase(context);
     if (!answer && refresh_phase_->is_due(context)) co_await refresh_phase_->run(context);
   }
   if (!answer && !interceptors_.empty()) answer = intercept_phase(context);
@@ -221,7 +230,10 @@ runtime::Task<void> Gateway::run_phases(RequestContext& context, ListenerKind li
   if (!answer && context.app != nullptr && !context.app->config.attr_providers.empty())
     answer = co_await attributes_phase(context);
   if (!answer) answer = access_phase(context);
+  if (!answer && context.app->has_policy_hooks && context.mode->access(context) == Access::policy)
+    answer = co_await hooked_policy_phase(context);
   if (!answer && !context.app->config.rate_limits.empty()) answer = co_await limits_phase(context);
+  if (!answer && context.app->has_request_hooks) answer = co_await run_request_hooks(context);
   if (!answer) {
     if (auto cookie = sessions_->renewed_cookie(context.session))
       context.exchange.add_cookie(*std::move(cookie));
@@ -380,7 +392,7 @@ Gateway::Answer Gateway::access_phase(RequestContext& context) {
   if (const auto rule = find_ambiguity(*routes_, *context.app, request.host, request.target); !rule.empty())
     return refuse_ambiguous(context, rule);
   switch (context.mode->access(context)) {
-    case Access::policy: return policy_phase(context);
+    case Access::policy: return context.app->has_policy_hooks ? std::nullopt : policy_phase(context);
     case Access::open: context.decision = "allow"; return std::nullopt;
     case Access::deny: break;
   }

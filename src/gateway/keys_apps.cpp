@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "gateway/assertion/keys.h"
 #include "gateway/attributes/keys.h"
+#include "gateway/hooks/keys.h"
 #include "gateway/keys.h"
 #include "gateway/policy/pattern.h"
 #include "gateway/upstream/headers.h"
@@ -51,6 +52,28 @@ Codec<std::string> header_name() {
         return value;
       },
       [](const std::string& value) { return json::value(value); });
+}
+
+// A name and a value, or a hook.
+Codec<HeaderConfig> header_entry() {
+  Codec<HeaderConfig> codec = object<HeaderConfig>({
+      key("name", &HeaderConfig::name, header_name(),
+          "The header's name, which only a hook can do without. A header of this name from the client is "
+          "always removed."),
+      key("value", &HeaderConfig::value, template_text(),
+          "The header's value, in which \"{{ connector.claim }}\" stands for a claim."),
+      hook_key("createHeaderSE", &HeaderConfig::create, "Returns a table of headers, in place of value."),
+  });
+  codec.read = [read = codec.read](config::Reader& reader, const Node& node, HeaderConfig& out) {
+    read(reader, node, out);
+    if (node.kind != Node::Kind::map && node.kind != Node::Kind::null) return;
+    const Entry* value = node.find("value");
+    if (out.create && value != nullptr) return reader.mismatch(node, "either value or createHeaderSE");
+    if (out.create) return;
+    if (node.find("name") == nullptr) reader.missing("name", header_name().shape.expected);
+    if (value == nullptr) reader.missing("value", template_text().shape.expected);
+  };
+  return codec;
 }
 
 Keys<RateLimitConfig> rate_limit_keys() {
@@ -133,17 +156,8 @@ Keys<AppConfig> path_keys() {
 }
 
 Keys<AppConfig> access_keys() {
-  Keys<HeaderConfig> header = {
-      key("name", &HeaderConfig::name, header_name(),
-          "The header's name. A header of this name from the client is always removed.")
-          .required(),
-      key("value", &HeaderConfig::value, template_text(),
-          "The header's value, in which \"{{ connector.claim }}\" stands for a claim.")
-          .required(),
-      unsupported<HeaderConfig>("createHeaderSE", "service extensions"),
-  };
   return {
-      key("headers", &AppConfig::headers, list(object<HeaderConfig>(std::move(header)), "a list of headers"),
+      key("headers", &AppConfig::headers, list(header_entry(), "a list of headers"),
           "Request headers to send to the application, usually the user's identity."),
       key("policies", &AppConfig::policies, list(object<PolicyConfig>(policy_keys()), "a list of policies"),
           "Authentication and authorization by path. A request that matches no policy is denied."),
@@ -164,8 +178,10 @@ Keys<AppConfig> access_keys() {
           "The query parameters status and request_id are added."),
       assertion_key(),
       attr_providers_key(),
-      unsupported<AppConfig>("loadAttrsSE", "service extensions"),
-      unsupported<AppConfig>("handleUnauthorizedSE", "service extensions"),
+      hook_key("loadAttrsSE", &AppConfig::load_attrs,
+               "Runs between authentication and authorization, to put attributes into the session."),
+      hook_key("handleUnauthorizedSE", &AppConfig::handle_unauthorized,
+               "Runs for a denied request, and may respond in place of the 403 or the unauthorizedPage."),
   };
 }
 

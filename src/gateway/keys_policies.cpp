@@ -1,6 +1,7 @@
 // `apps[].policies`, and templates.
 
 #include "base/text.h"
+#include "gateway/hooks/keys.h"
 #include "gateway/keys.h"
 #include "gateway/policy/pattern.h"
 #include "http/chars.h"
@@ -223,17 +224,22 @@ Keys<PolicyConfig> policy_keys() {
                "The connectors whose users are accepted. With several, the user chooses one to log in."),
            key("allowUnauthenticated", &PolicyConfig::allow_unauthenticated, flag(),
                "Allows requests without a login."),
-           unsupported<PolicyConfig>("isAuthenticatedSE", "service extensions"),
-           unsupported<PolicyConfig>("authenticateSE", "service extensions")}),
+           hook_key("isAuthenticatedSE", &PolicyConfig::is_authenticated,
+                    "Returns whether the request is authenticated. With idps, the user must also have logged "
+                    "in with one of them."),
+           hook_key("authenticateSE", &PolicyConfig::authenticate,
+                    "Runs for a request that is not authenticated. It responds, begins a login, or logs the "
+                    "user in.")}),
       group<PolicyConfig>(
-          "authorization", "Which users are allowed. Without allowAll or rules, nobody is.",
+          "authorization", "Which users are allowed. Without allowAll, rules or isAuthorizedSE, nobody is.",
           {key("allowAll", &PolicyConfig::allow_all, flag(), "Allows everybody who passed authentication."),
            key("rulesAggregationMethod", &PolicyConfig::aggregation,
                choice<Join>({{"and", Join::all}, {"or", Join::any}}),
                "Whether all rules must be true (and) or at least one (or)."),
            key("rules", &PolicyConfig::rules, list(std::move(rule), "a list of rules"),
                "Conditions on the user's claims."),
-           unsupported<PolicyConfig>("isAuthorizedSE", "service extensions")}),
+           hook_key("isAuthorizedSE", &PolicyConfig::is_authorized,
+                    "Returns whether the request is allowed. With rules, both must allow it.")}),
   };
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "cluster/keys.h"
+#include "gateway/hooks/keys.h"
 #include "gateway/keys.h"
 #include "http/keys.h"
 
@@ -86,8 +87,12 @@ Keys<SessionConfig> session_keys() {
           .needs_restart(&SessionConfig::idle_timeout),
       key("loginTimeout", &SessionConfig::login_timeout, duration(1s, 24h),
           "How long a user may stay at the identity provider. A login that takes longer is started again."),
-      unsupported<SessionConfig>("evalMaxLifetimeSE", "service extensions"),
-      unsupported<SessionConfig>("evalIdleTimeoutSE", "service extensions"),
+      hook_key("evalMaxLifetimeSE", &SessionConfig::eval_max_lifetime,
+               "Gets the time of the login with each request, and returns true to end the session. "
+               "maxTimeout still applies."),
+      hook_key("evalIdleTimeoutSE", &SessionConfig::eval_idle_timeout,
+               "Gets the time of the last use with each request, and returns true to end the session. "
+               "idleTimeout still applies."),
   };
   Keys<SessionConfig> store = {
       key("type", &SessionConfig::store,
@@ -149,11 +154,13 @@ Keys<SingleLogoutConfig> single_logout_keys() {
           "postLogout", "What happens after the logout at the last provider.",
           {key("redirectURL", &SingleLogoutConfig::post_logout_redirect_url, http::url(),
                "The URL to which the browser is redirected. Without it a plain page confirms the logout."),
-           unsupported<SingleLogoutConfig>("postLogoutSE", "service extensions")}),
+           hook_key(
+               "postLogoutSE", &SingleLogoutConfig::post_logout,
+               "Runs when the logout is complete, and may respond in place of the redirect or the page.")}),
       key("postLogoutRedirectURL", &SingleLogoutConfig::post_logout_redirect_url, http::url(),
           "postLogout.redirectURL")
           .old_spelling(),
-      unsupported<SingleLogoutConfig>("postLogoutSE", "service extensions"),
+      hook_key("postLogoutSE", &SingleLogoutConfig::post_logout, "postLogout.postLogoutSE").old_spelling(),
   };
 }
 

@@ -1,5 +1,6 @@
 #include "gateway/notices.h"
 
+#include "gateway/hooks/definition.h"
 #include "gateway/login/login.h"
 #include "gateway/login/return_target.h"
 
@@ -11,6 +12,12 @@ std::string logout_link(const RequestContext& context) {
   if (context.app != nullptr && !context.app->config.logout_path.empty())
     return context.app->config.logout_path;
   return context.routes.config.single_logout.logout_url;
+}
+
+// There is at least one.
+const identity::Identity& latest_login(const Identities& identities) {
+  const bool skips_last = identities.size() > 1 && holds_only_attributes(identities.back());
+  return identities[identities.size() - (skips_last ? 2 : 1)];
 }
 
 const App* app_of_url(const RequestContext& context, const std::string& url) {
@@ -43,7 +50,7 @@ std::string_view error_title(int status) {
 std::string signed_in_user(const RequestContext& context) {
   const Identities& identities = context.session.identities();
   if (identities.empty()) return {};
-  const identity::Identity& latest = identities.back();
+  const identity::Identity& latest = latest_login(identities);
   for (std::string_view name : {"email", "preferred_username", "upn", "username", "name"}) {
     const auto claim = latest.claims.find(name);
     if (claim != latest.claims.end() && !claim->second.values.empty() && !claim->second.values[0].empty())
@@ -59,7 +66,7 @@ std::vector<identity::Link> error_links(const RequestContext& context, int statu
     links.push_back({.text = "Try again", .url = own_target(context)});
   if (status == 403 && context.session.live && context.login != nullptr) {
     LoginRequest other;
-    other.connectors = {context.session.identities().back().connector};
+    other.connectors = {latest_login(context.session.identities()).connector};
     other.options.prompt = identity::Prompt::login;
     if (!context.is_safe_method()) other.return_url = referring_url(context).value_or(home_url(context));
     links.push_back({.text = "Use another account", .url = context.login->link(context, std::move(other))});

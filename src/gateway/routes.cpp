@@ -1,6 +1,7 @@
 #include "gateway/routes.h"
 
 #include "base/text.h"
+#include "gateway/hooks/phases.h"
 #include "gateway/policy/wildcards.h"
 #include "gateway/signals/scopes.h"
 #include "gateway/upstream/headers.h"
@@ -25,7 +26,10 @@ Result<App> make_app(const ModeSetup& setup, http::NameSet& injected) {
   auto mode = config.mode->build(setup);
   if (!mode) return std::move(mode).error().within("app " + config.name);
   App app{.config = config, .policies = std::move(*policies), .mode = std::move(*mode)};
+  app.has_policy_hooks = has_policy_hooks(config);
+  app.has_request_hooks = has_request_hooks(config);
   for (const HeaderConfig& header : config.headers) {
+    if (header.create && header.name.empty()) continue;
     if (!is_injectable(header.name)) {
       return Error(Code::invalid,
                    "app " + config.name + ": a header named " + printable(header.name) + " cannot be set",

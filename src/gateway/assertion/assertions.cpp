@@ -5,6 +5,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "gateway/answers.h"
+#include "gateway/hooks/definition.h"
 
 namespace kith::gateway {
 
@@ -21,7 +22,8 @@ const identity::Identity* asserted_identity(const RequestContext& context) {
     }
   }
   const Identities& all = context.session.identities();
-  return names_any || all.empty() ? nullptr : &all.back();
+  const auto latest = std::find_if_not(all.rbegin(), all.rend(), holds_only_attributes);
+  return names_any || latest == all.rend() ? nullptr : &*latest;
 }
 
 json::object claims_of(const RequestContext& context, const identity::Identity& identity) {

@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/html.h"
 #include "base/text.h"
+#include "gateway/hooks/runner.h"
 #include "gateway/login/login.h"
 #include "gateway/login/participants.h"
 #include "gateway/login/return_target.h"
@@ -126,6 +127,7 @@ runtime::Task<void> LogoutFlow::resume(RequestContext& context, const std::optio
 runtime::Task<void> LogoutFlow::advance(RequestContext& context, Progress progress) {
   const Identities& identities = context.session.identities();
   auto is_visited = [&](const identity::Identity& identity) {
+    if (holds_only_attributes(identity)) return true;
     return std::find(progress.visited.begin(), progress.visited.end(), identity.connector) !=
            progress.visited.end();
   };
@@ -143,7 +145,7 @@ runtime::Task<void> LogoutFlow::advance(RequestContext& context, Progress progre
       for (std::string& cookie : ended_cookies(context)) cookies.push_back(std::move(cookie));
     }
     const auto send = [&] {
-      return is_last ? leave(context, *url, std::move(cookies))
+      return is_last ? leave(context, *url, std::move(cookies), false)
                      : answer_navigation(context, *url, std::move(cookies));
     };
     auto leaving = send();
@@ -199,16 +201,26 @@ runtime::Task<void> LogoutFlow::finish(RequestContext& context, std::string retu
   Cookies cookies = ended_cookies(context);
   cookies.insert(cookies.begin(), routes_.cookies.expire_short(routes_.cookies.logout_name()));
   if (return_url.empty()) return_url = routes_.config.single_logout.post_logout_redirect_url;
-  return leave(context, {.url = std::move(return_url)}, std::move(cookies));
+  return leave(context, {.url = std::move(return_url)}, std::move(cookies), true);
 }
 
 // After the session has ended.
-runtime::Task<void> LogoutFlow::leave(RequestContext& context, identity::Navigation last, Cookies cookies) {
+runtime::Task<void> LogoutFlow::leave(RequestContext& context, identity::Navigation last, Cookies cookies,
+                                      bool is_final) {
+  std::optional<HookResponse> of_hook;
+  if (is_final && routes_.config.single_logout.post_logout) {
+    auto running = run_logout_hook(context, last.url);
+    of_hook = co_await std::move(running);
+    if (of_hook) last.url = of_hook->head.headers.get("Location");
+  }
+  const std::string destination = last.url;
   if (participants_ != nullptr && context.session.known) {
     auto visiting = participants_->visit_before(context, std::move(last));
     last = co_await std::move(visiting);
   }
   const auto respond = [&] {
+    if (of_hook && last.url == destination)
+      return send_hook_response(context, *std::move(of_hook), std::move(cookies));
     if (!last.url.empty()) return answer_navigation(context, last, std::move(cookies));
     return answer_notice(context, {.kind = PageKind::logged_out,
                                    .title = "Logged out",

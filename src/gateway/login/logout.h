@@ -60,7 +60,8 @@ class LogoutFlow {
   runtime::Task<void> end_for_provider(RequestContext& context, identity::LogoutMessage message);
   runtime::Task<void> resume(RequestContext& context, const std::optional<std::string>& state,
                              bool is_readable);
-  runtime::Task<void> leave(RequestContext& context, identity::Navigation last, Cookies cookies);
+  runtime::Task<void> leave(RequestContext& context, identity::Navigation last, Cookies cookies,
+                            bool is_final);
   runtime::Task<void> advance(RequestContext& context, Progress progress);
   runtime::Task<bool> end_session(RequestContext& context);
   runtime::Task<void> finish(RequestContext& context, std::string return_url);

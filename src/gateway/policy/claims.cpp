@@ -1,5 +1,6 @@
 #include "gateway/policy/claims.h"
 
+#include "gateway/hooks/definition.h"
 #include "gateway/policy/claim_paths.h"
 
 namespace kith::gateway {
@@ -26,6 +27,12 @@ std::optional<ClaimValues> find_attribute(const std::vector<identity::Identity>&
   return std::nullopt;
 }
 
+std::optional<ClaimValues> find_unstored(const HookFacts& hooks, std::string_view name) {
+  for (const auto& [known, claim] : hooks.attributes)
+    if (known == name) return ClaimValues{.values = claim.values, .list = claim.list};
+  return std::nullopt;
+}
+
 }  // namespace
 
 const identity::Identity* Claims::find_identity(std::string_view connector) const {
@@ -34,6 +41,13 @@ const identity::Identity* Claims::find_identity(std::string_view connector) cons
     if (identity.connector == connector) return &identity;
   }
   return nullptr;
+}
+
+std::optional<bool> Claims::answer_of(const Hook& hook) const {
+  if (hooks_ == nullptr) return std::nullopt;
+  for (const auto& [id, answer] : hooks_->answers)
+    if (id == hook->id) return answer;
+  return std::nullopt;
 }
 
 std::optional<ClaimValues> Claims::find(std::string_view name) const {
@@ -47,8 +61,9 @@ std::optional<ClaimValues> Claims::find(std::string_view name) const {
     // They are fresher than what a login at the same directory left in the session.
     if (auto attribute = find_attribute(*identities_, name.substr(0, dot), claim)) return attribute;
   }
-  if (!identity) return std::nullopt;
-  if (claim == "authenticated") return one(yes);
+  if (!identity) return hooks_ != nullptr ? find_unstored(*hooks_, name) : std::nullopt;
+  if (claim == "authenticated")
+    return holds_only_attributes(*identity) ? std::nullopt : std::optional(one(yes));
   if (claim == "access_token" && !identity->tokens.access_token.empty())
     return one(identity->tokens.access_token);
   if (claim == "id_token" && !identity->id_token.empty()) return one(identity->id_token);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "gateway/hooks/definition.h"
 #include "gateway/policy/access.h"
 
 namespace kith::gateway {
@@ -76,6 +77,9 @@ json::object describe(const App& app, const PolicyConfig& policy, const Claims& 
 std::string why_of(const Verdict& verdict, const Claims& claims) {
   if (verdict.policy == nullptr) return "no policy of the app matches, and what none allows is denied";
   const PolicyConfig& policy = *verdict.policy;
+  if (verdict.pending != nullptr)
+    return "the hook " + (*verdict.pending)->function + " (" + (*verdict.pending)->point +
+           ") decides: try it with kith hook test";
   if (verdict.decision == Decision::login) {
     std::string names;
     for (const std::string& name : policy.idps) names += (names.empty() ? "" : " or ") + name;
@@ -97,6 +101,7 @@ std::string why_of(const Verdict& verdict, const Claims& claims) {
 json::array describe_headers(const App& app, const Claims& claims) {
   json::array headers;
   for (const HeaderConfig& header : app.config.headers) {
+    if (header.create) continue;
     const Rendered value = render(header.value, claims);
     headers.push_back(json::object{{"name", header.name}, {"sent", value.complete && !value.text.empty()}});
   }
@@ -141,6 +146,7 @@ json::object explain(const Routes& routes, http::RequestHead request, const Clai
   if (verdict.decision == Decision::allow) out["headers"] = describe_headers(app, claims);
   const char* decision = verdict.decision == Decision::allow   ? "allow"
                          : verdict.decision == Decision::login ? "login"
+                         : verdict.pending != nullptr          ? "hook"
                                                                : "deny";
   return decided(std::move(out), decision, why_of(verdict, claims));
 }

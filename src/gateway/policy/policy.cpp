@@ -64,31 +64,45 @@ bool is_for_method(const PolicyConfig& policy, std::string_view method) {
   });
 }
 
-bool is_allowed(const PolicyConfig& policy, const Claims& claims) {
-  if (policy.allow_all) return true;
-  if (policy.rules.empty()) return false;
-  auto ok = [&](const Rule& rule) { return holds(rule, claims); };
-  return policy.aggregation == Rule::Join::all ? std::all_of(policy.rules.begin(), policy.rules.end(), ok)
-                                               : std::any_of(policy.rules.begin(), policy.rules.end(), ok);
+Verdict awaiting(const PolicyConfig& policy, const Hook& hook) {
+  return {.reason = "a hook decides", .policy = &policy, .pending = &hook};
 }
 
 Verdict judge_by(const PolicyConfig& policy, const Claims& claims) {
   Verdict verdict{.policy = &policy};
   bool known = std::any_of(policy.idps.begin(), policy.idps.end(),
                            [&](const std::string& idp) { return claims.authenticated(idp); });
+  if (policy.is_authenticated && !policy.allow_unauthenticated && (known || policy.idps.empty())) {
+    const std::optional<bool> answer = claims.answer_of(policy.is_authenticated);
+    if (!answer) return awaiting(policy, policy.is_authenticated);
+    known = *answer;
+  }
   if (!known && !policy.allow_unauthenticated) {
-    bool can_login = !policy.idps.empty();
+    bool can_login = !policy.idps.empty() || policy.is_authenticated;
     verdict.decision = can_login ? Decision::login : Decision::deny;
     verdict.reason = can_login ? "not authenticated" : "no identity provider";
     return verdict;
   }
-  bool allowed = is_allowed(policy, claims);
+  bool allowed = rules_allow(policy, claims);
+  if (allowed && policy.is_authorized) {
+    const std::optional<bool> answer = claims.answer_of(policy.is_authorized);
+    if (!answer) return awaiting(policy, policy.is_authorized);
+    if (!*answer) return {.reason = "isAuthorizedSE", .policy = &policy};
+  }
   verdict.decision = allowed ? Decision::allow : Decision::deny;
   verdict.reason = allowed ? (known ? "authenticated" : "public") : "rules";
   return verdict;
 }
 
 }  // namespace
+
+bool rules_allow(const PolicyConfig& policy, const Claims& claims) {
+  if (policy.allow_all) return true;
+  if (policy.rules.empty()) return policy.is_authorized != nullptr;
+  auto ok = [&](const Rule& rule) { return holds(rule, claims); };
+  return policy.aggregation == Rule::Join::all ? std::all_of(policy.rules.begin(), policy.rules.end(), ok)
+                                               : std::any_of(policy.rules.begin(), policy.rules.end(), ok);
+}
 
 bool holds(const Condition& condition, const Claims& claims) {
   Rendered left = render(condition.left, claims);

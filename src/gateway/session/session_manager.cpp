@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "gateway/hooks/definition.h"
 #include "gateway/session/sealer.h"
 #include "gateway/session/session_limit.h"
 #include "gateway/signals/scopes.h"
@@ -20,6 +21,7 @@ constexpr Duration kLongestSplit = 1h;  // that follow() waits for
 std::vector<identity::Identity> merged(const SessionView& old, identity::Identity identity) {
   std::vector<identity::Identity> result;
   for (const identity::Identity& other : old.identities()) {
+    if (holds_only_attributes(other)) continue;  // hooks set them anew
     if (other.connector == identity.connector) {
       if (other.subject == identity.subject && other.issuer == identity.issuer) continue;
       result.clear();
@@ -128,6 +130,8 @@ void SessionManager::take(SessionView& view, const state::SessionLookup& found, 
   }
   view.live = true;
   view.expires = found.record->expires;
+  view.created = found.record->created;
+  view.last_seen = found.record->last_seen;
   view.holds = std::move(*body);
   if (now - found.record->last_seen >= store::touch_quantum(routes_.config.session.idle_timeout))
     store_.touch(view.known->key(), now);

@@ -1,6 +1,7 @@
 #include "gateway/upstream/app_headers.h"
 
 #include "gateway/assertion/assertions.h"
+#include "gateway/hooks/phases.h"
 #include "gateway/upstream/headers.h"
 
 namespace kith::gateway {
@@ -13,6 +14,7 @@ void AppHeaders::add(const RequestContext& context, http::Headers& headers) {
                  [this, &context](const HeaderConfig& header, std::string_view cause) {
                    note_dropped(context, header, cause);
                  });
+  if (!context.hook_effects.headers.empty()) apply_hook_headers(context, headers);
 }
 
 void AppHeaders::note_dropped(const RequestContext& context, const HeaderConfig& header,

@@ -99,7 +99,7 @@ bool is_for_its_app_alone(const HeaderConfig& header) {
       "content-type",  "origin", "referer",         "user-agent",      "x-requested-with"};
   if (verified_or_harmless.contains(header.name)) return true;
   // A token made of claims may be read without being verified.
-  if (std::ranges::any_of(header.value.parts, &Template::Part::is_claim)) return false;
+  if (header.create || std::ranges::any_of(header.value.parts, &Template::Part::is_claim)) return false;
   const std::string name = fold_header_name(header.name);
   return name.ends_with("key") || name.ends_with("token") || name.ends_with("secret") ||
          name.ends_with("password") || name.ends_with("authorization");
@@ -141,6 +141,7 @@ http::Headers upstream_headers(const http::RequestHead& request, const http::Nam
 void inject_headers(http::Headers& headers, const std::vector<HeaderConfig>& configured, const Claims& claims,
                     const HeaderDropped& dropped) {
   for (const HeaderConfig& header : configured) {
+    if (header.create) continue;
     Rendered rendered = render(header.value, claims);
     std::erase_if(rendered.text, is_control);
     const std::string_view value = trim(rendered.text);

@@ -1,5 +1,6 @@
 #include "gateway/upstream/upstream.h"
 
+#include "gateway/hooks/phases.h"
 #include "gateway/policy/access.h"
 #include "gateway/upstream/headers.h"
 #include "gateway/upstream/paths.h"
@@ -70,6 +71,7 @@ Result<http::ClientRequest> Upstream::make_request(RequestContext& context, cons
   request.url.port = server.url.port;
   request.url.target = from.target;
   if (!from.target.raw.empty() && gets_raw_path(app, from.target)) request.url.target.path = from.target.raw;
+  if (context.hook_effects.target) request.url.target = *context.hook_effects.target;
   if (!server.prefix.empty() || !app.strip_prefix.empty())
     request.url.target.path = mount_of(context).inner_path(request.url.target.path);
   request.host_header = upstream.preserve_host ? from.host : server.host;
@@ -96,6 +98,11 @@ Result<http::ClientRequest> Upstream::make_request(RequestContext& context, cons
     map_webdav_headers(request.head.headers, context, mount_of(context), request.host_header);
   app_headers_.add(context, request.head.headers);
   if (from.has_body()) request.body = &context.body;
+  if (const auto& body = context.hook_effects.body; body && (from.has_body() || !body->empty())) {
+    request.head.content_length = body->size();
+    request.head.chunked = false;
+    request.body = &context.exchange.body();
+  }
   request.stop = context.client_gone.get_token();
   request.http2 = upstream.http2;
   if (upstream.timeout != Duration::zero()) {
@@ -134,7 +141,7 @@ runtime::Task<void> Upstream::serve(RequestContext& context, runtime::Scope* upl
     co_await answer_error(context, 405, "TRACE is not served.");
     co_return;
   }
-  if (uploads == nullptr && context.request().has_body()) {
+  if (uploads == nullptr && context.request().has_body() && !context.hook_effects.body) {
     auto gathered = co_await context.body.gather();
     if (!gathered) {
       co_await answer_failure(context, gathered.error());
@@ -273,6 +280,10 @@ runtime::Task<void> Upstream::relay(RequestContext& context, http::ClientRespons
   head.headers = client_headers(response.head().headers, context.routes.cookies, mount_of(context),
                                 context.pool->config.http2);
   head.content_length = response.head().content_length;
+  if (context.app->config.modify_response) {
+    const bool goes_on = co_await run_response_hook(context, head, response);
+    if (!goes_on) co_return;
+  }
   const bool endless = is_event_source(context.request(), response.head());
   if (endless && streams_end_.stop_requested() && !is_all_here(response)) {
     // Asked for too late. A page asks again after a stream that ended, and not after every failure.

@@ -202,6 +202,8 @@ runtime::Task<void> ForwardAuth::serve(RequestContext& context) {
   app_headers_.add(context, head.headers);
   // Some proxies keep the client's own header where the response has none of that name.
   for (const gateway::HeaderConfig& header : context.app->config.headers)
+    if (!header.name.empty() && !head.headers.find(header.name)) head.headers.add(header.name, "");
+  for (const http::Header& header : context.hook_effects.headers)
     if (!head.headers.find(header.name)) head.headers.add(header.name, "");
   const gateway::AssertionConfig& assertion = context.app->config.assertion;
   if (assertion.enabled && !head.headers.find(assertion.header)) head.headers.add(assertion.header, "");

@@ -2,6 +2,7 @@
 
 #include "gateway/keys.h"
 
+#include "gateway/hooks/keys.h"
 #include "modes/proxy/config.h"
 
 namespace kith::modes::proxy {
@@ -11,6 +12,11 @@ gateway::ModeType mode_type() {
               gateway::route_keys() +
               gateway::mode_keys(config::of(&ProxyConfig::upstream, gateway::upstream_keys())) +
               gateway::path_keys() + gateway::access_keys();
+  keys.push_back(gateway::hook_key(
+      "modifyRequestSE", &gateway::AppConfig::modify_request,
+      "Changes the headers, path, query or body of an allowed request, or responds itself."));
+  keys.push_back(gateway::hook_key("modifyResponseSE", &gateway::AppConfig::modify_response,
+                                   "Changes the status, headers or body of the application's response."));
   return {.apps = {gateway::app_type<ProxyConfig>(std::move(keys))}};
 }
 

@@ -1,0 +1,34 @@
+// The hooks of the request path. The gateway enters each of these only when the hook is configured.
+#pragma once
+
+#include <optional>
+
+#include "gateway/answers.h"
+#include "http/client/client.h"
+
+namespace kith::gateway {
+
+// What a phase responds with; nullopt: the request goes on.
+using HookPhase = runtime::Task<std::optional<runtime::Task<void>>>;
+
+// For a phase whose hook has sent the response itself.
+runtime::Task<void> already_responded();
+
+// evalMaxLifetimeSE and evalIdleTimeoutSE, for a live session. One that has expired is revoked, and the
+// request goes on without it.
+HookPhase run_expiry_hooks(RequestContext& context);
+// createHeaderSE and modifyRequestSE, for a request that is allowed.
+HookPhase run_request_hooks(RequestContext& context);
+// modifyResponseSE. True when `head` and the body of `response` are still to be relayed.
+runtime::Task<bool> run_response_hook(RequestContext& context, http::ResponseHead& head,
+                                      http::ClientResponse& response);
+
+// Puts the headers that hooks have set in place of those of the same names.
+void apply_hook_headers(const RequestContext& context, http::Headers& headers);
+
+bool has_policy_hooks(const AppConfig& app);
+bool has_request_hooks(const AppConfig& app);
+// Whether a hook of the app may read {{ connector.access_token }}.
+bool hooks_use_access_token(const AppConfig& app);
+
+}  // namespace kith::gateway
