@@ -1,13 +1,7 @@
 // node build.js OUT.cpp: writes the bundled dashboard as string literals, which compile in a fraction of a second.
 import fs from "node:fs";
 import path from "node:path";
-import { bundle, CONTENT_TYPES, hash } from "./bundle.js";
-
-function literal(bytes) {
-  const octal = (character) => `\\${character.charCodeAt(0).toString(8).padStart(3, "0")}`;
-  const lines = bytes.toString("latin1").match(/[^]{1,2000}/g) ?? [""];
-  return lines.map((line) => `"${line.replace(/[^ -~]|["\\?]/g, octal)}"`).join("\n");
-}
+import { bundle, CONTENT_TYPES, hash, literal } from "./bundle.js";
 
 const folder = bundle();
 const files = fs

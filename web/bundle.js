@@ -56,8 +56,23 @@ function installPackages() {
   });
 }
 
+export function loadPackage(name) {
+  return createRequire(path.join(installPackages(), "package.json"))(name);
+}
+
+export function packageVersion(name) {
+  return JSON.parse(fs.readFileSync(path.join(HERE, "package.json"), "utf8")).dependencies[name];
+}
+
 export function loadEsbuild() {
-  return createRequire(path.join(installPackages(), "package.json"))("esbuild");
+  return loadPackage("esbuild");
+}
+
+/** The bytes as a C++ string literal. */
+export function literal(bytes) {
+  const octal = (character) => `\\${character.charCodeAt(0).toString(8).padStart(3, "0")}`;
+  const lines = bytes.toString("latin1").match(/[^]{1,2000}/g) ?? [""];
+  return lines.map((line) => `"${line.replace(/[^ -~]|["\\?]/g, octal)}"`).join("\n");
 }
 
 // The licences of the bundled packages ask that their text goes with every copy.
@@ -89,7 +104,8 @@ export function bundle() {
       legalComments: "none",
       metafile: true,
     });
-    fs.writeFileSync(path.join(folder, "public", "licenses.txt"), licences(packages, Object.keys(metafile.inputs)));
+    const embedded = [...Object.keys(metafile.inputs), "node_modules/@pydantic/genai-prices"];
+    fs.writeFileSync(path.join(folder, "public", "licenses.txt"), licences(packages, embedded));
     fs.rmSync(path.join(folder, "src"), { recursive: true });
   });
   return path.join(entry, "public");

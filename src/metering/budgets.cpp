@@ -1,0 +1,136 @@
+#include "metering/budgets.h"
+
+#include <algorithm>
+#include <array>
+
+#include "base/text.h"
+#include "metering/key_limits.h"
+#include "metering/prices/price.h"
+
+namespace kith::metering {
+namespace {
+
+constexpr int64_t kHourSeconds = 3600, kDaySeconds = 86'400, kWeekSeconds = 604'800,
+                  kMonthSeconds = 2'592'000;
+
+struct AnchorField {
+  std::string_view name;
+  int64_t ResetAnchors::*member;
+  int64_t least, most;
+};
+constexpr std::array<AnchorField, 8> kAnchorFields = {{
+    {"daily_reset_hour", &ResetAnchors::daily_reset_hour, 0, 23},
+    {"daily_reset_minute", &ResetAnchors::daily_reset_minute, 0, 59},
+    {"weekly_reset_weekday", &ResetAnchors::weekly_reset_weekday, 0, 6},
+    {"weekly_reset_hour", &ResetAnchors::weekly_reset_hour, 0, 23},
+    {"weekly_reset_minute", &ResetAnchors::weekly_reset_minute, 0, 59},
+    {"monthly_reset_day", &ResetAnchors::monthly_reset_day, 1, 31},
+    {"monthly_reset_hour", &ResetAnchors::monthly_reset_hour, 0, 23},
+    {"monthly_reset_minute", &ResetAnchors::monthly_reset_minute, 0, 59},
+}};
+
+// A budget's id is PATH/PERIOD, and /PERIOD for the root.
+std::string_view path_of_budget(std::string_view id) {
+  const size_t slash = id.rfind('/');
+  return slash == 0 || slash == std::string_view::npos ? "/" : id.substr(0, slash);
+}
+
+int64_t seconds_of_period(std::string_view period) {
+  if (period == "hourly") return kHourSeconds;
+  if (period == "daily") return kDaySeconds;
+  if (period == "weekly") return kWeekSeconds;
+  if (period == "monthly") return kMonthSeconds;
+  return static_cast<int64_t>(std::clamp<uint64_t>(parse_u64(period).value_or(1), 1, uint64_t{1} << 32));
+}
+
+int64_t ms_into_day(int64_t hour, int64_t minute) { return (hour * 60 + minute) * 60'000; }
+
+Period repeating(int64_t now_ms, int64_t seconds, int64_t offset_ms) {
+  const int64_t length_ms = seconds * 1000;
+  const int64_t start_ms = now_ms - ((now_ms - offset_ms) % length_ms + length_ms) % length_ms;
+  return {start_ms, start_ms + length_ms};
+}
+
+// A day that a month does not have stands for its last one.
+Period calendar_month(int64_t now_ms, const ResetAnchors& anchors) {
+  namespace chrono = std::chrono;
+  const auto start_of = [&anchors](chrono::year_month month) {
+    const chrono::day day =
+        std::min(chrono::day(static_cast<unsigned>(anchors.monthly_reset_day)), (month / chrono::last).day());
+    return chrono::sys_days(month / day).time_since_epoch().count() * kDaySeconds * 1000 +
+           ms_into_day(anchors.monthly_reset_hour, anchors.monthly_reset_minute);
+  };
+  const chrono::year_month_day today{chrono::sys_days(chrono::days(now_ms / 1000 / kDaySeconds))};
+  chrono::year_month month = today.year() / today.month();
+  if (now_ms < start_of(month)) month -= chrono::months(1);
+  return {start_of(month), start_of(month + chrono::months(1))};
+}
+
+}  // namespace
+
+ResetAnchors ResetAnchors::of(const state::Rows& rows) {
+  ResetAnchors anchors;
+  const rows::RowPtr row = rows.find(kSettingsKind, kBudgetSettingsId);
+  const json::object fields = row ? state::fields_of(*row) : json::object();
+  for (const AnchorField& field : kAnchorFields)
+    if (const json::value* value = find(fields, field.name); value != nullptr && value->is_int64())
+      anchors.*field.member = std::clamp(value->get_int64(), field.least, field.most);
+  return anchors;
+}
+
+json::object ResetAnchors::to_json() const {
+  json::object fields;
+  for (const AnchorField& field : kAnchorFields) fields[field.name] = this->*field.member;
+  return fields;
+}
+
+Budget Budget::of(const rows::Row& row) {
+  const json::object fields = state::fields_of(row);
+  const json::value* amount = find(fields, "amount");
+  const std::string_view tenant = find_string(fields, "tenant_id");
+  return {.id = row.id,
+          .user_path = std::string(path_of_budget(row.id)),
+          .tenant = std::string(tenant.empty() ? "default" : tenant),
+          .period_seconds = seconds_of_period(std::string_view(row.id).substr(row.id.rfind('/') + 1)),
+          .amount = amount != nullptr && amount->is_number() ? to_amount(amount->to_number<double>()) : 0,
+          .limit = limit_id("budget " + row.id + " " + std::string(find_string(fields, "last_reset_at")))};
+}
+
+Period Budget::period_at(WallTime now, const ResetAnchors& anchors) const {
+  const int64_t now_ms = unix_ms(now);
+  if (period_seconds == kMonthSeconds) return calendar_month(now_ms, anchors);
+  int64_t offset_ms = 0;
+  if (period_seconds == kDaySeconds)
+    offset_ms = ms_into_day(anchors.daily_reset_hour, anchors.daily_reset_minute);
+  if (period_seconds == kWeekSeconds) {
+    const int64_t days = anchors.weekly_reset_weekday - 4;  // 1970 began on a Thursday
+    offset_ms =
+        days * kDaySeconds * 1000 + ms_into_day(anchors.weekly_reset_hour, anchors.weekly_reset_minute);
+  }
+  return repeating(now_ms, period_seconds, offset_ms);
+}
+
+void BudgetIndex::reload() {
+  const uint64_t revision = rows_.revision(rows::Kind::budget) + rows_.revision(kSettingsKind);
+  if (std::exchange(revision_, revision) == revision) return;
+  anchors_ = ResetAnchors::of(rows_);
+  by_path_.clear();
+  for (const rows::RowPtr& row : rows_.list(rows::Kind::budget))
+    by_path_.emplace(path_of_budget(row->id), Entry{row, std::nullopt});
+}
+
+const std::vector<const Budget*>& BudgetIndex::covering(std::string_view user_path, std::string_view tenant) {
+  reload();
+  found_.clear();
+  for (std::string_view path = user_path; !by_path_.empty(); path = path_of_budget(path)) {
+    for (auto [at, end] = by_path_.equal_range(path); at != end; ++at) {
+      std::optional<Budget>& budget = at->second.budget;
+      if (!budget) budget = Budget::of(*at->second.row);
+      if (budget->tenant == "default" || budget->tenant == tenant) found_.push_back(&*budget);
+    }
+    if (path == "/") break;
+  }
+  return found_;
+}
+
+}  // namespace kith::metering

@@ -1,0 +1,68 @@
+// Budgets: an amount of money for a user path and all below it, in each period.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "metering/quota/hold.h"
+#include "state/rows.h"
+
+namespace kith::metering {
+
+// The one row of settings for all budgets. rows::Kind does not list its kind, since no route lists such rows.
+inline constexpr rows::Kind kSettingsKind{12};
+inline constexpr std::string_view kBudgetSettingsId = "budgets";
+
+// When daily, weekly and monthly periods begin, in UTC.
+struct ResetAnchors {
+  int64_t daily_reset_hour = 0, daily_reset_minute = 0;
+  int64_t weekly_reset_weekday = 1, weekly_reset_hour = 0, weekly_reset_minute = 0;  // Sunday is 0
+  int64_t monthly_reset_day = 1, monthly_reset_hour = 0, monthly_reset_minute = 0;
+
+  static ResetAnchors of(const state::Rows& rows);
+  json::object to_json() const;
+};
+
+struct Period {
+  int64_t start_ms = 0, end_ms = 0;
+};
+
+struct Budget {
+  static Budget of(const rows::Row& row);
+
+  std::string id, user_path, tenant;
+  int64_t period_seconds = 0;
+  Amount amount = 0;
+  LimitId limit;  // another one after each reset
+
+  Period period_at(WallTime now, const ResetAnchors& anchors) const;
+  Window window_at(WallTime now, const ResetAnchors& anchors) const {
+    return {period_at(now, anchors).end_ms, limit};
+  }
+};
+
+// The budgets by path, kept up with the rows. For one thread.
+class BudgetIndex {
+ public:
+  explicit BudgetIndex(const state::Rows& rows) : rows_(rows) {}
+
+  // Those of the path and its ancestors. One of the tenant "default" covers every tenant. The result lasts
+  // until the next call.
+  const std::vector<const Budget*>& covering(std::string_view user_path, std::string_view tenant);
+  const ResetAnchors& anchors() const { return anchors_; }  // as of that call
+
+ private:
+  struct Entry {
+    rows::RowPtr row;
+    std::optional<Budget> budget;  // parsed when first needed
+  };
+  void reload();
+
+  const state::Rows& rows_;
+  std::optional<uint64_t> revision_;
+  ResetAnchors anchors_;
+  std::multimap<std::string_view, Entry> by_path_;
+  std::vector<const Budget*> found_;
+};
+
+}  // namespace kith::metering

@@ -1,0 +1,47 @@
+// What a node offers a mode that serves models: the cluster's quotas, and a place for records of requests.
+// One for the node; it outlives every mode. All methods are for any thread.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "metering/prices/price.h"
+
+namespace kith::metering {
+
+class Quotas;
+
+// Long texts are cut when they are stored.
+struct RequestRecord {
+  WallTime time{};
+  Duration duration{};
+  int status = 0;
+  bool in_usage = false, in_audit = false;
+  bool has_tokens = false, is_estimated = false, is_stream = false, is_cache_hit = false;
+  Tokens tokens;
+  std::optional<Cost> cost;      // none: the model has no price. Of a cache hit: what it saved
+  std::string_view cost_source;  // Price::source, or "provider"
+
+  std::string_view request_id, response_id, path;
+  std::string_view key_id, tenant, user_path;
+  std::string_view requested_model, provider_name, provider_type, model, error_type;
+  // Of the audit log alone.
+  std::string_view auth_method, subject, client_ip, user_agent, method, workflow_id, error_message;
+  std::string_view request_body, response_body;
+};
+
+struct Retention {
+  uint32_t usage_days = 0, audit_days = 0;  // 0: for ever
+  bool operator==(const Retention&) const = default;
+};
+
+class Meter {
+ public:
+  virtual ~Meter() = default;
+  virtual Quotas& quotas() = 0;
+  // Copies the record into a buffer, which another thread writes a moment later.
+  virtual void record(const RequestRecord& record) = 0;
+  virtual void set_retention(Retention retention) = 0;
+};
+
+}  // namespace kith::metering

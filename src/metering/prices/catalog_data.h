@@ -1,0 +1,18 @@
+// The price catalog as the build takes it from the npm package @pydantic/genai-prices (web/prices.js).
+#pragma once
+
+#include <span>
+#include <string_view>
+
+namespace kith::metering {
+
+struct CatalogProvider {
+  std::string_view id;
+  std::string_view json;  // {"fallbacks": [provider ids], "models": [{"id", "match", "prices"}]}
+};
+
+// Both are empty in a build without Node.js.
+std::span<const CatalogProvider> catalog_providers();
+std::string_view catalog_version();
+
+}  // namespace kith::metering
