@@ -46,7 +46,8 @@ void append_sample(std::string& out, std::string_view name, std::string_view suf
 
 Samples::Series& Samples::series(Type type, std::string_view name, std::string_view help,
                                  const Labels& labels) {
-  const std::string full = (name.starts_with("process_") ? "" : "kith_") + std::string(name);
+  const bool is_standard = name.starts_with("process_") || name.starts_with("gen_ai_");
+  const std::string full = (is_standard ? "" : "kith_") + std::string(name);
   Family& family = families_.try_emplace(full, Family{type, std::string(help), {}}).first->second;
   KITH_CHECK(family.type == type);
   return family.series[labels];

@@ -1,0 +1,94 @@
+#include "modes/llm/ledger/call_metrics.h"
+
+#include <algorithm>
+
+namespace kith::modes::llm::ledger {
+namespace {
+
+constexpr size_t kMaxModelSeries = 500;
+constexpr double kTokenBounds[] = {1,     4,     16,     64,      256,     1024,     4096,
+                                   16384, 65536, 262144, 1048576, 4194304, 16777216, 67108864};
+constexpr double kCallBounds[] = {0.01, 0.02, 0.04, 0.08,  0.16,  0.32,  0.64,
+                                  1.28, 2.56, 5.12, 10.24, 20.48, 40.96, 81.92};
+constexpr std::string_view kDurationName = "gen_ai_client_operation_duration_seconds";
+constexpr std::string_view kDurationHelp = "Time from a request to the end of the model's response.";
+
+// The conventions' well-known values, where they differ from our provider types.
+std::string_view conventional_provider(std::string_view type) {
+  if (type == "gemini") return "gcp.gemini";
+  if (type == "azure") return "azure.ai.openai";
+  return type == "xai" ? "x_ai" : type;
+}
+
+metrics::Labels with_label(metrics::Labels labels, std::string name, std::string_view value) {
+  labels.emplace_back(std::move(name), value);
+  return labels;
+}
+
+}  // namespace
+
+// The client chooses the model's name, so it becomes a label only once a provider has answered for it.
+CallMetrics::Series& CallMetrics::series(std::string_view operation, const Model& model, bool is_proven) {
+  key_.assign(operation).append(" ").append(model.provider_name).append(" ").append(model.id);
+  if (const auto found = series_.find(key_); found != series_.end()) return found->second;
+  const auto is_plain = [](char c) { return c > ' ' && c < 0x7f; };
+  const bool may_add = is_proven && series_.size() < kMaxModelSeries && model.id.size() <= 128 &&
+                       std::ranges::all_of(model.id, is_plain);
+  if (!may_add && model.id != "_OTHER")
+    return series(operation, {model.provider_name, model.provider_type, "_OTHER"}, false);
+  const metrics::Labels labels = {
+      {"gen_ai_operation_name", std::string(operation)},
+      {"gen_ai_provider_name", std::string(conventional_provider(model.provider_type))},
+      {"gen_ai_request_model", std::string(model.id)},
+      {"provider", std::string(model.provider_name)}};
+  const auto tokens = [&](std::string_view type) {
+    return &cells_.histogram("gen_ai_client_token_usage", "Tokens of each model call.",
+                             with_label(labels, "gen_ai_token_type", type), kTokenBounds);
+  };
+  Series made{labels,
+              &cells_.histogram(kDurationName, kDurationHelp, labels, kCallBounds),
+              tokens("input"),
+              tokens("output"),
+              &cells_.counter("llm_cost_nanodollars_total",
+                              "What model calls cost, in billionths of a dollar.", labels),
+              &cells_.counter("llm_unpriced_calls_total", "Calls whose model has no price.", labels)};
+  return series_.emplace(key_, std::move(made)).first->second;
+}
+
+void CallMetrics::observe(const Call& call, const Outcome& outcome, const std::optional<metering::Cost>& cost,
+                          MonoTime now) {
+  Series& cells = series(call.operation, outcome.model, outcome.usage.has_value());
+  const Duration duration = now - call.context->started;
+  if (outcome.error_type.empty()) {
+    cells.duration->observe(duration);
+  } else {
+    cells_
+        .histogram(kDurationName, kDurationHelp, with_label(cells.labels, "error_type", outcome.error_type),
+                   kCallBounds)
+        .observe(duration);
+  }
+  if (outcome.first_chunk) {
+    if (cells.first_chunk == nullptr)
+      cells.first_chunk = &cells_.histogram("gen_ai_client_operation_time_to_first_chunk_seconds",
+                                            "Time from a request to the first chunk of its stream.",
+                                            cells.labels, kCallBounds);
+    cells.first_chunk->observe(*outcome.first_chunk - call.context->started);
+  }
+  if (!outcome.usage) return;
+  cells.input_tokens->observe(static_cast<double>(outcome.usage->input_tokens));
+  cells.output_tokens->observe(static_cast<double>(outcome.usage->output_tokens));
+  if (cost) {
+    cells.cost->add(metering::to_amount(cost->total()));
+  } else {
+    cells.unpriced->add();
+  }
+}
+
+void CallMetrics::count_refusal(std::string_view code) {
+  cells_
+      .counter("llm_limit_refusals_total", "Calls that a rate limit or a budget refused.",
+               {{"code", std::string(code)}})
+      .add();
+}
+
+}  // namespace kith::modes::llm::ledger

@@ -1,0 +1,37 @@
+// Metrics of model calls, named as OpenTelemetry's GenAI semantic conventions (1.41) name them.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "metering/prices/price.h"
+#include "metrics/cells.h"
+#include "modes/llm/ledger/ledger.h"
+
+namespace kith::modes::llm::ledger {
+
+// Of one loop.
+class CallMetrics {
+ public:
+  explicit CallMetrics(metrics::Cells& cells) : cells_(cells) {}
+
+  // Of a call that went to a provider.
+  void observe(const Call& call, const Outcome& outcome, const std::optional<metering::Cost>& cost,
+               MonoTime now);
+  void count_refusal(std::string_view code);
+
+ private:
+  struct Series {
+    metrics::Labels labels;
+    metrics::Histogram *duration, *input_tokens, *output_tokens;
+    metrics::Counter *cost, *unpriced;
+    metrics::Histogram* first_chunk = nullptr;
+  };
+  Series& series(std::string_view operation, const Model& model, bool is_proven);
+
+  metrics::Cells& cells_;
+  std::map<std::string, Series, std::less<>> series_;
+  std::string key_;
+};
+
+}  // namespace kith::modes::llm::ledger

@@ -1,0 +1,70 @@
+#include "modes/llm/ledger/refusals.h"
+
+#include <array>
+#include <charconv>
+
+#include "base/text.h"
+#include "metering/prices/price.h"
+
+namespace kith::modes::llm::ledger {
+namespace {
+
+using metering::Verdict;
+
+std::string amount_text(metering::Amount amount, metering::Unit unit) {
+  if (unit != metering::Unit::money) return std::to_string(amount);
+  std::array<char, 40> digits{};
+  const auto made =
+      std::to_chars(digits.begin(), digits.end(), metering::to_dollars(amount), std::chars_format::fixed);
+  return "$" + std::string(digits.data(), made.ptr);
+}
+
+std::string shortage_text(Verdict::Kind kind, const metering::Share& share) {
+  if (kind == Verdict::Kind::reserved) return "the rest is reserved for other calls";
+  const std::string needed = amount_text(share.least, share.unit);
+  if (share.least > share.limit && share.limit > 0)
+    return "this call alone may take " + needed + "; shorten it or lower max_tokens";
+  const std::string until = " until " + format_rfc3339(from_unix_ms(share.window.ends_ms));
+  if (share.left == 0) return "nothing is left" + until;
+  return "this call may take " + needed + ", and " + amount_text(share.left, share.unit) + " is left" + until;
+}
+
+}  // namespace
+
+Refusal refusal_of(Verdict::Kind kind, const metering::Share& share, std::string_view name, WallTime now) {
+  if (kind == Verdict::Kind::unavailable)
+    return {
+        {503,
+         "a strict limit applies to this call, and no majority of the cluster confirms that there is room",
+         "limits_unavailable", ""},
+        {{"Retry-After", "1"}}};
+  const bool is_budget = share.unit == metering::Unit::money;
+  // A reserved request is gone for good, unlike reserved tokens and money.
+  const bool may_clear = kind == Verdict::Kind::reserved && share.unit != metering::Unit::requests;
+  const int64_t wait_s =
+      may_clear ? 1 : std::max<int64_t>(1, (share.window.ends_ms - unix_ms(now) + 999) / 1000);
+  Refusal refusal{{429, is_budget ? "the budget " : "the key's limit ",
+                   is_budget ? "budget_exceeded" : "auth_key_rate_limit_exceeded", ""},
+                  {{"Retry-After", std::to_string(wait_s)}}};
+  refusal.error.message.append(name).append(" of " + amount_text(share.limit, share.unit));
+  refusal.error.message += " is exceeded: " + shortage_text(kind, share);
+  // The SDKs retry every 429 unless they are told not to.
+  if (!may_clear && (is_budget || wait_s > 60 || share.least > share.limit))
+    refusal.headers.emplace_back("x-should-retry", "false");
+  if (is_budget) return refusal;
+  refusal.headers.emplace_back("X-RateLimit-Limit", std::to_string(share.limit));
+  refusal.headers.emplace_back("X-RateLimit-Remaining",
+                               std::to_string(kind == Verdict::Kind::spent ? share.left : 0));
+  refusal.headers.emplace_back("X-RateLimit-Reset", std::to_string(share.window.ends_ms / 1000));
+  refusal.headers.emplace_back("X-RateLimit-Scope", name);
+  return refusal;
+}
+
+Refusal unpriced_refusal(const Model& model, std::string_view budget_id) {
+  std::string message = "the budget ";
+  message.append(budget_id).append(" applies to this call, and ").append(model.provider_name).append("/");
+  message.append(model.id).append(" has no price to charge to it; an operator can set one");
+  return {{403, std::move(message), "model_has_no_price", "model"}, {}};
+}
+
+}  // namespace kith::modes::llm::ledger

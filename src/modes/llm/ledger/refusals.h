@@ -1,0 +1,14 @@
+// What a client is told when a limit or a budget does not admit its call.
+#pragma once
+
+#include "metering/quota/table.h"
+#include "modes/llm/ledger/ledger.h"
+
+namespace kith::modes::llm::ledger {
+
+// name: "requests_per_minute" or the like for a key's limit, else the budget's id.
+Refusal refusal_of(metering::Verdict::Kind kind, const metering::Share& share, std::string_view name,
+                   WallTime now);
+Refusal unpriced_refusal(const Model& model, std::string_view budget_id);
+
+}  // namespace kith::modes::llm::ledger
