@@ -223,12 +223,16 @@ void Node::serve_state() {
     Duration longest(0);
     for (const identity::ConnectorConfig& entry : config_.gateway.connectors)
       longest = std::max(longest, entry->bearer_max_age());
+    for (const auto& [key, block] : config_.gateway.blocks)
+      longest = std::max(longest, block.mode->bearer_max_age());
     return longest;
   };
   auto connectors = [this] {
     std::vector<std::string> names;
     for (const identity::ConnectorConfig& entry : config_.gateway.connectors)
       names.push_back(identity::connector_name(entry));
+    for (const auto& [key, block] : config_.gateway.blocks)
+      if (block.mode->bearer_max_age() > Duration(0)) names.push_back(key);
     return names;
   };
   admin::serve_sessions(

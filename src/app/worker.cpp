@@ -89,6 +89,7 @@ Result<std::unique_ptr<gateway::Gateway>> Worker::make_gateway(const Serving& se
           .stores = setup.stores,
           .forwarder = routing != nullptr ? &routing->forwarder() : nullptr,
           .forwards_beyond_store = routing != nullptr && routing != cluster,
+          .routing_id = routing != nullptr ? routing->id() : NodeId(),
           .connectors = std::move(connectors),
           .node_name = setup.node_name,
           .cookie_keys = setup.cookie_keys,

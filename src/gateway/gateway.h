@@ -71,6 +71,7 @@ struct Services {
   cluster::Forwarder* forwarder = nullptr;  // null: standalone, nothing is ever forwarded
   // The forwarder is of another cluster than the store, and may reach nodes whose sessions are not here.
   bool forwards_beyond_store = false;
+  NodeId routing_id = {};  // by which the forwarders of other nodes reach this one
   std::vector<std::unique_ptr<identity::Connector>> connectors;  // of this loop
   std::string node_name;
   // With a cluster they derive from its PSKs, so that any node can finish what another began; standalone

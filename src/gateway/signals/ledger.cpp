@@ -43,6 +43,8 @@ SignalLedger::SignalLedger(const Services& services, const Routes& routes)
       longest_(routes.config.session.max_timeout) {
   for (const identity::ConnectorConfig& connector : routes.config.connectors)
     if (connector) longest_ = std::max(longest_, connector->bearer_max_age());
+  for (const auto& [key, block] : routes.config.blocks)
+    longest_ = std::max(longest_, block.mode->bearer_max_age());
   longest_ += kLedgerMargin;
 }
 

@@ -31,6 +31,7 @@ struct ClientCredentials {
 struct Grant {
   std::string form;  // the grant's own parameters, encoded
   bool is_refresh = false;
+  bool wants_access_token = false;  // and no ID token: the response is read as that of a refresh
 };
 Grant code_grant(const std::string& code, const std::string& redirect_uri, const std::string& pkce_verifier);
 Grant refresh_grant(const std::string& refresh_token);

@@ -173,7 +173,8 @@ runtime::Task<Result<Tokens>> Provider::request_tokens(MetadataPtr metadata, Gra
   // A refresh token that comes twice makes providers revoke the grant, so it is never sent again.
   call.new_connection = grant.is_refresh;
   KITH_CO_TRY(const Answer answer, co_await exchange(ports_.loop, client_, std::move(call)));
-  co_return read_token_response(answer.status, answer.content_type, answer.body, grant.is_refresh);
+  co_return read_token_response(answer.status, answer.content_type, answer.body,
+                                grant.is_refresh || grant.wants_access_token);
 }
 
 runtime::Task<Result<std::optional<json::object>>> Provider::userinfo(MetadataPtr metadata,
