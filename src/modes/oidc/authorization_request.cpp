@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "gateway/answers.h"
+#include "modes/oidc/registration.h"
 #include "modes/oidc/uris.h"
 
 namespace kith::modes::oidc {
@@ -59,10 +60,9 @@ Result<void> read_login_terms(const Params& params, AuthorizationRequest& reques
 
 }  // namespace
 
-Result<ResponseTarget> find_target(const Provider& provider, const Params& params) {
-  ResponseTarget target{.client = provider.find_client(params.get("client_id")),
-                        .redirect_uri = params.get("redirect_uri"),
-                        .state = params.get("state")};
+Result<ResponseTarget> find_target(const Client* client, const Params& params) {
+  ResponseTarget target{
+      .client = client, .redirect_uri = params.get("redirect_uri"), .state = params.get("state")};
   if (target.client == nullptr)
     return invalid_request("The application is not registered here: its client_id is missing or unknown.");
   const Strings& registered = target.client->config.redirect_urls;
@@ -70,7 +70,8 @@ Result<ResponseTarget> find_target(const Provider& provider, const Params& param
   if (target.redirect_uri.empty() && registered.size() == 1 &&
       !contains(split_words(params.get("scope")), "openid"))
     target.redirect_uri = registered.front();
-  if (!matches_redirect_uri(registered, target.redirect_uri))
+  if (!matches_redirect_uri(registered, target.redirect_uri) &&
+      (client->terms == nullptr || !matches_on_localhost(registered, target.redirect_uri)))
     return invalid_request("The redirect_uri is missing, or is not registered for this application.");
   const Strings types = split_words(params.get("response_type"));
   if (contains(types, "id_token") || contains(types, "token") || params.get("response_mode") == "fragment")

@@ -17,8 +17,9 @@ struct ResponseTarget {
   ResponseMode mode = ResponseMode::query;
   std::string state;
 };
-// A failure must be shown to the user: it is never sent to a redirect URI.
-Result<ResponseTarget> find_target(const Provider& provider, const Params& params);
+// A failure must be shown to the user: it is never sent to a redirect URI. client: of the parameter
+// client_id; null when there is none.
+Result<ResponseTarget> find_target(const Client* client, const Params& params);
 
 struct AuthorizationRequest {
   bool wants_code = false, wants_id_token = false, wants_access_token = false;

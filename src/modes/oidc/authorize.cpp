@@ -6,6 +6,7 @@
 #include "modes/oidc/authorization_request.h"
 #include "modes/oidc/codes.h"
 #include "modes/oidc/interaction.h"
+#include "modes/oidc/registration.h"
 #include "modes/oidc/user_claims.h"
 
 namespace kith::modes::oidc {
@@ -64,6 +65,9 @@ class Authorizer {
     if (!*read) co_return;
     const Result<void> decided = co_await decide();
     if (decided) co_return;
+    // Anybody can register a redirect URI, so no browser goes there unasked (RFC 9700 section 4.11.2).
+    if (registered_ && read_consent(services_, context_, form_, own_target()) == Consent::not_given)
+      co_return co_await show_error(services_, context_, decided.error());
     const ProtocolError error = note_error(services_, context_, decided.error());
     Params fields;
     fields.add("error", error.code);
@@ -103,7 +107,11 @@ class Authorizer {
     if (!request_uri_.empty()) {
       KITH_CO_TRY(params_, co_await open_pushed());
     }
-    KITH_CO_TRY(target_, find_target(provider_, params_));
+    std::string id = params_.get("client_id");
+    const Client* configured = provider_.find_client(id);
+    KITH_CO_TRY(registered_,
+                co_await find_registered_client(services_, context_, std::move(id), Redirects::needed));
+    KITH_CO_TRY(target_, find_target(registered_ ? registered_.get() : configured, params_));
     co_return true;
   }
 
@@ -152,6 +160,7 @@ class Authorizer {
     Question question;
     question.title = "Allow " + client.name + "?";
     question.message = client.name + " asks for access to your account.";
+    if (registered_) question.message = describe_registered_client(client, target_.redirect_uri);
     question.action = own_target();
     co_await ask_consent(services_, context_, client, approval.authorization, question);
     co_return Result<void>();
@@ -223,6 +232,8 @@ class Authorizer {
     const Consent given = read_consent(services_, context_, form_, own_target());
     if (given == Consent::denied)
       co_return oauth_error("access_denied", "The user did not allow this application.");
+    // Any program on the user's device can claim a registered client's ID, so nothing is remembered.
+    if (registered_) co_return given == Consent::allowed;
     const store::Key person =
         gateway::scope_of(authorization.user->connector, authorization.user->connector_subject);
     const std::string key = "consent:" + person.hex() + ":" + authorization.client_id;
@@ -310,6 +321,7 @@ class Authorizer {
   std::optional<Resume> resume_;
   std::string resume_text_;
   std::string hinted_subject_;
+  std::shared_ptr<const Client> registered_;  // the client, unless it is configured
   ResponseTarget target_;
   AuthorizationRequest request_;
 };
@@ -330,13 +342,13 @@ Task<Result<std::string>> serve_pushed_authorization(Services& services, const C
   if (!params.has("dpop_jkt")) params.add("dpop_jkt", proof.thumbprint);
   if (!proof.thumbprint.empty() && params.get("dpop_jkt") != proof.thumbprint)
     co_return oauth_error("invalid_dpop_proof", "The dpop_jkt is not of the key of the DPoP proof.");
-  KITH_CO_TRY_VOID(find_target(services.provider, params));
+  KITH_CO_TRY_VOID(find_target(&request.client, params));
   KITH_CO_TRY_VOID(parse_authorization_request(services.provider, request.client, params));
   Params kept = known_params(params);
   kept.add("id_token_hint", params.get("id_token_hint"));
   Bytes text = to_bytes(kept.encoded());
   // Anybody can speak as a public client, so nothing of it goes into the cache.
-  if (request.client.config.is_public && text.size() > kMaxInlinePushed)
+  if (request.client.configured().config.is_public && text.size() > kMaxInlinePushed)
     co_return invalid_request("The pushed request of a public client is at most 1400 bytes.");
   if (text.size() > state::kMaxValue) co_return invalid_request("The parameters are longer than 60 KiB.");
   KITH_CO_TRY(const Bytes packed, co_await pack(services, std::move(text), kMaxInlinePushed,

@@ -74,7 +74,8 @@ void check_credentials(config::Reader& reader, const std::string& path, const Cl
 void check_grant_types(const gateway::Checks& checks, const std::string& path, const ClientConfig& client) {
   config::Reader& reader = checks.reader;
   if (reader.failed(path + ".grantTypes")) return;
-  if (client.uses_redirects() && client.redirect_urls.empty() && !reader.failed(path + ".redirectURLs"))
+  if (client.uses_redirects() && client.redirect_urls.empty() && !client.registration.is_on() &&
+      !reader.failed(path + ".redirectURLs"))
     reader.error_at(path, "needs redirectURLs, or grantTypes without a redirect, such as client_credentials");
   if (client.has_users() && client.policy.idps.empty() && !reader.failed(path + ".authentication"))
     reader.error_at(path,
@@ -149,6 +150,7 @@ void ClientConfig::check(const gateway::Checks& checks, const std::string& path,
   check_credentials(reader, path, *this);
   check_grant_types(checks, path, *this);
   check_users(checks, path, *this);
+  check_registration(checks, path, *this);
   http::check_tls_reference(reader, checks.gateway.tls, path + ".tls", tls);
   const ProviderConfig* provider = find_provider(checks.gateway);
   if (provider == nullptr)

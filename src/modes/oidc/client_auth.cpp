@@ -4,6 +4,7 @@
 #include "identity/jose/strict_json.h"
 #include "identity/jose/token.h"
 #include "identity/outbound.h"
+#include "modes/oidc/registration.h"
 
 namespace kith::modes::oidc {
 namespace {
@@ -15,9 +16,11 @@ Error invalid_client(std::string_view description = "Client authentication faile
   return oauth_error("invalid_client", description);
 }
 
-const Client* with_secret(const Provider& provider, std::string_view id, std::string_view secret) {
+const Client* with_secret(const Provider& provider, const Client* registered, std::string_view id,
+                          std::string_view secret) {
   const crypto::Digest hash = crypto::sha256(as_bytes(secret));
-  const Client* client = provider.find_client(id);
+  const Client* client =
+      registered != nullptr && registered->id() == id ? registered : provider.find_client(id);
   if (client == nullptr) return nullptr;
   // Some libraries send a public client's ID in this way, with an empty secret.
   bool matches = client->config.is_public && secret.empty();
@@ -26,18 +29,21 @@ const Client* with_secret(const Provider& provider, std::string_view id, std::st
   return matches ? client : nullptr;
 }
 
-// The standard has both parts form-encoded, and many clients send them as they are.
-const Client* with_basic(const Provider& provider, std::string_view credentials) {
+crypto::Secret decode_basic(std::string_view credentials) {
   std::string padded(credentials);
   padded.append((4 - padded.size() % 4) % 4, '=');
-  const crypto::Secret decoded(unbase64(padded).value_or(Bytes()));
-  const std::string_view text = decoded.reveal_text();
+  return crypto::Secret(unbase64(padded).value_or(Bytes()));
+}
+
+// The standard has both parts form-encoded, and many clients send them as they are.
+const Client* with_basic(const Provider& provider, const Client* registered, std::string_view text) {
   const size_t colon = text.find(':');
   if (colon == std::string_view::npos) return nullptr;
   const Result<std::string> id = http::decode_component(text.substr(0, colon), true);
   const Result<std::string> secret = http::decode_component(text.substr(colon + 1), true);
-  const Client* client = id && secret ? with_secret(provider, *id, *secret) : nullptr;
-  return client != nullptr ? client : with_secret(provider, text.substr(0, colon), text.substr(colon + 1));
+  const Client* client = id && secret ? with_secret(provider, registered, *id, *secret) : nullptr;
+  return client != nullptr ? client
+                           : with_secret(provider, registered, text.substr(0, colon), text.substr(colon + 1));
 }
 
 Task<Result<jose::KeySet>> fetch_client_keys(Services& services, const Client& client) {
@@ -115,7 +121,8 @@ Task<Result<const Client*>> with_assertion(Services& services, const Params& par
 }  // namespace
 
 Task<Result<const Client*>> authenticate_client(Services& services, const RequestContext& context,
-                                                const Params& params, Endpoint endpoint) {
+                                                const Params& params, Endpoint endpoint,
+                                                std::shared_ptr<const Client>& registered) {
   const http::Headers& headers = context.request().headers;
   const std::string_view header = headers.get("Authorization");
   const bool has_basic = iequals(header.substr(0, 6), "Basic ");
@@ -123,13 +130,23 @@ Task<Result<const Client*>> authenticate_client(Services& services, const Reques
   if (headers.count("Authorization") > 1 ||
       int{has_basic} + int{has_assertion} + int{params.has("client_secret")} > 1)
     co_return invalid_request("The request uses more than one method of client authentication.");
+  const crypto::Secret basic = decode_basic(has_basic ? trim(header.substr(6)) : std::string_view());
+  if (services.provider.registration_terms != nullptr) {
+    const std::string_view pair = basic.reveal_text();
+    std::string id = params.get("client_id");
+    if (has_basic) id = http::decode_component(pair.substr(0, pair.find(':'))).value_or("");
+    const Redirects redirects =
+        endpoint == Endpoint::pushed_authorization ? Redirects::needed : Redirects::not_needed;
+    KITH_CO_TRY(registered, co_await find_registered_client(services, context, std::move(id), redirects));
+  }
   const Client* client = nullptr;
   if (has_assertion) {
     KITH_CO_TRY(client, co_await with_assertion(services, params, endpoint));
   } else if (has_basic) {
-    client = with_basic(services.provider, trim(header.substr(6)));
+    client = with_basic(services.provider, registered.get(), basic.reveal_text());
   } else {
-    client = with_secret(services.provider, params.get("client_id"), params.get("client_secret"));
+    client = with_secret(services.provider, registered.get(), params.get("client_id"),
+                         params.get("client_secret"));
   }
   if (client == nullptr || (params.has("client_id") && params.get("client_id") != client->id()))
     co_return invalid_client();

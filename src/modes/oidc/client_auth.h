@@ -13,8 +13,10 @@ struct ClientRequest {
   const Params& params;
 };
 
-// invalid_client, whatever was wrong; invalid_request when two methods are used.
+// invalid_client, whatever was wrong; invalid_request when two methods are used. A client that registered
+// itself lives as long as `registered` holds it.
 Task<Result<const Client*>> authenticate_client(Services& services, const RequestContext& context,
-                                                const Params& params, Endpoint endpoint);
+                                                const Params& params, Endpoint endpoint,
+                                                std::shared_ptr<const Client>& registered);
 
 }  // namespace kith::modes::oidc

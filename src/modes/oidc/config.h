@@ -10,6 +10,7 @@
 
 #include "gateway/mode_config.h"
 #include "identity/jose/signing_key.h"
+#include "modes/oidc/registration_config.h"
 
 namespace kith::modes::oidc {
 
@@ -27,6 +28,7 @@ enum class Endpoint : uint8_t {
   pushed_authorization,
   device_authorization,
   device_verification,
+  registration,
 };
 
 struct EndpointInfo {
@@ -36,7 +38,7 @@ struct EndpointInfo {
   const char* metadata;      // its member of the discovery document, or ""
   const char* title;
 };
-inline constexpr std::array<EndpointInfo, 11> kEndpoints = {{
+inline constexpr std::array<EndpointInfo, 12> kEndpoints = {{
     {Endpoint::well_known, "wellKnown", "/.well-known/openid-configuration", "", "discovery document"},
     {Endpoint::jwks, "jwks", "/oauth2/jwks", "jwks_uri", "public keys"},
     {Endpoint::authorization, "auth", "/oauth2/auth", "authorization_endpoint", "authorization endpoint"},
@@ -52,6 +54,7 @@ inline constexpr std::array<EndpointInfo, 11> kEndpoints = {{
      "device authorization endpoint"},
     {Endpoint::device_verification, "deviceVerification", "/oauth2/device", "",
      "page where users enter a device's code"},
+    {Endpoint::registration, "register", "/oauth2/register", "", "client registration endpoint"},
 }};
 
 enum class GrantType : uint8_t {
@@ -157,6 +160,7 @@ struct ClientConfig final : gateway::ModeConfig {
   bool allow_offline_access = true;
 
   bool require_pkce = false, require_par = false, require_dpop = false, require_consent = false;
+  RegistrationConfig registration;
 
   bool allows(GrantType type) const;
   bool uses_redirects() const;

@@ -7,6 +7,7 @@
 #include "modes/oidc/device.h"
 #include "modes/oidc/end_session.h"
 #include "modes/oidc/interaction.h"
+#include "modes/oidc/registration.h"
 #include "modes/oidc/token_endpoint.h"
 #include "modes/oidc/token_status.h"
 
@@ -108,9 +109,13 @@ class Endpoints final : public gateway::Mode {
       co_return keys->jwks;
     }
     if (endpoint == Endpoint::userinfo) co_return co_await serve_userinfo(services_, context, client);
+    if (endpoint == Endpoint::registration) co_return co_await serve_registration(services_, context);
     KITH_CO_TRY(const Params params, co_await read_form_params(context));
-    KITH_CO_TRY(client, co_await authenticate_client(services_, context, params, endpoint));
-    const ClientRequest request{context, *client, params};
+    std::shared_ptr<const Client> registered;
+    KITH_CO_TRY(const Client* sender,
+                co_await authenticate_client(services_, context, params, endpoint, registered));
+    client = &sender->configured();
+    const ClientRequest request{context, *sender, params};
     auto* action = &serve_token;
     if (endpoint == Endpoint::introspection) action = &serve_introspection;
     if (endpoint == Endpoint::revocation) action = &serve_revocation;
@@ -124,7 +129,7 @@ class Endpoints final : public gateway::Mode {
     const Client* client = nullptr;
     Result<std::string> body = co_await call(context, endpoint, client);
     http::Headers headers = cors_headers(context, endpoint, client);
-    int status = endpoint == Endpoint::pushed_authorization ? 201 : 200;
+    int status = endpoint == Endpoint::pushed_authorization || endpoint == Endpoint::registration ? 201 : 200;
     std::string text;
     if (body) {
       text = std::move(*body);

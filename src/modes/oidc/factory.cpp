@@ -2,6 +2,7 @@
 
 #include "gateway/token_issuer.h"
 #include "modes/oidc/endpoints.h"
+#include "modes/oidc/local_tokens.h"
 #include "platform/limits.h"
 #include "platform/pool.h"
 
@@ -71,7 +72,9 @@ json::object describe_client(const Client& client) {
   return described;
 }
 
-class ProviderFactory final : public gateway::ModeFactory, public gateway::TokenIssuer {
+class ProviderFactory final : public gateway::ModeFactory,
+                              public gateway::TokenIssuer,
+                              public gateway::LocalIssuer {
   using Written = Task<Result<state::SessionWrite>>;
 
  public:
@@ -83,6 +86,15 @@ class ProviderFactory final : public gateway::ModeFactory, public gateway::Token
 
   std::unique_ptr<gateway::Mode> make(const gateway::ModeServices& services) override {
     return make_endpoints(services, *provider_, *state_, secrets_ ? secrets_ : services.node.cookie_keys);
+  }
+
+  const std::string& issuer() const override { return provider_->issuer(); }
+  bool serves_metadata_at(std::string_view url) const override {
+    return contains(provider_->config.served_urls(), std::pair(Endpoint::well_known, std::string(url)));
+  }
+  std::unique_ptr<gateway::LocalTokens> make_local_tokens(const gateway::ModeServices& services) override {
+    return make_token_verifier(services, *provider_, *state_,
+                               secrets_ ? secrets_ : services.node.cookie_keys);
   }
 
   // If this fails the new session is a login of its own, and the tokens of the old one outlive its logout.

@@ -65,7 +65,10 @@ Task<Result<bool>> GrantStore::has_tombstone(SessionKey key) {
 Task<Result<StoredGrant>> GrantStore::create(GrantId id, const Grant& grant, WallTime expires,
                                              std::vector<store::Key> owners) {
   const SessionKey key = key_of(id);
-  owners.resize(std::min(owners.size(), store::kMaxScopes - 1));
+  const Client* terms = provider_.find_terms(grant.authorization.client_id);
+  const bool is_registered = terms != nullptr && terms->id() != grant.authorization.client_id;
+  owners.resize(std::min(owners.size(), store::kMaxScopes - (is_registered ? 2 : 1)));
+  if (is_registered) owners.push_back(scope_of_client(terms->id()));
   owners.push_back(scope_of_client(grant.authorization.client_id));
   StoredGrant stored;
   stored.grant = grant;
@@ -104,7 +107,7 @@ Task<Result<std::optional<StoredGrant>>> GrantStore::find(GrantRef ref) {
   }
   std::optional<StoredGrant> stored;
   std::optional<Grant> grant = found.record ? decode_grant(found.record->body) : std::nullopt;
-  if (!grant || provider_.find_client(grant->authorization.client_id) == nullptr) co_return stored;
+  if (!grant || provider_.find_terms(grant->authorization.client_id) == nullptr) co_return stored;
   if (grant->authorization.user) {
     KITH_CO_TRY(const bool logged_out, co_await is_logged_out(*grant->authorization.user));
     if (logged_out) co_return stored;

@@ -240,6 +240,9 @@ Keys<ClientConfig> registration_keys() {
       key("requirePAR", &C::require_par, flag(), "Accepts pushed authorization requests only."),
       key("requireConsent", &C::require_consent, flag(),
           "Asks each user to allow the client and its scopes."),
+      key("registration", &C::registration, registration_codec(),
+          "Admits clients that are not configured, such as MCP clients. They get this app's users, scopes, "
+          "audiences and lifetimes, and each authorization needs the user's consent."),
       group<C>("dpop", "Sender-constrained tokens, which any client may ask for.",
                {key("enabled", &C::require_dpop, flag(), "Requires a DPoP proof with every token request.")}),
   };

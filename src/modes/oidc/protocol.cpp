@@ -17,6 +17,8 @@ constexpr std::pair<std::string_view, int> kErrorStatuses[] = {{"invalid_request
                                                                {"unsupported_response_type", 400},
                                                                {"invalid_scope", 400},
                                                                {"invalid_target", 400},
+                                                               {"invalid_redirect_uri", 400},
+                                                               {"invalid_client_metadata", 400},
                                                                {"access_denied", 400},
                                                                {"login_required", 400},
                                                                {"consent_required", 400},

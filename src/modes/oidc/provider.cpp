@@ -48,7 +48,8 @@ void add_client(Provider& provider, Client client) {
   provider.longest_signed =
       std::max({provider.longest_signed, config.access_token_lifetime, config.id_token_lifetime});
   std::string id = client.id();
-  provider.clients.emplace(std::move(id), std::move(client));
+  const Client& added = provider.clients.emplace(std::move(id), std::move(client)).first->second;
+  if (added.config.registration.is_on()) provider.registration_terms = &added;
 }
 
 // What the clients use between them.
@@ -85,6 +86,12 @@ std::string make_metadata(const Provider& provider) {
   for (const EndpointInfo& info : kEndpoints)
     if (*info.metadata != '\0') metadata[info.metadata] = provider.config.url_of(info.endpoint);
   describe_clients(provider, metadata);
+  if (const Client* terms = provider.registration_terms) {
+    if (terms->config.registration.dynamic)
+      metadata["registration_endpoint"] = provider.config.url_of(Endpoint::registration);
+    if (terms->config.registration.metadata_documents)
+      metadata["client_id_metadata_document_supported"] = true;
+  }
   Strings signed_with;
   for (jose::Algorithm algorithm : provider.algorithms) signed_with.emplace_back(jose::name_of(algorithm));
   const Strings verified = {"RS256", "RS384", "RS512", "PS256", "PS384",
@@ -124,6 +131,15 @@ bool Client::allows_user(const gateway::Claims& claims) const {
 const Client* Provider::find_client(std::string_view id) const {
   const auto found = clients.find(id);
   return found == clients.end() ? nullptr : &found->second;
+}
+
+const Client* Provider::find_terms(std::string_view id) const {
+  const Client* configured = find_client(id);
+  if (configured != nullptr || registration_terms == nullptr) return configured;
+  const RegistrationConfig& registration = registration_terms->config.registration;
+  const bool is_registered = (registration.dynamic && id.starts_with(kRegisteredPrefix)) ||
+                             (registration.metadata_documents && id.starts_with("https://"));
+  return is_registered ? registration_terms : nullptr;
 }
 
 std::string Provider::path_of(Endpoint endpoint) const {
@@ -171,6 +187,8 @@ Result<std::shared_ptr<const Provider>> make_provider(const ProviderConfig& conf
     client.attr_providers = app.attr_providers;
     add_client(*provider, std::move(client));
   }
+  if (provider->registration_terms == nullptr || !provider->registration_terms->config.registration.dynamic)
+    provider->paths.erase(provider->path_of(Endpoint::registration));
   provider->metadata = make_metadata(*provider);
   return std::shared_ptr<const Provider>(std::move(provider));
 }

@@ -24,7 +24,10 @@ struct Client {
   Strings origins;                            // for CORS
   jose::Algorithm access_token_algorithm, id_token_algorithm;
   std::vector<gateway::AttrProviderConfig> attr_providers{};
+  const Client* terms = nullptr;  // of a client that registered itself: the app that it was derived from
 
+  // Metrics name this one, since registered clients may be any number.
+  const Client& configured() const { return terms != nullptr ? *terms : *this; }
   const std::string& id() const { return config.client_id; }
   const ScopeConfig* find_custom_scope(std::string_view scope) const;
   bool allows_origin(std::string_view origin) const {
@@ -37,6 +40,7 @@ struct Client {
 struct Provider {
   ProviderConfig config;
   std::map<std::string, Client, std::less<>> clients;  // by client ID
+  const Client* registration_terms = nullptr;          // the one with `registration`
   std::map<std::string, Endpoint, std::less<>> paths;
   const state::Store* store = nullptr;
   state::AckLevel ack = state::AckLevel::one;  // of a new grant
@@ -48,6 +52,8 @@ struct Provider {
 
   const std::string& issuer() const { return config.issuer; }
   const Client* find_client(std::string_view id) const;
+  // Likewise, and registration_terms for an ID that has the form of a registered client's.
+  const Client* find_terms(std::string_view id) const;
   std::string path_of(Endpoint endpoint) const;
 
   // What is granted of the scopes that the client asks for on behalf of a user. invalid_scope for one that is

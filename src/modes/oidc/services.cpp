@@ -63,7 +63,8 @@ bool Services::take_quota(std::string_view name, uint64_t most) {
   return node.limits.take(std::span(&limit, 1), now) == 1;
 }
 
-void Services::count_tokens(const Client& client, std::string_view grant_type) {
+void Services::count_tokens(const Client& receiver, std::string_view grant_type) {
+  const Client& client = receiver.configured();
   metrics::Counter*& counter = token_counters_[{&client, grant_type}];
   if (counter == nullptr) {
     counter = &node.metrics->counter("oidc_tokens_issued_total",
@@ -85,7 +86,7 @@ void Services::report_reuse(const RequestContext& context, const Client& client,
   node.metrics
       ->counter("oidc_reuses_total",
                 "Codes and refresh tokens that were used again, which revokes their grant.",
-                {{"client_id", client.id()}, {"kind", std::string(kind)}})
+                {{"client_id", client.configured().id()}, {"kind", std::string(kind)}})
       .add();
   const std::string address = context.client.address.text(), id = GrantStore::key_of(grant).hex();
   log.warn("grant revoked after a reuse", {{"request_id", context.request_id},

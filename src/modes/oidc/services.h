@@ -23,6 +23,17 @@ struct NodeState {
   std::unique_ptr<runtime::Pool> signing_pool;
 };
 
+// Client ID metadata documents, of one loop (client_documents.h).
+struct ClientDocuments {
+  struct Entry {
+    ClientMetadata metadata;
+    MonoTime expires;
+  };
+  std::map<std::string, Entry, std::less<>> cache;
+  size_t in_flight = 0;
+  std::shared_ptr<const crypto::TlsContext> system_tls;
+};
+
 class Services {
  public:
   // All outlive it. secrets: what all nodes with the provider's store share.
@@ -46,6 +57,7 @@ class Services {
   std::map<std::string, StoredGrant, std::less<>> own_grants;  // by client ID, for client credentials
   std::map<std::string, std::unique_ptr<identity::Cached<jose::KeySet>>, std::less<>>
       client_keys;  // of jwksURL
+  ClientDocuments documents;
 
   MonoTime deadline() const { return loop.now() + kStoreTimeout; }
   template <size_t N>
@@ -66,7 +78,7 @@ class Services {
   // Counts one in a window of a minute, in the whole cluster. False when that would be more than `most`.
   bool take_quota(std::string_view name, uint64_t most);
 
-  void count_tokens(const Client& client, std::string_view grant_type);
+  void count_tokens(const Client& receiver, std::string_view grant_type);
   void count_logout(const Client& client, std::string_view result);
   // kind: "code" or "refresh_token".
   void report_reuse(const RequestContext& context, const Client& client, std::string_view kind,

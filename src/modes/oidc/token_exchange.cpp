@@ -3,6 +3,7 @@
 
 #include <boost/json/serialize.hpp>
 
+#include "base/text.h"
 #include "modes/oidc/token_endpoint.h"
 
 namespace kith::modes::oidc {
@@ -56,6 +57,10 @@ Result<AccessTokenTerms> exchange_terms(const TokenRequest& request, const Acces
   if (const json::value* former = find(subject.claims, "act")) terms.actor["act"] = *former;
   terms.more_grants.assign(subject.grants.begin() + 1, subject.grants.end());
   terms.not_after = find_time(subject.claims, "exp");
+  // No standard lets a client ask for a shorter lifetime.
+  const uint64_t seconds = parse_u64(request.params.get("requested_expires_in")).value_or(0);
+  if (seconds > 0 && seconds <= UINT32_MAX)
+    terms.not_after = std::min(terms.not_after, later_by(request.context.now, std::chrono::seconds(seconds)));
   return terms;
 }
 

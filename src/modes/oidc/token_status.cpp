@@ -73,7 +73,7 @@ Task<Result<std::string>> serve_userinfo(Services& services, RequestContext& con
   KITH_CO_TRY(const std::string text, co_await read_access_token(context));
   KITH_CO_TRY(const std::optional<AccessToken> token, co_await find_access_token(services, text));
   if (!token) co_return oauth_error("invalid_token", "The access token is invalid, expired or revoked.");
-  client = services.provider.find_client(token->client_id());
+  client = services.provider.find_terms(token->client_id());
   KITH_CO_TRY_VOID(co_await check_possession(services, context, *token, text));
   const std::optional<User>& user = token->stored.grant.authorization.user;
   const Strings scopes = token->scopes();
@@ -95,7 +95,7 @@ std::string userinfo_challenge(const RequestContext& context, const ProtocolErro
 
 // Any confidential client may ask about an access token, as a resource server does.
 Task<Result<std::string>> serve_introspection(Services& services, const ClientRequest& request) {
-  if (request.client.config.is_public)
+  if (request.client.configured().config.is_public)
     co_return oauth_error("invalid_client", "Introspection needs a client with credentials.");
   const std::string& text = request.params.get("token");
   if (text.empty()) co_return invalid_request("The parameter token is missing.");
