@@ -4,6 +4,7 @@
 #include "gateway/hooks/keys.h"
 #include "gateway/keys.h"
 #include "gateway/policy/pattern.h"
+#include "gateway/policy/rule_keys.h"
 #include "http/chars.h"
 
 namespace kith::gateway {
@@ -202,11 +203,16 @@ Codec<Template> template_text() {
                         });
 }
 
-Keys<PolicyConfig> policy_keys() {
+Codec<std::vector<Rule>> rules_codec() {
   using Join = Rule::Join;
   auto rule = one_of<Rule>({join_key("and", Join::all, "All conditions must be true."),
                             join_key("or", Join::any, "At least one condition must be true.")},
                            "one of and, or");
+  return list(std::move(rule), "a list of rules");
+}
+
+Keys<PolicyConfig> policy_keys() {
+  using Join = Rule::Join;
   return {
       key("location", &PolicyConfig::location, location(),
           "The paths that the policy applies to: a prefix of whole segments, or \"~ \" and a regular "
@@ -236,7 +242,7 @@ Keys<PolicyConfig> policy_keys() {
            key("rulesAggregationMethod", &PolicyConfig::aggregation,
                choice<Join>({{"and", Join::all}, {"or", Join::any}}),
                "Whether all rules must be true (and) or at least one (or)."),
-           key("rules", &PolicyConfig::rules, list(std::move(rule), "a list of rules"),
+           key("rules", &PolicyConfig::rules, rules_codec(),
                "Conditions on the user's claims."),
            hook_key("isAuthorizedSE", &PolicyConfig::is_authorized,
                     "Returns whether the request is allowed. With rules, both must allow it.")}),
