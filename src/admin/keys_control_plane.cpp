@@ -120,7 +120,8 @@ Keys<ClusterBlock> cluster_block_keys() {
           "single_node: every node serves and no leader is elected. active_passive: only the leader serves "
           "apps. active_active: every node serves and one is the leader."),
       key("quorum", &ClusterBlock::quorum, config::number<size_t>(1, lease::kMaxVoters),
-          "How many nodes must agree on a leader. With more than half of the nodes, those that start apart "
+          "How many nodes must agree on a leader. Above 1, an active_passive node without a majority stands "
+          "by. With more than half of the nodes, those that start apart "
           "cannot each elect their own."),
       key("psk", &ClusterBlock::psks,
           config::list(config::random_key(), config::random_key().shape.expected + ", or a list of such keys",
@@ -252,6 +253,8 @@ cluster::ClusterConfig cluster_of(const ControlPlaneConfig& config) {
   out.node_key_file = config.storage.path + ".node-key";
   out.failover.mode = block.failover_mode;
   out.failover.quorum = block.quorum;
+  // The survivor of a pair has no majority, and taking over is what a standby is for. Rows merge afterwards.
+  if (block.quorum <= 1) out.failover.minority = cluster::FailoverConfig::Minority::serve;
   return out;
 }
 

@@ -111,6 +111,28 @@ class ClusterBlock(ProcessTest):
         self.assertEqual([name for name, one in nodes_by_id(standbys[0]).items() if one["leader"]], [successor.name])
         wait_until(lambda: successor.api.send("GET", "//status").status == 200, 10, "the new leader serves")
 
+    def test_the_survivor_of_a_pair_takes_over_unless_a_quorum_forbids_it(self):
+        for quorum, wanted in (("1", (200, "up")), ("2", (503, "no_majority"))):
+            with self.subTest(quorum=quorum):
+                mode = {"CLUSTER_FAILOVER_MODE": "active_passive", "CLUSTER_QUORUM": quorum}
+                nodes = start_nodes(self.run_, program(), [f"a{quorum}", f"b{quorum}"], **mode)
+                leader = self.agreed_leader(nodes)
+                (standby,) = [node for node in nodes if node is not leader]
+
+                def status(node=standby):
+                    response = node.api.send("GET", "//status")
+                    return response.status, response.json()["status"]
+
+                self.assertEqual(status(), (503, "standby"))
+                leader.process.kill()
+                wait_until(lambda wanted=wanted: status() == wanted, 20, lambda: f"it says {status()}")
+                if quorum == "1":
+                    self.assertIs(self.agreed_leader([standby]), standby)
+                    leader.start(ready=False)
+                    wait_for_cluster(nodes)
+                    self.agreed_leader(nodes)
+                    wait_until(lambda n=nodes: sorted(status(one)[0] for one in n) == [200, 503], 20, "one serves")
+
     def test_a_reload_moves_the_mesh_from_the_derived_key_to_its_own_and_a_restart_keeps_the_rows(self):
         file = self.run_.path("gateway.yaml", "cluster: {}")
         a, b = nodes = start_nodes(self.run_, program(), "ab", KITH_CONFIG=str(file))

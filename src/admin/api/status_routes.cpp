@@ -65,7 +65,8 @@ json::object describe_member(ControlPlane& plane, const membership::Member& memb
   return node;
 }
 
-// By node_id. Without an election (single_node) the first that is online is shown as the leader.
+// By node_id. Where nobody is elected (single_node), or can be, the first that is online is shown as the
+// leader.
 std::vector<json::object> list_nodes(ControlPlane& plane) {
   std::vector<json::object> nodes;
   const cluster::Cluster* cluster = plane.cluster();
@@ -86,7 +87,12 @@ std::vector<json::object> list_nodes(ControlPlane& plane) {
   std::sort(nodes.begin(), nodes.end(),
             [&](const json::object& one, const json::object& other) { return order(one) < order(other); });
   auto is_online = [](const json::object& node) { return find_string(node, "status") == "online"; };
-  if (!cluster->leadership().runs()) (*std::find_if(nodes.begin(), nodes.end(), is_online))["leader"] = true;
+  const lease::Core& lease = cluster->leadership().core();
+  const bool is_survivor =
+      !leader && lease.voters() && !lease.has_majority() &&
+      cluster->standing(plane.ports().loop.now()).kind == cluster::Standing::Kind::serves;
+  if (!cluster->leadership().runs() || is_survivor)
+    (*std::find_if(nodes.begin(), nodes.end(), is_online))["leader"] = true;
   return nodes;
 }
 
