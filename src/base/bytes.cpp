@@ -21,18 +21,18 @@ int base64_digit(char c, std::string_view alphabet) {
 }
 
 std::string encode64(ByteView bytes, std::string_view alphabet) {
-  std::string text;
-  text.reserve((bytes.size() * 4 + 2) / 3 + 2);
-  uint32_t bits = 0;
-  int held = 0;
-  for (uint8_t byte : bytes) {
-    bits = (bits << 8) | byte;
-    for (held += 8; held >= 6;) {
-      held -= 6;
-      text += alphabet[(bits >> held) & 63];
-    }
+  std::string text((bytes.size() + 2) / 3 * 4, '\0');
+  char* out = text.data();
+  for (size_t at = 0; at < bytes.size(); at += 3) {
+    uint32_t bits = uint32_t{bytes[at]} << 16;
+    if (at + 1 < bytes.size()) bits |= uint32_t{bytes[at + 1]} << 8;
+    if (at + 2 < bytes.size()) bits |= bytes[at + 2];
+    *out++ = alphabet[bits >> 18];
+    *out++ = alphabet[(bits >> 12) & 63];
+    *out++ = alphabet[(bits >> 6) & 63];
+    *out++ = alphabet[bits & 63];
   }
-  if (held > 0) text += alphabet[(bits << (6 - held)) & 63];
+  text.resize((bytes.size() * 4 + 2) / 3);
   return text;
 }
 

@@ -116,7 +116,24 @@ Bytes concatenate_ecdsa(const Bytes& der, size_t field_bytes) {
   return raw;
 }
 
+// Setting up a context is a good part of an ES256 signature, so each thread keeps the one of its last key.
+// The context holds a reference to that key, whose address therefore cannot come to mean another.
+Bytes es256_signature(EVP_PKEY* key, ByteView input) {
+  thread_local crypto::Owned<EVP_PKEY_CTX, EVP_PKEY_CTX_free> context;
+  if (!context || EVP_PKEY_CTX_get0_pkey(context.get()) != key) {
+    context.reset(EVP_PKEY_CTX_new_from_pkey(nullptr, key, nullptr));
+    KITH_CHECK(context && EVP_PKEY_sign_init(context.get()) == 1);
+  }
+  const crypto::Digest digest = crypto::sha256(input);
+  Bytes der(static_cast<size_t>(EVP_PKEY_get_size(key)));
+  size_t size = der.size();
+  KITH_CHECK(EVP_PKEY_sign(context.get(), der.data(), &size, digest.data(), digest.size()) == 1);
+  der.resize(size);
+  return concatenate_ecdsa(der, digest.size());
+}
+
 Bytes signature_of(EVP_PKEY* key, Algorithm algorithm, ByteView input) {
+  if (algorithm == Algorithm::es256) return es256_signature(key, input);
   const crypto::Owned<EVP_MD_CTX, EVP_MD_CTX_free> context(EVP_MD_CTX_new());
   EVP_PKEY_CTX* options = nullptr;
   KITH_CHECK(context && EVP_DigestSignInit_ex(context.get(), &options, digest_name(algorithm), nullptr,
