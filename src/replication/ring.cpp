@@ -3,6 +3,8 @@
 namespace kith::replication {
 
 void Ring::put(Record record, MonoTime now) {
+  // The limit counts bytes, and a buffer that grew while it was written may have twice as many.
+  if (record.bytes.capacity() > record.bytes.size() + 16) record.bytes.shrink_to_fit();
   const size_t size = record.bytes.size() + kOverhead;
   const Dot last{record.origin, record.numbers.last};
   if (!logs_[last.origin].try_emplace(last.seq, std::move(record)).second) return;
