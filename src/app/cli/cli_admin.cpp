@@ -28,7 +28,6 @@ providers, pools, budgets. The output is JSON.
 
 namespace {
 
-constexpr int kAdminDone = 0, kAdminFailed = 1, kAdminUsageError = 2, kAdminUnconfirmed = 3;
 constexpr size_t kImportPartBytes = 8 << 20;
 constexpr size_t kMaxDataBytes = 4 << 20;
 
@@ -126,15 +125,15 @@ class AdminClient {
       shell_.out << line << '\n';
       return shell_.out.good();
     });
-    if (!succeeded(answer)) return kAdminFailed;
-    if (shell_.out.flush().good()) return kAdminDone;
+    if (!succeeded(answer)) return kFailed;
+    if (shell_.out.flush().good()) return kDone;
     shell_.err << "kith: the output could not be written\n";
-    return kAdminFailed;
+    return kFailed;
   }
 
   int write(const AdminCall& call) {
     const auto answer = send_to_node(socket_, call.method, call.path, call.body, timeout_);
-    return succeeded(answer) ? report(answer->body) : kAdminFailed;
+    return succeeded(answer) ? report(answer->body) : kFailed;
   }
 
   // In parts, each of which is written as a whole or not at all. Importing again is harmless.
@@ -153,7 +152,7 @@ class AdminClient {
         if (lines_before > 0)
           shell_.err << "kith: the first " << lines_before
                      << " lines were imported; line numbers count from there\n";
-        return kAdminFailed;
+        return kFailed;
       }
       last = std::move(answer->body);
       written += last["written"].is_int64() ? last["written"].as_int64() : 0;
@@ -161,7 +160,7 @@ class AdminClient {
     } while (in.peek() != std::istream::traits_type::eof());
     if (in.bad()) {
       shell_.err << "kith: the input could not be read to its end\n";
-      return kAdminFailed;
+      return kFailed;
     }
     last["written"] = written;
     last["unchanged"] = unchanged;
@@ -189,9 +188,9 @@ class AdminClient {
   int report(const json::object& body) {
     shell_.out << json::serialize(body) << '\n';
     const json::value* waiting = find(body, "waiting_for");
-    if (waiting == nullptr || !waiting->is_array() || waiting->as_array().empty()) return kAdminDone;
+    if (waiting == nullptr || !waiting->is_array() || waiting->as_array().empty()) return kDone;
     shell_.err << "kith: written, but not confirmed by " << json::serialize(*waiting) << '\n';
-    return kAdminUnconfirmed;
+    return kUnconfirmed;
   }
 
   Shell& shell_;
@@ -206,18 +205,18 @@ int run_admin(Shell& shell, const AdminOptions& options, const std::string& sock
   if (options.words.front() == "import") {
     if (options.words.size() != 2) {
       shell.err << "kith: import needs one file, or - for standard input\n";
-      return kAdminUsageError;
+      return kUsage;
     }
     if (options.words[1] == "-") return client.import_rows(std::cin, options.overwrite);
     std::ifstream file(options.words[1], std::ios::binary);
     if (file) return client.import_rows(file, options.overwrite);
     shell.err << "kith: cannot open " << options.words[1] << '\n';
-    return kAdminFailed;
+    return kFailed;
   }
   const auto call = call_of(shell, options);
   if (call) return call->method == "GET" ? client.read(call->path) : client.write(*call);
   shell.err << "kith: " << call.error().message() << '\n';
-  return kAdminUsageError;
+  return kUsage;
 }
 
 }  // namespace kith::app
