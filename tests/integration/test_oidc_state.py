@@ -128,6 +128,42 @@ class State(ProviderTest):
         oidc.verified(old_token, new_keys)
         oidc.verified(new_token, old_keys)
 
+    def test_tokens_outlive_a_rotation_of_the_pre_shared_key_from_which_the_keys_derive(self):
+        def quick_rotation(config, _):
+            config["clusters"][0]["encryption"]["rotation"] = {"grace": "500ms"}
+
+        provider = self.provider(apps=[client_app("web")], customize=quick_rotation)
+        web = self.client(provider, provider.nodes[0])
+        before = web.login(self.person(provider))
+        psk = new_psk()
+        for node in provider.nodes:
+            node.set_secrets({**provider.cluster.secrets, "mesh-psk": psk})
+        for node in provider.nodes:
+            node.wait_log("a key was retired", timeout=40)
+        after = succeeded(web.refresh(before["refresh_token"]))
+        self.assertNotEqual(*(oidc.header_of(tokens["id_token"])["kid"] for tokens in (before, after)))
+        for node in provider.nodes:
+            for tokens in (before, after):
+                self.assertEqual(oidc.verified(tokens["id_token"], web.at(node).jwks())["aud"], "web")
+                self.assertIs(web.at(node).introspect(tokens["access_token"])["active"], True)
+
+    def test_a_revoked_grant_is_not_announced_as_the_end_of_a_session(self):
+        provider = self.provider()
+        node = provider.nodes[0]
+        web, person = self.client(provider, node), self.person(provider, node)
+        self.assertEqual(web.post("/oauth2/revoke", token=web.login(person)["refresh_token"]).status, 200)
+        (session,) = self.control(node, "GET", "/v1/sessions")[1]["sessions"]
+        self.control(node, "DELETE", f"/v1/sessions/{session['ref']}")
+
+        def actors():
+            told = provider.command(
+                "monitor", "--since=1m", "--no-follow", "--kind=session.ended", "-o", "json", node=node
+            )
+            return [json.loads(line)["actor"] for line in told.splitlines()]
+
+        wait_until(lambda: "administrator" in actors(), 20, actors, every=0.2)
+        self.assertEqual(actors(), ["administrator"])
+
     def test_a_reload_rotates_configured_keys_and_keeps_the_grants(self):
         old, new = oidc.RsaKey(self.run_, "old"), oidc.RsaKey(self.run_, "new")
         jwks = [{"algorithm": "RSA256", "publicKey": "<old.pub>", "privateKey": "<old.key>"}]

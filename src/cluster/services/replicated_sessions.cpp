@@ -92,7 +92,8 @@ runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::revoke(
     auto op = cluster_.tables().sessions().revoke(key, reason, expires_hint, now);
     cluster_.note_merge(key, store::Merged::ended);
     auto position = append_end(std::move(op));
-    if (position && before.state == state::SessionState::live)
+    // The records of modes, such as grants, share the table and have events of their own.
+    if (position && before.state == state::SessionState::live && !state::is_mode_record(*before.record))
       cluster_.events().session_ended(*position, key, before, reason);
     return acknowledged(std::move(position), level, deadline);
   };
