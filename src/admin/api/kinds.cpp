@@ -406,7 +406,7 @@ rows::RowPtr default_workflow() {
       .kind = Kind::workflow,
       .id = "default-global",
       .body = R"({"name":"default-global","scope":{},"scope_key":"global","version":0,"workflow_payload":)"
-              R"({"features":{"cache":true,"audit":true,"usage":true,"guardrails":true}}})"});
+              R"({"features":{"cache":false,"audit":true,"usage":true,"guardrails":true}}})"});
   return row;
 }
 

@@ -1564,7 +1564,7 @@ components:
         type:
           type: string
           enum: [openai, anthropic, gemini, groq, deepseek, openrouter, xai, zai, minimax, azure, oracle, ollama,
-                 vllm, jina]
+                 vllm, jina, stand-in]
         api_key:
           type: string
           writeOnly: true
@@ -1573,7 +1573,34 @@ components:
         base_url: {type: string, format: uri, description: "Required for azure, oracle and jina."}
         api_version: {type: string, maxLength: 64}
         models: {$ref: "#/components/schemas/Names"}
-        resilience: {type: object}
+        dialects:
+          type: array
+          description: The APIs that the server speaks, if not those of its type.
+          maxItems: 4
+          items: {type: string, enum: [chat, responses, messages, gemini]}
+        drop_fields: {$ref: "#/components/schemas/Names"}
+        drain_timeout:
+          type: string
+          format: go-duration
+          description: How long a response is still read after its client has left, such as `30s`.
+        resilience:
+          type: object
+          description: Overrides the `resilience` of the configuration. Durations are like `500ms` or `30s`.
+          properties:
+            retry:
+              type: object
+              properties:
+                max_retries: {type: integer, minimum: 0, maximum: 10}
+                initial_backoff: {type: string, format: go-duration}
+                max_backoff: {type: string, format: go-duration}
+                backoff_factor: {type: number, minimum: 1, maximum: 10}
+                jitter_factor: {type: number, minimum: 0, maximum: 1}
+            circuit_breaker:
+              type: object
+              properties:
+                failure_threshold: {type: integer, minimum: 0, maximum: 1000000}
+                success_threshold: {type: integer, minimum: 1, maximum: 1000}
+                timeout: {type: string, format: go-duration}
         description: {type: string}
         enabled: {type: boolean, default: true}
         credential: {type: string, readOnly: true, enum: [none, sealed, unreadable]}

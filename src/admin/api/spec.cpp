@@ -105,6 +105,8 @@ Result<std::string> in_format(std::string_view format, std::string text) {
     return Error(Code::invalid, "expected 1 to 128 letters, digits, '_', '.' or '-'");
   if (format == "uri" && !http::parse_url(text))
     return Error(Code::invalid, "expected an http or https URL without credentials");
+  if (format == "go-duration" && !parse_duration(text))
+    return Error(Code::invalid, "expected a duration such as 500ms or 30s");
   if (format == "regex") {
     const RE2 pattern(text, RE2::Quiet);
     if (!pattern.ok()) return Error(Code::invalid, "is no RE2 expression: " + printable(pattern.error()));
