@@ -8,6 +8,7 @@ kith_mode_list(modes
   proxy
   forward_auth
   oidc
+  llm
 )
 
 add_executable(kith main.cpp)

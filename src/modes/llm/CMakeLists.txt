@@ -1,0 +1,1 @@
+kith_mode(llm ROOMS metering platform PRIVATE_LIBS ${re2_LINK_LIBRARIES})

@@ -1,0 +1,74 @@
+// `llm:`, `providers:` and `resilience:` of the configuration (docs/guides/llm-gateway.md).
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "gateway/mode_config.h"
+#include "modes/llm/dialects/dialect.h"
+#include "modes/llm/ledger/config.h"
+
+namespace kith::modes::llm {
+
+using Strings = std::vector<std::string>;
+
+// What is not set comes from the level above: from `resilience:` for a provider, else from the defaults.
+struct ResilienceConfig {
+  std::optional<uint32_t> max_retries;
+  std::optional<Duration> initial_backoff, max_backoff;
+  std::optional<double> backoff_factor, jitter_factor;
+  std::optional<uint32_t> failure_threshold, success_threshold;
+  std::optional<Duration> open_for;
+};
+
+// Of the file, of the environment or of a row.
+struct ProviderConfig {
+  std::string type;
+  crypto::Secret api_key;
+  std::string base_url;  // "": the type's own
+  std::string api_version;
+  Strings models;
+  std::vector<dialects::Dialect> dialects;  // none: those of the type
+  Strings drop_fields;
+  Duration drain_timeout = 0s;
+  std::string tls;
+  ResilienceConfig resilience;
+};
+
+enum class FallbackMode : uint8_t { off, manual, automatic };
+
+struct LlmConfig final : gateway::ModeConfig {
+  bool enabled = true;
+  Strings hosts;  // none: all
+  std::string base_path;
+  uint64_t body_size_limit = 10 << 20;
+  Duration timeout = 10min;
+  gateway::Template token_user_path, token_tenant;
+
+  bool models_enabled_by_default = true;
+  bool lists_only_aliases = false;
+  bool only_configured_models = false;
+  Duration discovery_interval = 1h;
+
+  FallbackMode fallback_mode = FallbackMode::manual;
+  std::map<std::string, Strings> fallback_rules;
+
+  std::string cache;  // "": the store of the rows
+  Duration cache_ttl = 1h;
+  Duration responses_ttl = 24h;
+
+  std::map<std::string, ProviderConfig> providers;
+  ResilienceConfig resilience;
+  ledger::Config ledger;
+
+  std::string_view type() const override { return "llm"; }
+  bool needs_policies() const override { return false; }
+  void check(const gateway::Checks& checks, const std::string& path,
+             const gateway::AppConfig& app) const override;
+  std::vector<std::string> route_patterns(const gateway::AppConfig& app) const override;
+  Result<std::shared_ptr<gateway::ModeFactory>> build(const gateway::ModeSetup& setup) const override;
+};
+
+}  // namespace kith::modes::llm

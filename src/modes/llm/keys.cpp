@@ -1,0 +1,268 @@
+// The keys and checks of the LLM gateway.
+
+#include "gateway/keys.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "config/checks.h"
+#include "http/keys.h"
+#include "modes/llm/config.h"
+#include "modes/llm/routing/provider.h"
+#include "modes/llm/variables.h"
+
+namespace kith::modes::llm {
+namespace {
+
+using config::Codec;
+using config::group;
+using config::key;
+using config::Keys;
+using config::optional_key;
+using config::Shape;
+
+constexpr uint64_t kSmallestBodyLimit = 1 << 10, kLargestBodyLimit = 512 << 20;
+
+Codec<double> decimal(double min, double max, std::string expected) {
+  return config::leaf<double>(
+      {Shape::Kind::any, std::move(expected)},
+      [min, max](const std::string& text) -> Result<double> {
+        double value = 0;
+        const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+        const bool is_good = error == std::errc() && end == text.data() + text.size();
+        if (is_good && value >= min && value <= max) return value;
+        return config::plain_mismatch();
+      },
+      [](const double& value) { return json::value(value); });
+}
+
+Result<uint64_t> parse_body_limit(const std::string& text) {
+  const size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
+  const std::string unit = lower(trim(std::string_view(text).substr(digits)));
+  const uint64_t count = parse_u64(text.substr(0, digits)).value_or(0);
+  uint64_t factor = unit.empty() || unit == "b" ? 1 : 0;
+  if (unit == "k" || unit == "kb" || unit == "kib") factor = 1 << 10;
+  if (unit == "m" || unit == "mb" || unit == "mib") factor = 1 << 20;
+  if (count > kLargestBodyLimit || count * factor > kLargestBodyLimit || count * factor < kSmallestBodyLimit)
+    return config::plain_mismatch();
+  return count * factor;
+}
+
+Codec<uint64_t> body_limit() {
+  return config::leaf<uint64_t>({Shape::Kind::any, "a size from 1K to 512M"}, parse_body_limit,
+                                [](const uint64_t& value) { return json::value(value); });
+}
+
+// A variable has no other form for a list than commas.
+Codec<Strings> model_names() {
+  Codec<Strings> codec = config::list(config::text("the name of a model", 64 << 10),
+                                      "a list of models, or one text with commas", true);
+  codec.read = [read = codec.read](config::Reader& reader, const config::Node& node, Strings& out) {
+    Strings lines;
+    read(reader, node, lines);
+    out.clear();
+    for (const std::string& line : lines)
+      for (const std::string_view name : split(line, ','))
+        if (!trim(name).empty()) out.emplace_back(trim(name));
+  };
+  return codec;
+}
+
+Keys<ResilienceConfig> resilience_keys() {
+  using R = ResilienceConfig;
+  return {
+      group<R>("retry", "Retries after 429, 502, 503, 504, 529 or a failed connection.",
+               {optional_key("max_retries", &R::max_retries, config::number<uint32_t>(0, 10),
+                             "How often a call is repeated. By default 3."),
+                optional_key("initial_backoff", &R::initial_backoff, config::duration(0s, 10min),
+                             "The wait before the first retry. By default 1s."),
+                optional_key("max_backoff", &R::max_backoff, config::duration(0s, 10min),
+                             "The longest wait. A longer Retry-After ends the retries. By default 30s."),
+                optional_key("backoff_factor", &R::backoff_factor, decimal(1, 10, "a number from 1 to 10"),
+                             "By how much each wait grows. By default 2."),
+                optional_key("jitter_factor", &R::jitter_factor, decimal(0, 1, "a number from 0 to 1"),
+                             "The fraction by which a wait varies at random. By default 0.1.")}),
+      group<R>(
+          "circuit_breaker", "Stops calls to a failing provider on all nodes.",
+          {optional_key("failure_threshold", &R::failure_threshold, config::number<uint32_t>(0, 1'000'000),
+                        "The failures in a row that open the breaker; 0 turns it off. By default 5."),
+           optional_key("success_threshold", &R::success_threshold, config::number<uint32_t>(1, 1000),
+                        "The successful probes that close it. By default 2."),
+           optional_key("timeout", &R::open_for, config::duration(1ms, 24h),
+                        "How long it stays open before a probe. By default 30s.")})};
+}
+
+Keys<ProviderConfig> provider_keys() {
+  using dialects::Dialect;
+  using P = ProviderConfig;
+  std::vector<std::pair<std::string, std::string>> types;
+  types.reserve(kProviderTypes.size());
+  for (const ProviderType& type : kProviderTypes) types.emplace_back(type.name, type.name);
+  const auto dialect = config::choice<Dialect>({{"chat", Dialect::chat},
+                                                {"responses", Dialect::responses},
+                                                {"messages", Dialect::messages},
+                                                {"gemini", Dialect::gemini}});
+  return {
+      key("type", &P::type, config::choice<std::string>(types),
+          "The provider's API. Use openai for any compatible server.")
+          .required(),
+      key("api_key", &P::api_key, config::secret("an API key"), "The credential. No client ever sees it."),
+      key("base_url", &P::base_url, http::url(),
+          "The address of the API, with its version, such as /v1. Required for azure, oracle and jina."),
+      key("api_version", &P::api_version, config::text("a version", 64), "The api-version of Azure."),
+      key("models", &P::models, model_names(), "Models that it serves, beside those that are discovered."),
+      key("dialects", &P::dialects, config::list(dialect, "a list of dialects"),
+          "The APIs that the server speaks, if not those of its type. Other requests are translated."),
+      key("drop_fields", &P::drop_fields, config::list(config::text("a field", 256), "a list of fields"),
+          "Top-level request fields that it refuses. They are removed, with their anthropic-beta values."),
+      key("drain_timeout", &P::drain_timeout, config::duration(0s, 10min),
+          "How long its response is still read after the client has left, to learn the real usage. With 0s "
+          "the call is cancelled at once."),
+      key("tls", &P::tls, config::text("the name of a TLS profile"),
+          "The TLS profile for an https base_url. By default the system's authorities are trusted."),
+      group<P>("resilience", "Overrides the top-level resilience for this provider.",
+               config::of(&P::resilience, resilience_keys()))};
+}
+
+Keys<LlmConfig> model_keys() {
+  using L = LlmConfig;
+  const auto modes = config::choice<FallbackMode>(
+      {{"off", FallbackMode::off}, {"manual", FallbackMode::manual}, {"auto", FallbackMode::automatic}});
+  return {
+      group<L>("models", "Which models exist, and who may use them.",
+               {key("enabled_by_default", &L::models_enabled_by_default, config::flag(),
+                    "Whether a model without an access override may be used."),
+                key("keep_only_aliases_at_models_endpoint", &L::lists_only_aliases, config::flag(),
+                    "Lists only aliases and combos at /v1/models."),
+                key("configured_provider_models_mode", &L::only_configured_models,
+                    config::choice<bool>({{"fallback", false}, {"allowlist", true}}),
+                    "With allowlist, a provider that has a models list serves only those and is not asked "
+                    "for more."),
+                key("refresh_interval", &L::discovery_interval, config::duration(1s, 24h * 30),
+                    "How often each node asks the providers for their models.")}),
+      group<L>("fallback", "Other models to try when one fails.",
+               {key("mode", &L::fallback_mode, modes,
+                    "manual follows the rules. auto adds up to five models of the same family."),
+                key("rules", &L::fallback_rules, config::map_of(model_names(), "a map of models"),
+                    "For a model or provider/model, the models to try next, in order.")})};
+}
+
+Keys<LlmConfig> gateway_keys() {
+  using L = LlmConfig;
+  return {
+      key("enabled", &L::enabled, config::flag(), "Serves the routes of the gateway."),
+      key("hosts", &L::hosts, config::list(config::text("a host", 260), "a list of hosts"),
+          "The hosts on which the routes are served. By default all."),
+      key("base_path", &L::base_path, http::local_path(), "A prefix for all routes, such as /ai."),
+      key("body_size_limit", &L::body_size_limit, body_limit(),
+          "The largest request body, in bytes or with K or M. A larger one gets 413."),
+      key("timeout", &L::timeout, config::duration(1ms, 24h),
+          "How long a provider may take to begin its response, and stay silent within it."),
+      key("token_user_path", &L::token_user_path, gateway::template_text(),
+          "The user path of a caller with a bearer token, such as \"/team/{{ corp.department }}\". By "
+          "default "
+          "/users/CONNECTOR/SUBJECT."),
+      key("token_tenant", &L::token_tenant, gateway::template_text(),
+          "The tenant of a caller with a bearer token. Without it, the tenant is default."),
+      key("store", &L::cache, config::name("the name of a cache"),
+          "The entry of caches for cached and stored responses. By default they are in the cluster of the "
+          "rows."),
+      key("cache_ttl", &L::cache_ttl, config::duration(1s, 24h * 365),
+          "How long the exact cache keeps a response. A workflow turns the cache on."),
+      key("responses_ttl", &L::responses_ttl, config::duration(1s, 24h * 365),
+          "How long a response of the Responses API is stored.")};
+}
+
+// A key of the mode that stands at the top of the file, and is read into the block `llm`.
+config::Key<gateway::GatewayConfig> at_top(config::Key<LlmConfig> own) {
+  using gateway::GatewayConfig;
+  return {std::move(own.property),
+          [read = own.read](config::Reader& reader, const config::Node& node, GatewayConfig& out) {
+            gateway::AppConfig& block = out.blocks["llm"];
+            block.name = "llm";
+            read(reader, node, gateway::edit_mode<LlmConfig>(block));
+          },
+          [show = own.show](const GatewayConfig& value) -> std::optional<json::value> {
+            const auto block = value.blocks.find("llm");
+            if (block == value.blocks.end()) return std::nullopt;
+            return show(*gateway::find_mode<LlmConfig>(block->second));
+          }};
+}
+
+void check_provider(const gateway::Checks& checks, const std::string& name, const ProviderConfig& provider) {
+  config::Reader& reader = checks.reader;
+  const std::string path = "providers." + name;
+  const auto is_plain = [](char c) {
+    return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '_' || c == '.' || c == '-';
+  };
+  if (name.empty() || name.size() > 128 || !std::ranges::all_of(name, is_plain))
+    reader.error_at(path, "expected a name of 1 to 128 letters, digits, '_', '.' or '-'");
+  if (reader.failed(path)) return;
+  http::check_tls_reference(reader, checks.gateway.tls, path + ".tls", provider.tls);
+  if (const std::string problem = find_problem(provider); !problem.empty())
+    reader.warn_at(path, "is left out: " + problem);
+}
+
+}  // namespace
+
+gateway::ModeType mode_type() {
+  Keys<gateway::AppConfig> block =
+      gateway::mode_keys(gateway_keys() + model_keys() + config::of(&LlmConfig::ledger, ledger::keys()));
+  for (config::Key<gateway::AppConfig>& one : gateway::access_keys()) {
+    if (one.property.name == "policies")
+      one.property.doc = "Which bearer tokens of connectors are accepted. Without policies, only keys are.";
+    if (one.property.name == "policies" || one.property.name == "rateLimits") block.push_back(std::move(one));
+  }
+  gateway::ModeType type;
+  type.blocks = {
+      gateway::block_key<LlmConfig>("The LLM gateway. It also runs without this block when there are "
+                                    "providers, or a master key and no app on its routes.",
+                                    std::move(block)),
+      at_top(key("providers", &LlmConfig::providers,
+                 config::map_of(config::object<ProviderConfig>(provider_keys()), "a map of providers"),
+                 "The model providers of the LLM gateway, by name.")),
+      at_top(group<LlmConfig>("resilience", "Retries and circuit breakers for all model providers.",
+                              config::of(&LlmConfig::resilience, resilience_keys())))};
+  // SDKs encode the slash of provider/model in /v1/models/ID. No such path is sent on to a provider.
+  type.blocks.front().read = [read = type.blocks.front().read](config::Reader& reader,
+                                                               const config::Node& node,
+                                                               gateway::GatewayConfig& out) {
+    read(reader, node, out);
+    out.blocks["llm"].ambiguous_paths = true;
+  };
+  type.prepare = take_variables;
+  return type;
+}
+
+std::vector<std::string> LlmConfig::route_patterns(const gateway::AppConfig& /*app*/) const {
+  const std::string prefix = base_path.substr(0, base_path.find_last_not_of('/') + 1);
+  Strings patterns;
+  for (const std::string& host : hosts.empty() ? Strings{""} : hosts)
+    for (const char* route :
+         {"/v1/chat/completions", "/v1/responses", "/v1/messages", "/v1/embeddings", "/v1/models", "/p"})
+      patterns.push_back(std::string(host).append(prefix).append(route));
+  return patterns;
+}
+
+void LlmConfig::check(const gateway::Checks& checks, const std::string& path,
+                      const gateway::AppConfig& app) const {
+  config::Reader& reader = checks.reader;
+  for (size_t i = 0; i < hosts.size(); ++i)
+    if (!hosts[i].empty() && !gateway::is_host_with_port(hosts[i]))
+      reader.error_at(config::item(path + ".hosts", i), "expected a host name, with or without a port");
+  if (!cache.empty() && std::ranges::find(checks.caches, cache) == checks.caches.end())
+    config::unknown_name(reader, path + ".store", "cache", cache, checks.caches);
+  gateway::check_policies(checks, path, app);
+  gateway::check_template(checks, path + ".token_user_path", token_user_path);
+  gateway::check_template(checks, path + ".token_tenant", token_tenant);
+  for (const auto& [name, provider] : providers) check_provider(checks, name, provider);
+  const bool may_have_keys =
+      reader.has("server") || reader.has("cluster") || reader.has("storage") || reader.has("admin.connector");
+  if (enabled && !may_have_keys && app.policies.empty())
+    reader.warn_at(
+        providers.empty() ? path : "providers",
+        "nobody can call the LLM gateway: set server.master_key (KITH_MASTER_KEY), or llm.policies "
+        "for bearer tokens");
+}
+
+}  // namespace kith::modes::llm

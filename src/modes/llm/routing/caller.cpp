@@ -1,0 +1,137 @@
+#include "modes/llm/routing/caller.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "base/text.h"
+#include "modes/llm/routing/fields.h"
+
+namespace kith::modes::llm {
+namespace {
+
+constexpr size_t kMaxParsedKeys = 8192;                           // for each loop; about 5 MiB
+constexpr size_t kMaxUserPathBytes = 480, kMaxTenantBytes = 256;  // as in the admin API
+
+std::optional<Strings> optional_list(const json::object& fields, std::string_view key) {
+  const json::value* list = find(fields, key);
+  return list != nullptr && !list->is_null() ? std::optional(strings_at(fields, key)) : std::nullopt;
+}
+
+std::shared_ptr<const Caller> caller_of_key(const rows::Row& row, const json::object& fields) {
+  auto caller = std::make_shared<Caller>();
+  caller->method = "api_key";
+  caller->key_id = row.id;
+  if (const std::string_view tenant = find_string(fields, "tenant_id"); !tenant.empty())
+    caller->tenant = tenant;
+  caller->user_path = find_string(fields, "user_path");
+  caller->allowed_providers = optional_list(fields, "allowed_providers");
+  caller->allowed_models = optional_list(fields, "allowed_models");
+  caller->denied_models = strings_at(fields, "denied_models");
+  caller->pool = find_string(fields, "provider_pool_id");
+  caller->limits = metering::KeyLimits::of(row.id, fields);
+  return caller;
+}
+
+// Each SDK has its own header for the key.
+std::string_view credential_in(const http::Header& header) {
+  if (header.is("Authorization"))
+    return iequals(header.value.substr(0, 7), "Bearer ") ? trim(header.value.substr(7)) : "";
+  return header.is("x-api-key") || header.is("api-key") || header.is("x-goog-api-key") ? header.value : "";
+}
+
+}  // namespace
+
+bool Caller::restricts_models() const {
+  return !denied_models.empty() ||
+         (allowed_models && std::ranges::find(*allowed_models, "*") == allowed_models->end());
+}
+
+std::optional<std::string> canonical_path(std::string_view text) {
+  std::string path;
+  for (const std::string_view untrimmed : split(text, '/')) {
+    const std::string_view segment = trim(untrimmed);
+    const bool is_bad =
+        std::ranges::any_of(segment, [](char c) { return c == ':' || static_cast<uint8_t>(c) < 0x20; });
+    if (is_bad || segment == "." || segment == "..") return std::nullopt;
+    if (!segment.empty()) path.append("/").append(segment);
+  }
+  if (path.size() > kMaxUserPathBytes) return std::nullopt;
+  return path.empty() ? "/" : path;
+}
+
+size_t Callers::DigestHash::operator()(const crypto::Digest& digest) const {
+  size_t value = 0;
+  std::memcpy(&value, digest.data(), sizeof value);
+  return value;
+}
+
+Callers::Callers(const LlmConfig& config, const crypto::Secret& master_key, const state::Rows* rows)
+    : config_(config), rows_(rows) {
+  if (!master_key.empty()) master_hash_ = crypto::sha256(master_key.reveal());
+  auto master = std::make_shared<Caller>();
+  master->method = "master_key";
+  master_ = std::move(master);
+}
+
+Result<std::shared_ptr<const Caller>> Callers::authenticate(const gateway::RequestContext& context) {
+  if (context.bearer == gateway::Bearer::valid) return caller_of_token(context);
+  // A client may send two, of which one is a placeholder.
+  for (const http::Header& header : context.request().headers) {
+    const std::string_view value = credential_in(header);
+    if (value.empty()) continue;
+    if (value.starts_with(state::kAuthKeyPrefix))
+      if (auto caller = find_key(value, context.now)) return caller;
+    if (master_hash_ && crypto::equal_constant_time(crypto::sha256(as_bytes(value)), *master_hash_))
+      return master_;
+  }
+  return std::shared_ptr<const Caller>();
+}
+
+std::shared_ptr<const Caller> Callers::find_key(std::string_view value, WallTime now) {
+  if (rows_ == nullptr) return nullptr;
+  const crypto::Digest hash = state::hash_auth_key(value);
+  const uint64_t revision = rows_->revision(rows::Kind::auth_key);
+  auto known = keys_.find(hash);
+  if (known == keys_.end() || known->second.revision != revision) {
+    rows::RowPtr row = rows_->find(rows::Kind::auth_key, state::auth_key_id(hash));
+    if (!row) return nullptr;
+    if (known == keys_.end() && keys_.size() >= kMaxParsedKeys) keys_.erase(keys_.begin());
+    known = keys_.try_emplace(hash).first;
+    Key& key = known->second;
+    key.revision = revision;
+    if (key.row != row) {
+      const json::object fields = state::fields_of(*row);
+      const bool matches =
+          crypto::equal_constant_time(as_bytes(find_string(fields, "secret_hash")), as_bytes(hex(hash)));
+      key.expires_at = find_string(fields, "expires_at");
+      key.caller = matches && state::is_active_key(*row, fields, now) ? caller_of_key(*row, fields) : nullptr;
+      key.row = std::move(row);
+    }
+  }
+  const Key& key = known->second;
+  return key.expires_at.empty() || format_rfc3339(now) < key.expires_at ? key.caller : nullptr;
+}
+
+Result<std::shared_ptr<const Caller>> Callers::caller_of_token(const gateway::RequestContext& context) const {
+  const identity::Identity& who = context.session.identities().front();
+  auto caller = std::make_shared<Caller>();
+  caller->method = "bearer";
+  caller->subject = who.connector + ":" + who.subject;
+  std::optional<std::string> path;
+  if (config_.token_user_path.parts.empty()) {
+    path = canonical_path("/users/" + who.connector + "/" + http::encode_component(who.subject));
+  } else if (const auto made = gateway::render(config_.token_user_path, context.claims()); made.complete) {
+    path = canonical_path(made.text);
+  }
+  if (!path) return Error(Code::denied, "The claims of the token give no user path.", Side::client);
+  caller->user_path = std::move(*path);
+  if (!config_.token_tenant.parts.empty()) {
+    gateway::Rendered made = gateway::render(config_.token_tenant, context.claims());
+    if (!made.complete || made.text.empty() || made.text.size() > kMaxTenantBytes)
+      return Error(Code::denied, "The claims of the token give no tenant.", Side::client);
+    caller->tenant = std::move(made.text);
+  }
+  return std::shared_ptr<const Caller>(std::move(caller));
+}
+
+}  // namespace kith::modes::llm

@@ -1,0 +1,65 @@
+// Who calls: a managed key, the master key, or the bearer token of a connector. Nobody else gets in.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <unordered_map>
+
+#include "gateway/context.h"
+#include "metering/key_limits.h"
+#include "modes/llm/config.h"
+#include "state/rows.h"
+
+namespace kith::modes::llm {
+
+struct Caller {
+  std::string_view method;  // "api_key", "master_key" or "bearer"
+  std::string key_id;
+  std::string subject;  // connector:sub
+  std::string tenant = "default";
+  std::string user_path;                                     // "": the request's header says it
+  std::optional<Strings> allowed_providers, allowed_models;  // absent: all; empty: none
+  Strings denied_models;
+  std::string pool;  // that all its requests go to
+  metering::KeyLimits limits;
+
+  bool is_master() const { return method == "master_key"; }
+  bool restricts_models() const;
+  std::string identity() const { return std::string(method) + ":" + key_id + subject; }
+};
+
+// "/team/alpha" of " team//alpha/"; nullopt for what is too long or has ".", "..", ':' or control characters.
+std::optional<std::string> canonical_path(std::string_view text);
+
+// One for each loop, on which it keeps the keys that it has parsed.
+class Callers {
+ public:
+  // All outlive this. rows: may be null.
+  Callers(const LlmConfig& config, const crypto::Secret& master_key, const state::Rows* rows);
+
+  // Null when the request has no valid credential. A token has passed the app's policies already. Fails with
+  // denied when its claims give no user path or tenant.
+  Result<std::shared_ptr<const Caller>> authenticate(const gateway::RequestContext& context);
+
+ private:
+  struct Key {
+    uint64_t revision = 0;  // of the kind, when the row was last looked up
+    rows::RowPtr row;
+    std::string expires_at;
+    std::shared_ptr<const Caller> caller;  // null: disabled or deactivated
+  };
+  struct DigestHash {
+    size_t operator()(const crypto::Digest& digest) const;
+  };
+
+  std::shared_ptr<const Caller> find_key(std::string_view value, WallTime now);
+  Result<std::shared_ptr<const Caller>> caller_of_token(const gateway::RequestContext& context) const;
+
+  const LlmConfig& config_;
+  const state::Rows* rows_;
+  std::optional<crypto::Digest> master_hash_;
+  std::shared_ptr<const Caller> master_;
+  std::unordered_map<crypto::Digest, Key, DigestHash> keys_;
+};
+
+}  // namespace kith::modes::llm

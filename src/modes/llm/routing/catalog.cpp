@@ -1,0 +1,221 @@
+#include "modes/llm/routing/catalog.h"
+
+#include <algorithm>
+
+#include "modes/llm/routing/fields.h"
+
+namespace kith::modes::llm {
+namespace {
+
+using rows::Kind;
+
+constexpr std::array<Kind, 8> kCatalogKinds = {Kind::provider,  Kind::pool,    Kind::model,
+                                               Kind::alias,     Kind::combo,   Kind::model_override,
+                                               Kind::guardrail, Kind::workflow};
+
+std::string scope_key(std::string_view provider, std::string_view model, std::string_view user_path) {
+  return std::string(provider).append("\n").append(model).append("\n").append(user_path);
+}
+
+std::vector<rows::RowPtr> rows_of(const state::Rows* rows, Kind kind) {
+  if (rows == nullptr) return {};
+  if (kind == Kind::workflow) return state::active_workflows(*rows);
+  return rows->list(kind);
+}
+
+// Keeps the part while its kind is unchanged. fill: void(ByName<T>&).
+template <class T, class Fill>
+void update_part(Catalog::Part<T>& part, const state::Rows* rows, Kind kind, Fill fill) {
+  const uint64_t revision = rows != nullptr ? rows->revision(kind) : 0;
+  if (part.items && part.revision == revision) return;
+  auto items = std::make_shared<ByName<T>>();
+  fill(*items);
+  part = {revision, std::move(items)};
+}
+
+template <class T>
+void update_rows(Catalog::Part<T>& part, const state::Rows* rows, Kind kind,
+                 void (*add)(ByName<T>&, const rows::Row&, const json::object&)) {
+  update_part(part, rows, kind, [&](ByName<T>& items) {
+    for (const rows::RowPtr& row : rows_of(rows, kind)) add(items, *row, state::fields_of(*row));
+  });
+}
+
+void add_pool(ByName<Pool>& all, const rows::Row& row, const json::object& fields) {
+  all.try_emplace(row.id, fields);
+}
+
+void add_model(ByName<ModelInfo>& all, const rows::Row& row, const json::object& fields) {
+  all[row.id] = {flag_at(fields, "enabled", true), std::string(find_string(fields, "display_name")),
+                 std::string(find_string(fields, "owned_by")), std::string(find_string(fields, "family")),
+                 row.created_ms / 1000};
+}
+
+void add_alias(ByName<Alias>& all, const rows::Row& row, const json::object& fields) {
+  if (!flag_at(fields, "enabled", true)) return;
+  all[row.id] = {std::string(find_string(fields, "target_provider")),
+                 std::string(find_string(fields, "target_model"))};
+}
+
+void add_combo(ByName<Strings>& all, const rows::Row& row, const json::object& fields) {
+  if (flag_at(fields, "enabled", true)) all[row.id] = strings_at(fields, "models");
+}
+
+void add_override(ByName<AccessOverride>& all, const rows::Row& row, const json::object& fields) {
+  all[row.id] = {flag_at(fields, "enabled", true) ? strings_at(fields, "user_paths") : Strings()};
+}
+
+void add_workflow(ByName<Workflow>& all, const rows::Row& row, const json::object& fields) {
+  const json::object& scope = object_at(fields, "scope");
+  const json::object& payload = object_at(fields, "workflow_payload");
+  const json::object& features = object_at(payload, "features");
+  Workflow& workflow =
+      all[scope_key(find_string(scope, "scope_provider_name"), find_string(scope, "scope_model"),
+                    find_string(scope, "scope_user_path"))];
+  workflow.id = row.id;
+  workflow.cache = flag_at(features, "cache", false);
+  workflow.audit = flag_at(features, "audit", false);
+  workflow.usage = flag_at(features, "usage", false);
+  workflow.guardrails = flag_at(features, "guardrails", false);
+  workflow.budget = flag_at(features, "budget", true);
+  workflow.fallback = flag_at(features, "fallback", true);
+  for (const json::value& step : array_at(payload, "guardrails")) {
+    if (!step.is_object()) continue;
+    const double number = std::clamp(number_at(step.get_object(), "step").value_or(0), -1e15, 1e15);
+    workflow.steps.push_back(
+        {std::string(find_string(step.get_object(), "ref")), static_cast<int64_t>(number)});
+  }
+}
+
+const Workflow* workflow_at_path(const Catalog& catalog, std::string_view pool, std::string_view provider,
+                                 std::string_view model, std::string_view path) {
+  for (const std::string_view scope_model : {model, std::string_view()}) {
+    for (const std::string_view name : {pool, provider}) {
+      const Workflow* found =
+          name.empty() ? nullptr : catalog.workflows.find(scope_key(name, scope_model, path));
+      if (found != nullptr) return found;
+    }
+  }
+  return catalog.workflows.find(scope_key("", "", path));
+}
+
+}  // namespace
+
+bool is_within_path(std::string_view user_path, std::string_view scope) {
+  return scope == "/" || (user_path.starts_with(scope) &&
+                          (user_path.size() == scope.size() || user_path[scope.size()] == '/'));
+}
+
+const Provider* Catalog::usable_provider(std::string_view name) const {
+  const Provider* provider = providers.find(name);
+  return provider != nullptr && provider->problem.empty() ? provider : nullptr;
+}
+
+const ModelInfo* Catalog::find_model(std::string_view provider, std::string_view model) const {
+  if (models.items->empty()) return nullptr;
+  const ModelInfo* exact = models.find(std::string(provider).append("/").append(model));
+  return exact != nullptr ? exact : models.find(model);
+}
+
+const Workflow& Catalog::workflow_for(std::string_view pool, std::string_view provider,
+                                      std::string_view model, std::string_view user_path) const {
+  static const Workflow default_workflow;
+  if (workflows.items->empty()) return default_workflow;
+  for (std::string_view path = user_path;;) {  // "/a/b", "/a", "/", and "" for scopes without a path
+    if (const Workflow* found = workflow_at_path(*this, pool, provider, model, path)) return *found;
+    if (path.empty()) return default_workflow;
+    path = path == "/" ? "" : path.substr(0, std::max<size_t>(path.rfind('/'), 1));
+  }
+}
+
+std::vector<GuardrailStep> Catalog::guardrails_for(const Workflow& workflow,
+                                                   std::string_view user_path) const {
+  std::vector<GuardrailStep> steps;
+  if (!workflow.guardrails) return steps;
+  for (const Workflow::Step& step : workflow.steps) {
+    const std::shared_ptr<const Guardrail>* found = guardrails.find(step.guardrail);
+    steps.push_back({step.guardrail, found != nullptr ? found->get() : nullptr, step.step});
+  }
+  for (const auto& [name, guardrail] : *guardrails.items) {
+    if (guardrail->user_path.empty() || !is_within_path(user_path, guardrail->user_path)) continue;
+    if (std::ranges::find(steps, std::string_view(name), &GuardrailStep::name) == steps.end())
+      steps.push_back({name, guardrail.get(), guardrail->order});
+  }
+  // Within a step those that can only block come first, so they see the step's own input.
+  const auto rank = [](const GuardrailStep& one) {
+    return std::tuple(one.step, one.guardrail != nullptr && !one.guardrail->only_blocks(), one.position);
+  };
+  for (size_t i = 0; i < steps.size(); ++i) steps[i].position = i;
+  std::ranges::sort(steps, {}, rank);
+  return steps;
+}
+
+Catalogs::Catalogs(const LlmConfig& config, const state::Rows* rows, std::shared_ptr<const Catalog> former)
+    : config_(config), rows_(rows), latest_(build(former.get(), true)) {}
+
+uint64_t Catalogs::revision() const {
+  uint64_t sum = 0;
+  if (rows_ != nullptr)
+    for (const Kind kind : kCatalogKinds) sum += rows_->revision(kind);
+  return sum;
+}
+
+void Catalogs::refresh(std::shared_ptr<const Catalog>& held) const {
+  if (held && held->revision == revision()) return;
+  const std::lock_guard lock(mutex_);
+  if (latest_->revision != revision()) latest_ = build(latest_.get(), false);
+  held = latest_;
+}
+
+std::shared_ptr<const Catalog> Catalogs::current() const {
+  std::shared_ptr<const Catalog> catalog;
+  refresh(catalog);
+  return catalog;
+}
+
+std::shared_ptr<const Catalog> Catalogs::build(const Catalog* former, bool is_first) const {
+  auto catalog = former != nullptr ? std::make_shared<Catalog>(*former) : std::make_shared<Catalog>();
+  catalog->revision = revision();
+  if (is_first) catalog->providers = {};  // the configuration may have changed
+  update_part(catalog->providers, rows_, Kind::provider,
+              [&](ByName<Provider>& providers) { add_providers(providers, former); });
+  update_rows(catalog->pools, rows_, Kind::pool, add_pool);
+  update_rows(catalog->models, rows_, Kind::model, add_model);
+  update_rows(catalog->aliases, rows_, Kind::alias, add_alias);
+  update_rows(catalog->combos, rows_, Kind::combo, add_combo);
+  update_rows(catalog->overrides, rows_, Kind::model_override, add_override);
+  update_rows(catalog->workflows, rows_, Kind::workflow, add_workflow);
+  update_part(catalog->guardrails, rows_, Kind::guardrail,
+              [&](ByName<std::shared_ptr<const Guardrail>>& all) {
+                for (const rows::RowPtr& row : rows_of(rows_, Kind::guardrail)) {
+                  const auto* compiled = former != nullptr ? former->guardrails.find(row->id) : nullptr;
+                  const bool is_unchanged = compiled != nullptr && (*compiled)->row == row;
+                  all[row->id] = is_unchanged ? *compiled : std::make_shared<const Guardrail>(row);
+                }
+              });
+  return catalog;
+}
+
+// A row replaces the configured provider of its name as a whole. It does not inherit the credential, which
+// it could send to another address.
+void Catalogs::add_providers(ByName<Provider>& providers, const Catalog* former) const {
+  for (const rows::RowPtr& row : rows_of(rows_, Kind::provider)) {
+    const json::object fields = state::fields_of(*row);
+    const Result<crypto::Secret> key = rows_->credential(*row);
+    std::string problem = key ? "" : "no configured key unseals its api_key";
+    if (!flag_at(fields, "enabled", true)) problem = "it is disabled";
+    const auto added =
+        providers.try_emplace(row->id, row->id, provider_of_row(fields, key.value_or(crypto::Secret())),
+                              config_, std::move(problem));
+    added.first->second.is_row = true;
+  }
+  for (const auto& [name, provider] : config_.providers)
+    providers.try_emplace(name, name, provider, config_, "");
+  for (auto& [name, provider] : providers) {
+    const Provider* before = former != nullptr ? former->providers.find(name) : nullptr;
+    const bool is_same = before != nullptr && before->fingerprint == provider.fingerprint;
+    provider.state = is_same ? before->state : std::make_shared<ProviderState>();
+  }
+}
+
+}  // namespace kith::modes::llm

@@ -1,0 +1,285 @@
+#include "modes/llm/routing/plan.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+
+namespace kith::modes::llm {
+namespace {
+
+using dialects::ApiError;
+
+constexpr size_t kMaxModelBytes = 512;
+constexpr size_t kMaxFamilyFallbacks = 5;
+
+std::string qualified(std::string_view place, std::string_view model) {
+  return std::string(place).append("/").append(model);
+}
+
+ApiError model_not_found(std::string_view model) {
+  return {404, "The model " + printable(model) + " does not exist. GET /v1/models lists those that do.",
+          std::string(kModelNotFound), "model"};
+}
+
+ApiError denied_to_key(const std::string& what) {
+  return {403, "This key may not use " + what + ".", "auth_key_model_access_denied", "model"};
+}
+
+// It goes into a header and into the logs.
+bool is_model_name(std::string_view name) {
+  return !name.empty() && name.size() <= kMaxModelBytes && trim(name) == name &&
+         std::ranges::none_of(name, [](char c) { return static_cast<uint8_t>(c) < 0x20 || c == 0x7f; });
+}
+
+// Some providers ignore the case of a model, so a denial does too.
+bool is_listed(const Strings& list, std::span<const std::string_view> names, bool ignores_case) {
+  return std::ranges::any_of(list, [&](const std::string& entry) {
+    return entry == "*" || std::ranges::any_of(names, [&](std::string_view name) {
+             return !name.empty() && (ignores_case ? iequals(entry, name) : entry == name);
+           });
+  });
+}
+
+// Google takes a model with and without this prefix.
+std::string_view own_id(const Provider& provider, std::string_view model) {
+  constexpr std::string_view kPrefix = "models/";
+  return provider.type->name == "gemini" && model.starts_with(kPrefix) ? model.substr(kPrefix.size()) : model;
+}
+
+void add_candidate(Plan& plan, const Provider& provider, std::string_view model, std::string_view pool = {},
+                   bool ignores_breaker = false) {
+  model = own_id(provider, model);
+  const auto is_same = [&](const Candidate& one) { return one.provider == &provider && one.model == model; };
+  if (std::ranges::any_of(plan.candidates, is_same)) return;
+  // The workflow is chosen as soon as the first model has its candidates.
+  plan.candidates.push_back({&provider, std::string(model), pool, plan.workflow != nullptr, ignores_breaker});
+}
+
+}  // namespace
+
+NameSet models_of(const Catalog& catalog, const Provider& provider) {
+  NameSet models = provider.models;
+  if (provider.has_only_configured_models) return models;
+  const Discovered discovered = provider.state->discovered();
+  models.insert(discovered.models->begin(), discovered.models->end());
+  const std::string prefix = provider.name + "/";
+  const ByName<ModelInfo>& rows = *catalog.models.items;
+  for (auto at = rows.lower_bound(prefix); at != rows.end() && at->first.starts_with(prefix); ++at)
+    models.insert(at->first.substr(prefix.size()));
+  return models;
+}
+
+std::optional<ApiError> Planner::make(const Wish& wish, Plan& plan) const {
+  plan = {};
+  if (!is_model_name(wish.model))
+    return ApiError{400, "A model has 1 to 512 bytes, without control characters or blanks at the ends.", "",
+                    "model"};
+  const Strings* combo = wish.provider.empty() ? catalog_.combos.find(wish.model) : nullptr;
+  size_t next = 0;
+  Refusal refusal =
+      combo == nullptr ? add({wish.provider, wish.model}, wish, plan) : model_not_found(wish.model);
+  // A model of a combo whose provider is gone is passed over. One that is denied ends the request.
+  while (combo != nullptr && next < combo->size() && refusal && refusal->status == 404)
+    refusal = add({"", (*combo)[next++], {wish.model}}, wish, plan);
+  if (refusal) return refusal;
+
+  const Candidate& first = plan.candidates.front();
+  plan.workflow = &catalog_.workflow_for(first.pool, first.provider->name, first.model, user_path_);
+  if (!plan.workflow->fallback || wish.is_pinned) return std::nullopt;
+  Wish fallback = wish;
+  fallback.draw.reset();
+  for (; combo != nullptr && next < combo->size(); ++next)
+    (void)add({"", (*combo)[next], {wish.model}}, fallback, plan);
+  if (combo == nullptr && wish.takes_fallback_rules) add_fallbacks(fallback, plan);
+  return std::nullopt;
+}
+
+// The part before the first slash is a provider or pool only if there is one: models have slashes too.
+void Planner::split_place(Selection& selection) const {
+  const size_t slash = selection.model.find('/');
+  if (slash == std::string_view::npos || slash + 1 == selection.model.size()) return;
+  const std::string_view head = selection.model.substr(0, slash);
+  const bool is_place = selection.place.empty() ? catalog_.usable_provider(head) != nullptr ||
+                                                      catalog_.pools.find(head) != nullptr
+                                                : head == selection.place;
+  if (!is_place) return;
+  selection.place = head;
+  selection.model.remove_prefix(slash + 1);
+}
+
+Planner::Refusal Planner::add(Selection selection, const Wish& wish, Plan& plan) const {
+  if (const Alias* alias = selection.place.empty() ? catalog_.aliases.find(selection.model) : nullptr) {
+    selection.listed_as[1] = selection.model;
+    selection.place = alias->provider;
+    selection.model = alias->model;
+  }
+  if (!wish.is_pinned) {
+    split_place(selection);
+    if (caller_ != nullptr && !caller_->pool.empty()) return add_pool(caller_->pool, selection, wish, plan);
+    if (catalog_.pools.find(selection.place) != nullptr)
+      return add_pool(selection.place, selection, wish, plan);
+    if (selection.place.empty()) return add_bare(selection, plan);
+  }
+  const Provider* provider = catalog_.usable_provider(selection.place);
+  if (provider == nullptr) return model_not_found(qualified(selection.place, selection.model));
+  if (Refusal refusal = check(*provider, "", selection)) return refusal;
+  add_candidate(plan, *provider, selection.model);
+  return std::nullopt;
+}
+
+Planner::Refusal Planner::add_pool(std::string_view name, const Selection& selection, const Wish& wish,
+                                   Plan& plan) const {
+  const auto found = catalog_.pools.items->find(name);
+  if (found == catalog_.pools.items->end()) return denied_to_key("any model, since its pool does not exist");
+  const Pool& pool = found->second;
+  Refusal refusal;
+  std::vector<Pool::Member> members;
+  for (size_t i = 0; i < pool.names().size(); ++i) {
+    const Provider* provider = catalog_.usable_provider(pool.names()[i]);
+    if (provider == nullptr) continue;
+    Refusal own = check(*provider, name, selection);
+    if (!own) members.push_back({provider, i});
+    if (own && (!refusal || own->status == 403)) refusal = std::move(own);
+  }
+  if (members.empty()) return refusal ? refusal : model_not_found(qualified(name, selection.model));
+  // A member is left out only when it is known to lack a model that another has.
+  const auto has_it = [&](const Pool::Member& member) { return lists(*member.provider, selection.model); };
+  if (std::ranges::any_of(members, has_it))
+    std::erase_if(members, [&](const Pool::Member& member) {
+      const Provider& provider = *member.provider;
+      return !has_it(member) && !(provider.models.empty() && provider.state->discovered().models->empty());
+    });
+  if (wish.draw) pool.order(members, *wish.draw);
+  for (const Pool::Member& member : members)
+    add_candidate(plan, *member.provider, selection.model, found->first, !pool.is_health_aware());
+  return std::nullopt;
+}
+
+// The first provider by name that has the model and is allowed. One that is configured with it comes first.
+Planner::Refusal Planner::add_bare(const Selection& selection, Plan& plan) const {
+  Refusal refusal;
+  for (const bool is_configured : {true, false}) {
+    for (const auto& [name, provider] : *catalog_.providers.items) {
+      if (!provider.problem.empty() || provider.models.contains(selection.model) != is_configured) continue;
+      if (!is_configured && !lists(provider, selection.model)) continue;
+      Refusal own = check(provider, "", selection);
+      if (!own) {
+        add_candidate(plan, provider, selection.model);
+        return std::nullopt;
+      }
+      if (!refusal) refusal = std::move(own);
+    }
+  }
+  if (refusal) return refusal;
+  // The only provider is asked when it will not tell what it has.
+  if (catalog_.providers.items->size() == 1) {
+    const Provider& only = catalog_.providers.items->begin()->second;
+    if (only.discovers() && only.state->discovered().finished && models_of(catalog_, only).empty()) {
+      refusal = check(only, "", selection);
+      if (!refusal) add_candidate(plan, only, selection.model);
+      return refusal;
+    }
+  }
+  return model_not_found(selection.model);
+}
+
+void Planner::add_fallbacks(const Wish& wish, Plan& plan) const {
+  const bool is_automatic = config_.fallback_mode == FallbackMode::automatic;
+  if (config_.fallback_mode == FallbackMode::off || (config_.fallback_rules.empty() && !is_automatic)) return;
+  const Candidate primary = plan.candidates.front();
+  Strings models;
+  for (const std::string& name :
+       {std::string(wish.model), qualified(primary.provider->name, primary.model), primary.model}) {
+    const auto rule = config_.fallback_rules.find(name);
+    if (rule != config_.fallback_rules.end() && models.empty()) models = rule->second;
+  }
+  for (const std::string& model : models) (void)add({"", model}, wish, plan);
+  if (!is_automatic) return;
+  const size_t most = plan.candidates.size() + kMaxFamilyFallbacks;
+  for (const std::string& model : same_family(primary))
+    if (plan.candidates.size() < most) (void)add({"", model}, wish, plan);
+}
+
+Strings Planner::same_family(const Candidate& primary) const {
+  const ModelInfo* own = catalog_.find_model(primary.provider->name, primary.model);
+  Strings models;
+  if (own == nullptr || own->family.empty()) return models;
+  for (const auto& [selector, info] : *catalog_.models.items)
+    if (info.family == own->family && &info != own) models.push_back(selector);
+  return models;
+}
+
+bool Planner::lists(const Provider& provider, std::string_view model) const {
+  model = own_id(provider, model);
+  if (provider.models.contains(model)) return true;
+  if (provider.has_only_configured_models) return false;
+  return provider.state->has_discovered(model) ||
+         catalog_.models.find(qualified(provider.name, model)) != nullptr;
+}
+
+Planner::Refusal Planner::check(const Provider& provider, std::string_view pool,
+                                const Selection& selection) const {
+  const std::string_view model = own_id(provider, selection.model);
+  const ModelInfo* info = catalog_.find_model(provider.name, model);
+  if ((info != nullptr && !info->enabled) ||
+      (provider.has_only_configured_models && !provider.models.contains(model)))
+    return model_not_found(qualified(provider.name, model));
+  if (caller_ == nullptr) return std::nullopt;
+  if (Refusal refusal = check_key_provider(provider, pool)) return refusal;
+  if (caller_->allowed_models || !caller_->denied_models.empty()) {
+    const std::string at_provider = qualified(provider.name, model);
+    const std::string at_pool = pool.empty() ? "" : qualified(pool, model);
+    const std::array<std::string_view, 5> names = {model, at_provider, at_pool, selection.listed_as[0],
+                                                   selection.listed_as[1]};
+    if (is_listed(caller_->denied_models, names, true) ||
+        (caller_->allowed_models && !is_listed(*caller_->allowed_models, names, false)))
+      return denied_to_key("the model " + printable(at_provider));
+  }
+  return check_overrides(provider.name, model);
+}
+
+Planner::Refusal Planner::check_key_provider(const Provider& provider, std::string_view pool) const {
+  const std::array<std::string_view, 2> names = {provider.name, pool};
+  bool is_allowed = !caller_->allowed_providers || is_listed(*caller_->allowed_providers, names, false);
+  if (!caller_->pool.empty()) {
+    const Pool* own = catalog_.pools.find(caller_->pool);
+    is_allowed =
+        is_allowed && own != nullptr && std::ranges::find(own->names(), provider.name) != own->names().end();
+  }
+  return is_allowed ? Refusal() : denied_to_key("the provider " + provider.name);
+}
+
+// The most specific override decides: provider/model, provider/, model, /.
+Planner::Refusal Planner::check_overrides(std::string_view provider, std::string_view model) const {
+  const AccessOverride* found = nullptr;
+  if (!catalog_.overrides.items->empty())
+    for (const std::string& selector :
+         {qualified(provider, model), qualified(provider, ""), std::string(model), std::string("/")})
+      if (found == nullptr) found = catalog_.overrides.find(selector);
+  const auto covers = [this](const std::string& scope) { return is_within_path(user_path_, scope); };
+  if (found != nullptr ? std::ranges::any_of(found->user_paths, covers) : config_.models_enabled_by_default)
+    return std::nullopt;
+  return ApiError{
+      403,
+      printable(qualified(provider, model)) + " is not open to the user path " + printable(user_path_) + ".",
+      "model_access_denied", "model"};
+}
+
+std::optional<ApiError> Planner::check_provider(const Provider& provider) const {
+  if (Refusal refusal = check_key_provider(provider, "")) return refusal;
+  return check_overrides(provider.name, "");
+}
+
+bool Planner::restricts_models(const Provider& provider) const {
+  if (caller_->restricts_models()) return true;
+  return std::ranges::any_of(*catalog_.overrides.items, [&](const auto& entry) {
+    Selection selection{"", entry.first};
+    split_place(selection);
+    if (entry.first.ends_with('/') || !(selection.place.empty() || selection.place == provider.name))
+      return false;
+    return (!selection.place.empty() || lists(provider, selection.model)) &&
+           check_overrides(provider.name, selection.model).has_value();
+  });
+}
+
+}  // namespace kith::modes::llm

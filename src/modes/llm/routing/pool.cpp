@@ -1,0 +1,125 @@
+#include "modes/llm/routing/pool.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "base/codec.h"
+#include "crypto/hash.h"
+#include "modes/llm/routing/fields.h"
+
+namespace kith::modes::llm {
+namespace {
+
+constexpr std::array<std::string_view, 5> kStrategyNames = {"round_robin", "least_loaded", "weighted",
+                                                            "random", "adaptive"};
+constexpr double kErrorShare = 0.5, kLatencyShare = 0.2, kLoadShare = 0.05, kWeightShare = 0.25;
+// A score that is 0.2 lower gets an eighth of the requests. No member gets none, or it could never recover.
+constexpr double kScoreExponent = 9, kLowestScore = 0.5;
+constexpr double kHeaviestWeight = 1e9;
+
+int64_t load_of(const Pool::Member& member) { return member.provider->state->in_flight.load(); }
+
+}  // namespace
+
+Pool::Pool(const json::object& fields)
+    : names_(strings_at(fields, "members")),
+      is_health_aware_(flag_at(fields, "health_aware", true)),
+      credits_(names_.size()) {
+  const auto named = std::ranges::find(kStrategyNames, find_string(fields, "strategy"));
+  if (named != kStrategyNames.end()) strategy_ = static_cast<Strategy>(named - kStrategyNames.begin());
+  weights_.reserve(names_.size());
+  for (const std::string& name : names_)
+    weights_.push_back(
+        std::clamp(number_at(object_at(fields, "weights"), name).value_or(1), 0.0, kHeaviestWeight));
+}
+
+void Pool::order(std::vector<Member>& members, const Draw& draw) const {
+  const bool uses_weights = strategy_ == Strategy::weighted || strategy_ == Strategy::adaptive;
+  const auto is_preferred = [&](const Member& member) {
+    const bool is_open = member.provider->state->open_until_ms.load() > unix_ms(draw.now);
+    return !(is_health_aware_ && is_open) && !(uses_weights && weights_[member.index] == 0);
+  };
+  auto end = members.begin();
+  for (auto at = members.begin(); at != members.end(); ++at)
+    if (is_preferred(*at)) std::iter_swap(end++, at);
+  if (end == members.begin()) return;
+  const size_t chosen = choose(Members(members.begin(), end), draw);
+  std::rotate(members.begin(), members.begin() + static_cast<ptrdiff_t>(chosen), end);
+}
+
+size_t Pool::choose(Members members, const Draw& draw) const {
+  if (!draw.affinity.empty()) return choose_by_affinity(members, draw.affinity);
+  switch (strategy_) {
+    case Strategy::weighted: return choose_weighted(members);
+    case Strategy::adaptive: return choose_adaptive(members, draw.random);
+    case Strategy::random:
+      return std::min(static_cast<size_t>(draw.random * static_cast<double>(members.size())),
+                      members.size() - 1);
+    case Strategy::round_robin:
+    case Strategy::least_loaded: break;
+  }
+  const size_t first = turn_.fetch_add(1, std::memory_order_relaxed) % members.size();
+  size_t best = first;
+  for (size_t i = 1; strategy_ == Strategy::least_loaded && i < members.size(); ++i) {
+    const size_t other = (first + i) % members.size();
+    if (load_of(members[other]) < load_of(members[best])) best = other;
+  }
+  return best;
+}
+
+// Smooth weighted round robin, as in NGINX: exact shares, evenly spread.
+size_t Pool::choose_weighted(Members members) const {
+  const std::lock_guard lock(mutex_);
+  double total = 0;
+  size_t best = 0;
+  for (size_t i = 0; i < members.size(); ++i) {
+    total += weights_[members[i].index];
+    credits_[members[i].index] += weights_[members[i].index];
+    if (credits_[members[i].index] > credits_[members[best].index]) best = i;
+  }
+  credits_[members[best].index] -= total;
+  return best;
+}
+
+size_t Pool::choose_adaptive(Members members, double random) const {
+  double fastest = HUGE_VAL, heaviest = 0;
+  for (const Member& member : members) {
+    if (const double latency = member.provider->state->latency_us.load(); latency > 0)
+      fastest = std::min(fastest, latency);
+    heaviest = std::max(heaviest, weights_[member.index]);
+  }
+  std::vector<double> sums;
+  sums.reserve(members.size());
+  double total = 0;
+  for (const Member& member : members) {
+    const ProviderState& state = *member.provider->state;
+    const double latency = state.latency_us.load();
+    const double score = kErrorShare * (1 - state.error_rate.load()) +
+                         kLatencyShare * (latency > fastest ? fastest / latency : 1) +
+                         kLoadShare / static_cast<double>(1 + load_of(member)) +
+                         kWeightShare * weights_[member.index] / heaviest;
+    total += std::pow(std::max(score, kLowestScore), kScoreExponent);
+    sums.push_back(total);
+  }
+  const auto chosen = std::ranges::upper_bound(sums, random * total) - sums.begin();
+  return std::min(static_cast<size_t>(chosen), members.size() - 1);
+}
+
+// Weighted rendezvous hashing: all nodes agree, and only the sessions of a member that leaves move.
+size_t Pool::choose_by_affinity(Members members, std::string_view affinity) const {
+  const bool uses_weights = strategy_ == Strategy::weighted || strategy_ == Strategy::adaptive;
+  size_t best = 0;
+  double highest = 0;
+  for (size_t i = 0; i < members.size(); ++i) {
+    const crypto::Digest hash =
+        crypto::sha256({as_bytes(members[i].provider->name), as_bytes("/"), as_bytes(affinity)});
+    const double uniform = (static_cast<double>(Reader(hash).u64() >> 12) + 0.5) * 0x1p-52;
+    const double score = (uses_weights ? weights_[members[i].index] : 1) / -std::log(uniform);
+    if (score <= highest) continue;
+    highest = score;
+    best = i;
+  }
+  return best;
+}
+
+}  // namespace kith::modes::llm

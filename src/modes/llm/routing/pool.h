@@ -1,0 +1,51 @@
+// A group of providers that serve the same models, and the order in which a request tries them. Each node
+// balances its own requests.
+#pragma once
+
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "modes/llm/routing/provider.h"
+
+namespace kith::modes::llm {
+
+// For any thread.
+class Pool {
+ public:
+  enum class Strategy : uint8_t { round_robin, least_loaded, weighted, random, adaptive };
+  struct Member {
+    const Provider* provider = nullptr;
+    size_t index = 0;  // in names()
+  };
+  struct Draw {
+    double random = 0;          // from 0 to 1
+    std::string_view affinity;  // requests that share one go to the same member; may be empty
+    WallTime now;
+  };
+
+  explicit Pool(const json::object& fields);
+
+  const Strings& names() const { return names_; }
+  double weight(size_t index) const { return weights_[index]; }
+  bool is_health_aware() const { return is_health_aware_; }
+  // Puts the strategy's choice first and the others behind it. members: those that may take the request.
+  void order(std::vector<Member>& members, const Draw& draw) const;
+
+ private:
+  using Members = std::span<const Member>;
+  size_t choose(Members members, const Draw& draw) const;
+  size_t choose_weighted(Members members) const;
+  size_t choose_adaptive(Members members, double random) const;
+  size_t choose_by_affinity(Members members, std::string_view affinity) const;
+
+  Strings names_;
+  std::vector<double> weights_;
+  Strategy strategy_ = Strategy::round_robin;
+  bool is_health_aware_ = true;
+  mutable std::atomic<size_t> turn_{0};
+  mutable std::mutex mutex_;
+  mutable std::vector<double> credits_;  // of smooth weighted round robin
+};
+
+}  // namespace kith::modes::llm

@@ -1,0 +1,242 @@
+#include "modes/llm/routing/provider.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "base/text.h"
+#include "crypto/hash.h"
+#include "modes/llm/dialects/request.h"
+#include "modes/llm/dialects/stand_in.h"
+#include "modes/llm/routing/fields.h"
+
+namespace kith::modes::llm {
+namespace {
+
+using dialects::Dialect;
+
+constexpr double kWeightOfNewSample = 0.2;
+constexpr std::string_view kAzureApiVersion = "2024-10-21";
+
+void blend(std::atomic<double>& average, double sample) {
+  const double old = average.load(std::memory_order_relaxed);
+  average.store(old + (sample - old) * kWeightOfNewSample, std::memory_order_relaxed);
+}
+
+// A secret from a file often ends in a newline, which no header can carry.
+std::string_view without_line_end(std::string_view text) {
+  return trim(text.substr(0, text.find_last_not_of("\r\n") + 1));
+}
+
+std::optional<Duration> duration_at(const json::object& fields, std::string_view key, Duration max) {
+  const Result<Duration> parsed = parse_duration(find_string(fields, key));
+  return parsed ? std::optional(std::min(*parsed, max)) : std::nullopt;
+}
+
+template <class T>
+std::optional<T> bounded_at(const json::object& fields, std::string_view key, double min, double max) {
+  const std::optional<double> number = number_at(fields, key);
+  return number ? std::optional(static_cast<T>(std::clamp(*number, min, max))) : std::nullopt;
+}
+
+ResilienceConfig resilience_of_row(const json::object& fields) {
+  const json::object& retry = object_at(fields, "retry");
+  const json::object& breaker = object_at(fields, "circuit_breaker");
+  return {.max_retries = bounded_at<uint32_t>(retry, "max_retries", 0, 10),
+          .initial_backoff = duration_at(retry, "initial_backoff", 10min),
+          .max_backoff = duration_at(retry, "max_backoff", 10min),
+          .backoff_factor = bounded_at<double>(retry, "backoff_factor", 1, 10),
+          .jitter_factor = bounded_at<double>(retry, "jitter_factor", 0, 1),
+          .failure_threshold = bounded_at<uint32_t>(breaker, "failure_threshold", 0, 1e6),
+          .success_threshold = bounded_at<uint32_t>(breaker, "success_threshold", 1, 1000),
+          .open_for = duration_at(breaker, "timeout", 24h)};
+}
+
+std::vector<Dialect> dialects_of_type(const ProviderType& type, std::string_view base_path) {
+  // Google also has an API that is compatible with OpenAI's. Azure has Responses in its v1 API only.
+  if (type.dialect == Dialect::gemini && base_path.ends_with("/openai")) return {Dialect::chat};
+  if (!type.has_responses || (type.name == "azure" && !base_path.ends_with("/v1"))) return {type.dialect};
+  return {type.dialect, Dialect::responses};
+}
+
+void add_to_query(http::Target& target, std::string_view pairs) {
+  if (pairs.empty()) return;
+  if (!target.query.empty()) target.query += '&';
+  target.query += pairs;
+  target.has_query = true;
+}
+
+// Before its v1 API, Azure has a model's operations below its deployment, and all else below /openai.
+std::string azure_prefix(std::string prefix, std::string_view model) {
+  const size_t deployment = prefix.find("/deployments/");
+  if (deployment != std::string::npos) return model.empty() ? prefix.substr(0, deployment) : prefix;
+  if (!prefix.ends_with("/openai")) prefix += "/openai";
+  return model.empty() ? prefix : prefix + "/deployments/" + http::encode_component(model);
+}
+
+}  // namespace
+
+Resilience Resilience::with(const ResilienceConfig& overrides) const {
+  return {overrides.max_retries.value_or(max_retries),
+          overrides.initial_backoff.value_or(initial_backoff),
+          overrides.max_backoff.value_or(max_backoff),
+          overrides.backoff_factor.value_or(backoff_factor),
+          overrides.jitter_factor.value_or(jitter_factor),
+          overrides.failure_threshold.value_or(failure_threshold),
+          overrides.success_threshold.value_or(success_threshold),
+          overrides.open_for.value_or(open_for)};
+}
+
+Duration Resilience::backoff(uint32_t retry, double random) const {
+  const double plain =
+      std::min(static_cast<double>(initial_backoff.count()) * std::pow(backoff_factor, retry),
+               static_cast<double>(max_backoff.count()));
+  return Duration(static_cast<int64_t>(plain * (1 + jitter_factor * (2 * random - 1))));
+}
+
+void ProviderState::note_success(Duration latency) {
+  const double sample = std::chrono::duration<double, std::micro>(latency).count();
+  if (latency_us.load(std::memory_order_relaxed) == 0) latency_us.store(sample, std::memory_order_relaxed);
+  blend(latency_us, sample);
+  blend(error_rate, 0);
+}
+
+void ProviderState::note_error(std::string message) {
+  errors.fetch_add(1, std::memory_order_relaxed);
+  blend(error_rate, 1);
+  const std::lock_guard lock(mutex_);
+  last_error_ = std::move(message);
+}
+
+std::string ProviderState::last_error() const {
+  const std::lock_guard lock(mutex_);
+  return last_error_;
+}
+
+Discovered ProviderState::discovered() const {
+  const std::lock_guard lock(mutex_);
+  return discovered_;
+}
+
+bool ProviderState::has_discovered(std::string_view model) const {
+  const std::lock_guard lock(mutex_);
+  return discovered_.models->contains(model);
+}
+
+bool ProviderState::begin_discovery() {
+  const std::lock_guard lock(mutex_);
+  return !std::exchange(discovered_.is_running, true);
+}
+
+void ProviderState::end_discovery(Result<NameSet> found, MonoTime now, WallTime wall_now) {
+  const std::lock_guard lock(mutex_);
+  discovered_.is_running = false;
+  discovered_.finished = now;
+  discovered_.error = found ? "" : found.error().message();
+  if (!found) return;
+  discovered_.models = std::make_shared<const NameSet>(std::move(*found));
+  discovered_.succeeded_at = wall_now;
+}
+
+void ProviderState::expire_discovery() {
+  const std::lock_guard lock(mutex_);
+  discovered_.finished.reset();
+}
+
+std::string find_problem(const ProviderConfig& config) {
+  const ProviderType* type = find_provider_type(config.type);
+  if (type == nullptr) return "this version does not know its type";
+  if (config.base_url.empty() && type->base_url.empty()) return "it has no base_url";
+  if (!config.base_url.empty() && !http::parse_url(config.base_url)) return "its base_url is no URL";
+  const std::string_view key = without_line_end(config.api_key.reveal_text());
+  if (std::ranges::any_of(key, [](char c) { return c < ' ' || c > '~'; }))
+    return "its api_key has characters that a header cannot carry";
+  // A server of one's own may do without a key, whatever API it speaks.
+  const bool is_hosted = config.base_url.empty() || config.base_url == type->base_url;
+  return key.empty() && type->needs_key && is_hosted ? "it has no api_key" : "";
+}
+
+ProviderConfig provider_of_row(const json::object& fields, crypto::Secret api_key) {
+  ProviderConfig config;
+  config.type = find_string(fields, "type");
+  config.api_key = std::move(api_key);
+  config.base_url = find_string(fields, "base_url");
+  config.api_version = find_string(fields, "api_version");
+  config.models = strings_at(fields, "models");
+  for (const std::string& name : strings_at(fields, "dialects"))
+    for (const Dialect dialect : {Dialect::chat, Dialect::responses, Dialect::messages, Dialect::gemini})
+      if (dialects::to_string(dialect) == name) config.dialects.push_back(dialect);
+  config.drop_fields = strings_at(fields, "drop_fields");
+  config.drain_timeout = duration_at(fields, "drain_timeout", 10min).value_or(Duration::zero());
+  config.resilience = resilience_of_row(object_at(fields, "resilience"));
+  return config;
+}
+
+Provider::Provider(std::string provider_name, ProviderConfig settings, const LlmConfig& gateway,
+                   std::string known_problem)
+    : name(std::move(provider_name)),
+      config(std::move(settings)),
+      problem(known_problem.empty() ? find_problem(config) : std::move(known_problem)),
+      type(find_provider_type(config.type)),
+      models(config.models.begin(), config.models.end()),
+      has_only_configured_models(gateway.only_configured_models && !models.empty()),
+      resilience(Resilience().with(gateway.resilience).with(config.resilience)) {
+  if (type == nullptr) type = &kProviderTypes.front();
+  base = http::parse_url(config.base_url.empty() ? type->base_url : config.base_url).value_or(http::Url());
+  base.target.path.erase(base.target.path.find_last_not_of('/') + 1);
+  base.target.raw.clear();
+  if (is_stand_in()) {
+    models.emplace(dialects::kStandInModel);
+    has_only_configured_models = true;
+    config.dialects.clear();
+  }
+  if (config.dialects.empty()) config.dialects = dialects_of_type(*type, base.target.path);
+  // Nothing is translated into Responses, so it must not be the main dialect.
+  if (config.dialects.front() == Dialect::responses) {
+    if (config.dialects.size() == 1) config.dialects.push_back(Dialect::chat);
+    std::swap(config.dialects[0], config.dialects[1]);
+  }
+  const std::string place = name + "\n" + config.type + "\n" + base.text() + "\n";
+  fingerprint = hex(crypto::sha256({as_bytes(place), config.api_key.reveal()})).substr(0, 24);
+}
+
+std::string_view Provider::credential() const { return without_line_end(config.api_key.reveal_text()); }
+
+bool Provider::speaks(Dialect dialect) const {
+  return std::ranges::find(config.dialects, dialect) != config.dialects.end();
+}
+
+http::Url Provider::url_for(std::string_view path, std::string_view model) const {
+  const size_t question = std::min(path.find('?'), path.size());
+  const bool is_old_azure = type->name == "azure" && !base.target.path.ends_with("/v1");
+  http::Url url = base;
+  if (is_old_azure) url.target.path = azure_prefix(base.target.path, path == "/responses" ? "" : model);
+  url.target.path += path.substr(0, question);
+  if (url.target.path.empty()) url.target.path = "/";
+  if (question < path.size()) add_to_query(url.target, path.substr(question + 1));
+  // Dated versions belong to the old API; the v1 API takes only "v1" and "preview".
+  const bool needs_version = is_old_azure || (type->name == "azure" && !config.api_version.empty() &&
+                                              !is_digit(config.api_version[0]));
+  if (needs_version && url.target.query.find("api-version=") == std::string::npos) {
+    const std::string_view version = config.api_version.empty() ? kAzureApiVersion : config.api_version;
+    add_to_query(url.target, "api-version=" + http::encode_component(version));
+  }
+  return url;
+}
+
+void Provider::authorize(http::Headers& headers, Dialect dialect) const {
+  if (dialect == Dialect::messages && !headers.find("anthropic-version"))
+    headers.add_named("anthropic-version", dialects::kAnthropicVersion);
+  const std::string_view key = credential();
+  if (key.empty()) return;
+  if (dialect == Dialect::gemini) {
+    headers.add_named("x-goog-api-key", key);
+  } else if (type->dialect == Dialect::messages && dialect == Dialect::messages) {
+    headers.add_named("x-api-key", key);
+  } else if (type->name == "azure") {
+    headers.add_named("api-key", key);
+  } else {
+    headers.add_named("Authorization", std::string("Bearer ").append(key));
+  }
+}
+
+}  // namespace kith::modes::llm

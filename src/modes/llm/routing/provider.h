@@ -1,0 +1,102 @@
+// One model provider: where it is, how it is called, and what this node has seen of it.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <mutex>
+#include <set>
+
+#include "base/json.h"
+#include "http/message.h"
+#include "modes/llm/config.h"
+#include "modes/llm/routing/provider_type.h"
+
+namespace kith::modes::llm {
+
+using NameSet = std::set<std::string, std::less<>>;
+
+struct Resilience {
+  uint32_t max_retries = 3;
+  Duration initial_backoff = 1s, max_backoff = 30s;
+  double backoff_factor = 2, jitter_factor = 0.1;
+  uint32_t failure_threshold = 5, success_threshold = 2;
+  Duration open_for = 30s;
+
+  Resilience with(const ResilienceConfig& overrides) const;
+  // Before the retry of this number, from 0. random: from 0 to 1.
+  Duration backoff(uint32_t retry, double random) const;
+};
+
+// What discovery found (discovery.h).
+struct Discovered {
+  std::shared_ptr<const NameSet> models = std::make_shared<const NameSet>();
+  std::string error;  // of the last attempt; the models of an earlier one stay
+  std::optional<MonoTime> finished;
+  WallTime succeeded_at{};
+  bool is_running = false;
+};
+
+// Shared by all loops. It outlives reloads and edits, unless they change the address or the credential.
+class ProviderState {
+ public:
+  std::atomic<int64_t> in_flight{0};
+  std::atomic<uint64_t> requests{0}, errors{0};
+  // Moving averages. An update that is lost to another loop's does not matter.
+  std::atomic<double> latency_us{0}, error_rate{0};
+  std::atomic<int64_t> open_until_ms{0};  // of its circuit breaker, when this node last looked
+  std::atomic<uint64_t> last_probe{0};    // that this node has applied for
+
+  void note_success(Duration latency);
+  void note_error(std::string message);
+  std::string last_error() const;
+
+  Discovered discovered() const;
+  bool has_discovered(std::string_view model) const;
+  bool begin_discovery();  // false when one is running
+  void end_discovery(Result<NameSet> found, MonoTime now, WallTime wall_now);
+  void expire_discovery();
+
+ private:
+  mutable std::mutex mutex_;
+  Discovered discovered_;
+  std::string last_error_;
+};
+
+// Why a provider cannot be called, or "".
+std::string find_problem(const ProviderConfig& config);
+ProviderConfig provider_of_row(const json::object& fields, crypto::Secret api_key);
+
+// Immutable but for its state.
+struct Provider {
+  // problem: why it cannot be used, where the caller knows a reason.
+  Provider(std::string provider_name, ProviderConfig settings, const LlmConfig& gateway,
+           std::string known_problem);
+
+  std::string name;
+  ProviderConfig config;
+  std::string problem;  // not empty: it is not used
+  bool is_row = false;
+  const ProviderType* type = nullptr;
+  http::Url base;  // its path has no slash at the end
+  NameSet models;  // that are configured
+  bool has_only_configured_models = false;
+  Resilience resilience;
+  std::string fingerprint;  // of name, type, address and credential; equal on all nodes
+  std::shared_ptr<ProviderState> state;
+
+  bool is_stand_in() const { return type->name == kStandInType; }
+  bool discovers() const { return problem.empty() && !has_only_configured_models; }
+  std::string_view credential() const;
+  bool speaks(dialects::Dialect dialect) const;
+  dialects::Dialect main_dialect() const { return config.dialects.front(); }
+  // The client's own if the provider speaks it.
+  dialects::Dialect dialect_for(dialects::Dialect client) const {
+    return speaks(client) ? client : main_dialect();
+  }
+
+  // path: below base_url, encoded, with its query. model: selects the deployment at Azure; may be empty.
+  http::Url url_for(std::string_view path, std::string_view model) const;
+  void authorize(http::Headers& headers, dialects::Dialect dialect) const;
+};
+
+}  // namespace kith::modes::llm

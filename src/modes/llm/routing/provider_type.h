@@ -1,0 +1,45 @@
+// The types of providers, and what follows from a type when nothing else is configured.
+#pragma once
+
+#include <array>
+#include <string_view>
+
+#include "modes/llm/dialects/dialect.h"
+
+namespace kith::modes::llm {
+
+struct ProviderType {
+  std::string_view name;
+  std::string_view base_url;  // "": it has to be configured
+  dialects::Dialect dialect = dialects::Dialect::chat;
+  bool has_responses = false;  // it also serves the Responses API
+  bool needs_key = true;
+};
+
+inline constexpr std::string_view kStandInType = "stand-in";
+
+inline constexpr std::array<ProviderType, 15> kProviderTypes = {{
+    {"openai", "https://api.openai.com/v1", dialects::Dialect::chat, true},
+    {"anthropic", "https://api.anthropic.com/v1", dialects::Dialect::messages},
+    {"gemini", "https://generativelanguage.googleapis.com/v1beta", dialects::Dialect::gemini},
+    {"azure", "", dialects::Dialect::chat, true},
+    {"groq", "https://api.groq.com/openai/v1"},
+    {"deepseek", "https://api.deepseek.com"},
+    {"openrouter", "https://openrouter.ai/api/v1"},
+    {"xai", "https://api.x.ai/v1", dialects::Dialect::chat, true},
+    {"zai", "https://api.z.ai/api/paas/v4"},
+    {"minimax", "https://api.minimax.io/v1"},
+    {"oracle", ""},
+    {"jina", ""},
+    {"ollama", "http://localhost:11434/v1", dialects::Dialect::chat, false, false},
+    {"vllm", "http://localhost:8000/v1", dialects::Dialect::chat, false, false},
+    {kStandInType, "http://stand-in.invalid", dialects::Dialect::chat, false, false},  // never called
+}};
+
+constexpr const ProviderType* find_provider_type(std::string_view name) {
+  for (const ProviderType& type : kProviderTypes)
+    if (type.name == name) return &type;
+  return nullptr;
+}
+
+}  // namespace kith::modes::llm

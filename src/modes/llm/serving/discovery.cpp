@@ -1,0 +1,136 @@
+#include "modes/llm/serving/discovery.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "modes/llm/routing/fields.h"
+#include "modes/llm/serving/provider_http.h"
+
+namespace kith::modes::llm {
+namespace {
+
+constexpr Duration kUpkeepTick = 1s;
+constexpr Duration kDiscoveryTimeout = 15s;
+constexpr Duration kRetryAfterFailure = 30s;
+constexpr Duration kShortestGap = 10s;     // so that unknown names do not become requests to providers
+constexpr Duration kLongestWait = 2500ms;  // Claude Code waits 3 s for a listing
+constexpr Duration kWaitTick = 5ms;
+constexpr size_t kMaxListBytes = 16 << 20, kMaxDiscoveredModels = 20'000, kMaxPages = 20;
+
+runtime::Task<Result<json::object>> fetch_page(Services& services, const Provider& provider,
+                                               std::string path) {
+  KITH_CO_TRY(http::ClientRequest request,
+              make_provider_request(services, provider, provider.main_dialect(), path, "", {}));
+  request.total_timeout = kDiscoveryTimeout;
+  request.stop = services.scope.stop_token();
+  KITH_CO_TRY(const std::unique_ptr<http::ClientResponse> response, co_await services.client.send(request));
+  if (response->head().status != 200)
+    co_return Error(Code::protocol, "status " + std::to_string(response->head().status), Side::upstream);
+  const std::stop_callback cut(services.scope.stop_token(), [&response] { response->abort(); });
+  std::string body;
+  KITH_CO_TRY_VOID(co_await read_whole(response->body(), response->head().content_length, kMaxListBytes,
+                                       Side::upstream, body));
+  KITH_CO_TRY(json::value page, parse_json(body, {.max_bytes = kMaxListBytes}));
+  if (page.is_array()) {  // as some compatible servers answer
+    json::object wrapped;
+    wrapped["data"] = std::move(page);
+    co_return wrapped;
+  }
+  if (!page.is_object()) co_return Error(Code::protocol, "the response is no list of models", Side::upstream);
+  co_return std::move(page.get_object());
+}
+
+// Returns the query parameter for the next page, or "".
+std::string take_page(const json::object& page, const Provider& provider, NameSet& models) {
+  const bool is_google = provider.main_dialect() == dialects::Dialect::gemini;
+  for (const json::value& entry : array_at(page, is_google ? "models" : "data")) {
+    std::string_view id = entry.is_object() ? find_string(entry.get_object(), is_google ? "name" : "id") : "";
+    if (provider.type->name == "gemini" && id.starts_with("models/")) id.remove_prefix(7);
+    if (!id.empty() && id.size() <= rows::kMaxId && models.size() < kMaxDiscoveredModels) models.emplace(id);
+  }
+  if (const std::string_view token = find_string(page, "nextPageToken"); is_google && !token.empty())
+    return "pageToken=" + http::encode_component(token);
+  if (const std::string_view last = find_string(page, "last_id");
+      flag_at(page, "has_more", false) && !last.empty())
+    return "after_id=" + http::encode_component(last);
+  return "";
+}
+
+runtime::Task<Result<NameSet>> fetch_models(Services& services, const Provider& provider) {
+  std::string first = "/models";
+  if (provider.main_dialect() == dialects::Dialect::messages) first += "?limit=1000";
+  if (provider.main_dialect() == dialects::Dialect::gemini) first += "?pageSize=1000";
+  NameSet models;
+  std::string path = first;
+  for (size_t count = 0; count < kMaxPages; ++count) {
+    auto fetching = fetch_page(services, provider, path);
+    KITH_CO_TRY(const json::object page, co_await std::move(fetching));
+    const std::string next = take_page(page, provider, models);
+    if (next.empty()) break;
+    path.assign(first).append(first.find('?') == std::string::npos ? "?" : "&").append(next);
+  }
+  co_return models;
+}
+
+// The catalog keeps the provider alive.
+runtime::Task<void> discover(Services& services, [[maybe_unused]] std::shared_ptr<const Catalog> catalog,
+                             const Provider& provider) {
+  Result<NameSet> found = co_await fetch_models(services, provider);
+  const bool was_cancelled = !found && services.scope.stopping();
+  if (!found) {
+    std::string message = found.error().message();
+    dialects::redact(message, provider.credential());
+    if (!was_cancelled && message != provider.state->discovered().error)
+      services.log.warn("models not discovered", {{"provider", provider.name}, {"error", message}});
+    found = Error(found.error().code(), std::move(message), Side::upstream);
+  }
+  provider.state->end_discovery(std::move(found), services.loop.now(), services.loop.wall_now());
+  if (was_cancelled) provider.state->expire_discovery();  // for the gateway after a reload
+}
+
+void discover_older_than(Services& services, const std::shared_ptr<const Catalog>& catalog,
+                         Duration after_success, Duration after_failure) {
+  for (const auto& [name, provider] : *catalog->providers.items) {
+    if (!provider.discovers() || services.scope.stopping()) continue;
+    const Discovered last = provider.state->discovered();
+    const Duration gap = last.error.empty() ? after_success : after_failure;
+    if ((!last.finished || services.loop.now() - *last.finished >= gap) && provider.state->begin_discovery())
+      services.scope.spawn(discover(services, catalog, provider));
+  }
+}
+
+// Nobody waits for a provider that failed last time, or each listing would while it is down.
+bool is_awaited(const Provider& provider, Occasion occasion) {
+  const Discovered state = provider.state->discovered();
+  return state.is_running && (!state.finished || occasion == Occasion::unknown_model);
+}
+
+}  // namespace
+
+runtime::Task<void> keep_up(Services& services) {
+  for (bool goes_on = true; goes_on;) {
+    const std::shared_ptr<const Catalog> catalog = services.catalog();
+    const Duration interval = services.config.discovery_interval;
+    discover_older_than(services, catalog, interval, std::min(interval, kRetryAfterFailure));
+    for (const auto& entry : *catalog->providers.items) (void)co_await services.breakers.look(entry.second);
+    services.node.upkeep_ms = unix_ms(services.loop.wall_now());
+    auto sleeping = runtime::sleep(services.loop, kUpkeepTick, services.scope.stop_token());
+    goes_on = co_await std::move(sleeping);
+  }
+}
+
+runtime::Task<void> discover_now(Services& services, std::shared_ptr<const Catalog> catalog,
+                                 Occasion occasion) {
+  discover_older_than(services, catalog, occasion == Occasion::listing ? Duration::max() : kShortestGap,
+                      kShortestGap);
+  // Another loop may be the one that discovers, so this polls.
+  const MonoTime deadline = services.loop.now() + kLongestWait;
+  for (const auto& entry : *catalog->providers.items) {
+    while (is_awaited(entry.second, occasion) && services.loop.now() < deadline) {
+      auto sleeping = runtime::sleep(services.loop, kWaitTick);
+      (void)co_await std::move(sleeping);
+    }
+  }
+}
+
+}  // namespace kith::modes::llm

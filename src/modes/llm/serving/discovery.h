@@ -1,0 +1,18 @@
+// Asks providers which models they have. Each node does so for itself: at the start, when a provider is
+// added, now and then, and when a client names a model that nobody is known to have.
+#pragma once
+
+#include "modes/llm/serving/services.h"
+
+namespace kith::modes::llm {
+
+// Until the scope stops: discovers what is due, and keeps this node's view of the circuit breakers fresh.
+runtime::Task<void> keep_up(Services& services);
+
+// Discovers where the last attempt is older than a few seconds, or for a listing where there was no success
+// yet. Waits for that, but not so long that a client gives up.
+enum class Occasion : uint8_t { unknown_model, listing };
+runtime::Task<void> discover_now(Services& services, std::shared_ptr<const Catalog> catalog,
+                                 Occasion occasion);
+
+}  // namespace kith::modes::llm

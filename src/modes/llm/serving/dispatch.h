@@ -1,0 +1,47 @@
+// Gets a response to one request from the candidates of its plan. A failure moves on to the next candidate at
+// once. Only when all have failed are those with a transient failure tried again, after a backoff. Nothing
+// has been sent to the client when this ends.
+#pragma once
+
+#include "modes/llm/dialects/response.h"
+#include "modes/llm/serving/provider_http.h"
+#include "modes/llm/serving/visit.h"
+
+namespace kith::modes::llm {
+
+// What it refers to outlives the call.
+struct Order {
+  const dialects::Request& request;
+  std::string_view body;
+  const Plan& plan;
+  bool is_clients = true;  // else a guardrail's, which gets none of the client's headers
+  bool is_pinned = false;  // the provider gets the client's dialect, whatever it is said to speak
+  bool unstreamed = false;
+  uint64_t max_tokens = 0;
+  std::string_view response_id;
+  std::string_view signer;  // the provider that signed the reasoning in the body, where that is known
+};
+
+// One of three: an error of ours, a whole response, or a stream that has begun.
+struct Reply {
+  const Candidate* candidate = nullptr;  // that was tried last
+  std::optional<dialects::ApiError> error;
+  int status = 0;
+  http::Headers headers;  // for the client
+  std::string body;       // in the client's dialect, without the credential
+  dialects::Outcome outcome;
+  std::optional<dialects::Usage> usage;  // an estimate where the client left before the response came
+  std::unique_ptr<http::ClientResponse> stream;
+  dialects::Bridge bridge;
+  InFlight in_flight;
+
+  bool is_success() const { return !error && status / 100 == 2; }
+};
+
+ledger::Model model_of(const Candidate& candidate);
+std::vector<ledger::Model> models_of(const Plan& plan);
+
+// When the client has left, the error has the status 499 unless a response came within the drain timeout.
+runtime::Task<void> dispatch(Visit& visit, const Order& order, Reply& reply);
+
+}  // namespace kith::modes::llm

@@ -1,0 +1,188 @@
+#include "modes/llm/serving/front.h"
+
+#include "base/text.h"
+#include "modes/llm/serving/discovery.h"
+#include "modes/llm/serving/endpoints.h"
+#include "modes/llm/serving/provider_http.h"
+
+namespace kith::modes::llm {
+namespace {
+
+using dialects::ApiError;
+using dialects::Dialect;
+using dialects::Operation;
+
+struct InferenceRoute {
+  std::string_view path;  // below the version
+  Dialect dialect;
+  Operation operation;
+};
+
+constexpr std::array<InferenceRoute, 5> kInferenceRoutes = {{
+    {"/chat/completions", Dialect::chat, Operation::generate},
+    {"/responses", Dialect::responses, Operation::generate},
+    {"/messages", Dialect::messages, Operation::generate},
+    {"/messages/count_tokens", Dialect::messages, Operation::count_tokens},
+    {"/embeddings", Dialect::chat, Operation::embed},
+}};
+
+const InferenceRoute* find_inference_route(std::string_view path) {
+  for (const InferenceRoute& route : kInferenceRoutes)
+    if (route.path == path) return &route;
+  return nullptr;
+}
+
+// A request's path, taken apart.
+struct Address {
+  bool is_passthrough = false;
+  std::string_view provider;
+  std::string_view rest;  // below the version or the provider, without a slash at the end
+};
+
+Address address_of(std::string_view path) {
+  while (path.ends_with('/')) path.remove_suffix(1);
+  if (path.starts_with("/v1/")) return {.rest = path.substr(3)};
+  path.remove_prefix(std::min<size_t>(path.size(), 3));
+  const size_t slash = std::min(path.find('/'), path.size());
+  return {true, path.substr(0, slash), path.substr(slash)};
+}
+
+// base_url has the version, and the SDKs of Anthropic and Google add it too.
+std::string_view without_version(std::string_view rest, const Provider& provider) {
+  const std::string_view base = provider.base.target.path;
+  const std::string_view version = base.substr(std::min(base.rfind('/'), base.size()));
+  const bool repeats =
+      version.starts_with("/v") && rest.starts_with(version) && rest.substr(version.size()).starts_with('/');
+  return repeats ? rest.substr(version.size()) : rest;
+}
+
+Dialect dialect_of(const Address& address, const http::Headers& headers) {
+  if (const InferenceRoute* route = find_inference_route(address.rest)) return route->dialect;
+  return address.rest.starts_with("/messages") || headers.find("anthropic-version") ? Dialect::messages
+                                                                                    : Dialect::chat;
+}
+
+std::optional<std::string> user_path_of(const Caller& caller, const http::Headers& headers) {
+  if (!caller.user_path.empty()) return caller.user_path;
+  for (const http::Header& header : headers)
+    if (header.is("X-Kith-User-Path") || header.is("X-Aurora-User-Path") || header.is("X-User-Path"))
+      return canonical_path(header.value);
+  return "/";
+}
+
+http::Headers one_header(std::string_view name, std::string_view value) {
+  http::Headers headers;
+  headers.add(name, value);
+  return headers;
+}
+
+runtime::Task<void> refuse_method(Visit& visit, std::string_view allowed) {
+  return send_error(visit.context, visit.dialect,
+                    {405, "This route takes " + std::string(allowed) + " only.", "", ""},
+                    one_header("Allow", allowed));
+}
+
+runtime::Task<void> refuse_route(Visit& visit, std::string message) {
+  return send_error(visit.context, visit.dialect, {404, std::move(message), "unknown_route", ""});
+}
+
+// The routes that the gateway knows are served as such below /p/ too, so limits and guardrails hold there.
+runtime::Task<void> route_passthrough(Visit& visit, const Address& address) {
+  const http::RequestHead& request = visit.context.request();
+  const Provider* provider = visit.catalog->usable_provider(address.provider);
+  if (provider == nullptr || provider->is_stand_in())
+    return refuse_route(visit, "There is no provider " + printable(address.provider) + " to pass a call to.");
+  const std::string_view rest = without_version(address.rest, *provider);
+  if (request.target.is_ambiguous || request.method == "TRACE" || !request.upgrade.empty())
+    return visit.refuse({400, "A path with an encoded slash, TRACE and upgrades are not passed on.", "", ""});
+  const InferenceRoute* route = find_inference_route(rest);
+  if (route != nullptr && request.method == "POST") {
+    visit.dialect = route->dialect;
+    return serve_inference(visit, route->operation, provider->name);
+  }
+  constexpr std::string_view kResponses = "/responses/";
+  if (iequals(rest.substr(0, kResponses.size()), kResponses) &&
+      (request.method != "POST" || rest.ends_with("/cancel")))
+    return serve_stored_response(visit, rest.substr(kResponses.size()));
+  return serve_passthrough(visit, *provider, rest);
+}
+
+runtime::Task<void> route(Visit& visit, const Address& address) {
+  const http::RequestHead& request = visit.context.request();
+  if (is_in_a_loop(request))
+    return visit.refuse({508, "The base_url of a provider leads back to this gateway.", "loop_detected", ""});
+  if (address.is_passthrough) return route_passthrough(visit, address);
+  const std::string_view rest = address.rest;
+  if (const InferenceRoute* found = find_inference_route(rest))
+    return request.method == "POST" ? serve_inference(visit, found->operation, "")
+                                    : refuse_method(visit, "POST");
+  if (rest == "/models" || rest.starts_with("/models/"))
+    return request.method == "GET" ? serve_models(visit, rest.substr(std::min<size_t>(rest.size(), 8)))
+                                   : refuse_method(visit, "GET");
+  if (rest.starts_with("/responses/")) return serve_stored_response(visit, rest.substr(11));
+  return refuse_route(visit, "There is no such route. /p/PROVIDER/... reaches the other APIs of a provider.");
+}
+
+class Front final : public gateway::Mode {
+ public:
+  Front(NodeServices& node, const gateway::ModeServices& services)
+      : services_(node, services), prefix_bytes_(node.config->base_path.find_last_not_of('/') + 1) {}
+
+  void start() override {
+    services_.ledger.start();
+    if (!services_.node.has_upkeep.exchange(true)) services_.scope.spawn(keep_up(services_));
+  }
+  bool accepts_bearer_tokens() const override { return true; }
+  // Policies judge tokens. Keys are checked in serve(), where a session cookie counts for nothing.
+  gateway::Access access(const gateway::RequestContext& context) const override {
+    return context.bearer == gateway::Bearer::valid ? gateway::Access::policy : gateway::Access::open;
+  }
+
+  runtime::Task<void> serve(gateway::RequestContext& context) override {
+    const http::RequestHead& request = context.request();
+    const Address address = address_of(std::string_view(request.target.path).substr(prefix_bytes_));
+    const Dialect dialect = dialect_of(address, request.headers);
+    Result<std::shared_ptr<const Caller>> caller = services_.callers.authenticate(context);
+    std::optional<std::string> user_path =
+        caller && *caller ? user_path_of(**caller, request.headers) : std::nullopt;
+    if (!user_path) {
+      auto refusing = refuse_caller(context, dialect, caller);
+      co_await std::move(refusing);
+      co_return;
+    }
+    Visit visit(services_, context, std::move(*caller), std::move(*user_path), dialect);
+    co_await route(visit, address);
+  }
+
+ private:
+  static runtime::Task<void> refuse_caller(gateway::RequestContext& context, Dialect dialect,
+                                           const Result<std::shared_ptr<const Caller>>& caller) {
+    if (!caller) return send_error(context, dialect, {403, caller.error().message(), "missing_claim", ""});
+    if (*caller)
+      return send_error(context, dialect,
+                        {400, "A user path is like /team/alpha: at most 480 bytes, without '.', '..' or ':'.",
+                         "invalid_user_path", ""});
+    if (context.bearer == gateway::Bearer::unjudged)
+      return send_error(context, dialect,
+                        {503, "The token cannot be verified right now.", "token_not_verified", ""},
+                        one_header("Retry-After", "5"));
+    context.reason = "no valid key";
+    return send_error(context, dialect,
+                      {401,
+                       "The API key is missing, wrong, expired or deactivated. Send it as Authorization: "
+                       "Bearer, or as x-api-key.",
+                       "invalid_api_key", ""},
+                      one_header("WWW-Authenticate", "Bearer realm=\"kith\""));
+  }
+
+  Services services_;
+  const size_t prefix_bytes_;  // of base_path
+};
+
+}  // namespace
+
+std::unique_ptr<gateway::Mode> make_front(NodeServices& node, const gateway::ModeServices& services) {
+  return std::make_unique<Front>(node, services);
+}
+
+}  // namespace kith::modes::llm

@@ -1,0 +1,329 @@
+// A call to a model, from its body to its last byte:
+//
+//   scan -> plan -> guardrails -> earlier turns -> exact cache -> limits and budgets -> providers ->
+//   guardrails -> store -> record -> respond
+//
+// A response is stored and recorded before the client sees its end, so the client's next request finds it.
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "modes/llm/serving/dispatch.h"
+#include "modes/llm/serving/endpoints.h"
+#include "modes/llm/serving/guard.h"
+#include "modes/llm/serving/response_cache.h"
+#include "modes/llm/serving/stream_pump.h"
+
+namespace kith::modes::llm {
+namespace {
+
+using dialects::ApiError;
+using dialects::Dialect;
+using dialects::Operation;
+using Refusal = std::optional<ApiError>;
+
+constexpr size_t kMaxPreviousIdBytes = 1024;
+
+// The turns of one session go to one member of a pool, which has its prompt cached and signed its reasoning.
+std::string_view session_of(const http::Headers& headers) {
+  for (const http::Header& header : headers)
+    if (header.is("x-claude-code-session-id") || header.is("session-id") || header.is("x-session-id"))
+      return header.value;
+  return {};
+}
+
+void add_stream_headers(http::Headers& headers) {
+  headers.add_named("Content-Type", "text/event-stream");
+  headers.add_named("Cache-Control", "no-cache");
+  headers.add_named("X-Accel-Buffering", "no");  // for NGINX in front
+}
+
+ApiError previous_response_error(const Error& error) {
+  if (error.code() == Code::limit)
+    return {413, "The conversation is larger than the limit on a request body.", "request_too_large",
+            "previous_response_id"};
+  if (error.code() != Code::not_found && error.code() != Code::denied)
+    return {503, "The stored responses cannot be read right now.", "store_unavailable", ""};
+  return {400, "The previous response was not found. It may have expired, or was not stored.",
+          "previous_response_not_found", "previous_response_id"};
+}
+
+void release(std::string& text) { std::string().swap(text); }
+
+class Inference {
+ public:
+  Inference(Visit& visit, Operation operation, std::string_view pinned)
+      : visit_(visit), services_(visit.services), operation_(operation), pinned_(pinned), cache_(visit) {}
+
+  runtime::Task<void> run();
+
+ private:
+  runtime::Task<Refusal> prepare();
+  runtime::Task<Refusal> guard_request();
+  runtime::Task<Refusal> add_earlier_turns();
+  runtime::Task<Refusal> admit(bool consumes_tokens);
+  runtime::Task<void> serve_cached(CachedResponse cached);
+  runtime::Task<void> call_providers();
+  runtime::Task<void> respond_whole();
+  runtime::Task<void> respond_stream();
+  runtime::Task<void> store(std::string id, std::string_view response);
+  Refusal scan() { return dialects::scan_request(visit_.dialect, operation_, body(), request_); }
+  std::string_view body() const { return continued_.empty() ? visit_.body : continued_; }
+  bool is_stored() const {
+    return visit_.dialect == Dialect::responses && (request_.store || request_.background);
+  }
+  bool guards_output() const { return operation_ == Operation::generate && guard_->has_output(); }
+  http::ResponseHead make_head(int status, bool is_stream);
+
+  Visit& visit_;
+  Services& services_;
+  const Operation operation_;
+  const std::string_view pinned_;
+  dialects::Request request_;
+  std::string requested_model_, previous_id_, signer_;
+  std::string continued_;  // the body with the earlier turns in it, for a provider that has not stored them
+  Plan plan_;
+  std::optional<Guard> guard_;
+  CacheSlot cache_;
+  bool is_admitted_ = false;
+  Reply reply_;
+};
+
+runtime::Task<void> Inference::run() {
+  Refusal refusal = co_await prepare();
+  std::optional<CachedResponse> cached;
+  if (!refusal && cache_.is_open()) cached = co_await cache_.find();
+  if (!refusal && !is_admitted_) refusal = co_await admit(!cached);
+  auto responding = refusal  ? visit_.refuse(std::move(*refusal))
+                    : cached ? serve_cached(std::move(*cached))
+                             : call_providers();
+  co_await std::move(responding);
+}
+
+runtime::Task<Refusal> Inference::prepare() {
+  if (operation_ != Operation::generate)
+    visit_.call.operation = operation_ == Operation::embed ? "embeddings" : "count_tokens";
+  Refusal refusal = co_await visit_.read_body();
+  if (!refusal) refusal = scan();
+  if (refusal) co_return refusal;
+  requested_model_ = request_.model.substr(0, rows::kMaxId);
+  previous_id_ = request_.previous_response_id;
+  visit_.call.requested_model = requested_model_;
+  visit_.call.is_stream = request_.stream;
+  const Wish wish{
+      .model = request_.model,
+      .provider = pinned_.empty() ? std::string_view(request_.provider) : pinned_,
+      .is_pinned = !pinned_.empty(),
+      .takes_fallback_rules = operation_ == Operation::generate,
+      .draw = Pool::Draw{services_.draw(), session_of(visit_.context.request().headers), visit_.context.now}};
+  refusal = co_await visit_.make_plan(wish, plan_);
+  if (refusal) co_return refusal;
+  guard_.emplace(visit_, *plan_.workflow);
+  if (request_.background && guards_output())
+    co_return ApiError{400, "A background response cannot pass the guardrails of the output.",
+                       "guardrail_blocked", "background"};
+  if (guard_->has_input()) refusal = co_await guard_request();
+  if (!refusal && !previous_id_.empty()) refusal = co_await add_earlier_turns();
+  if (!refusal && plan_.workflow->cache && previous_id_.empty())
+    cache_.open(request_, plan_, guard_->output_version());
+  co_return refusal;
+}
+
+runtime::Task<Refusal> Inference::guard_request() {
+  Refusal refusal;
+  // Or a caller above its limit could still make the guardrail's model work.
+  if (guard_->calls_a_model()) refusal = co_await admit(true);
+  if (!refusal) refusal = co_await guard_->check_request(operation_, visit_.body);
+  if (!refusal) refusal = scan();
+  co_return refusal;
+}
+
+runtime::Task<Refusal> Inference::add_earlier_turns() {
+  if (previous_id_.size() > kMaxPreviousIdBytes)
+    co_return previous_response_error(Error(Code::not_found, ""));
+  auto finding = services_.responses.find(previous_id_, *visit_.caller);
+  Result<StoredResponse> previous = co_await std::move(finding);
+  // A provider that has the conversation continues it. It may keep responses for longer than the gateway
+  // does.
+  const bool is_unknown = !previous && previous.error().code() == Code::not_found &&
+                          !previous_id_.starts_with(kOwnResponsePrefix);
+  const auto keeper = std::ranges::find_if(plan_.candidates, [&](const Candidate& candidate) {
+    if (candidate.is_fallback || !(candidate.provider->speaks(Dialect::responses) || !pinned_.empty()))
+      return false;
+    return is_unknown || (previous && previous->is_native && previous->provider == candidate.provider->name);
+  });
+  if (keeper != plan_.candidates.end()) {
+    const Candidate only = *keeper;
+    plan_.candidates.assign(1, only);
+    co_return std::nullopt;
+  }
+  if (!previous) co_return previous_response_error(previous.error());
+  signer_ = previous->provider;
+  const auto same = std::ranges::find_if(plan_.candidates, [this](const Candidate& candidate) {
+    return !candidate.is_fallback && candidate.provider->name == signer_;
+  });
+  if (same != plan_.candidates.end()) std::rotate(plan_.candidates.begin(), same, same + 1);
+  auto reading = services_.responses.conversation(std::move(*previous), *visit_.caller,
+                                                  services_.config.body_size_limit);
+  const Result<std::string> items = co_await std::move(reading);
+  if (!items) co_return previous_response_error(items.error());
+  continued_ = dialects::continue_conversation(visit_.body, *items);
+  co_return scan();
+}
+
+runtime::Task<Refusal> Inference::admit(bool consumes_tokens) {
+  is_admitted_ = true;
+  std::vector<ledger::Model> models;
+  if (consumes_tokens && operation_ != Operation::count_tokens) models = models_of(plan_);
+  ledger::Demand demand{
+      .models = models, .body = body(), .max_tokens = request_.max_tokens, .choices = request_.choices};
+  if (operation_ == Operation::embed) demand.max_tokens = 0;
+  co_return co_await visit_.admit(demand);
+}
+
+runtime::Task<void> Inference::serve_cached(CachedResponse cached) {
+  ledger::Outcome& outcome = visit_.outcome;
+  outcome.model = {cached.provider, cached.provider_type, cached.model};
+  outcome.usage.emplace().input_tokens = cached.input_tokens;
+  outcome.usage->output_tokens = cached.output_tokens;
+  outcome.is_cache_hit = true;
+  outcome.response_body = cached.body;
+  http::ResponseHead head = make_head(200, request_.stream);
+  visit_.settle(200);
+  auto sending = visit_.send(std::move(head), cached.body);
+  co_await std::move(sending);
+}
+
+runtime::Task<void> Inference::call_providers() {
+  std::string response_id;
+  if (visit_.dialect == Dialect::responses) {
+    std::array<uint8_t, 24> random{};
+    services_.ports.entropy.fill(random);
+    response_id = std::string(kOwnResponsePrefix) + hex(random);
+  }
+  const Order order{.request = request_,
+                    .body = body(),
+                    .plan = plan_,
+                    .is_pinned = !pinned_.empty(),
+                    .unstreamed = guards_output(),
+                    .max_tokens = visit_.ticket.max_tokens,
+                    .response_id = response_id,
+                    .signer = signer_};
+  co_await dispatch(visit_, order, reply_);
+  if (reply_.candidate != nullptr) visit_.outcome.model = model_of(*reply_.candidate);
+  visit_.outcome.usage = reply_.usage;
+  auto responding = reply_.error    ? visit_.refuse(*reply_.error)
+                    : reply_.stream ? respond_stream()
+                                    : respond_whole();
+  co_await std::move(responding);
+}
+
+runtime::Task<void> Inference::respond_whole() {
+  const bool is_success = reply_.is_success();
+  const bool is_stream = is_success && request_.stream;
+  Refusal refusal;
+  if (visit_.hangup.has_happened()) refusal = ApiError{kClientClosedRequest, "", "", ""};
+  if (!refusal && is_success && guards_output()) refusal = co_await guard_->check_response(reply_.body);
+  if (!refusal && is_success && is_stored()) {
+    auto storing = store(reply_.outcome.id, reply_.body);
+    co_await std::move(storing);
+  }
+  if (!refusal && is_stream) {
+    Result<std::string> events =
+        dialects::response_as_stream(visit_.dialect, reply_.body, request_.wants_usage);
+    if (events) reply_.body = std::move(*events);
+    if (!events) refusal = unreachable_error(*reply_.candidate->provider, events.error());
+  }
+  if (refusal) {
+    auto refusing = visit_.refuse(std::move(*refusal));
+    co_await std::move(refusing);
+    co_return;
+  }
+  if (is_success && cache_.is_open()) {
+    auto keeping = cache_.keep(*reply_.candidate, reply_.outcome.usage, reply_.body);
+    co_await std::move(keeping);
+  }
+  http::ResponseHead head = make_head(reply_.status, is_stream);
+  visit_.outcome.response_id = reply_.outcome.id;
+  visit_.outcome.response_body = reply_.body;
+  visit_.settle(reply_.status, is_success ? "" : "provider_error",
+                is_success ? "" : std::string_view(reply_.body));
+  auto sending = visit_.send(std::move(head), reply_.body);
+  co_await std::move(sending);
+}
+
+runtime::Task<void> Inference::respond_stream() {
+  const Provider& provider = *reply_.candidate->provider;
+  const bool logs_bodies = services_.ledger.logs_bodies();
+  release(continued_);
+  if (!logs_bodies && !is_stored()) release(visit_.body);
+  dialects::StreamRelay relay(std::move(reply_.bridge), provider.credential());
+  StreamPump pump(visit_, *reply_.stream, relay,
+                  cache_.is_open() || logs_bodies ? CacheSlot::kMaxBodyBytes : 0);
+  auto pumping = pump.run(make_head(reply_.status, true));
+  co_await std::move(pumping);
+
+  reply_.in_flight = {};
+  reply_.outcome = relay.outcome();
+  const dialects::Outcome& result = reply_.outcome;
+  const bool is_whole = relay.ended() && result.error.empty();
+  if (is_stored() && !relay.final_response().empty()) {
+    auto storing = store(result.id, relay.final_response());
+    co_await std::move(storing);
+  }
+  if (is_whole && cache_.is_open() && !pump.kept().empty()) {
+    auto keeping = cache_.keep(*reply_.candidate, result.usage, pump.kept());
+    co_await std::move(keeping);
+  }
+  visit_.outcome.usage = result.usage;
+  visit_.outcome.response_id = result.id;
+  visit_.outcome.response_body = pump.kept();
+  if (visit_.hangup.has_happened()) {
+    visit_.abandon();
+    co_return;
+  }
+  if (!is_whole) {
+    visit_.context.reason = "provider broke off";
+    note_provider_error(services_, provider, visit_.context.request_id, result.error);
+  }
+  visit_.settle(reply_.status, is_whole ? "" : "provider_error", result.error);
+  co_await pump.finish();
+}
+
+runtime::Task<void> Inference::store(std::string id, std::string_view response) {
+  if (id.empty()) co_return;
+  StoredResponse record;
+  record.owner = visit_.caller->identity();
+  record.provider = reply_.candidate->provider->name;
+  record.model = reply_.candidate->model;
+  record.user_path = visit_.user_path;
+  record.previous_id = previous_id_;
+  record.is_native = !id.starts_with(kOwnResponsePrefix);
+  record.is_pending = request_.background && record.is_native && reply_.outcome.usage.estimated;
+  record.request = visit_.body;
+  record.response = response;
+  auto writing = services_.responses.put(std::move(id), std::move(record));
+  const Result<void> written = co_await std::move(writing);
+  if (!written)
+    services_.log.warn("response not stored",
+                       {{"request_id", visit_.context.request_id}, {"error", written.error().message()}});
+}
+
+http::ResponseHead Inference::make_head(int status, bool is_stream) {
+  http::ResponseHead head = visit_.make_head(status);
+  for (const http::Header& header : reply_.headers) head.headers.add(header);
+  reply_.headers = {};
+  if (cache_.is_open())
+    head.headers.add_named("X-Cache", visit_.outcome.is_cache_hit ? "HIT (exact)" : "MISS");
+  if (is_stream) add_stream_headers(head.headers);
+  return head;
+}
+
+}  // namespace
+
+runtime::Task<void> serve_inference(Visit& visit, Operation operation, std::string_view pinned) {
+  Inference inference(visit, operation, pinned);
+  co_await inference.run();
+}
+
+}  // namespace kith::modes::llm

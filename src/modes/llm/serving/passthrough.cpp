@@ -1,0 +1,230 @@
+// /p/PROVIDER/...: any other call of a provider's own API, with the gateway's credential in place of the
+// client's. It is sent once, to that provider. What the gateway cannot check is refused to callers to whom
+// the check applies, so this is no way around model lists or guardrails.
+
+#include "base/text.h"
+#include "http/relay_buffer.h"
+#include "modes/llm/dialects/stream.h"
+#include "modes/llm/serving/endpoints.h"
+#include "modes/llm/serving/passthrough_call.h"
+#include "modes/llm/serving/provider_http.h"
+
+namespace kith::modes::llm {
+namespace {
+
+using dialects::ApiError;
+using Refusal = std::optional<ApiError>;
+
+constexpr size_t kMaxMeteredBytes = 16 << 20;  // of a JSON response that is searched for its usage
+
+// Google's SDKs may put the client's key into the query.
+std::string query_for_provider(std::string_view query) {
+  std::string kept;
+  for (const std::string_view pair : split(query, '&'))
+    if (!pair.empty() && !pair.starts_with("key=")) kept.append(kept.empty() ? "?" : "&").append(pair);
+  return kept;
+}
+
+class Passthrough {
+ public:
+  Passthrough(Visit& visit, const Provider& provider, std::string_view path)
+      : visit_(visit), services_(visit.services), provider_(provider), path_(path) {}
+
+  runtime::Task<void> run() {
+    visit_.call.operation = "passthrough";
+    Refusal refusal = co_await check();
+    const InFlight in_flight = refusal ? InFlight() : InFlight(*provider_.state);
+    if (!refusal) refusal = co_await send();
+    auto responding = refusal                           ? visit_.refuse(std::move(*refusal))
+                      : response_->head().status >= 400 ? relay_error()
+                                                        : relay();
+    co_await std::move(responding);
+  }
+
+ private:
+  runtime::Task<Refusal> check() {
+    const http::RequestHead& request = visit_.context.request();
+    Refusal refusal = co_await visit_.read_body();
+    if (!refusal)
+      refusal =
+          inspect_passthrough(request.method, path_, request.headers.get("Content-Type"), visit_.body, call_);
+    if (!refusal) refusal = check_access();
+    if (refusal) co_return refusal;
+    visit_.use_model(provider_, call_.model);
+    visit_.call.requested_model = call_.model;
+    visit_.call.is_stream = call_.is_stream;
+    ledger::Demand demand{.max_tokens = call_.generates_text ? call_.max_tokens : std::optional<uint64_t>(0)};
+    // A batch has no model to price, so a budget treats it as any call without a price.
+    if (!call_.model.empty() || call_.runs_a_model) demand.models = {&visit_.outcome.model, 1};
+    if (is_json_request()) demand.body = visit_.body;
+    co_return co_await visit_.admit(demand);
+  }
+
+  Refusal check_access() {
+    const Planner planner = visit_.planner();
+    Plan plan;
+    const Wish wish{.model = call_.model, .provider = provider_.name, .is_pinned = true};
+    if (Refusal refusal = call_.model.empty() ? planner.check_provider(provider_) : planner.make(wish, plan))
+      return refusal;
+    if (call_.model.empty() && call_.runs_a_model && planner.restricts_models(provider_))
+      return ApiError{403, "This caller may use only some models, and this call does not show which it uses.",
+                      "model_access_denied", ""};
+    const Workflow& workflow =
+        visit_.catalog->workflow_for("", provider_.name, call_.model, visit_.user_path);
+    visit_.follow(workflow);
+    if (call_.generates_text && !visit_.catalog->guardrails_for(workflow, visit_.user_path).empty())
+      return ApiError{403, "Guardrails apply to this caller, and they cannot read this API.",
+                      "guardrail_blocked", ""};
+    return std::nullopt;
+  }
+
+  bool is_json_request() const {
+    return visit_.context.request().headers.get("Content-Type").starts_with(kJsonType);
+  }
+
+  runtime::Task<Refusal> send() {
+    const http::RequestHead& from = visit_.context.request();
+    http::Headers headers = headers_for_provider(visit_.context, provider_, true);
+    for (const http::Header& header : from.headers)
+      if (header.is("Content-Type") || header.is("Accept") || header.is("Range")) headers.add_view(header);
+    auto request = make_provider_request(services_, provider_, provider_.main_dialect(),
+                                         std::string(path_) + query_for_provider(from.target.query),
+                                         call_.model, std::move(headers));
+    if (!request) co_return unreachable_error(provider_, request.error());
+    MemoryBody body(visit_.body);
+    http::Progress progress;
+    request->head.method = from.method;
+    if (from.content_length || from.chunked) request->head.content_length = visit_.body.size();
+    request->body = &body;
+    request->progress = &progress;
+    request->stop = visit_.hangup.token();
+    visit_.hangup.allow_drain(provider_.config.drain_timeout);
+    auto response = co_await services_.client.send(*request);
+    if (response) {
+      response_ = std::move(*response);
+      co_return std::nullopt;
+    }
+    if (visit_.hangup.has_happened()) {
+      if (progress.sent) estimate_usage();
+      co_return ApiError{kClientClosedRequest, "", "", ""};
+    }
+    note_provider_error(services_, provider_, visit_.context.request_id, response.error().message());
+    co_return unreachable_error(provider_, response.error());
+  }
+
+  http::ResponseHead make_head() const {
+    http::ResponseHead head = visit_.make_head(response_->head().status);
+    add_provider_headers(response_->head().headers, provider_, true, head.headers);
+    head.headers.add_named("X-Content-Type-Options", "nosniff");
+    return head;
+  }
+
+  runtime::Task<void> relay_error() {
+    const std::stop_callback cut(visit_.hangup.token(), [this] { response_->abort(); });
+    std::string body;
+    const Result<void> read =
+        co_await read_whole(response_->body(), std::nullopt, kMaxErrorBytes, Side::upstream, body);
+    http::ResponseHead head = make_head();
+    // A compressed body could hide the credential.
+    if (!read || head.headers.find("Content-Encoding")) body.clear();
+    head.headers.remove("Content-Encoding");
+    dialects::redact(body, provider_.credential());
+    if (head.status >= 500)
+      note_provider_error(services_, provider_, visit_.context.request_id,
+                          "status " + std::to_string(head.status));
+    visit_.settle(head.status, "provider_error", body);
+    auto sending = visit_.send(std::move(head), body);
+    co_await std::move(sending);
+  }
+
+  runtime::Task<void> relay() {
+    const std::stop_callback cut(visit_.hangup.token(), [this] { response_->abort(); });
+    http::Exchange& client = visit_.context.exchange;
+    http::ResponseHead head = make_head();
+    head.content_length = response_->head().content_length;
+    begin_metering();
+    auto starting = client.start(std::move(head));
+    Result<void> sent = co_await std::move(starting);
+    const std::string_view credential = provider_.credential();
+    CredentialMask mask(credential.size() >= kShortestSecretCredential ? credential : "");
+    http::RelayBuffer buffer(response_->body().left());
+    bool is_whole = false;
+    while (!is_whole) {
+      if (!sent) visit_.hangup.happen();
+      const Result<ByteView> piece = co_await buffer.fill(response_->body());
+      if (!piece) break;
+      is_whole = piece->empty();
+      meter(as_text(*piece));
+      const ByteView masked = as_bytes(mask.pass(as_text(*piece)));
+      if (sent) sent = co_await client.write(masked);
+    }
+    end_metering();
+    if (visit_.hangup.has_happened() && !(is_whole && sent)) {
+      visit_.abandon();
+      co_return;
+    }
+    visit_.settle(response_->head().status, is_whole ? "" : "provider_error");
+    if (is_whole && sent) sent = co_await client.finish();
+    if (!is_whole || !sent) client.abort();  // a cut body must not look whole
+  }
+
+  // The response is read on the side, as if a chat client had asked, for its usage alone.
+  void begin_metering() {
+    if (call_.model.empty()) return;
+    bridge_.provider =
+        path_.starts_with("/responses") ? dialects::Dialect::responses : provider_.main_dialect();
+    bridge_.client =
+        bridge_.provider == dialects::Dialect::gemini ? dialects::Dialect::chat : bridge_.provider;
+    bridge_.estimated_input_tokens = is_json_request() ? dialects::estimate_tokens(visit_.body.size()) : 0;
+    const std::string_view type = response_->head().headers.get("Content-Type");
+    if (type.starts_with("text/event-stream")) events_.emplace(bridge_, provider_.credential());
+    keeps_json_ = type.starts_with(kJsonType);
+  }
+
+  void meter(std::string_view piece) {
+    if (events_) {
+      events_->feed(piece, metered_);
+      metered_.clear();
+    }
+    keeps_json_ = keeps_json_ && metered_.size() + piece.size() <= kMaxMeteredBytes;
+    if (keeps_json_) metered_ += piece;
+  }
+
+  void end_metering() {
+    estimate_usage();
+    if (events_) {
+      events_->finish(metered_);
+      visit_.outcome.usage = events_->outcome().usage;
+    } else if (keeps_json_) {
+      if (const auto outcome = dialects::convert_response(bridge_, metered_))
+        visit_.outcome.usage = outcome->usage;
+    }
+  }
+
+  void estimate_usage() {
+    if (call_.model.empty()) return;
+    dialects::Usage& usage = visit_.outcome.usage.emplace();
+    usage.input_tokens = is_json_request() ? dialects::estimate_tokens(visit_.body.size()) : 0;
+    usage.estimated = true;
+  }
+
+  Visit& visit_;
+  Services& services_;
+  const Provider& provider_;
+  const std::string_view path_;
+  PassthroughCall call_;
+  std::unique_ptr<http::ClientResponse> response_;
+  dialects::Bridge bridge_;
+  std::optional<dialects::StreamRelay> events_;
+  bool keeps_json_ = false;
+  std::string metered_;
+};
+
+}  // namespace
+
+runtime::Task<void> serve_passthrough(Visit& visit, const Provider& provider, std::string_view path) {
+  Passthrough passthrough(visit, provider, path);
+  co_await passthrough.run();
+}
+
+}  // namespace kith::modes::llm

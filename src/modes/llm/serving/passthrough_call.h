@@ -1,0 +1,38 @@
+// What the gateway can tell of a call below /p/ whose API it does not know. No IO.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "modes/llm/dialects/dialect.h"
+
+namespace kith::modes::llm {
+
+struct PassthroughCall {
+  std::string model;  // of the path, the JSON body or the form; "" when none shows
+  std::optional<uint64_t> max_tokens;
+  bool is_stream = false;
+  bool runs_a_model = false;    // it may, whether or not one shows; files and listings do not
+  bool generates_text = false;  // so guardrails would have had to see it
+};
+
+// The error is a 400 for a body that names its model in a way that a provider might read differently.
+std::optional<dialects::ApiError> inspect_passthrough(std::string_view method, std::string_view path,
+                                                      std::string_view content_type, std::string_view body,
+                                                      PassthroughCall& out);
+
+// Masks a credential in a body that passes in pieces. The length stays the same.
+class CredentialMask {
+ public:
+  explicit CredentialMask(std::string_view credential) : credential_(credential) {}
+  // What may be sent now, valid until the next call. An empty piece ends the body.
+  std::string_view pass(std::string_view piece);
+
+ private:
+  std::string_view credential_;  // outlives this
+  std::string text_;
+  size_t sent_ = 0;  // of text_, by the last call
+};
+
+}  // namespace kith::modes::llm

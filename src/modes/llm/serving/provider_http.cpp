@@ -1,0 +1,161 @@
+#include "modes/llm/serving/provider_http.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "modes/llm/dialects/request.h"
+
+namespace kith::modes::llm {
+namespace {
+
+constexpr size_t kFirstReadBytes = 256 << 10;  // of a body whose length is declared
+constexpr size_t kFirstChunkedBytes = 4 << 10;
+constexpr std::string_view kViaEntry = "1.1 kith-llm";
+constexpr size_t kMaxGateways = 4;
+
+bool has_prefix(const http::Header& header, std::string_view prefix) {
+  return header.name.size() > prefix.size() && iequals(header.name.substr(0, prefix.size()), prefix);
+}
+
+bool is_of_dialect(const http::Header& header) {
+  static const http::NameSet names = {"openai-beta", "originator",      "session-id",
+                                      "thread-id",   "conversation-id", "idempotency-key"};
+  if (has_prefix(header, "anthropic-")) return !header.is("anthropic-workspace-id");
+  return names.contains(header) || has_prefix(header, "x-codex-") || has_prefix(header, "x-claude-code-") ||
+         has_prefix(header, "x-goog-upload-");
+}
+
+bool is_for_any_provider(const http::Header& header) {
+  static const http::NameSet names = {"user-agent",   "traceparent", "tracestate",
+                                      "http-referer", "x-title",     "via"};
+  return names.contains(header);
+}
+
+// Not the provider's X-RateLimit-*, which is about the gateway's account and would be taken for the key's.
+bool is_for_client(const http::Header& header, bool is_passthrough) {
+  static const http::NameSet always = {"retry-after", "retry-after-ms",       "x-should-retry",
+                                       "request-id",  "openai-processing-ms", "openai-version",
+                                       "openai-model"};
+  static const http::NameSet of_body = {
+      "content-type", "content-disposition", "content-encoding", "content-range", "accept-ranges",
+      "etag",         "last-modified",       "location",         "allow",         "openai-poll-after-ms"};
+  if (always.contains(header) || has_prefix(header, "x-codex-")) return true;
+  if (has_prefix(header, "anthropic-")) return !has_prefix(header, "anthropic-organization");
+  return is_passthrough && (of_body.contains(header) || has_prefix(header, "x-goog-upload-"));
+}
+
+}  // namespace
+
+runtime::Task<Result<size_t>> MemoryBody::read(MutableByteView buffer) {
+  const size_t size = std::min(buffer.size(), rest_.size());
+  std::copy_n(rest_.begin(), size, buffer.begin());
+  rest_ = rest_.subspan(size);
+  co_return size;
+}
+
+Result<void> MemoryBody::pass(size_t bytes) {
+  rest_ = rest_.subspan(bytes);
+  return {};
+}
+
+runtime::Task<Result<void>> read_whole(http::BodyReader& body, std::optional<uint64_t> length,
+                                       size_t max_bytes, Side side, std::string& out) {
+  if (length.value_or(0) > max_bytes) co_return Error(Code::limit, "the body is too large", side);
+  out.clear();
+  // With one byte more than may come, the read that finds the end has room too.
+  const size_t most = static_cast<size_t>(length.value_or(max_bytes)) + 1;
+  size_t filled = 0;
+  while (!body.complete()) {
+    if (filled == out.size())
+      out.resize(std::min(most, std::max(2 * filled, length ? kFirstReadBytes : kFirstChunkedBytes)));
+    const MutableByteView room(reinterpret_cast<uint8_t*>(out.data()) + filled, out.size() - filled);
+    KITH_CO_TRY(const size_t size, co_await body.read(room));
+    if (size == 0) break;
+    filled += size;
+    if (filled == most) co_return Error(Code::limit, "the body is too large", side);
+  }
+  out.resize(filled);
+  co_return Result<void>();
+}
+
+Result<http::ClientRequest> make_provider_request(const Services& services, const Provider& provider,
+                                                  dialects::Dialect dialect, std::string_view path,
+                                                  std::string_view model, http::Headers headers) {
+  http::ClientRequest request;
+  request.url = provider.url_for(path, model);
+  if (const std::string& name = provider.config.tls; !name.empty()) {
+    if (!services.tls || !services.tls->contains(name))
+      return Error(Code::internal, "no TLS profile " + name, Side::config);
+    request.tls = services.tls->at(name)->get();
+  }
+  request.head.headers = std::move(headers);
+  request.head.headers.add_named("Via", kViaEntry);
+  provider.authorize(request.head.headers, dialect);
+  request.use_proxy = true;
+  request.head_timeout = request.body_timeout = services.config.timeout;
+  return request;
+}
+
+http::Headers headers_for_provider(const gateway::RequestContext& context, const Provider& provider,
+                                   bool is_native) {
+  http::Headers headers;
+  const Strings& dropped = provider.config.drop_fields;
+  for (const http::Header& header : context.request().headers) {
+    if (!is_for_any_provider(header) && !(is_native && is_of_dialect(header))) continue;
+    if (dropped.empty() || !header.is("anthropic-beta")) {
+      headers.add_view(header);
+    } else if (const std::string rest = dialects::without_betas(header.value, dropped); !rest.empty()) {
+      headers.add(header.name, rest);
+    }
+  }
+  context.trace.replace_in(headers);
+  return headers;
+}
+
+bool is_in_a_loop(const http::RequestHead& request) {
+  size_t gateways = 0;
+  for (const http::Header& header : request.headers) {
+    if (!header.is("Via")) continue;
+    for (const std::string_view entry : split(header.value, ','))
+      if (trim(entry) == kViaEntry) ++gateways;
+  }
+  return gateways >= kMaxGateways;
+}
+
+void add_provider_headers(const http::Headers& from, const Provider& provider, bool is_passthrough,
+                          http::Headers& to) {
+  const std::string_view credential = provider.credential();
+  for (const http::Header& header : from) {
+    const bool is_request_id = header.is("x-request-id");
+    if (!is_request_id && !is_for_client(header, is_passthrough)) continue;
+    if (credential.size() >= kShortestSecretCredential &&
+        header.value.find(credential) != std::string_view::npos)
+      continue;
+    to.add(is_request_id ? "X-Provider-Request-Id" : header.name, header.value);
+  }
+}
+
+InFlight::InFlight(ProviderState& state) : state_(&state) {
+  state.in_flight.fetch_add(1, std::memory_order_relaxed);
+  state.requests.fetch_add(1, std::memory_order_relaxed);
+}
+
+void note_provider_error(const Services& services, const Provider& provider, std::string_view request_id,
+                         std::string message) {
+  dialects::redact(message, provider.credential());
+  message = printable(message, 300);
+  services.log.warn("provider failed",
+                    {{"request_id", request_id}, {"provider", provider.name}, {"error", message}});
+  provider.state->note_error(std::move(message));
+}
+
+dialects::ApiError unreachable_error(const Provider& provider, const Error& failure) {
+  const std::string subject = "The provider " + provider.name;
+  if (failure.code() == Code::timeout)
+    return {504, subject + " did not respond in time.", "provider_timeout", ""};
+  if (failure.code() == Code::refused || failure.code() == Code::unreachable)
+    return {502, subject + " cannot be reached.", "provider_unreachable", ""};
+  return {502, subject + " sent no valid response.", "provider_error", ""};
+}
+
+}  // namespace kith::modes::llm

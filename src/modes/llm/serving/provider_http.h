@@ -1,0 +1,68 @@
+// HTTP with a provider: which headers pass in each direction, and bodies in memory.
+#pragma once
+
+#include "modes/llm/serving/services.h"
+
+namespace kith::modes::llm {
+
+inline constexpr size_t kMaxResponseBytes = 128 << 20;  // embeddings of a large batch
+inline constexpr size_t kMaxErrorBytes = 1 << 20;
+// A shorter credential, such as "ollama", is a placeholder that may well occur in an answer. It is removed
+// from errors only.
+inline constexpr size_t kShortestSecretCredential = 12;
+
+// The text outlives it.
+class MemoryBody final : public http::BodyReader {
+ public:
+  explicit MemoryBody(std::string_view text) : rest_(as_bytes(text)) {}
+  runtime::Task<Result<size_t>> read(MutableByteView buffer) override;
+  ByteView here() override { return rest_; }
+  Result<void> pass(size_t bytes) override;
+  bool complete() const override { return rest_.empty(); }
+  uint64_t left() const override { return rest_.size(); }
+
+ private:
+  ByteView rest_;
+};
+
+// Reads straight into `out`, whose memory grows with what arrives. Fails with limit, on that side.
+runtime::Task<Result<void>> read_whole(http::BodyReader& body, std::optional<uint64_t> length,
+                                       size_t max_bytes, Side side, std::string& out);
+
+// With the credential, the TLS profile and the timeouts. path, model: as of Provider::url_for.
+Result<http::ClientRequest> make_provider_request(const Services& services, const Provider& provider,
+                                                  dialects::Dialect dialect, std::string_view path,
+                                                  std::string_view model, http::Headers headers);
+
+// The headers of a client that a provider gets: never a credential, a cookie or the choice of a project.
+// is_native: the provider speaks the client's dialect, so those of the dialect pass too.
+http::Headers headers_for_provider(const gateway::RequestContext& context, const Provider& provider,
+                                   bool is_native);
+// Whether the request has come through so many gateways that a base_url must lead back to this one.
+bool is_in_a_loop(const http::RequestHead& request);
+
+// The headers of a provider's response that its client gets. is_passthrough: also those that describe the
+// body.
+void add_provider_headers(const http::Headers& from, const Provider& provider, bool is_passthrough,
+                          http::Headers& to);
+
+// Counts a call while it lasts.
+class InFlight {
+ public:
+  InFlight() = default;
+  explicit InFlight(ProviderState& state);
+
+ private:
+  struct End {
+    void operator()(ProviderState* state) const { state->in_flight.fetch_sub(1, std::memory_order_relaxed); }
+  };
+  std::unique_ptr<ProviderState, End> state_;
+};
+
+// Logs a failure and counts it. The credential is removed from the message.
+void note_provider_error(const Services& services, const Provider& provider, std::string_view request_id,
+                         std::string message);
+// For a call that got no usable response: 502, or 504 after a timeout.
+dialects::ApiError unreachable_error(const Provider& provider, const Error& failure);
+
+}  // namespace kith::modes::llm

@@ -1,0 +1,51 @@
+#include "modes/llm/serving/response_cache.h"
+
+#include "base/codec.h"
+#include "base/text.h"
+
+namespace kith::modes::llm {
+
+void CacheSlot::open(const dialects::Request& request, const Plan& plan, std::string_view output_version) {
+  const http::Headers& headers = visit_.context.request().headers;
+  // A stored response has an id that belongs to one caller.
+  const bool is_stored = request.dialect == dialects::Dialect::responses &&
+                         (request.store || request.background || !request.previous_response_id.empty());
+  if (!plan.workflow->cache || is_stored || request.operation == dialects::Operation::count_tokens ||
+      headers.has_token("Cache-Control", "no-store"))
+    return;
+  const Candidate& first = plan.candidates.front();
+  Bytes facts;
+  Writer writer(facts);
+  writer.string(visit_.caller->tenant);
+  writer.string(visit_.context.request().target.path);
+  writer.string(first.pool);
+  writer.string(first.pool.empty() ? std::string_view(first.provider->fingerprint) : "");
+  writer.string(first.model);
+  writer.string(output_version);
+  for (const http::Header& header : headers)
+    if (header.is("anthropic-version") || header.is("anthropic-beta") || header.is("openai-beta"))
+      writer.string(header.value);
+  key_ = "/llm/exact:" + hex(crypto::sha256({crypto::sha256(facts), as_bytes(visit_.body)}));
+}
+
+runtime::Task<std::optional<CachedResponse>> CacheSlot::find() {
+  if (visit_.context.request().headers.has_token("Cache-Control", "no-cache")) co_return std::nullopt;
+  auto reading = visit_.services.blobs.get(key_);
+  const Result<std::optional<Bytes>> entry = co_await std::move(reading);
+  co_return entry&&* entry ? decode_cached(**entry) : std::nullopt;
+}
+
+runtime::Task<void> CacheSlot::keep(const Candidate& candidate, dialects::Usage usage, std::string body) {
+  if (candidate.is_fallback || body.size() > kMaxBodyBytes) co_return;
+  Duration ttl = visit_.services.config.cache_ttl;
+  const uint64_t wanted = parse_u64(visit_.context.request().headers.get("X-Cache-TTL")).value_or(0);
+  if (wanted > 0 && wanted < static_cast<uint64_t>(ttl / 1s)) ttl = std::chrono::seconds(wanted);
+  const CachedResponse record{candidate.provider->name, std::string(candidate.provider->type->name),
+                              candidate.model,          usage.input_tokens,
+                              usage.output_tokens,      std::move(body)};
+  auto writing = visit_.services.blobs.put(key_, encode(record), ttl);
+  const Result<void> written = co_await std::move(writing);
+  if (!written) visit_.services.log.warn("response not cached", {{"error", written.error().message()}});
+}
+
+}  // namespace kith::modes::llm

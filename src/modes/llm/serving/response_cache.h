@@ -1,0 +1,29 @@
+// The exact cache: a request with the same bytes, for the same model and of the same tenant, gets the
+// response that the first one got.
+#pragma once
+
+#include "modes/llm/dialects/request.h"
+#include "modes/llm/serving/visit.h"
+
+namespace kith::modes::llm {
+
+// For one request. It is off until open() finds that the cache applies.
+class CacheSlot {
+ public:
+  static constexpr size_t kMaxBodyBytes = 1 << 20;
+
+  explicit CacheSlot(Visit& visit) : visit_(visit) {}
+
+  // After the guardrails of the input. output_version: of those of the output.
+  void open(const dialects::Request& request, const Plan& plan, std::string_view output_version);
+  bool is_open() const { return !key_.empty(); }
+  runtime::Task<std::optional<CachedResponse>> find();
+  // Keeps nothing of a fallback model, which the next caller may not be allowed to use.
+  runtime::Task<void> keep(const Candidate& candidate, dialects::Usage usage, std::string body);
+
+ private:
+  Visit& visit_;
+  std::string key_;
+};
+
+}  // namespace kith::modes::llm

@@ -1,0 +1,37 @@
+#include "modes/llm/serving/services.h"
+
+#include "base/codec.h"
+
+namespace kith::modes::llm {
+namespace {
+
+uint64_t random_seed(runtime::Entropy& entropy) {
+  std::array<uint8_t, 8> bytes{};
+  entropy.fill(bytes);
+  return Reader(bytes).u64();
+}
+
+}  // namespace
+
+Services::Services(NodeServices& node_services, const gateway::ModeServices& mode)
+    : node(node_services),
+      config(*node.config),
+      ports(mode.node.ports),
+      loop(ports.loop),
+      client(mode.node.client),
+      tls(mode.node.tls),
+      scope(mode.scope),
+      log(mode.node.log.named("llm")),
+      callers(config, node.master_key, node.rows),
+      breakers(node.breaker_store, loop, log),
+      blobs(node.response_store.cache, loop),
+      responses(blobs, config.responses_ttl),
+      ledger(config.ledger, mode),
+      random_(random_seed(ports.entropy)) {}
+
+std::shared_ptr<const Catalog> Services::catalog() {
+  node.catalogs.refresh(catalog_);
+  return catalog_;
+}
+
+}  // namespace kith::modes::llm

@@ -1,0 +1,52 @@
+// What the requests of one loop share.
+#pragma once
+
+#include <random>
+
+#include "gateway/mode.h"
+#include "modes/llm/ledger/ledger.h"
+#include "modes/llm/routing/caller.h"
+#include "modes/llm/routing/catalog.h"
+#include "modes/llm/shared/breakers.h"
+#include "modes/llm/shared/stored_responses.h"
+
+namespace kith::modes::llm {
+
+// What the loops of a node share. It lasts until the next reload.
+struct NodeServices {
+  std::shared_ptr<const LlmConfig> config;
+  crypto::Secret master_key;
+  const state::Rows* rows;  // may be null
+  const state::Store& breaker_store;
+  const state::Store& response_store;
+  Catalogs catalogs;
+  std::atomic<bool> has_upkeep{false};  // one loop looks after discovery
+  std::atomic<int64_t> upkeep_ms{0};    // when it last looked at the circuit breakers
+};
+
+struct Services {
+  Services(NodeServices& node_services, const gateway::ModeServices& mode);
+
+  double draw() { return static_cast<double>(random_() >> 11) * 0x1p-53; }  // from 0 to 1; not for secrets
+  std::shared_ptr<const Catalog> catalog();
+
+  NodeServices& node;
+  const LlmConfig& config;
+  runtime::Ports& ports;
+  runtime::Loop& loop;
+  http::Client& client;
+  std::shared_ptr<const gateway::TlsContexts> tls;
+  runtime::Scope& scope;
+  Log log;
+  Callers callers;
+  Breakers breakers;
+  Blobs blobs;
+  StoredResponses responses;
+  ledger::Ledger ledger;
+
+ private:
+  std::mt19937_64 random_;
+  std::shared_ptr<const Catalog> catalog_;
+};
+
+}  // namespace kith::modes::llm

@@ -1,0 +1,91 @@
+#include "modes/llm/serving/stream_pump.h"
+
+namespace kith::modes::llm {
+namespace {
+
+constexpr size_t kStreamReadBytes = 16 << 10;
+constexpr size_t kIdleOutputBytes = 4 << 10;  // that a stream keeps between events
+// For the end of the provider's body after its last event. Without it the connection cannot be used again.
+constexpr Duration kEndOfBodyWait = 100ms;
+
+}  // namespace
+
+runtime::Task<void> StreamPump::run(http::ResponseHead head) {
+  http::Exchange& client = visit_.context.exchange;
+  http::BodyReader& body = response_.body();
+  Hangup& hangup = visit_.hangup;
+  const std::stop_token cancelled = hangup.token();
+  const std::stop_callback cut(cancelled, [this] { response_.abort(); });
+  auto starting = client.start(std::move(head));
+  const Result<void> started = co_await std::move(starting);
+  if (!started) hangup.happen();
+  while (!cancelled.stop_requested()) {
+    Result<void> got = co_await body.until_readable();
+    bool is_at_end = false;
+    if (got && !body.here().empty()) {
+      got = feed_what_is_here();
+    } else if (got) {
+      Result<size_t> size = co_await read_and_feed();
+      is_at_end = size && *size == 0;
+      if (!size) got = std::move(size).error();
+    }
+    if (cancelled.stop_requested()) break;
+    if (!relay_.ended() && (!got || is_at_end))
+      relay_.finish(out_, !got && got.error().code() == Code::timeout
+                              ? "The provider went silent within its response."
+                              : "");
+    if (out_.empty() && !relay_.ended()) continue;
+    if (!visit_.outcome.first_chunk) visit_.outcome.first_chunk = visit_.services.loop.now();
+    keep();
+    if (relay_.ended()) break;
+    if (!hangup.has_happened()) {
+      const Result<void> sent = co_await client.write(as_bytes(out_));
+      if (!sent) hangup.happen();
+    }
+    out_.clear();
+    if (out_.capacity() > kIdleOutputBytes) out_.shrink_to_fit();
+  }
+}
+
+// Chunks that arrived together leave in one write.
+Result<void> StreamPump::feed_what_is_here() {
+  http::BodyReader& body = response_.body();
+  for (ByteView here = body.here(); !here.empty(); here = body.here()) {
+    relay_.feed(as_text(here), out_);
+    KITH_TRY_VOID(body.pass(here.size()));
+  }
+  return {};
+}
+
+runtime::Task<Result<size_t>> StreamPump::read_and_feed() {
+  const recycle::Bytes buffer(kStreamReadBytes);
+  const MutableByteView room(buffer.data(), buffer.size());
+  KITH_CO_TRY(const size_t size, co_await response_.body().read(room));
+  relay_.feed(as_text(room.first(size)), out_);
+  co_return size;
+}
+
+void StreamPump::keep() {
+  if (max_kept_bytes_ == 0) return;
+  kept_ += out_;
+  if (kept_.size() <= max_kept_bytes_) return;
+  max_kept_bytes_ = 0;
+  kept_.clear();
+  kept_.shrink_to_fit();
+}
+
+runtime::Task<void> StreamPump::finish() {
+  http::Exchange& client = visit_.context.exchange;
+  Result<void> sent = co_await client.write(as_bytes(out_));
+  if (sent) sent = co_await client.finish();
+  if (!sent) client.abort();
+  if (!response_.body().complete()) co_await release_connection();
+}
+
+runtime::Task<void> StreamPump::release_connection() {
+  const runtime::Timer timer = visit_.services.loop.call_after(kEndOfBodyWait, [this] { response_.abort(); });
+  std::array<uint8_t, 256> rest{};
+  (void)co_await response_.body().read(rest);
+}
+
+}  // namespace kith::modes::llm

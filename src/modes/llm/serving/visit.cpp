@@ -1,0 +1,163 @@
+#include "modes/llm/serving/visit.h"
+
+#include "base/text.h"
+#include "modes/llm/serving/discovery.h"
+#include "modes/llm/serving/provider_http.h"
+
+namespace kith::modes::llm {
+namespace {
+
+using dialects::ApiError;
+
+std::string_view error_type_of(const ApiError& error) {
+  if (error.code.starts_with("guardrail_")) return "guardrail_error";
+  if (error.status == 402 || error.status == 429) return "rate_limit_error";
+  if (error.status == 403) return "authorization_error";
+  if (error.status == 404) return "not_found_error";
+  if (error.code.starts_with("provider_")) return "provider_error";
+  return error.status < 500 ? "invalid_request_error" : "server_error";
+}
+
+}  // namespace
+
+void Hangup::happen() {
+  if (std::exchange(has_happened_, true)) return;
+  const auto cancel = [source = stop_] {
+    std::stop_source kept = source;  // whoever holds this function may be destroyed by the stop
+    kept.request_stop();
+  };
+  if (drain_ == Duration::zero()) return cancel();
+  timer_ = loop_.call_after(drain_, cancel);
+}
+
+runtime::Task<void> send_error(gateway::RequestContext& context, dialects::Dialect dialect, ApiError error,
+                               http::Headers headers) {
+  if (error.status == 401 || error.status == 403) context.decision = "deny";
+  if (error.status == 429) context.decision = "limited";
+  http::ResponseHead head;
+  head.status = error.status;
+  head.headers = std::move(headers);
+  auto sending =
+      context.exchange.respond(std::move(head), dialects::error_body(dialect, error), std::string(kJsonType));
+  (void)co_await std::move(sending);
+}
+
+Visit::Visit(Services& loop_services, gateway::RequestContext& request_context,
+             std::shared_ptr<const Caller> who, std::string path, dialects::Dialect client_dialect)
+    : services(loop_services),
+      context(request_context),
+      catalog(services.catalog()),
+      caller(std::move(who)),
+      user_path(std::move(path)),
+      dialect(client_dialect),
+      hangup(services.loop) {
+  call.context = &context;
+  call.auth_method = caller->method;
+  call.key_id = caller->key_id;
+  call.subject = caller->subject;
+  call.limits = caller->key_id.empty() ? nullptr : &caller->limits;
+  call.tenant = caller->tenant;
+  call.user_path = user_path;
+  context.exchange.when_gone([this] { hangup.happen(); });
+}
+
+Visit::~Visit() { context.exchange.when_gone(nullptr); }
+
+runtime::Task<std::optional<ApiError>> Visit::read_body() {
+  const http::RequestHead& request = context.request();
+  if (!request.has_body()) co_return std::nullopt;
+  if (const std::string_view coding = request.headers.get("Content-Encoding");
+      !coding.empty() && !iequals(coding, "identity"))
+    co_return ApiError{415, "A compressed request body is not supported.", "unsupported_content_encoding",
+                       ""};
+  const uint64_t limit = services.config.body_size_limit;
+  const Result<void> read =
+      co_await read_whole(context.exchange.body(), request.content_length, limit, Side::client, body);
+  if (read) co_return std::nullopt;
+  body = std::string();
+  if (read.error().code() == Code::limit)
+    co_return ApiError{413,
+                       "The request body is larger than the limit of " + std::to_string(limit) + " bytes.",
+                       "request_too_large", ""};
+  if (read.error().code() == Code::protocol)
+    co_return ApiError{400, "The request body is malformed.", "", ""};
+  co_return ApiError{kClientClosedRequest, "", "", ""};
+}
+
+runtime::Task<std::optional<ApiError>> Visit::make_plan(const Wish& wish, Plan& plan) {
+  std::optional<ApiError> refusal = planner().make(wish, plan);
+  if (refusal && refusal->code == kModelNotFound) {
+    auto discovering = discover_now(services, catalog, Occasion::unknown_model);
+    co_await std::move(discovering);
+    refusal = planner().make(wish, plan);
+  }
+  if (!refusal) follow(*plan.workflow);
+  co_return refusal;
+}
+
+void Visit::follow(const Workflow& workflow) {
+  call.workflow_id = workflow.id;
+  call.checks_budgets = workflow.budget;
+  call.records_usage = workflow.usage;
+  call.records_audit = workflow.audit;
+}
+
+runtime::Task<std::optional<ApiError>> Visit::admit(const ledger::Demand& demand) {
+  std::optional<ledger::Refusal> refusal = co_await services.ledger.admit(call, demand, ticket);
+  if (!refusal) co_return std::nullopt;
+  for (const auto& [name, value] : refusal->headers) refusal_headers_.add(name, value);
+  co_return std::move(refusal->error);
+}
+
+void Visit::use_model(const Provider& provider, std::string_view model) {
+  outcome.model = {provider.name, provider.type->name, model};
+}
+
+runtime::Task<void> Visit::refuse(ApiError error) {
+  if (error.status == kClientClosedRequest) {
+    abandon();
+    co_return;
+  }
+  context.reason = error_type_of(error);
+  settle(error.status, context.reason, error.message);
+  if (error.status == 503 && !refusal_headers_.find("Retry-After")) refusal_headers_.add("Retry-After", "1");
+  auto sending = send_error(context, dialect, std::move(error), std::move(refusal_headers_));
+  co_await std::move(sending);
+}
+
+void Visit::abandon() {
+  context.reason = gateway::kClientGone;
+  settle(kClientClosedRequest, "client_closed_request");
+  context.exchange.when_gone(nullptr);
+  context.exchange.abort();
+}
+
+void Visit::settle(int status, std::string_view error_type, std::string_view error_message) {
+  outcome.status = status;
+  outcome.error_type = error_type;
+  outcome.error_message = error_message;
+  outcome.request_body = body;
+  services.ledger.settle(call, ticket, outcome);
+}
+
+http::ResponseHead Visit::make_head(int status) const {
+  http::ResponseHead head;
+  head.status = status;
+  if (!outcome.model.provider_name.empty())
+    head.headers.add_named("X-Kith-Provider", outcome.model.provider_name);
+  if (!outcome.model.id.empty()) head.headers.add_named("X-Kith-Model", outcome.model.id);
+  services.ledger.add_limit_headers(ticket, head.headers);
+  return head;
+}
+
+runtime::Task<void> Visit::send(http::ResponseHead head, std::string_view response_body) {
+  head.content_length = response_body.size();
+  if (!head.headers.find("Content-Type")) head.headers.add_named("Content-Type", kJsonType);
+  auto starting = context.exchange.start(std::move(head));
+  Result<void> sent = co_await std::move(starting);
+  if (sent) sent = co_await context.exchange.write(as_bytes(response_body));
+  if (sent) sent = co_await context.exchange.finish();
+  if (!sent) context.exchange.abort();
+}
+
+}  // namespace kith::modes::llm

@@ -1,0 +1,78 @@
+// One authenticated request to the gateway: what every route needs to refuse it, respond to it and record it.
+#pragma once
+
+#include "modes/llm/routing/plan.h"
+#include "modes/llm/serving/services.h"
+
+namespace kith::modes::llm {
+
+// Hears that the client has left, and cancels the call to the provider: at once, or after its drain_timeout.
+class Hangup {
+ public:
+  explicit Hangup(runtime::Loop& loop) : loop_(loop) {}
+
+  bool has_happened() const { return has_happened_; }
+  std::stop_token token() const { return stop_.get_token(); }
+  void allow_drain(Duration time) { drain_ = time; }
+  // The request may end within the call, and this object with it.
+  void happen();
+
+ private:
+  runtime::Loop& loop_;
+  std::stop_source stop_;
+  Duration drain_{};
+  runtime::Timer timer_;
+  bool has_happened_ = false;
+};
+
+inline constexpr int kClientClosedRequest = 499;
+inline constexpr std::string_view kJsonType = "application/json";
+
+// An error in the caller's dialect.
+runtime::Task<void> send_error(gateway::RequestContext& context, dialects::Dialect dialect,
+                               dialects::ApiError error, http::Headers headers = {});
+
+// The references outlive it. Exactly one of refuse(), abandon() and settle() records the request.
+class Visit {
+ public:
+  Visit(Services& loop_services, gateway::RequestContext& request_context, std::shared_ptr<const Caller> who,
+        std::string path, dialects::Dialect client_dialect);
+  ~Visit();
+  Visit(const Visit&) = delete;
+  Visit& operator=(const Visit&) = delete;
+
+  // Into `body`. The error is for refuse(), with the status 499 when the client has left.
+  runtime::Task<std::optional<dialects::ApiError>> read_body();
+  Planner planner() const { return {services.config, *catalog, caller.get(), user_path}; }
+  // Asks the providers for their models first if it does not know the wanted one.
+  runtime::Task<std::optional<dialects::ApiError>> make_plan(const Wish& wish, Plan& plan);
+  void follow(const Workflow& workflow);
+  // Checks limits and budgets. Pass the error to refuse(), which adds the headers that belong to it.
+  runtime::Task<std::optional<dialects::ApiError>> admit(const ledger::Demand& demand);
+  void use_model(const Provider& provider, std::string_view model);
+
+  runtime::Task<void> refuse(dialects::ApiError error);
+  void abandon();  // the client has left
+  // Records the request with what `outcome` holds.
+  void settle(int status, std::string_view error_type = {}, std::string_view error_message = {});
+  // With the headers that say who served it, and those of the key's limits.
+  http::ResponseHead make_head(int status) const;
+  runtime::Task<void> send(http::ResponseHead head, std::string_view response_body);
+
+  Services& services;
+  gateway::RequestContext& context;
+  const std::shared_ptr<const Catalog> catalog;
+  const std::shared_ptr<const Caller> caller;
+  const std::string user_path;
+  dialects::Dialect dialect;
+  std::string body;
+  Hangup hangup;
+  ledger::Call call;
+  ledger::Ticket ticket;
+  ledger::Outcome outcome;
+
+ private:
+  http::Headers refusal_headers_;
+};
+
+}  // namespace kith::modes::llm

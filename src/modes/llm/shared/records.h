@@ -1,0 +1,51 @@
+// What the gateway keeps in the cluster's cache, as bytes (docs/formats/llm.md). A decoder returns nullopt
+// for what it cannot read, which then counts as absent.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "base/bytes.h"
+
+namespace kith::modes::llm {
+
+struct BreakerRecord {
+  uint32_t failures = 0;      // in a row, while closed
+  uint32_t successes = 0;     // of probes
+  uint32_t turn = 0;          // probes that have ended since it opened
+  int64_t open_until_ms = 0;  // 0: closed; in the past: half open
+
+  bool operator==(const BreakerRecord&) const = default;
+};
+
+// A response as its client got it.
+struct CachedResponse {
+  std::string provider, provider_type, model;
+  uint64_t input_tokens = 0, output_tokens = 0;
+  std::string body;  // an event stream if the request asked for one
+
+  bool operator==(const CachedResponse&) const = default;
+};
+
+// A response of the Responses API.
+struct StoredResponse {
+  std::string owner;  // Caller::identity()
+  std::string provider, model;
+  std::string user_path;
+  std::string previous_id;
+  bool is_native = false;   // the provider knows it by this id
+  bool is_pending = false;  // a background response that had not ended
+  std::string request;      // empty when it was too large
+  std::string response;
+
+  bool operator==(const StoredResponse&) const = default;
+};
+
+Bytes encode(const BreakerRecord& record);
+Bytes encode(const CachedResponse& record);
+Bytes encode(const StoredResponse& record);
+std::optional<BreakerRecord> decode_breaker(ByteView bytes);
+std::optional<CachedResponse> decode_cached(ByteView bytes);
+std::optional<StoredResponse> decode_stored(ByteView bytes);
+
+}  // namespace kith::modes::llm

@@ -1,0 +1,143 @@
+#include "modes/llm/variables.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+
+#include "base/text.h"
+#include "config/variables.h"
+#include "gateway/router.h"
+#include "modes/llm/routing/provider_type.h"
+#include "platform/environment.h"
+
+namespace kith::modes::llm {
+namespace {
+
+using YamlNode = config::Node;
+using NameAndKey = std::pair<std::string_view, std::string_view>;
+
+constexpr std::array<NameAndKey, 14> kSettingVariables = {{
+    {"BODY_SIZE_LIMIT", "llm.body_size_limit"},
+    {"MODELS_ENABLED_BY_DEFAULT", "llm.models.enabled_by_default"},
+    {"KEEP_ONLY_ALIASES_AT_MODELS_ENDPOINT", "llm.models.keep_only_aliases_at_models_endpoint"},
+    {"CONFIGURED_PROVIDER_MODELS_MODE", "llm.models.configured_provider_models_mode"},
+    {"FEATURE_FALLBACK_MODE", "llm.fallback.mode"},
+    {"LLM_ENABLED", "llm.enabled"},
+    {"RETRY_MAX_RETRIES", "resilience.retry.max_retries"},
+    {"RETRY_INITIAL_BACKOFF", "resilience.retry.initial_backoff"},
+    {"RETRY_MAX_BACKOFF", "resilience.retry.max_backoff"},
+    {"RETRY_BACKOFF_FACTOR", "resilience.retry.backoff_factor"},
+    {"RETRY_JITTER_FACTOR", "resilience.retry.jitter_factor"},
+    {"CIRCUIT_BREAKER_FAILURE_THRESHOLD", "resilience.circuit_breaker.failure_threshold"},
+    {"CIRCUIT_BREAKER_SUCCESS_THRESHOLD", "resilience.circuit_breaker.success_threshold"},
+    {"CIRCUIT_BREAKER_TIMEOUT", "resilience.circuit_breaker.timeout"},
+}};
+
+constexpr std::array<NameAndKey, 4> kProviderVariables = {{{"_API_KEY", "api_key"},
+                                                           {"_BASE_URL", "base_url"},
+                                                           {"_API_VERSION", "api_version"},
+                                                           {"_MODELS", "models"}}};
+
+const YamlNode* child_of(const YamlNode* node, std::string_view key) {
+  const config::Entry* entry = node != nullptr ? node->find(key) : nullptr;
+  return entry != nullptr ? &entry->value : nullptr;
+}
+
+// Made where it is missing. Null when the node is no map, which the decoder reports.
+YamlNode* make_child(YamlNode* node, std::string_view key) {
+  if (node == nullptr) return nullptr;
+  if (node->kind == YamlNode::Kind::null) node->kind = YamlNode::Kind::map;
+  if (node->kind != YamlNode::Kind::map) return nullptr;
+  for (config::Entry& entry : node->entries)
+    if (entry.key == key) return &entry.value;
+  return &node->entries.emplace_back(config::Entry{std::string(key), {}, {}}).value;
+}
+
+void set_scalar(YamlNode* node, std::string text) {
+  if (node != nullptr) *node = {YamlNode::Kind::scalar, {}, std::move(text), {}, {}};
+}
+
+// A reference and not the value, so that no problem shows the value.
+std::string reference_to(std::string_view variable) { return "{{ env." + std::string(variable) + " }}"; }
+
+bool is_set(const config::Surroundings& around, const std::string& name) {
+  return !trim(around.env(name).value_or("")).empty();
+}
+
+bool would_lose_routes(const YamlNode& app) {
+  const YamlNode* patterns = child_of(&app, "routePatterns");
+  if (patterns == nullptr) return false;
+  return std::ranges::any_of(patterns->items, [](const YamlNode& pattern) {
+    return pattern.text == "/" || pattern.text.find("{{") != std::string::npos ||
+           gateway::path_under(pattern.text, "/v1", gateway::Case::ignored) ||
+           gateway::path_under(pattern.text, "/p", gateway::Case::ignored);
+  });
+}
+
+bool is_wanted(const YamlNode& root) {
+  if (root.find("llm") != nullptr || root.find("providers") != nullptr || root.find("resilience") != nullptr)
+    return true;
+  const YamlNode* apps = child_of(&root, "apps");
+  return child_of(child_of(&root, "server"), "master_key") != nullptr &&
+         (apps == nullptr || std::ranges::none_of(apps->items, would_lose_routes));
+}
+
+struct DeclaredProvider {
+  const ProviderType* type = nullptr;
+  std::map<std::string_view, std::string> variables;  // by key
+};
+
+// OPENAI_EAST_API_KEY is the key of the provider openai-east.
+void note_variable(const std::string& variable, std::map<std::string, DeclaredProvider>& declared) {
+  const auto is_plain = [](char c) { return is_digit(c) || (c >= 'A' && c <= 'Z') || c == '_'; };
+  if (!std::ranges::all_of(variable, is_plain)) return;
+  for (const auto& [ending, key] : kProviderVariables) {
+    if (!variable.ends_with(ending)) continue;
+    std::string name = lower(variable.substr(0, variable.size() - ending.size()));
+    std::ranges::replace(name, '_', '-');
+    const ProviderType* type = find_provider_type(std::string_view(name).substr(0, name.find('-')));
+    if (type == nullptr) return;
+    declared[name].type = type;
+    declared[name].variables[key] = variable;
+  }
+}
+
+// Variables alone declare a provider only when they are enough to call it.
+bool is_complete(const DeclaredProvider& provider) {
+  const bool has_url = provider.variables.contains("base_url");
+  return has_url || (provider.variables.contains("api_key") && !provider.type->base_url.empty());
+}
+
+void take_provider_variables(YamlNode& root, const config::Surroundings& around) {
+  std::map<std::string, DeclaredProvider> declared;
+  for (const std::string& variable : platform::variable_names())
+    if (is_set(around, variable)) note_variable(variable, declared);
+  for (const auto& [name, provider] : declared) {
+    if (child_of(child_of(&root, "providers"), name) == nullptr && !is_complete(provider)) continue;
+    YamlNode* node = make_child(make_child(&root, "providers"), name);
+    if (child_of(node, "type") == nullptr)
+      set_scalar(make_child(node, "type"), std::string(provider.type->name));
+    for (const auto& [key, variable] : provider.variables)
+      set_scalar(make_child(node, key), reference_to(variable));
+  }
+}
+
+}  // namespace
+
+void take_variables(YamlNode& root, const std::string& file, const config::Surroundings& around,
+                    config::Problems& problems) {
+  if (root.kind != YamlNode::Kind::map || !is_wanted(root)) return;
+  make_child(&root, "llm");
+  for (config::Entry& entry : root.entries)
+    if (entry.key == "llm" || entry.key == "providers" || entry.key == "resilience")
+      config::expand_variables(entry.value, entry.key, file, around, problems);
+  for (const auto& [variable, path] : kSettingVariables) {
+    if (!is_set(around, std::string(variable))) continue;
+    YamlNode* node = &root;
+    for (const std::string_view key : split(path, '.')) node = make_child(node, key);
+    set_scalar(node, reference_to(variable));
+  }
+  take_provider_variables(root, around);
+}
+
+}  // namespace kith::modes::llm
