@@ -85,7 +85,7 @@ runtime::Task<void> LogoutFlow::end_for_provider(RequestContext& context, identi
               {{"request_id", context.request_id}, {"connector", connector}, {"user_id", message.subject}});
     // The browser's own session may be somebody else's, and then it stays.
     if (std::ranges::none_of(context.session.identities(), is_named)) context.session = {};
-    return leave(context, std::move(message.reply), ended_cookies(context));
+    return leave(context, std::move(message.reply), ended_cookies(context), false);
   };
   runtime::Task<void> responding = respond();
   co_await std::move(responding);
