@@ -112,6 +112,7 @@ class FromBind(DiscoveryTest):
         self.assert_unknown(people[0], cluster.b)
         for node in cluster.nodes:
             self.assertFalse(joined(node))
+        for node in cluster.nodes:  # the first record is enough for the others to join
             self.add(node)
         self.wait_one_cluster(cluster.nodes)
         for person in people:
