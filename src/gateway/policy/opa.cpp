@@ -1,0 +1,101 @@
+#include "gateway/policy/opa.h"
+
+#include <boost/json/serialize.hpp>
+
+#include "base/text.h"
+#include "config/typing.h"
+#include "gateway/context.h"
+#include "gateway/gateway.h"
+#include "identity/outbound.h"
+#include "rego/policy.h"
+
+namespace kith::gateway {
+namespace {
+
+constexpr size_t kMaxOpaResponse = 256 << 10;
+constexpr size_t kMaxExternalMessage = 4096;
+constexpr std::string_view kResultPath = "/v1/data/orchestrator/result";
+
+// nullopt: undefined.
+using OpaResult = Result<std::optional<json::value>>;
+
+// OPA's Data API: POST {"input": ...} gives {"result": ...}, or {} when the document is undefined.
+runtime::Task<OpaResult> ask_opa_server(const Services& node, const OpaConfig& opa,
+                                        const json::value& input) {
+  identity::Call call;
+  KITH_CO_TRY(call.url, http::parse_url(opa.url));
+  if (call.url.target.path == "/") call.url.target.path = kResultPath;
+  call.form = "{\"input\":" + json::serialize(input) + "}";
+  call.content_type = "application/json";
+  call.max_bytes = kMaxOpaResponse;
+  if (!opa.tls.empty()) {
+    if (!node.tls || !node.tls->contains(opa.tls))
+      co_return Error(Code::internal, "no TLS profile " + opa.tls, Side::config);
+    call.tls = node.tls->at(opa.tls)->get();
+  }
+  auto asking = identity::exchange(node.ports.loop, node.client, std::move(call), opa.timeout);
+  KITH_CO_TRY(const identity::Answer answer, co_await std::move(asking));
+  if (answer.status != 200)
+    co_return Error(Code::protocol, "the OPA server responded with " + std::to_string(answer.status),
+                    Side::upstream);
+  KITH_CO_TRY(const json::value body, parse_json(answer.body));
+  std::optional<json::value> result;
+  if (const json::value* found = body.is_object() ? find(body.get_object(), "result") : nullptr)
+    result.emplace(*found);
+  co_return result;
+}
+
+// Go's form of a header's name, which the published policies use.
+std::string canonical_header_name(std::string_view name) {
+  std::string out = lower(name);
+  for (size_t at = 0; at < out.size(); ++at)
+    if ((at == 0 || out[at - 1] == '-') && out[at] >= 'a' && out[at] <= 'z')
+      out[at] = static_cast<char>(out[at] - 32);
+  return out;
+}
+
+}  // namespace
+
+runtime::Task<OpaDecision> ask_opa(const Services& node, const OpaConfig& opa, const json::value& input) {
+  OpaResult result = std::optional<json::value>();
+  if (opa.policy) {
+    result = opa.policy->evaluate("result", input, node.ports.loop.wall_now());
+  } else {
+    result = co_await ask_opa_server(node, opa, input);
+  }
+  OpaDecision decision;
+  if (!result) {
+    node.metrics
+        ->counter("opa_failures_total", "Rego policies that gave no decision, and so denied.",
+                  {{"policy", opa.name}})
+        .add();
+    node.log.named("policy").error("policy failed",
+                                   {{"policy", opa.name}, {"error", result.error().message()}});
+    decision.outcome = OpaDecision::Outcome::failed;
+  } else if (const json::object* fields = *result ? (*result)->if_object() : nullptr) {
+    const json::value* allowed = find(*fields, "allowed");
+    if (allowed != nullptr && allowed->is_bool() && allowed->get_bool())
+      decision.outcome = OpaDecision::Outcome::allow;
+    decision.external_message =
+        config::as_utf8(find_string(*fields, "external_message").substr(0, kMaxExternalMessage));
+  }
+  co_return decision;
+}
+
+json::object opa_http_input(const RequestContext& context) {
+  const http::RequestHead& request = context.request();
+  json::object headers;
+  for (const http::Header& header : request.headers) {
+    if (header.is("Cookie")) continue;
+    const auto [place, is_first] = headers.emplace(canonical_header_name(header.name), json::string());
+    place->value().get_string().append(is_first ? "" : ", ").append(config::as_utf8(header.value));
+  }
+  json::object input;
+  input["method"] = request.method;
+  input["host"] = request.host;
+  input["path"] = request.target.path;
+  input["headers"] = std::move(headers);
+  return input;
+}
+
+}  // namespace kith::gateway
