@@ -327,6 +327,14 @@ Result<void> set_request_header(RequestContext& context, std::string_view name, 
   return {};
 }
 
+Result<void> set_created_headers(RequestContext& context, const json::value& headers) {
+  if (headers.is_null()) return {};
+  if (!headers.is_object()) return misuse("returned no table of headers by name");
+  for (const auto& header : headers.get_object())
+    KITH_TRY_VOID(set_request_header(context, header.key(), header.value()));
+  return {};
+}
+
 Result<void> set_message_header(http::Headers& headers, std::string_view name, const json::value& value) {
   if (!http::chars::is_token(name) || http::hop_headers().contains(name) || iequals(name, "Host"))
     return misuse("a header named " + printable(name) + " cannot be set");

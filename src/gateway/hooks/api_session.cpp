@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "gateway/hooks/hooks.h"
 #include "gateway/hooks/runner.h"
 
 namespace kith::gateway {
@@ -106,22 +107,15 @@ runtime::Task<Result<Reply>> session_login(HookCall& call, ApiArguments& given) 
   for (const identity::ConnectorConfig& connector : context.routes.config.connectors)
     if (connector->name == kHookConnector)
       co_return misuse("the user would pass for one of the connector se");
-  identity::Identity user;
-  KITH_CO_TRY(user.subject, given.text(0));
+  KITH_CO_TRY(const std::string_view subject, given.text(0));
   KITH_CO_TRY(const json::object* claims, given.table(1));
-  if (user.subject.empty() || user.subject.size() > kMaxAttributeName || !is_utf8(given.at(0)) ||
-      !is_utf8(given.at(1)))
+  if (subject.empty() || subject.size() > kMaxAttributeName || !is_utf8(given.at(0)) || !is_utf8(given.at(1)))
     co_return misuse("a subject has 1 to 256 bytes, and texts are UTF-8");
-  user.connector = kHookConnector;
-  user.issuer = kHookIssuer;
-  user.authenticated = context.now;
-  for (const auto& claim : *claims) user.claims[std::string(claim.key())] = claim_of(claim.value());
   SessionManager& sessions = *call.runner->sessions;
-  auto creating = sessions.create(context.session, std::move(user), context.now);
+  auto creating =
+      sessions.create(context.session, identity_by_hook(subject, *claims, context.now), context.now);
   KITH_CO_TRY(SessionManager::Created created, co_await std::move(creating));
-  http::Headers returned;
-  returned.add("Cookie", std::string_view(created.cookie).substr(0, created.cookie.find(';')));
-  SessionView session = sessions.recognise(returned);
+  SessionView session = sessions.recognise(cookie_header_of(created.cookie));
   KITH_CO_TRY_VOID(co_await sessions.look(session, context.now));
   if (!session.live) co_return misuse("the new session has been ended already");
   context.exchange.add_cookie(std::move(created.cookie));
@@ -169,14 +163,30 @@ bool apply_changes(Identities& identities, const SessionChanges& changes) {
 
 }  // namespace
 
+identity::Identity identity_by_hook(std::string_view subject, const json::object& claims, WallTime now) {
+  identity::Identity user;
+  user.connector = kHookConnector;
+  user.issuer = kHookIssuer;
+  user.subject = subject;
+  user.authenticated = now;
+  for (const auto& claim : claims) user.claims[std::string(claim.key())] = claim_of(claim.value());
+  return user;
+}
+
+http::Headers cookie_header_of(std::string_view set_cookie) {
+  http::Headers headers;
+  headers.add("Cookie", set_cookie.substr(0, set_cookie.find(';')));
+  return headers;
+}
+
 runtime::Task<Result<void>> store_session_changes(HookCall& call) {
   RequestContext& context = *call.context;
   SessionView& view = context.session;
   if (!view.holds) {
     auto& attributes = context.hook_effects.facts.attributes;
-    for (auto& change : call.session_changes) {
+    for (const auto& change : call.session_changes) {
       std::erase_if(attributes, [&change](const auto& one) { return one.first == change.first; });
-      if (change.second) attributes.emplace_back(change.first, *std::move(change.second));
+      if (change.second) attributes.emplace_back(change.first, *change.second);
     }
     co_return Result<void>();
   }

@@ -47,6 +47,7 @@ runtime::Task<Result<json::object>> Hooks::table(const Hook& hook, RequestContex
 
 runtime::Task<Result<bool>> Hooks::respond(const Hook& hook, RequestContext& context, LoginRequest login) {
   HookCall one(&runner(), *hook, &context);
+  if (!login.return_url.empty()) one.arguments.emplace_back(login.return_url);
   one.login = std::move(login);
   KITH_CO_TRY_VOID(co_await runner_->run(one));
   if (!one.has_responded()) co_return false;

@@ -58,4 +58,7 @@ class Hooks {
   std::unique_ptr<HookRunner> runner_;
 };
 
+// A user whom a hook has vouched for, of the connector kHookConnector.
+identity::Identity identity_by_hook(std::string_view subject, const json::object& claims, WallTime now);
+
 }  // namespace kith::gateway

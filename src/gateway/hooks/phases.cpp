@@ -43,13 +43,8 @@ runtime::Task<Result<bool>> has_idled(RequestContext& context, const Hook& hook)
 runtime::Task<Result<void>> create_headers(RequestContext& context, const Hook& hook) {
   HookCall call(&context.hooks->runner(), *hook, &context);
   KITH_CO_TRY(const json::value headers, co_await call.runner->run(call));
-  if (headers.is_null()) co_return Result<void>();
-  if (!headers.is_object())
-    co_return context.hooks->reject(hook, &context, "returned no table of headers by name");
-  for (const auto& header : headers.get_object()) {
-    const Result<void> set = set_request_header(context, header.key(), header.value());
-    if (!set) co_return context.hooks->reject(hook, &context, set.error().message());
-  }
+  const Result<void> set = set_created_headers(context, headers);
+  if (!set) co_return context.hooks->reject(hook, &context, set.error().message());
   co_return Result<void>();
 }
 

@@ -101,10 +101,14 @@ json::value value_of(std::span<const std::string> values, bool is_list);
 identity::Claim claim_of(const json::value& value);
 // A header for the application: a text, a number, a list (joined by commas), or nil or false to remove it.
 Result<void> set_request_header(RequestContext& context, std::string_view name, const json::value& value);
+// What createHeaderSE has returned.
+Result<void> set_created_headers(RequestContext& context, const json::value& headers);
 // A header of a message that a script makes. A list gives one field for each value.
 Result<void> set_message_header(http::Headers& headers, std::string_view name, const json::value& value);
 // By names in lower case.
 json::object table_of(const http::Headers& headers);
+// As a browser sends the cookie back.
+http::Headers cookie_header_of(std::string_view set_cookie);
 runtime::Task<Result<void>> store_session_changes(HookCall& call);
 
 class HookRunner {

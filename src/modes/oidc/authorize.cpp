@@ -147,8 +147,7 @@ class Authorizer {
         co_return oauth_error("access_denied", "The user did not log in.");
       if (has_tried || is_silent)
         co_return oauth_error("login_required", "The user is not logged in as the request demands.");
-      co_await begin_login(user);
-      co_return Result<void>();
+      co_return co_await begin_login(user);
     }
     KITH_CO_TRY(Approval approval,
                 approve_current_user(services_, context_, client, user, request_.scopes, request_.audiences));
@@ -211,7 +210,7 @@ class Authorizer {
            resume_text_;
   }
 
-  Task<void> begin_login(const CurrentUser& user) {
+  Task<Result<void>> begin_login(const CurrentUser& user) {
     note_resume(true);
     gateway::LoginRequest login;
     login.connectors = target_.client->config.policy.idps;
@@ -222,7 +221,7 @@ class Authorizer {
     login.options.max_age = request_.max_age;
     login.options.login_hint = params_.get("login_hint");
     login.options.acr_values = params_.get("acr_values");
-    return services_.login.begin(context_, std::move(login));
+    return log_user_in(services_, context_, *target_.client, std::move(login));
   }
 
   // Whether the user has allowed all of it, now or before. What was allowed is cached, and asked again if
@@ -275,13 +274,14 @@ class Authorizer {
     }
     if (request_.wants_access_token) KITH_CO_TRY_VOID(co_await add_access_token(approval, fields));
     if (request_.wants_id_token) {
+      const Issuance issuance{context_, client, name_of(GrantType::implicit)};
       IdTokenTerms terms;
       terms.nonce = approval.nonce;
       terms.access_token = fields.get("access_token");
       terms.code = fields.get("code");
       KITH_CO_TRY(
           const std::string token,
-          co_await issue_id_token(services_, client, *approval.authorization.user, request_.scopes, terms));
+          co_await issue_id_token(services_, issuance, *approval.authorization.user, request_.scopes, terms));
       fields.add("id_token", token);
     }
     if (request_.wants_access_token || request_.wants_id_token)
@@ -304,7 +304,8 @@ class Authorizer {
     AccessTokenTerms terms;
     terms.scopes = grant.authorization.scopes;
     terms.audiences = request_.audiences;
-    KITH_CO_TRY(const json::object members, co_await issue_access_token(services_, client, stored, terms));
+    const Issuance issuance{context_, client, name_of(GrantType::implicit)};
+    KITH_CO_TRY(const json::object members, co_await issue_access_token(services_, issuance, stored, terms));
     for (const auto& member : members)
       fields.add(member.key(), member.value().is_string() ? std::string(member.value().get_string())
                                                           : json::serialize(member.value()));

@@ -77,7 +77,9 @@ void check_grant_types(const gateway::Checks& checks, const std::string& path, c
   if (client.uses_redirects() && client.redirect_urls.empty() && !client.registration.is_on() &&
       !reader.failed(path + ".redirectURLs"))
     reader.error_at(path, "needs redirectURLs, or grantTypes without a redirect, such as client_credentials");
-  if (client.has_users() && client.policy.idps.empty() && !reader.failed(path + ".authentication"))
+  const bool has_hooks = client.policy.is_authenticated || client.backchannel_authenticate;
+  if (client.has_users() && client.policy.idps.empty() && !has_hooks &&
+      !reader.failed(path + ".authentication"))
     reader.error_at(path,
                     "needs authentication.idps, or grantTypes without a user, such as client_credentials");
   if (client.require_dpop && client.allows(GrantType::implicit_token))
@@ -92,9 +94,12 @@ void check_users(const gateway::Checks& checks, const std::string& path, const C
                               config::item(path + ".authentication.idps", i), client.policy.idps[i]);
   }
   if (client.has_authorization && !client.policy.allow_all && client.policy.rules.empty() &&
-      !reader.failed(path + ".authorization"))
+      !client.policy.is_authorized && !reader.failed(path + ".authorization"))
     reader.warn_at(path + ".authorization", "neither allowAll nor rules are given, so every user is denied");
   gateway::check_rules(checks, path, client.policy);
+  const std::string minting = path + ".authorization.tokenMinting.accessToken.policies";
+  for (size_t i = 0; i < client.minting_policies.size(); ++i)
+    gateway::check_opa(checks, config::item(minting, i), client.minting_policies[i]);
   for (const auto& [name, value] : client.claims) {
     const std::string here = (path + ".claimsMapping.").append(name);
     if (reader.failed(here)) continue;

@@ -73,6 +73,11 @@ bool ClientConfig::allows(GrantType type) const {
   return contains(grant_types, type) || (is_implicit && contains(grant_types, GrantType::implicit));
 }
 
+bool ClientConfig::accepts_connector(std::string_view name) const {
+  return contains(policy.idps, name) || (policy.idps.empty() && policy.is_authenticated) ||
+         (name == gateway::kHookConnector && backchannel_authenticate);
+}
+
 bool ClientConfig::uses_redirects() const {
   return allows(GrantType::authorization_code) || allows(GrantType::implicit_id) ||
          allows(GrantType::implicit_token);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "gateway/mode_config.h"
+#include "gateway/policy/opa.h"
 #include "identity/jose/signing_key.h"
 #include "modes/oidc/registration_config.h"
 
@@ -111,6 +112,7 @@ struct ProviderConfig final : gateway::ModeConfig {
   Duration device_code_lifetime = 10min;
   Duration device_interval = 5s;
   bool correlate_session = true;
+  gateway::Hook build_userinfo_claims;
 
   std::string url_of(Endpoint endpoint) const;
   // Every URL that is served: those of kEndpoints, and the discovery document where the standards look for
@@ -152,6 +154,9 @@ struct ClientConfig final : gateway::ModeConfig {
   gateway::PolicyConfig policy;    // authentication.idps and authorization
   bool has_authorization = false;  // without that key, all users of the idps are allowed
 
+  gateway::Hook backchannel_authenticate, load_attrs, build_id_claims, build_access_claims;
+  std::vector<gateway::OpaConfig> minting_policies;  // authorization.tokenMinting.accessToken.policies
+
   bool jwt_access_tokens = false;
   std::optional<jose::Algorithm> access_token_algorithm, id_token_algorithm;
   Duration access_token_lifetime = 1h;
@@ -163,6 +168,7 @@ struct ClientConfig final : gateway::ModeConfig {
   RegistrationConfig registration;
 
   bool allows(GrantType type) const;
+  bool accepts_connector(std::string_view name) const;  // for its users
   bool uses_redirects() const;
   bool has_users() const;  // whether one of its grants logs a user in
 

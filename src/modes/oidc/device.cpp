@@ -131,8 +131,8 @@ Task<Result<void>> verify_device(Services& services, RequestContext& context, co
     login.connectors = client.config.policy.idps;
     login.return_url = target;
     login.interactive = true;
-    co_await services.login.begin(context, std::move(login));
-    co_return Result<void>();
+    auto logging_in = log_user_in(services, context, client, std::move(login));
+    co_return co_await std::move(logging_in);
   }
   const Result<Approval> approval =
       approve_current_user(services, context, client, user, split_words(request.scope), request.audiences);

@@ -3,6 +3,7 @@
 #include "base/html.h"
 #include "gateway/answers.h"
 #include "gateway/attributes/attributes.h"
+#include "gateway/hooks/hooks.h"
 #include "modes/oidc/user_claims.h"
 
 namespace kith::modes::oidc {
@@ -34,6 +35,12 @@ std::string consent_binding(const RequestContext& context, std::string_view acti
 
 Task<Result<CurrentUser>> current_user(Services& services, RequestContext& context, const Client& client) {
   CurrentUser user;
+  const ClientConfig& config = client.config;
+  if (config.policy.is_authenticated) {
+    auto testing = context.hooks->test(config.policy.is_authenticated, &context, {});
+    KITH_CO_TRY(const bool is_authenticated, co_await std::move(testing));
+    if (!is_authenticated) co_return user;
+  }
   if (!context.session.live) co_return user;
   KITH_CO_TRY(user.login, co_await services.grants.login_of(context.session.known->key()));
   KITH_CO_TRY(const bool has_ended, co_await services.grants.has_login_ended(user.login));
@@ -45,12 +52,19 @@ Task<Result<CurrentUser>> current_user(Services& services, RequestContext& conte
   }
   KITH_CO_TRY_VOID(co_await context.attributes->load(client.attr_providers, context.session));
   user.identity = find_identity(client, context.session.identities());
+  if (user.identity != nullptr && (config.load_attrs || config.policy.is_authorized)) {
+    KITH_CO_TRY(const bool allows,
+                co_await context.hooks->authorize(config.policy, config.load_attrs, context));
+    user.is_refused = !allows;
+    user.identity = find_identity(client, context.session.identities());
+  }
   co_return user;
 }
 
 Result<Approval> approve_current_user(const Services& services, const RequestContext& context,
                                       const Client& client, const CurrentUser& user, Strings scopes,
                                       Strings audiences) {
+  if (user.is_refused) return oauth_error("access_denied", "The user may not use this application.");
   KITH_TRY(Approval approval, approve_user(services.provider, client, context.session.identities(),
                                            *user.identity, std::move(scopes), std::move(audiences)));
   approval.authorization.user->login = user.login;

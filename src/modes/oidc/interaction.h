@@ -10,6 +10,7 @@ inline constexpr Duration kInteractionLifetime = 30min;  // for a login and a co
 struct CurrentUser {
   const identity::Identity* identity = nullptr;  // null: nobody whom the client accepts is logged in
   LoginId login;
+  bool is_refused = false;  // by the client's hooks
 };
 // A session whose login a client has ended without the browser is revoked here, and counts as none.
 Task<Result<CurrentUser>> current_user(Services& services, RequestContext& context, const Client& client);

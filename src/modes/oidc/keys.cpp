@@ -1,5 +1,6 @@
 // The keys of `oidcProvider:` and of apps of the type oidc.
 
+#include "gateway/hooks/keys.h"
 #include "gateway/keys.h"
 
 #include <boost/json/serialize.hpp>
@@ -151,7 +152,8 @@ Keys<ProviderConfig> provider_keys() {
                     "How long a device must wait between polls.")}),
       key("correlateSession", &P::correlate_session, flag(),
           "Accepted for compatibility. Tokens are always tied to the session that they were issued in."),
-      unsupported<P>("buildUserInfoClaimsSE", "service extensions"),
+      gateway::hook_key("buildUserInfoClaimsSE", &P::build_userinfo_claims,
+                        "Returns the claims of userinfo, in place of those that the scopes release."),
   };
 }
 
@@ -163,16 +165,38 @@ Key<T> key_named(Keys<T> keys, std::string_view name) {
   return std::move(*found);
 }
 
-// `authorization` as policies have it, and a note that it was given.
+Key<ClientConfig> minting_key() {
+  using C = ClientConfig;
+  return group<C>(
+      "tokenMinting", "Policies over the tokens that the client gets.",
+      {group<C>("accessToken", "Over access tokens, of every grant type.",
+                {key("policies", &C::minting_policies, list(gateway::opa_codec(), "a list of policies"),
+                     "Policies in Rego. Each must allow the token.")})});
+}
+
+// `authorization` as policies have it, a note that it was given, and tokenMinting, which is not about users.
 Key<ClientConfig> authorization_key() {
   Key<ClientConfig> key = key_named(of(&ClientConfig::policy, gateway::policy_keys()), "authorization");
+  const Key<ClientConfig> minting = minting_key();
   key.property.doc = "Which users get tokens. Without this key, all users of authentication.idps do.";
-  key.read = [read = key.read](config::Reader& reader, const Node& node, ClientConfig& out) {
+  key.property.shape.properties.push_back(minting.property);
+  key.read = [read = key.read, minting](config::Reader& reader, const Node& node, ClientConfig& out) {
+    Node of_users = node;
+    if (const Entry* entry = node.find(minting.property.name)) {
+      const auto inside = reader.enter(*entry);
+      minting.read(reader, entry->value, out);
+      std::erase_if(of_users.entries, [entry](const Entry& one) { return one.key == entry->key; });
+      if (of_users.entries.empty()) return;
+    }
     out.has_authorization = true;
-    read(reader, node, out);
+    read(reader, of_users, out);
   };
-  key.show = [show = key.show](const ClientConfig& value) {
-    return value.has_authorization ? show(value) : std::nullopt;
+  key.show = [show = key.show, minting](const ClientConfig& value) {
+    std::optional<json::value> shown = value.has_authorization ? show(value) : std::nullopt;
+    if (std::optional<json::value> policies = minting.show(value))
+      (shown ? shown->as_object() : shown.emplace().emplace_object())[minting.property.name] =
+          *std::move(policies);
+    return shown;
   };
   return key;
 }
@@ -251,22 +275,32 @@ Keys<ClientConfig> registration_keys() {
 Keys<ClientConfig> user_keys() {
   using C = ClientConfig;
   const Keys<C> idps =
-      of(&C::policy, Keys<gateway::PolicyConfig>{
-                         key("idps", &gateway::PolicyConfig::idps,
-                             list(name("the name of a connector", false), "a list of connectors' names"),
-                             "The connectors that users log in with. With several, the user chooses.")});
+      of(&C::policy,
+         Keys<gateway::PolicyConfig>{
+             key("idps", &gateway::PolicyConfig::idps,
+                 list(name("the name of a connector", false), "a list of connectors' names"),
+                 "The connectors that users log in with. With several, the user chooses."),
+             gateway::hook_key("isAuthenticatedSE", &gateway::PolicyConfig::is_authenticated,
+                               "Returns whether the session's user counts as logged in."),
+             gateway::hook_key(
+                 "authenticateSE", &gateway::PolicyConfig::authenticate,
+                 "Runs when nobody is logged in. It responds, begins a login, or logs the user in.")});
   return {
       group<C>("authentication", "How users authenticate. A client without users needs none.",
-               idps + Keys<C>{unsupported<C>("isAuthenticatedSE", "service extensions"),
-                              unsupported<C>("authenticateSE", "service extensions"),
-                              unsupported<C>("backchannel", "service extensions")}),
+               idps + Keys<C>{group<C>("backchannel", "The password grant.",
+                                       {gateway::hook_key("authenticateSE", &C::backchannel_authenticate,
+                                                          "Checks a username and a password, in place of the "
+                                                          "idps, and returns the user's claims.")})}),
       authorization_key(),
       key("claimsMapping", &C::claims, map_of(mapped_claim(), "a map from claim names to connector.claim"),
           "Claims for the ID token and userinfo, whatever the scopes. A mapping of sub also applies to "
           "access tokens."),
-      unsupported<C>("loadAttrsSE", "service extensions"),
-      unsupported<C>("buildIDTokenClaimsSE", "service extensions"),
-      unsupported<C>("buildAccessTokenClaimsSE", "service extensions"),
+      gateway::hook_key("loadAttrsSE", &C::load_attrs,
+                        "Runs before a user is authorized, to put attributes into the session."),
+      gateway::hook_key("buildIDTokenClaimsSE", &C::build_id_claims,
+                        "Returns further claims for each ID token."),
+      gateway::hook_key("buildAccessTokenClaimsSE", &C::build_access_claims,
+                        "Returns further claims for each access token."),
   };
 }
 

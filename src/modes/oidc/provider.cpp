@@ -16,13 +16,17 @@ constexpr Duration kGrantMargin = 1h;
 
 Result<Client> make_client(const std::string& name, const ClientConfig& config, jose::Algorithm usual) {
   gateway::PolicyConfig policy = config.policy;
-  if (!config.has_authorization) policy.allow_all = true;
+  if (!config.has_authorization || (policy.is_authorized && policy.rules.empty())) policy.allow_all = true;
+  policy.is_authenticated = policy.is_authorized = nullptr;  // hooks.h runs them
+  if (config.backchannel_authenticate && !policy.idps.empty())
+    policy.idps.emplace_back(gateway::kHookConnector);
   policy.allow_unauthenticated =
       policy.idps.empty();  // a client that only exchanges tokens takes any connector's user
   Client client{.name = name,
                 .config = config,
                 .access_token_algorithm = config.access_token_algorithm.value_or(usual),
                 .id_token_algorithm = config.id_token_algorithm.value_or(usual)};
+  client.config.policy.allow_all = policy.allow_all;
   KITH_TRY(client.policy, gateway::PolicySet::compile({policy}));
   for (const crypto::Secret& secret : config.secrets)
     client.secret_hashes.push_back(crypto::sha256(secret.reveal()));

@@ -27,14 +27,15 @@ Result<AccessTokenTerms> terms_for(const TokenRequest& request, const Authorizat
 Task<Result<std::string>> token_response(Services& services, const TokenRequest& request,
                                          const StoredGrant& stored, const AccessTokenTerms& terms,
                                          const RefreshToken* refresh, std::string_view nonce) {
-  KITH_CO_TRY(json::object response, co_await issue_access_token(services, request.client, stored, terms));
+  const Issuance issuance{request.context, request.client, name_of(request.type)};
+  KITH_CO_TRY(json::object response, co_await issue_access_token(services, issuance, stored, terms));
   const std::optional<User>& user = stored.grant.authorization.user;
   if (user && contains(terms.scopes, "openid")) {
     IdTokenTerms id_terms;
     id_terms.nonce = nonce;
     id_terms.access_token = find_string(response, "access_token");
     KITH_CO_TRY(const std::string id_token,
-                co_await issue_id_token(services, request.client, *user, terms.scopes, id_terms));
+                co_await issue_id_token(services, issuance, *user, terms.scopes, id_terms));
     response["id_token"] = id_token;
   }
   if (refresh != nullptr) response["refresh_token"] = refresh->text(services.position_keys.get());
@@ -54,7 +55,7 @@ std::optional<WallTime> refresh_until(const Client& client, const Approval& appr
 
 // What the configuration has taken from the client since the login is not renewed.
 Result<Strings> renewable_scopes(const Client& client, const Authorization& authorization) {
-  if (!authorization.user || !contains(client.config.policy.idps, authorization.user->connector))
+  if (!authorization.user || !client.config.accepts_connector(authorization.user->connector))
     return invalid_grant("The client no longer accepts the connector of this user.");
   if (!client.config.allow_offline_access && contains(authorization.scopes, "offline_access"))
     return invalid_grant("The client no longer has offline access.");
@@ -124,6 +125,8 @@ Task<Result<std::string>> grant_client_credentials(Services& services, const Tok
 }
 
 Task<Result<identity::Identity>> verify_user_password(Services& services, const TokenRequest& request) {
+  if (request.client.config.backchannel_authenticate)
+    co_return co_await verify_password_by_hook(services, request.context, request.client, request.params);
   bool has_verifier = false;
   for (const auto& connector : services.node.connectors) {
     identity::PasswordVerifier* verifier = connector->password_verifier();
@@ -153,9 +156,11 @@ Task<Result<std::string>> grant_password(Services& services, const TokenRequest&
   gateway::Identities identities(1);
   KITH_CO_TRY(identities.front(), co_await verify_user_password(services, request));
   KITH_CO_TRY_VOID(co_await request.context.attributes->load(request.client.attr_providers, identities));
+  KITH_CO_TRY(const bool is_allowed,
+              co_await authorize_identities(request.context, request.client, identities));
   Result<Approval> approval = approve_user(provider, request.client, identities, identities.front(),
                                            std::move(scopes), std::move(audiences));
-  if (!approval) co_return invalid_grant("The user may not use this application.");
+  if (!is_allowed || !approval) co_return invalid_grant("The user may not use this application.");
   approval->session_expires = later_by(services.loop.wall_now(), provider.session_lifetime);
   GrantId id;
   id.bytes = services.random<GrantId::kSize>();

@@ -73,6 +73,11 @@ Task<Result<std::string>> grant_token_exchange(Services& services, const TokenRe
     co_return invalid_request("The client cannot get a token of this requested_token_type.");
   KITH_CO_TRY(const AccessToken subject, co_await presented_token(services, request, "subject_token"));
   KITH_CO_TRY_VOID(check_subject(request, subject));
+  const std::optional<User>& user = subject.stored.grant.authorization.user;
+  const User* subject_user = user ? &*user : nullptr;
+  KITH_CO_TRY(const bool is_allowed,
+              co_await authorize_exchange(services, request.context, request.client, subject_user));
+  if (!is_allowed) co_return invalid_request("The client may not act for this subject.");
   std::optional<AccessToken> actor;
   if (request.params.has("actor_token") || request.params.has("actor_token_type")) {
     KITH_CO_TRY(actor, co_await presented_token(services, request, "actor_token"));
@@ -89,8 +94,8 @@ Task<Result<std::string>> grant_token_exchange(Services& services, const TokenRe
     KITH_CO_TRY(const StoredGrant own, co_await own_grant(services, request.client));
     terms.more_grants.push_back(own.ref.text());
   }
-  KITH_CO_TRY(json::object response,
-              co_await issue_access_token(services, request.client, subject.stored, terms));
+  const Issuance issuance{request.context, request.client, name_of(request.type)};
+  KITH_CO_TRY(json::object response, co_await issue_access_token(services, issuance, subject.stored, terms));
   response["issued_token_type"] = wanted.empty() ? kAccessTokenUrn : wanted;
 
   Authorization issued = subject.stored.grant.authorization;

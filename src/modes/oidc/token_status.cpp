@@ -79,7 +79,13 @@ Task<Result<std::string>> serve_userinfo(Services& services, RequestContext& con
   const Strings scopes = token->scopes();
   if (client == nullptr || !user || !contains(scopes, "openid"))
     co_return oauth_error("insufficient_scope", "The access token lacks the scope openid.");
-  co_return json::serialize(released_claims(*client, *user, scopes));
+  json::object claims = released_claims(*client, *user, scopes);
+  if (const gateway::Hook& hook = services.provider.config.build_userinfo_claims) {
+    const Issuance issuance{context, *client, ""};
+    KITH_CO_TRY(claims, co_await claims_by_hook(services, hook, issuance, &*user, scopes, claims));
+    claims["sub"] = user->subject;
+  }
+  co_return json::serialize(claims);
 }
 
 std::string userinfo_challenge(const RequestContext& context, const ProtocolError& error) {

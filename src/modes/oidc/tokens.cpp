@@ -57,10 +57,19 @@ Task<Result<std::optional<json::object>>> open_access_token(Services& services, 
 
 }  // namespace
 
-Task<Result<json::object>> issue_access_token(Services& services, const Client& client,
+Task<Result<json::object>> issue_access_token(Services& services, const Issuance& issuance,
                                               const StoredGrant& stored, const AccessTokenTerms& terms) {
   const WallTime now = services.loop.wall_now();
-  const json::object claims = access_claims(services, client, stored, terms, now);
+  const Client& client = issuance.client;
+  json::object claims = access_claims(services, client, stored, terms, now);
+  const User* user = stored.grant.authorization.user ? &*stored.grant.authorization.user : nullptr;
+  if (const gateway::Hook& hook = client.config.build_access_claims) {
+    KITH_CO_TRY(const json::object more,
+                co_await claims_by_hook(services, hook, issuance, user, terms.scopes, claims));
+    for (const auto& claim : more) claims[claim.key()] = claim.value();
+  }
+  if (!client.config.minting_policies.empty())
+    KITH_CO_TRY_VOID(co_await check_minting(services, issuance, user, claims));
   std::string token;
   if (client.config.jwt_access_tokens) {
     KITH_CO_TRY(token,
@@ -79,9 +88,10 @@ Task<Result<json::object>> issue_access_token(Services& services, const Client& 
   co_return response;
 }
 
-Task<Result<std::string>> issue_id_token(Services& services, const Client& client, const User& user,
+Task<Result<std::string>> issue_id_token(Services& services, const Issuance& issuance, const User& user,
                                          const Strings& scopes, IdTokenTerms terms) {
   const WallTime now = services.loop.wall_now();
+  const Client& client = issuance.client;
   json::object claims = released_claims(client, user, scopes);
   claims["iss"] = services.provider.issuer();
   claims["aud"] = client.id();
@@ -94,6 +104,11 @@ Task<Result<std::string>> issue_id_token(Services& services, const Client& clien
   if (!terms.access_token.empty())
     claims["at_hash"] = jose::half_hash(client.id_token_algorithm, terms.access_token);
   if (!terms.code.empty()) claims["c_hash"] = jose::half_hash(client.id_token_algorithm, terms.code);
+  if (const gateway::Hook& hook = client.config.build_id_claims) {
+    KITH_CO_TRY(const json::object more,
+                co_await claims_by_hook(services, hook, issuance, &user, scopes, claims));
+    for (const auto& claim : more) claims[claim.key()] = claim.value();
+  }
   co_return co_await services.signer.sign(client.id_token_algorithm, claims, "JWT");
 }
 

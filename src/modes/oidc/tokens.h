@@ -2,7 +2,7 @@
 // or sealed as an opaque token, and among them are the grants that it depends on.
 #pragma once
 
-#include "modes/oidc/services.h"
+#include "modes/oidc/hooks.h"
 
 namespace kith::modes::oidc {
 
@@ -17,7 +17,7 @@ struct AccessTokenTerms {
 };
 
 // The members of a token response that describe the access token.
-Task<Result<json::object>> issue_access_token(Services& services, const Client& client,
+Task<Result<json::object>> issue_access_token(Services& services, const Issuance& issuance,
                                               const StoredGrant& stored, const AccessTokenTerms& terms);
 
 struct IdTokenTerms {
@@ -25,7 +25,7 @@ struct IdTokenTerms {
   std::string_view access_token;  // for at_hash
   std::string_view code;          // for c_hash
 };
-Task<Result<std::string>> issue_id_token(Services& services, const Client& client, const User& user,
+Task<Result<std::string>> issue_id_token(Services& services, const Issuance& issuance, const User& user,
                                          const Strings& scopes, IdTokenTerms terms);
 
 struct AccessToken {

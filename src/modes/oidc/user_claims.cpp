@@ -103,8 +103,14 @@ std::vector<store::Key> owners_of(const gateway::Identities& identities, const i
 
 const identity::Identity* find_identity(const Client& client, const gateway::Identities& identities) {
   const identity::Identity* latest = nullptr;  // a session adds each login at the end
-  for (const identity::Identity& one : identities)
-    if (contains(client.config.policy.idps, one.connector)) latest = &one;
+  for (const identity::Identity& one : identities) {
+    // Of the hooks' identities, one without an issuer only holds attributes, and one with it is no password
+    // grant's.
+    const bool is_login =
+        one.connector != gateway::kHookConnector || contains(client.config.policy.idps, one.connector) ||
+        (!one.issuer.empty() && client.config.policy.idps.empty() && client.config.policy.is_authenticated);
+    if (is_login && client.config.accepts_connector(one.connector)) latest = &one;
+  }
   return latest;
 }
 
