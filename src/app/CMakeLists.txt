@@ -1,4 +1,4 @@
-kith_room(app ROOMS config gateway identity cluster redis platform admin demo telemetry PRIVATE_LIBS ZLIB::ZLIB
+kith_room(app ROOMS config rego gateway identity cluster redis platform admin demo telemetry PRIVATE_LIBS ZLIB::ZLIB
           ALONE version.cpp cli/cli.cpp cli/cli_monitor.cpp)
 kith_commit(commit)
 set_property(SOURCE version.cpp PROPERTY COMPILE_DEFINITIONS KITH_VERSION="${PROJECT_VERSION}" KITH_COMMIT="${commit}")

@@ -11,6 +11,7 @@
 #include "app/cli/cli_explain.h"
 #include "app/cli/cli_init.h"
 #include "app/cli/cli_node.h"
+#include "app/cli/cli_scripts.h"
 #include "app/keys.h"
 #include "app/sources.h"
 #include "app/version.h"
@@ -33,6 +34,7 @@ struct Options {
   SourceOptions source;
   NodeOptions node;
   ExplainOptions explain;
+  ScriptTestOptions script;
   InitOptions init;
   demo::Options demo;
   std::string format = "text";
@@ -120,6 +122,14 @@ class Commands {
 
   int init(const Options& options) { return write_first_config(shell_, options.init); }
   int demo(const Options& options) { return demo::run(options.demo, shell_.out, shell_.err); }
+
+  int hook_test(const Options& options) {
+    const Loaded loaded = load(options);
+    for (const config::Problem& problem : loaded.problems) shell_.err << config::to_line(problem) << '\n';
+    return loaded.ok() ? test_hook(shell_, loaded.config, options.script) : kFailed;
+  }
+
+  int policy_test(const Options& options) { return test_policy(shell_, options.script); }
 
   int schema(const Options& options) {
     config::Shape shape = config_codec().shape;
@@ -378,6 +388,27 @@ void declare_first_steps(CLI::App& app, const Declare& command, Options& all, Co
   init->add_flag("--force", all.init.force, "Replace existing configurations (secrets are always kept)");
 }
 
+void declare_script_tests(CLI::App& app, const Declare& command, Options& all, Commands& commands) {
+  CLI::App* hooks = app.add_subcommand("hook", "Try a Lua hook");
+  CLI::App* policies = app.add_subcommand("policy", "Try a Rego policy");
+  for (CLI::App* group : {hooks, policies}) group->fallthrough()->require_subcommand(1);
+  ScriptTestOptions& options = all.script;
+  CLI::App* hook = command(*hooks, "test", "Run a hook of the configuration once, and print what it did",
+                           [&] { return commands.hook_test(all); });
+  hook->footer("JSON is the text itself, a file, or - for standard input.\n" + config_footer());
+  hook->add_option("hook", options.name, "The hook's funcName, or the path of its key")->required();
+  hook->add_option("--request", options.request, "JSON with method, url, headers, body and client");
+  hook->add_option("--session", options.session, "JSON with values by name, such as corp.email");
+  hook->add_option("--response", options.response,
+                   "JSON with status, headers and body, for modifyResponseSE");
+  hook->add_option("--arguments", options.arguments, "A JSON array with the hook's further arguments");
+  CLI::App* policy = command(*policies, "test", "Print the result of a policy for each input",
+                             [&] { return commands.policy_test(all); });
+  policy->add_option("file", options.name, "The Rego file")->required();
+  policy->add_option("-i,--input", options.input,
+                     "JSON, a file, or - for standard input: one document, or one in each line");
+}
+
 // Declares the commands; the chosen one is left in `chosen`.
 void declare(CLI::App& app, Options& options, Commands& commands, NodeCommands& node_commands,
              std::function<int()>& chosen) {
@@ -425,6 +456,7 @@ void declare(CLI::App& app, Options& options, Commands& commands, NodeCommands& 
           [&] { return commands.hash_password(); });
   declare_first_steps(app, command, options, commands);
   declare_explain(app, command, options, commands);
+  declare_script_tests(app, command, options, commands);
   declare_node_commands(app, command, options.node, node_commands);
   declare_session_commands(app, command, options.node, node_commands);
   declare_cache_commands(app, command, options.node, node_commands);
