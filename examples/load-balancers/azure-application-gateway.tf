@@ -16,6 +16,10 @@ resource "azurerm_application_gateway" "front" {
     tier     = "Standard_v2"
     capacity = 2
   }
+  global {
+    request_buffering_enabled  = true
+    response_buffering_enabled = false # server-sent events pass as they come
+  }
   identity {
     type         = "UserAssigned"
     identity_ids = [var.identity]

@@ -45,6 +45,11 @@ static_resources:
     - name: kith
       type: STATIC
       connect_timeout: 1s
+      typed_extension_protocol_options:
+        envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
+          "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
+          common_http_protocol_options: { idle_timeout: 50s } # less than http.idleTimeoutSeconds
+          explicit_http_config: { http_protocol_options: {} }
       lb_policy: ROUND_ROBIN
       #affinity lb_policy: RING_HASH
       health_checks:
