@@ -54,10 +54,11 @@ http::ClientRequest request_to(uint16_t port, http::Target target) {
 }
 
 runtime::Task<void> Front::handle(http::Exchange& exchange) {
-  const size_t first = next_++;
+  const size_t first = next_;
   for (size_t i = 0; i < site_.nodes.size(); ++i) {
     const Node& node = site_.nodes[(first + i) % site_.nodes.size()];
     if (!node.is_healthy) continue;
+    next_ = first + i + 1;
     http::Progress progress;
     http::ClientRequest request = forwarded(exchange, node);
     request.progress = &progress;
