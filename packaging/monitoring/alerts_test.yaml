@@ -1,0 +1,242 @@
+# promtool test rules alerts_test.yaml
+# Each alert stays quiet while all is well and for its waiting time, and then fires for the faulty node alone.
+rule_files: [alerts.yaml]
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="kith", instance="a"}', values: 1+0x19 0+0x30 }
+      - { series: 'up{job="kith", instance="b"}', values: 1+0x50 }
+    alert_rule_test:
+      - { alertname: KithNodeDown, eval_time: 20m, exp_alerts: [] }
+      - alertname: KithNodeDown
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, severity: warning }
+            exp_annotations:
+              summary: "a cannot be scraped."
+              description: "Run `kith members` on another node to see why it is absent."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_ready{job="kith", instance="a"}', values: 0+0x50 }
+      - { series: 'kith_ready{job="kith", instance="b"}', values: 1+0x19 stale }
+    alert_rule_test:
+      - { alertname: KithNoNodeReady, eval_time: 20m, exp_alerts: [] }
+      - alertname: KithNoNodeReady
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: "No node is ready to serve."
+              description: "Run `kith status` on a node, and read its log."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_ready{job="kith", instance="a"}', values: 1+0x19 0+0x30 }
+      - { series: 'kith_ready{job="kith", instance="b"}', values: 1+0x50 }
+    alert_rule_test:
+      - { alertname: KithNodeNotReady, eval_time: 24m, exp_alerts: [] }
+      - alertname: KithNodeNotReady
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, severity: warning }
+            exp_annotations:
+              summary: "a runs but is not ready."
+              description: "`kith health` on the node names the reason."
+  - interval: 1m
+    input_series:
+      - { series: 'process_start_time_seconds{job="kith", instance="a"}', values: 0+0x17 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 2 3 4 4 4 4 4 4 }
+    alert_rule_test:
+      - { alertname: KithNodeRestarting, eval_time: 34m, exp_alerts: [] }
+      - alertname: KithNodeRestarting
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, severity: warning }
+            exp_annotations:
+              summary: "a has restarted 3 times in 15 minutes."
+              description: "Read its log, and check its memory limit."
+  - interval: 1m
+    input_series:
+      - { series: 'process_open_fds{job="kith", instance="a"}', values: 100+0x19 950+0x30 }
+      - { series: 'process_open_fds{job="kith", instance="b"}', values: 100+0x50 }
+      - { series: 'process_max_fds{job="kith", instance="a"}', values: 1000+0x50 }
+      - { series: 'process_max_fds{job="kith", instance="b"}', values: 1000+0x50 }
+    alert_rule_test:
+      - { alertname: KithDescriptorsLow, eval_time: 24m, exp_alerts: [] }
+      - alertname: KithDescriptorsLow
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, severity: warning }
+            exp_annotations:
+              summary: "a uses over 90% of its file descriptors."
+              description: "Raise LimitNOFILE, or add nodes."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_config_last_reload_successful{job="kith", instance="a"}', values: 1+0x19 0+0x30 }
+      - { series: 'kith_config_last_reload_successful{job="kith", instance="b"}', values: 1+0x50 }
+    alert_rule_test:
+      - { alertname: KithReloadFailed, eval_time: 24m, exp_alerts: [] }
+      - alertname: KithReloadFailed
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, severity: warning }
+            exp_annotations:
+              summary: "a has refused its new configuration."
+              description: "It serves with the previous one, and may not start again. Run `kith validate`."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_secret_provider_up{job="kith", instance="a"}', values: 1+0x19 0+0x30 }
+      - { series: 'kith_secret_provider_up{job="kith", instance="b"}', values: 1+0x50 }
+    alert_rule_test:
+      - { alertname: KithSecretProviderDown, eval_time: 29m, exp_alerts: [] }
+      - alertname: KithSecretProviderDown
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, severity: warning }
+            exp_annotations:
+              summary: "a cannot read its secret provider."
+              description: "It serves with the last values, and cannot start again until the provider is back."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_telemetry_collectors_failing{job="kith", instance="a"}', values: 0+0x19 1+0x30 }
+      - { series: 'kith_telemetry_collectors_failing{job="kith", instance="b"}', values: 0+0x50 }
+    alert_rule_test:
+      - { alertname: KithTelemetryFailing, eval_time: 34m, exp_alerts: [] }
+      - alertname: KithTelemetryFailing
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, severity: info }
+            exp_annotations:
+              summary: "a cannot export to an OTLP collector."
+              description: "The node's log names the collector and the error."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_certificate_expiry_timestamp_seconds{job="kith", instance="a", profile="front"}', values: 9000000+0x19 1000000+0x30 }
+      - { series: 'kith_certificate_expiry_timestamp_seconds{job="kith", instance="b", profile="front"}', values: 9000000+0x50 }
+    alert_rule_test:
+      - { alertname: KithCertificateExpiring, eval_time: 24m, exp_alerts: [] }
+      - alertname: KithCertificateExpiring
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, profile: front, severity: warning }
+            exp_annotations:
+              summary: "The certificate of the TLS profile front expires within 14 days."
+              description: "Replace the files. The node takes them without a reload."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_cluster_members{job="kith", instance="a", cluster="main", state="alive"}', values: 2+0x19 1+0x30 }
+      - { series: 'kith_cluster_members{job="kith", instance="b", cluster="main", state="alive"}', values: 2+0x50 }
+    alert_rule_test:
+      - { alertname: KithClusterSplit, eval_time: 21m, exp_alerts: [] }
+      - alertname: KithClusterSplit
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, cluster: main, severity: critical }
+            exp_annotations:
+              summary: "Not all nodes of the cluster main see each other."
+              description: "Logouts do not cross the split. Check the mesh ports and the pre-shared key with `kith members`."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_cluster_degraded{job="kith", instance="a", cluster="main"}', values: 0+0x19 1+0x30 }
+      - { series: 'kith_cluster_degraded{job="kith", instance="b", cluster="main"}', values: 0+0x50 }
+    alert_rule_test:
+      - { alertname: KithClusterDegraded, eval_time: 24m, exp_alerts: [] }
+      - alertname: KithClusterDegraded
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, cluster: main, severity: warning }
+            exp_annotations:
+              summary: "a serves although it may lack data."
+              description: "Start the former members that `kith members` lists, or give them up with `kith forget`."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_cluster_journal_failing{job="kith", instance="a", cluster="main"}', values: 0+0x19 1+0x30 }
+      - { series: 'kith_cluster_journal_failing{job="kith", instance="b", cluster="main"}', values: 0+0x50 }
+    alert_rule_test:
+      - { alertname: KithJournalFailing, eval_time: 21m, exp_alerts: [] }
+      - alertname: KithJournalFailing
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, cluster: main, severity: critical }
+            exp_annotations:
+              summary: "a cannot write its journal."
+              description: "Repair the disk before the node restarts. Its latest logouts are not on it."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_rows_database_failing{job="kith", instance="a"}', values: 0+0x19 1+0x30 }
+      - { series: 'kith_rows_database_failing{job="kith", instance="b"}', values: 0+0x50 }
+    alert_rule_test:
+      - { alertname: KithDatabaseFailing, eval_time: 21m, exp_alerts: [] }
+      - alertname: KithDatabaseFailing
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, severity: critical }
+            exp_annotations:
+              summary: "a cannot write its database."
+              description: "Check the disk. Administrative changes on this node fail."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_rows_lag_seconds{job="kith", instance="a"}', values: 2+0x19 90+0x30 }
+      - { series: 'kith_rows_lag_seconds{job="kith", instance="b"}', values: 2+0x50 }
+    alert_rule_test:
+      - { alertname: KithRowsLagging, eval_time: 21m, exp_alerts: [] }
+      - alertname: KithRowsLagging
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, severity: warning }
+            exp_annotations:
+              summary: "The rows of a have differed from another node's for over a minute."
+              description: "`kith admin nodes` shows which node lags."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_store_bytes{job="kith", instance="a", store="sessions"}', values: 10+0x19 95+0x30 }
+      - { series: 'kith_store_bytes{job="kith", instance="b", store="sessions"}', values: 10+0x50 }
+      - { series: 'kith_store_limit_bytes{job="kith", instance="a", store="sessions"}', values: 100+0x50 }
+      - { series: 'kith_store_limit_bytes{job="kith", instance="b", store="sessions"}', values: 100+0x50 }
+    alert_rule_test:
+      - { alertname: KithSessionStoreFull, eval_time: 24m, exp_alerts: [] }
+      - alertname: KithSessionStoreFull
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, store: sessions, severity: warning }
+            exp_annotations:
+              summary: "The sessions of a take over 90% of their memory limit."
+              description: "Logins are refused at the limit. Raise session.store.cluster.maxMemoryMiB."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_http_requests_total{job="kith", instance="a", route="wiki", code="2xx"}', values: 0+600x50 }
+      - { series: 'kith_http_requests_total{job="kith", instance="a", route="wiki", code="5xx"}', values: 0+6x19 120+120x30 }
+    alert_rule_test:
+      - { alertname: KithHighErrorRate, eval_time: 24m, exp_alerts: [] }
+      - alertname: KithHighErrorRate
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, route: wiki, severity: critical }
+            exp_annotations:
+              summary: "Over 5% of the requests for wiki get a server error."
+              description: "The access log says whether Kith or the upstream responded."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_upstream_healthy{job="kith", instance="a", route="wiki", upstream="one"}', values: 1+0x19 0+0x30 }
+      - { series: 'kith_upstream_healthy{job="kith", instance="b", route="wiki", upstream="one"}', values: 1+0x50 }
+    alert_rule_test:
+      - { alertname: KithUpstreamUnhealthy, eval_time: 21m, exp_alerts: [] }
+      - alertname: KithUpstreamUnhealthy
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, route: wiki, upstream: one, severity: warning }
+            exp_annotations:
+              summary: "one of wiki is unhealthy."
+              description: "It is ejected, or fails its health check."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_auth_logins_total{job="kith", instance="a", result="succeeded"}', values: 0+10x19 190+0x30 }
+      - { series: 'kith_auth_logins_total{job="kith", instance="a", result="failed"}', values: 0+2x19 40+10x30 }
+    alert_rule_test:
+      - { alertname: KithLoginsFailing, eval_time: 29m, exp_alerts: [] }
+      - alertname: KithLoginsFailing
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, severity: warning }
+            exp_annotations:
+              summary: "More logins fail than succeed."
+              description: "Check the identity provider. The log gives the reason for each failure."
