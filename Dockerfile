@@ -1,0 +1,30 @@
+# docker build --build-arg KITH_COMMIT="$(git rev-parse --short=12 HEAD)" -t kith .
+# The guide is docs/guides/containers.md
+
+FROM debian:12-slim AS build
+ARG KITH_COMMIT=""
+WORKDIR /src
+COPY . .
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates \
+    && ./dev package --only tarball \
+    && mkdir /out && tar -xf build/packages/kith-*.tar.gz -C /out --strip-components=1
+
+FROM debian:12-slim
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates libssl3 \
+    && rm -rf /var/lib/apt/lists/* \
+    && groupadd --gid 65532 kith \
+    && useradd --uid 65532 --gid kith --no-log-init --home-dir /var/lib/kith --shell /usr/sbin/nologin kith \
+    && install -d -o kith -g kith -m 0750 /var/lib/kith /run/kith \
+    && install -d /etc/kith
+COPY --from=build /out/bin/kith /usr/local/bin/kith
+COPY --from=build /out/share/doc/kith /usr/local/share/doc/kith
+
+# Numeric, so that Kubernetes can verify runAsNonRoot. Kith writes only to the two volumes, so the root may be
+# read-only.
+USER 65532:65532
+VOLUME ["/var/lib/kith", "/run/kith"]
+WORKDIR /var/lib/kith
+EXPOSE 8080 9450 9451
+HEALTHCHECK --interval=10s --timeout=5s --start-period=30s CMD ["kith", "health", "--timeout", "4"]
+ENTRYPOINT ["kith"]
+CMD ["run"]

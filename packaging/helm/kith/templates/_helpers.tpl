@@ -1,0 +1,66 @@
+{{/* At most 52 characters: a StatefulSet appends a hash to it for a label of at most 63. */}}
+{{- define "kith.name" -}}
+{{- ternary .Release.Name (printf "%s-kith" .Release.Name) (contains "kith" .Release.Name) | trunc 52 | trimSuffix "-" -}}
+{{- end -}}
+
+{{- define "kith.selector" -}}
+app.kubernetes.io/name: kith
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{- define "kith.labels" -}}
+{{ include "kith.selector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- end -}}
+
+{{- define "kith.metadata" -}}
+name: {{ include "kith.name" . }}
+namespace: {{ .Release.Namespace | quote }}
+labels: {{- include "kith.labels" . | nindent 2 }}
+{{- end -}}
+
+{{- define "kith.secretName" -}}
+{{- .Values.secrets.existingSecret | default (include "kith.name" .) -}}
+{{- end -}}
+
+{{/* Kith fills in POD_IP when it reads the file. */}}
+{{- define "kith.defaultCluster" -}}
+{{- $family := get (dict "IPv4" "ip4" "IPv6" "ip6") .Values.ipFamily | required "ipFamily is IPv4 or IPv6" -}}
+name: main
+addresses:
+  membership: "/{{ $family }}/{{ "{{ env.POD_IP }}" }}/tcp/{{ .Values.ports.membership }}"
+  data: "/{{ $family }}/{{ "{{ env.POD_IP }}" }}/tcp/{{ .Values.ports.data }}"
+discovery:
+  method: srvDNS
+  srvDNS:
+    pollInterval: 10s
+    names:
+      - _membership._tcp.{{ include "kith.name" . }}-members.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+encryption:
+  psk: <mesh-key>
+  nodeKey: { file: /var/lib/kith/node.key }
+journal:
+  directory: /var/lib/kith/journal
+  keys: { current: <journal-key> }
+{{- end -}}
+
+{{- define "kith.defaultConfig" -}}
+version: "1"
+features: { experimental.clusters: true }
+logger: { jsonOutput: true }
+http:
+  address: ":{{ .Values.ports.http }}"
+  drain: { delay: 5s }
+admin: { address: ":{{ .Values.ports.admin }}" }
+server: { master_key: <master-key> }
+session:
+  store: { type: cluster, cluster: { name: main } }
+clusters:
+  - {{ mustMergeOverwrite (include "kith.defaultCluster" . | fromYaml) .Values.cluster | toJson }}
+{{- end -}}
+
+{{- define "kith.config" -}}
+{{ mustMergeOverwrite (include "kith.defaultConfig" . | fromYaml) .Values.config | toYaml }}
+{{- end -}}

@@ -1,0 +1,6 @@
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- include "kith.metadata" . | nindent 2 }}
+data:
+  kith.yaml: |
+    {{- include "kith.config" . | nindent 4 }}

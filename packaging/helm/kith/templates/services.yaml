@@ -1,0 +1,27 @@
+apiVersion: v1
+kind: Service
+metadata: {{- include "kith.metadata" . | nindent 2 }}
+  annotations: {{- toYaml .Values.service.annotations | nindent 4 }}
+spec:
+  type: {{ .Values.service.type }}
+  selector: {{- include "kith.selector" . | nindent 4 }}
+  ports:
+    - { name: http, port: {{ .Values.service.port }}, targetPort: http }
+---
+# Its SRV records are the cluster's seeds. A node becomes ready only after it has looked for the others, so unready
+# pods are published too.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "kith.name" . }}-members
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "kith.labels" . | nindent 4 }}
+    app.kubernetes.io/component: members
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {{- include "kith.selector" . | nindent 4 }}
+  ports:
+    - { name: membership, port: {{ .Values.ports.membership }} }
+    - { name: data, port: {{ .Values.ports.data }} }
+    - { name: admin, port: {{ .Values.ports.admin }} }

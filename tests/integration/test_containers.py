@@ -1,0 +1,182 @@
+"""The Helm chart in a real kube-apiserver, and the Compose file in Docker Compose's parser. No container runs."""
+
+import base64
+import json
+import pathlib
+import shutil
+import subprocess
+
+from harness import dns
+from harness.cluster import new_psk
+from harness.kubernetes import ApiServer
+from harness.peers import conda_package
+from harness.process import Run, run_tool, wait_until
+from harness.testing import ProcessTest, program
+from harness.tiers import heavy
+from harness.browser import Browser
+
+PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging"
+# It stands in for the Prometheus Operator's definition, and checks no field.
+SERVICE_MONITORS = {
+    "metadata": {"name": "servicemonitors.monitoring.coreos.com"},
+    "spec": {
+        "group": "monitoring.coreos.com",
+        "scope": "Namespaced",
+        "names": {"plural": "servicemonitors", "kind": "ServiceMonitor"},
+        "versions": [
+            {
+                "name": "v1",
+                "served": True,
+                "storage": True,
+                "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}},
+            }
+        ],
+    },
+}
+
+
+@heavy("kube-apiserver, etcd and Helm come from conda-forge")
+class Chart(ProcessTest):
+    @classmethod
+    def setUpClass(cls):
+        run = Run().__enter__()
+        cls.addClassCleanup(run.close)
+        cls.api = ApiServer(run).start()
+        cls.api.call("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", SERVICE_MONITORS)
+        labels = {"pod-security.kubernetes.io/enforce": "restricted"}
+        cls.api.call("/api/v1/namespaces", {"metadata": {"name": "edge", "labels": labels}})
+
+    def install(self, release, values):
+        file = self.run_.path("values.json", json.dumps(values))
+        self.api.helm("upgrade", "--install", "-n", "edge", release, PACKAGING / "helm/kith", "-f", file)
+
+    def get(self, group, kind, name):
+        return self.api.call(f"/{'apis' if '/' in group else 'api'}/{group}/namespaces/edge/{kind}/{name}")
+
+    def test_it_installs_admits_a_restricted_pod_and_keeps_its_keys_at_an_upgrade(self):
+        self.install("one", {"serviceMonitor": {"enabled": True, "labels": {"release": "prometheus"}}})
+        stateful = self.get("apps/v1", "statefulsets", "one-kith")["spec"]
+        members = self.get("v1", "services", stateful["serviceName"])
+        self.assertEqual((members["spec"]["clusterIP"], members["spec"]["publishNotReadyAddresses"]), ("None", True))
+        pod = stateful["template"]
+        for selector in (
+            members["spec"]["selector"],
+            self.get("v1", "services", "one-kith")["spec"]["selector"],
+            self.get("policy/v1", "poddisruptionbudgets", "one-kith")["spec"]["selector"]["matchLabels"],
+            self.get("networking.k8s.io/v1", "networkpolicies", "one-kith")["spec"]["podSelector"]["matchLabels"],
+            *(spread["labelSelector"]["matchLabels"] for spread in pod["spec"]["topologySpreadConstraints"]),
+        ):
+            self.assertTrue(selector and selector.items() <= pod["metadata"]["labels"].items(), selector)
+        monitor = self.get("monitoring.coreos.com/v1", "servicemonitors", "one-kith")["spec"]
+        self.assertLessEqual(monitor["selector"]["matchLabels"].items(), members["metadata"]["labels"].items())
+
+        # What the StatefulSet's controller would send. The namespace admits only pods of the restricted standard.
+        pod["metadata"]["name"] = "one-kith-0"
+        pod["spec"]["volumes"].append({"name": "state", "persistentVolumeClaim": {"claimName": "state-one-kith-0"}})
+        self.api.call("/api/v1/namespaces/edge/pods?dryRun=All&fieldValidation=Strict", pod)
+
+        keys = self.get("v1", "secrets", "one-kith")["data"]
+        self.assertEqual(len(set(keys.values())), 3)
+        self.install("one", {"replicaCount": 5, "secrets": {"extra": {"corp": "x"}}})
+        self.assertEqual(self.get("v1", "secrets", "one-kith")["data"], {**keys, "corp": "eA=="})
+
+    def test_its_other_values_install_too(self):
+        values = {
+            "ipFamily": "IPv6",
+            "persistence": {"enabled": False},
+            "secrets": {"existingSecret": "mine"},
+            "env": [{"name": "TZ", "value": "UTC"}],
+            "extraVolumes": [{"name": "tls", "secret": {"secretName": "tls"}}],
+            "extraVolumeMounts": [{"name": "tls", "mountPath": "/etc/tls"}],
+            "podLabels": {"team": "a"},
+            "podAnnotations": {"note": "b"},
+            "networkPolicy": {"httpFrom": [{"podSelector": {}}], "extraIngress": [{"ports": [{"port": 6379}]}]},
+        }
+        release = "a-name-of-the-greatest-length-that-helm-admits-to-use"
+        self.install(release, values)
+        volumes = self.get("apps/v1", "statefulsets", release[:52])["spec"]["template"]["spec"]["volumes"]
+        self.assertEqual([one["secret"]["secretName"] for one in volumes if "secret" in one], ["mine", "tls"])
+        self.assertIn("/ip6/{{ env.POD_IP }}/", self.get("v1", "configmaps", release[:52])["data"]["kith.yaml"])
+
+    def test_its_configuration_runs_as_three_processes_that_meet_through_srv_records(self):
+        resolver = dns.Dnsmasq(self.run_)
+        ports = {name: self.run_.ports.next() for name in ("http", "admin", "membership", "data")}
+        values = {
+            "clusterDomain": dns.ZONE,
+            "ports": ports,
+            "cluster": {"discovery": {"srvDNS": {"dnsAddress": f"127.0.0.1:{resolver.port}"}}},
+            # The processes share one network, so they cannot all listen on every address.
+            "config": {name: {"address": "{{ env.POD_IP }}:%d" % ports[name]} for name in ("http", "admin")},
+        }
+        self.install("kith", values)
+        pods = {f"kith-{number}": f"127.0.0.{11 + number}" for number in range(3)}
+        service = self.get("v1", "services", "kith-members")
+        port = next(port for port in service["spec"]["ports"] if port["name"] == "membership")
+        domain = f"{service['metadata']['name']}.edge.svc.{dns.ZONE}"
+        records = [(f"{pod}.{domain}", port["port"], 0, 33) for pod in pods]
+        resolver.start(records, {f"{pod}.{domain}": [ip] for pod, ip in pods.items()}, f"_{port['name']}._tcp.{domain}")
+
+        container = self.get("apps/v1", "statefulsets", "kith")["spec"]["template"]["spec"]["containers"][0]
+        configs = [self.start_pod(container, pod, ip) for pod, ip in pods.items()]
+
+        def members(config):
+            done = subprocess.run([program(), "members", "-c", config, "-o", "json"], capture_output=True, timeout=60)
+            return done.returncode == 0 and {one["name"] for one in json.loads(done.stdout)["clusters"][0]["members"]}
+
+        wait_until(lambda: all(members(config) == set(pods) for config in configs), 60, self.run_.tails, 0.2)
+        for ip in pods.values():
+            kubelet = Browser(f"http://{ip}:{ports['admin']}").route((ip, ports["admin"]))
+            self.addCleanup(kubelet.close)
+            for probe in ("startupProbe", "readinessProbe", "livenessProbe"):
+                wait_until(lambda: kubelet.get(container[probe]["httpGet"]["path"]).status == 200, 60, probe)
+
+    def start_pod(self, container, name, ip):
+        """Does the kubelet's work, with the container's mounts below a folder. Returns the configuration's path."""
+        root = self.run_.dir / name
+        folders = {mount["name"]: root / mount["mountPath"][1:] for mount in container["volumeMounts"]}
+        for folder in folders.values():
+            folder.mkdir(parents=True)
+
+        def below_root(text):
+            return text.replace("/var/lib/kith", f"{root}/var/lib/kith").replace("/etc/kith", f"{root}/etc/kith")
+
+        for key, value in self.get("v1", "secrets", "kith")["data"].items():
+            (folders["secrets"] / key).write_bytes(base64.b64decode(value))
+        config = folders["config"] / "kith.yaml"
+        config.write_text(below_root(self.get("v1", "configmaps", "kith")["data"]["kith.yaml"]))
+        fields = {"metadata.name": name, "status.podIP": ip}
+        env = {
+            one["name"]: below_root(one["value"])
+            if "value" in one
+            else fields[one["valueFrom"]["fieldRef"]["fieldPath"]]
+            for one in container["env"]
+        }
+        self.run_.process(name, [program(), *container["args"], "-c", config], env).start()
+        return config
+
+
+class Compose(ProcessTest):
+    def setUp(self):
+        super().setUp()
+        self.folder = shutil.copytree(PACKAGING / "compose", self.run_.dir / "compose", ignore=lambda *_: ["secrets"])
+        (self.folder / "secrets").mkdir()
+        for name in ("master-key", "mesh-key", "journal-key"):
+            (self.folder / "secrets" / name).write_text(new_psk() + "\n")
+
+    def test_the_configurations_of_its_nodes_and_its_load_balancer_are_valid(self):
+        env = {"KITH_SECRET_PROVIDER": f"credentials://{self.folder}/secrets"}
+        said = run_tool([program(), "validate", "-c", self.folder / "kith.yaml"], env=env)
+        self.assertEqual(said, "configuration is valid\n")
+        config = self.folder / "haproxy.cfg"
+        config.write_text(config.read_text().replace("parse-resolv-conf", "nameserver none 127.0.0.1:9"))
+        run_tool(["haproxy", "-c", "-f", config])
+
+    @heavy("Docker Compose comes from conda-forge")
+    def test_compose_reads_three_nodes_that_are_each_others_seeds(self):
+        compose = [conda_package("docker-compose") / "docker-compose", "-f", self.folder / "compose.yaml"]
+        services = json.loads(run_tool([*compose, "config", "--format", "json"]))["services"]
+        nodes = {name: service for name, service in services.items() if service["image"].startswith("kith")}
+        self.assertEqual(len({node["volumes"][0]["source"] for node in nodes.values()}), 3)
+        for name, node in nodes.items():
+            self.assertTrue(node["read_only"])
+            self.assertIn(f"/dns/{name}/tcp/9450", (self.folder / "kith.yaml").read_text())
