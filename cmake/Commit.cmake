@@ -1,5 +1,6 @@
-# kith_commit(OUT): the commit that `kith version` names. A copy of the sources without git takes -DKITH_COMMIT=...
-set(KITH_COMMIT "" CACHE STRING "the commit of these sources, where git cannot tell")
+# kith_commit(OUT): the commit that `kith version` names. A copy of the sources without git takes it from
+# -DKITH_COMMIT=... or the environment.
+set(KITH_COMMIT "$ENV{KITH_COMMIT}" CACHE STRING "the commit of these sources, where git cannot tell")
 
 function(kith_commit out)
   set(commit "${KITH_COMMIT}")

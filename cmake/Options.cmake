@@ -1,6 +1,12 @@
 # Language level, warnings, hardening and sanitizers, once for the whole tree.
 
-option(KITH_TESTS "build the tests" ON)
+# A plain `cmake -B build` makes what the preset release makes, and needs no GoogleTest.
+if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
+  set(CMAKE_BUILD_TYPE Release CACHE STRING "the type of build" FORCE)
+  set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1" CACHE STRING "the flags of a release build" FORCE)
+endif()
+string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Debug is_debug)
+option(KITH_TESTS "build the tests" ${is_debug})
 option(KITH_FUZZ "build the libFuzzer targets (clang)" OFF)
 option(KITH_UNITY "compile the files of a folder in batches" ON)
 option(KITH_PLAIN_TESTS "compile test code at -O0 without sanitizers; the rooms keep theirs" OFF)
@@ -50,7 +56,13 @@ if(KITH_SANITIZE)
     add_compile_options(-fno-sanitize=function) # clang 14: coroutines fail in the assembler with it
   endif()
 elseif(NOT KITH_FUZZ)
-  add_compile_options(-fstack-protector-strong -fstack-clash-protection -fcf-protection)
+  add_compile_options(-fstack-protector-strong -fstack-clash-protection)
+  # Control-flow protection has another flag on each architecture, and the others' are errors.
+  if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|amd64|AMD64)$")
+    add_compile_options(-fcf-protection)
+  elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "^(aarch64|arm64)$")
+    add_compile_options(-mbranch-protection=standard)
+  endif()
   add_compile_definitions($<$<CONFIG:Release>:_FORTIFY_SOURCE=2>)
   add_link_options(-Wl,-z,relro,-z,now)
 endif()

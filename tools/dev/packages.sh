@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# What each command needs from Debian 12, and how it gets there. Sourced by ./dev.
+# What each command needs from Debian 12 or 13, and how it gets there. Sourced by ./dev.
 
 # An entry is a package, or COMMAND=PACKAGE where having the command is enough, wherever it is from.
 # shellcheck disable=SC2034,SC2191  # the lists are used by ./dev and tests.sh
@@ -13,7 +13,8 @@
   integration_packages=(python3=python3 openssl=openssl curl=curl dnsmasq-base bind9 bind9-dnsutils
     redis-server=redis-server redis-cli=redis-tools python3-redis h2load=nghttp2-client python3-h2 haproxy=haproxy
     node=nodejs npm=npm nginx=nginx-light apache2=apache2-bin caddy=caddy gunicorn=gunicorn wrk=wrk
-    promtool=prometheus)
+    promtool=prometheus systemd-analyze=systemd)
+  package_packages=(python3=python3 dpkg-dev binutils xz-utils liblzma-dev)
   netns_packages=(python3=python3 ip=iproute2 nft=nftables)
   e2e_packages=(python3=python3 haproxy=haproxy nginx=nginx-light caddy=caddy node=nodejs npm=npm chromium=chromium
     openssl=openssl curl=curl apache2=apache2-bin libapache2-mod-auth-openidc redis-server=redis-server)
@@ -33,11 +34,22 @@ die() {
 
 installed() { [[ "$(dpkg-query -W -f='${Status}' "$1" 2>/dev/null)" == *"ok installed" ]]; }
 
+# The lists have Debian 12's names. Later releases have these packages in their default versions.
+package_here() {
+  if grep -qsx 'VERSION_CODENAME=bookworm' /etc/os-release; then echo "$1" && return; fi
+  case "$1" in
+    libboost1.81-dev | libboost-json1.81-dev) echo "${1/1.81/}" ;;
+    libclang-rt-14-dev) echo libclang-rt-dev ;;
+    *) echo "$1" ;;
+  esac
+}
+
 # need_packages WHY ENTRY...: installs what is missing, and says so.
 need_packages() {
   local why="$1" entry missing=()
   shift
   for entry in "$@"; do
+    entry="$(package_here "$entry")"
     case "$entry" in
       *=*) command -v "${entry%%=*}" >/dev/null || missing+=("${entry#*=}") ;;
       *) if command -v dpkg-query >/dev/null; then installed "$entry" || missing+=("$entry"); fi ;;

@@ -3,7 +3,7 @@
 
 results="$root/build/test"
 default_parts=(build lint ctest processes)
-further_parts=(analyzer files sanitized tsan worlds integration netns e2e upgrade)
+further_parts=(analyzer files sanitized tsan worlds integration netns e2e upgrade packages)
 tsan_programs=(runtime_tests platform_tests state_tests net_tests http_tests cluster_tests redis_tests gateway_tests
   conformance_tests)
 process_folders=(tests/integration tests/e2e tests/upgrade)
@@ -164,6 +164,14 @@ part_e2e() {
   need_packages "for the end-to-end tests" "${e2e_packages[@]}"
   build_preset release "${process_programs[@]}" || return
   run_processes release tests/e2e
+}
+
+part_packages() {
+  need_packages "to package" "${package_packages[@]}"
+  need_packages "to test the packages" lintian=lintian debootstrap ip=iproute2
+  build_preset release kith || return
+  PYTHONPATH=tools python3 -m package || return
+  KITH_JOBS=1 run_processes release tests/packages
 }
 
 part_upgrade() {

@@ -1,0 +1,86 @@
+"""What both packages are made of: the build, its version, and the files below the prefix."""
+
+import dataclasses
+import gzip
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import time
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+
+class PackagingError(Exception):
+    """The message is for the person who runs `./dev package`."""
+
+
+def run(*command: object, cwd: pathlib.Path | None = None, env: dict[str, str] | None = None) -> str:
+    words = [str(word) for word in command]
+    environment = {**os.environ, "LC_ALL": "C.UTF-8", **(env or {})}
+    try:
+        done = subprocess.run(words, cwd=cwd, env=environment, capture_output=True, text=True)
+    except FileNotFoundError:
+        raise PackagingError(f"{words[0]} is not installed") from None
+    if done.returncode != 0:
+        raise PackagingError(f"{words[0]} has failed:\n{done.stdout}{done.stderr}")
+    return done.stdout
+
+
+@dataclasses.dataclass(frozen=True)
+class Release:
+    version: str  # such as 0.2.0 at its tag, and 0.1.0+git20261226110854.21df2769 after 0.1.0
+    commit: str
+    time: int  # of the commit; every file gets it, so that the same build gives the same packages
+    maintainer: str
+
+
+def release_of(program: pathlib.Path) -> Release:
+    """The program says which commit it is; git, where it knows that commit, says the rest."""
+    said = run(program, "version")
+    found = re.fullmatch(r"kith (\S+) \(commit (\S+)\)\n", said)
+    if not found:
+        raise PackagingError(f"{program} names no version and commit: {said!r}")
+    version, commit = found.groups()
+    try:
+        seconds, author = run("git", "log", "-1", "--format=%ct %an <%ae>", commit, "--", cwd=ROOT).split(" ", 1)
+        tags = run("git", "tag", "--points-at", commit, cwd=ROOT).split()
+    except PackagingError:
+        seconds, author, tags = str(int(time.time())), "Kith maintainers <kith@localhost>", []
+    seconds = os.environ.get("SOURCE_DATE_EPOCH", seconds)
+    if version not in tags and f"v{version}" not in tags:
+        version += f"+git{time.strftime('%Y%m%d%H%M%S', time.gmtime(int(seconds)))}.{commit[:8]}"
+    if "DEBEMAIL" in os.environ:
+        author = f"{os.environ.get('DEBFULLNAME', 'Kith maintainers')} <{os.environ['DEBEMAIL']}>"
+    return Release(version, commit, int(seconds), author.strip())
+
+
+def write(path: pathlib.Path, content: str | bytes, mode: int = 0o644) -> None:
+    """Compressed if the name ends in .gz."""
+    data = content.encode() if isinstance(content, str) else content
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_bytes(gzip.compress(data, mtime=0) if path.suffix == ".gz" else data)
+    path.chmod(mode)
+
+
+def fill_prefix(folder: pathlib.Path, program: pathlib.Path, prefix: str) -> None:
+    """The stripped program and the files of packaging/files.txt, for an installation below `prefix`."""
+    (folder / "bin").mkdir(parents=True)
+    run("strip", "--remove-section=.comment", "--remove-section=.note", "-o", folder / "bin/kith", program)
+    (folder / "bin/kith").chmod(0o755)
+    for line in (ROOT / "packaging/files.txt").read_text().splitlines():
+        if line and not line.startswith("#"):
+            source, destination = line.split()
+            write(folder / destination, (ROOT / source).read_text().replace("/usr/bin/kith", f"{prefix}/bin/kith"))
+
+
+def fresh_folder(folder: pathlib.Path) -> pathlib.Path:
+    shutil.rmtree(folder, ignore_errors=True)
+    folder.mkdir(parents=True)
+    return folder
+
+
+def needed_libraries(path: pathlib.Path) -> list[str]:
+    """The sonames that an ELF file names itself."""
+    return re.findall(r"\(NEEDED\).*\[(.*)\]", run("readelf", "--dynamic", path))

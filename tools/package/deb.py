@@ -1,0 +1,74 @@
+"""The .deb, for the Debian release that it is made on. It uses that release's shared libraries."""
+
+import email.utils
+import hashlib
+import pathlib
+import string
+
+from . import sbom
+from .common import ROOT, PackagingError, Release, fill_prefix, fresh_folder, run, write
+
+DEBIAN = ROOT / "packaging/debian"
+
+
+def default_configuration(program: pathlib.Path, work: pathlib.Path) -> str:
+    """What `kith init /etc/kith` writes."""
+    run(program, "init", work / "init")
+    text = (work / "init/kith.yaml").read_text()
+    if "path: data/" not in text:
+        raise PackagingError("kith init no longer names the database as expected")
+    return text.replace("path: data/", "path: /var/lib/kith/")
+
+
+def follow_debian_policy(usr: pathlib.Path) -> None:
+    manual = usr / "share/man/man1/kith.1"
+    write(manual.with_name("kith.1.gz"), manual.read_bytes())
+    manual.unlink()
+    (usr / "share/zsh/site-functions").rename(usr / "share/zsh/vendor-completions")
+
+
+def write_documents(folder: pathlib.Path, release: Release, static: set[sbom.DebianPackage]) -> None:
+    write(folder / "copyright", (DEBIAN / "copyright").read_text())
+    write(folder / "THIRD-PARTY.gz", sbom.license_texts(static))
+    write(folder / "NEWS.gz", (ROOT / "CHANGELOG.md").read_text())
+    entry = f"kith ({release.version}) stable; urgency=medium\n\n  * Built from commit {release.commit}. See NEWS.gz.\n"
+    write(
+        folder / "changelog.gz",
+        f"{entry}\n -- {release.maintainer}  {email.utils.formatdate(release.time)[:-5]}+0000\n",
+    )
+
+
+def library_dependencies(program: pathlib.Path, work: pathlib.Path) -> str:
+    write(work / "debian/control", "")  # dpkg-shlibdeps insists on one
+    return run("dpkg-shlibdeps", "-O", program, cwd=work).strip().removeprefix("shlibs:Depends=")
+
+
+def make_deb(build: pathlib.Path, release: Release, out: pathlib.Path, work: pathlib.Path) -> list[pathlib.Path]:
+    root = fresh_folder(work / "deb")
+    program = root / "usr/bin/kith"
+    static = sbom.compiled_in(build)
+    fill_prefix(root / "usr", build / "kith", "/usr")
+    follow_debian_policy(root / "usr")
+    write_documents(root / "usr/share/doc/kith", release, static)
+    write(root / "etc/kith/kith.yaml", default_configuration(program, work))
+
+    files = sorted(path for path in (root / "usr").rglob("*") if path.is_file())
+    architecture = run("dpkg", "--print-architecture").strip()
+    control = string.Template((DEBIAN / "control").read_text()).substitute(
+        version=release.version,
+        architecture=architecture,
+        maintainer=release.maintainer,
+        size=sum(path.stat().st_size // 1024 + 1 for path in files),
+        libraries=library_dependencies(program, work),
+        built_using=", ".join(sorted({f"{one.source} (= {one.source_version})" for one in static})),
+    )
+    write(root / "DEBIAN/control", control)
+    write(root / "DEBIAN/conffiles", "/etc/kith/kith.yaml\n")
+    sums = [f"{hashlib.md5(path.read_bytes()).hexdigest()}  {path.relative_to(root)}\n" for path in files]
+    write(root / "DEBIAN/md5sums", "".join(sums))
+    for script in ("postinst", "prerm", "postrm"):
+        write(root / "DEBIAN" / script, (DEBIAN / script).read_text(), 0o755)
+
+    deb = out / f"kith_{release.version}_{architecture}.deb"
+    run("dpkg-deb", "--root-owner-group", "-Zxz", "--build", root, deb, env={"SOURCE_DATE_EPOCH": str(release.time)})
+    return [deb, sbom.write_sbom(deb, release, static, sbom.linked_dynamically(build, program))]

@@ -1,0 +1,130 @@
+"""What a package contains and needs of others' work: an SBOM in CycloneDX 1.5, and the texts of the licenses.
+
+Libraries are named as the Debian packages that they came from, so scanners match them against Debian's
+security tracker.
+"""
+
+import dataclasses
+import hashlib
+import json
+import pathlib
+import re
+import time
+import urllib.parse
+import uuid
+from typing import Any, Iterable
+
+from .common import ROOT, PackagingError, Release, needed_libraries, run
+from .portable import find_library, link_command
+
+
+@dataclasses.dataclass(frozen=True, order=True)
+class DebianPackage:
+    name: str
+    version: str
+    architecture: str
+    source: str
+    source_version: str
+
+    def copyright(self) -> str:
+        path = pathlib.Path("/usr/share/doc") / self.name / "copyright"
+        if not path.exists():
+            raise PackagingError(f"{path} is missing, and its text has to go with the program")
+        return path.read_text(errors="replace")
+
+
+def owner_of(path: pathlib.Path) -> DebianPackage:
+    try:
+        owner = run("dpkg-query", "--search", path)
+    except PackagingError:
+        owner = run("dpkg-query", "--search", str(path).removeprefix("/usr"))  # Debian 12 still lists /lib
+    fields = "${Package} ${Version} ${Architecture} ${source:Package} ${source:Version}"
+    name = owner.splitlines()[-1].split(": ")[0].split(", ")[0]
+    return DebianPackage(*run("dpkg-query", "--show", f"--showformat={fields}", name).split())
+
+
+def linked_dynamically(build: pathlib.Path, program: pathlib.Path) -> set[DebianPackage]:
+    compiler = link_command(build)[0]
+    return {owner_of(path) for name in needed_libraries(program) if (path := find_library(compiler, name))}
+
+
+def compiled_in(build: pathlib.Path, archives: Iterable[pathlib.Path] = ()) -> set[DebianPackage]:
+    """The packages of these archives, of those that the build links itself, and of the header libraries."""
+    headers = ["CLI/CLI.hpp", "boost/json.hpp", "protozero/version.hpp", "spdlog/spdlog.h", "fmt/format.h"]
+    own = [pathlib.Path(word) for word in link_command(build) if word.startswith("/usr/") and word.endswith(".a")]
+    return {
+        owner_of(path.resolve()) for path in [*archives, *own, *(pathlib.Path("/usr/include") / h for h in headers)]
+    }
+
+
+def license_texts(packages: set[DebianPackage]) -> str:
+    by_source = {package.source: package for package in sorted(packages)}
+    parts = [f"======== {source} {one.source_version}\n\n{one.copyright()}" for source, one in by_source.items()]
+    for name in sorted(set(re.findall(r"/usr/share/common-licenses/([\w.-]*\w)", "".join(parts)))):
+        path = pathlib.Path("/usr/share/common-licenses") / name
+        if path.exists():
+            parts.append(f"======== {path}\n\n{path.read_text()}")
+    head = "The third-party code in this program, with the copyright files of its Debian packages."
+    return "\n\n".join([head, *parts])
+
+
+def _debian_component(package: DebianPackage, linkage: str) -> dict[str, Any]:
+    system = dict(re.findall(r'^(\w+)="?([^"\n]*)', pathlib.Path("/etc/os-release").read_text(), re.M))
+    qualifiers = {
+        "arch": package.architecture,
+        "distro": f"{system['ID']}-{system.get('VERSION_ID', 'unstable')}",
+        "upstream": package.source,
+    }
+    version = urllib.parse.quote(package.version, safe="")
+    purl = f"pkg:deb/{system['ID']}/{urllib.parse.quote(package.name)}@{version}?{urllib.parse.urlencode(qualifiers)}"
+    component = {"type": "library", "bom-ref": purl, "name": package.name, "version": package.version, "purl": purl}
+    # Only a machine-readable copyright file names the license of the whole.
+    whole = re.search(r"^Files:\s+\*\s*\n(?:.+\n)*?License: *(.+)", package.copyright(), re.M)
+    licenses = {"licenses": [{"license": {"name": whole[1].strip()}}]} if whole else {}
+    return {**component, **licenses, "properties": [{"name": "kith:linkage", "value": linkage}]}
+
+
+def _npm_components() -> list[dict[str, Any]]:
+    """What the dashboard's bundle is made from: neither the bundler nor type declarations."""
+    components = {}
+    for path, entry in json.loads((ROOT / "web/package-lock.json").read_text())["packages"].items():
+        name = path.rpartition("node_modules/")[2]
+        if not path or entry.get("dev") or entry.get("devOptional") or re.match(r"@?esbuild|@types/", name):
+            continue
+        purl = f"pkg:npm/{urllib.parse.quote(name)}@{entry['version']}"
+        components[purl] = {"type": "library", "bom-ref": purl, "name": name, "version": entry["version"], "purl": purl}
+        if "license" in entry:
+            components[purl]["licenses"] = [{"expression": entry["license"]}]
+    return list(components.values())
+
+
+def write_sbom(
+    artifact: pathlib.Path, release: Release, static: set[DebianPackage], dynamic: set[DebianPackage]
+) -> pathlib.Path:
+    digest = hashlib.sha256(artifact.read_bytes()).hexdigest()
+    components = [_debian_component(package, "static") for package in sorted(static)]
+    components += [_debian_component(package, "dynamic") for package in sorted(dynamic)]
+    components += _npm_components()
+    document = {
+        "bomFormat": "CycloneDX",
+        "specVersion": "1.5",
+        "serialNumber": uuid.uuid5(uuid.NAMESPACE_OID, digest).urn,
+        "version": 1,
+        "metadata": {
+            "timestamp": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(release.time)),
+            "component": {
+                "type": "application",
+                "bom-ref": "kith",
+                "name": "kith",
+                "version": release.version,
+                "licenses": [{"license": {"id": "Apache-2.0"}}],
+                "hashes": [{"alg": "SHA-256", "content": digest}],
+                "properties": [{"name": "kith:commit", "value": release.commit}],
+            },
+        },
+        "components": components,
+        "dependencies": [{"ref": "kith", "dependsOn": [component["bom-ref"] for component in components]}],
+    }
+    path = artifact.with_name(artifact.name + ".cdx.json")
+    path.write_text(json.dumps(document, indent=2) + "\n")
+    return path
