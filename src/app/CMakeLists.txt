@@ -9,6 +9,7 @@ kith_mode_list(modes
   forward_auth
   oidc
   llm
+  ldap
 )
 
 add_executable(kith main.cpp)

@@ -88,8 +88,12 @@ Result<FilterNode> parse_filter_item(std::string_view item) {
 
 void append_filter_node(std::string& out, const FilterNode& node) {
   constexpr std::string_view kSigns[] = {"&", "|", "!", "=", "=", ">=", "<=", "=*", "~=", ":="};
-  out.append("(").append(node.attribute).append(node.dn_attributes ? ":dn" : "");
-  if (!node.rule.empty()) out.append(":").append(node.rule);
+  // A client may put anything there, and whoever reads the text must not find further terms in it.
+  const auto name = [](const std::string& text) {
+    return text.empty() || is_attribute_name(text) ? text : "undefined";
+  };
+  out.append("(").append(name(node.attribute)).append(node.dn_attributes ? ":dn" : "");
+  if (!node.rule.empty()) out.append(":").append(name(node.rule));
   out += kSigns[static_cast<size_t>(node.kind)];
   append_assertion(out, node.value);
   for (const std::string& piece : node.pieces) {

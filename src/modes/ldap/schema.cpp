@@ -1,0 +1,227 @@
+#include "modes/ldap/schema.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "base/text.h"
+#include "identity/ldap/names.h"
+
+namespace kith::modes::ldap {
+namespace {
+
+enum class Usage : uint8_t { claims, structure, operational };
+
+struct KnownType {
+  std::string_view name, oid;
+  Usage usage = Usage::claims;
+  Matching matching = Matching::text;
+  std::string_view alias{};
+  bool is_name = false;  // a subtype of `name`
+};
+
+constexpr Matching kText = Matching::text;
+constexpr KnownType kKnownTypes[] = {
+    {"objectClass", "2.5.4.0", Usage::structure, Matching::oid},
+    {"name", "2.5.4.41", Usage::structure},
+    {"uid", "0.9.2342.19200300.100.1.1", Usage::structure, kText, "userid"},
+    {"dc", "0.9.2342.19200300.100.1.25", Usage::structure, kText, "domainComponent"},
+    {"member", "2.5.4.31", Usage::structure, Matching::dn},
+    {"memberOf", "1.2.840.113556.1.2.102", Usage::structure, Matching::dn},
+    {"cn", "2.5.4.3", Usage::claims, kText, "commonName", true},
+    {"sn", "2.5.4.4", Usage::claims, kText, "surname", true},
+    {"givenName", "2.5.4.42", Usage::claims, kText, "gn", true},
+    {"o", "2.5.4.10", Usage::claims, kText, "organizationName", true},
+    {"ou", "2.5.4.11", Usage::claims, kText, "organizationalUnitName", true},
+    {"title", "2.5.4.12", Usage::claims, kText, "", true},
+    {"l", "2.5.4.7", Usage::claims, kText, "localityName", true},
+    {"st", "2.5.4.8", Usage::claims, kText, "stateOrProvinceName", true},
+    {"description", "2.5.4.13"},
+    {"mail", "0.9.2342.19200300.100.1.3", Usage::claims, kText, "rfc822Mailbox"},
+    {"telephoneNumber", "2.5.4.20", Usage::claims, Matching::telephone},
+    {"mobile", "0.9.2342.19200300.100.1.41", Usage::claims, Matching::telephone, "mobileTelephoneNumber"},
+    {"displayName", "2.16.840.1.113730.3.1.241"},
+    {"departmentNumber", "2.16.840.1.113730.3.1.2"},
+    {"employeeNumber", "2.16.840.1.113730.3.1.3"},
+    {"employeeType", "2.16.840.1.113730.3.1.4"},
+    {"preferredLanguage", "2.16.840.1.113730.3.1.39"},
+    {"uidNumber", "1.3.6.1.1.1.1.0", Usage::claims, Matching::integer},
+    {"gidNumber", "1.3.6.1.1.1.1.1", Usage::claims, Matching::integer},
+    {"entryDN", "1.3.6.1.1.20", Usage::operational, Matching::dn},
+    {"entryUUID", "1.3.6.1.1.16.4", Usage::operational},
+    {"subschemaSubentry", "2.5.18.10", Usage::operational, Matching::dn},
+    {"namingContexts", "1.3.6.1.4.1.1466.101.120.5", Usage::operational, Matching::dn},
+    {"supportedExtension", "1.3.6.1.4.1.1466.101.120.7", Usage::operational, Matching::oid},
+    {"supportedControl", "1.3.6.1.4.1.1466.101.120.13", Usage::operational, Matching::oid},
+    {"supportedLDAPVersion", "1.3.6.1.4.1.1466.101.120.15", Usage::operational, Matching::integer},
+    {"supportedFeatures", "1.3.6.1.4.1.4203.1.3.5", Usage::operational, Matching::oid},
+    {"vendorName", "1.3.6.1.1.4", Usage::operational},
+    {"attributeTypes", "2.5.21.5", Usage::operational},
+    {"objectClasses", "2.5.21.6", Usage::operational},
+    {"matchingRules", "2.5.21.4", Usage::operational},
+    {"ldapSyntaxes", "1.3.6.1.4.1.1466.101.120.16", Usage::operational},
+};
+
+struct KnownClass {
+  std::string_view name, oid, definition;
+};
+// What a user may have is added to inetOrgPerson.
+constexpr KnownClass kKnownClasses[] = {
+    {"top", "2.5.6.0", "ABSTRACT MUST objectClass"},
+    {"domain", "0.9.2342.19200300.100.4.13", "SUP top STRUCTURAL MUST dc"},
+    {"organization", "2.5.6.4", "SUP top STRUCTURAL MUST o"},
+    {"organizationalUnit", "2.5.6.5", "SUP top STRUCTURAL MUST ou"},
+    {"person", "2.5.6.6", "SUP top STRUCTURAL MUST ( sn $ cn )"},
+    {"organizationalPerson", "2.5.6.7", "SUP person STRUCTURAL"},
+    {"inetOrgPerson", "2.16.840.1.113730.3.2.2", "SUP organizationalPerson STRUCTURAL"},
+    {"groupOfNames", "2.5.6.9", "SUP top STRUCTURAL MUST ( member $ cn )"},
+    {"subentry", "2.5.17.0", "SUP top STRUCTURAL MUST cn"},
+    {"subschema", "2.5.20.1",
+     "AUXILIARY MAY ( attributeTypes $ objectClasses $ matchingRules $ ldapSyntaxes )"},
+    {"extensibleObject", "1.3.6.1.4.1.1466.101.120.111", "SUP top AUXILIARY"},
+};
+
+struct Syntax {
+  std::string_view oid, description, rules;
+};
+// By Matching.
+constexpr Syntax kSyntaxes[] = {
+    {"1.3.6.1.4.1.1466.115.121.1.15", "Directory String",
+     "EQUALITY caseIgnoreMatch SUBSTR caseIgnoreSubstringsMatch"},
+    {"1.3.6.1.4.1.1466.115.121.1.50", "Telephone Number",
+     "EQUALITY telephoneNumberMatch SUBSTR telephoneNumberSubstringsMatch"},
+    {"1.3.6.1.4.1.1466.115.121.1.12", "DN", "EQUALITY distinguishedNameMatch"},
+    {"1.3.6.1.4.1.1466.115.121.1.38", "OID", "EQUALITY objectIdentifierMatch"},
+    {"1.3.6.1.4.1.1466.115.121.1.27", "Integer", "EQUALITY integerMatch ORDERING integerOrderingMatch"},
+};
+
+constexpr MatchingRule kMatchingRules[] = {
+    {"objectIdentifierMatch", "2.5.13.0", Matching::oid},
+    {"distinguishedNameMatch", "2.5.13.1", Matching::dn},
+    {"caseIgnoreMatch", "2.5.13.2", kText},
+    {"caseExactMatch", "2.5.13.5", kText, true},
+    {"integerMatch", "2.5.13.14", Matching::integer},
+    {"telephoneNumberMatch", "2.5.13.20", Matching::telephone},
+    {"caseExactIA5Match", "1.3.6.1.4.1.1466.109.114.1", kText, true},
+    {"caseIgnoreIA5Match", "1.3.6.1.4.1.1466.109.114.2", kText},
+    // Of Active Directory, for nested groups. Ours are flattened already.
+    {"inChainMatch", "1.2.840.113556.1.4.1941", Matching::dn},
+};
+
+const Syntax& syntax_of(Matching matching) { return kSyntaxes[static_cast<size_t>(matching)]; }
+
+std::string described(std::initializer_list<std::string_view> words) {
+  std::string text = "( ";
+  for (const std::string_view word : words) text += word;
+  return text + " )";
+}
+
+}  // namespace
+
+std::optional<std::string> matching_key(Matching matching, std::string_view value) {
+  if (value.empty() || !identity::ldap::is_utf8(value)) return std::nullopt;
+  switch (matching) {
+    case Matching::text: return identity::ldap::fold_case(value);
+    case Matching::telephone: {
+      std::string key = lower(value);
+      std::erase_if(key, [](char c) { return c == ' ' || c == '-'; });
+      return key;
+    }
+    case Matching::dn: {
+      auto dn = identity::ldap::parse_dn(value);
+      return dn ? std::optional(std::move(dn->normalized)) : std::nullopt;
+    }
+    case Matching::oid: {
+      const auto* known = std::ranges::find(kKnownClasses, value, &KnownClass::oid);
+      return lower(known != std::end(kKnownClasses) ? known->name : value);
+    }
+    case Matching::integer: break;
+  }
+  int64_t number = 0;
+  const bool is_number = std::from_chars(value.data(), value.data() + value.size(), number).ec == std::errc();
+  return is_number && std::to_string(number) == value ? std::optional(std::string(value)) : std::nullopt;
+}
+
+Schema::Schema(const std::vector<std::string>& extra) {
+  for (const KnownType& known : kKnownTypes) {
+    const AttributeType* type = add({.name = std::string(known.name),
+                                     .oid = std::string(known.oid),
+                                     .matching = known.matching,
+                                     .alias = std::string(known.alias),
+                                     .superior = known.is_name ? find("name") : nullptr,
+                                     .is_operational = known.usage == Usage::operational});
+    if (known.usage == Usage::claims) user_types_.push_back(type);
+  }
+  // "NAME-oid" is what 389 Directory Server publishes for an attribute without an OID.
+  for (const std::string& name : extra)
+    if (find(name) == nullptr) user_types_.push_back(add({.name = name, .oid = name + "-oid"}));
+}
+
+const AttributeType* Schema::add(AttributeType type) {
+  const AttributeType& added = types_.emplace_back(std::move(type));
+  for (const std::string* name : {&added.name, &added.oid, &added.alias})
+    if (!name->empty()) by_name_.emplace(lower(*name), &added);
+  return &added;
+}
+
+const AttributeType* Schema::find(std::string_view name) const {
+  const auto found = by_name_.find(lower(name));
+  return found != by_name_.end() ? found->second : nullptr;
+}
+
+bool Schema::is_mappable(std::string_view name) {
+  return identity::ldap::is_attribute_name(name) && !is_digit(name.front()) &&
+         std::ranges::none_of(kKnownTypes, [name](const KnownType& known) {
+           return known.usage != Usage::claims && (iequals(known.name, name) || iequals(known.alias, name));
+         });
+}
+
+std::vector<std::string> Schema::describe_attribute_types() const {
+  std::vector<std::string> out;
+  out.reserve(types_.size());
+  for (const AttributeType& type : types_) {
+    const Syntax& syntax = syntax_of(type.matching);
+    const bool has_alias = !type.alias.empty();
+    out.push_back(described(
+        {type.oid, has_alias ? " NAME ( '" : " NAME '", type.name, has_alias ? "' '" : "", type.alias,
+         has_alias ? "' ) " : "' ", type.superior != nullptr ? "SUP name " : "", syntax.rules, " SYNTAX ",
+         syntax.oid, type.is_operational ? " NO-USER-MODIFICATION USAGE directoryOperation" : ""}));
+  }
+  return out;
+}
+
+std::vector<std::string> Schema::describe_object_classes() const {
+  std::string of_users = " MAY ( uid $ memberOf";
+  for (const AttributeType* type : user_types_) of_users.append(" $ ").append(type->name);
+  of_users += " )";
+  std::vector<std::string> out;
+  out.reserve(std::size(kKnownClasses));
+  for (const KnownClass& known : kKnownClasses) {
+    const std::string_view more = known.name == "inetOrgPerson" ? of_users : std::string_view();
+    out.push_back(described({known.oid, " NAME '", known.name, "' ", known.definition, more}));
+  }
+  return out;
+}
+
+std::vector<std::string> Schema::describe_syntaxes() {
+  std::vector<std::string> out;
+  out.reserve(std::size(kSyntaxes));
+  for (const Syntax& syntax : kSyntaxes)
+    out.push_back(described({syntax.oid, " DESC '", syntax.description, "'"}));
+  return out;
+}
+
+std::vector<std::string> Schema::describe_matching_rules() {
+  std::vector<std::string> out;
+  out.reserve(std::size(kMatchingRules));
+  for (const MatchingRule& rule : kMatchingRules)
+    out.push_back(described({rule.oid, " NAME '", rule.name, "' SYNTAX ", syntax_of(rule.matching).oid}));
+  return out;
+}
+
+const MatchingRule* find_matching_rule(std::string_view name) {
+  for (const MatchingRule& rule : kMatchingRules)
+    if (iequals(rule.name, name) || rule.oid == name) return &rule;
+  return nullptr;
+}
+
+}  // namespace kith::modes::ldap

@@ -1,0 +1,218 @@
+#include "modes/ldap/service.h"
+
+#include "base/text.h"
+#include "gateway/hooks/hooks.h"
+#include "identity/user_directory.h"
+
+namespace kith::modes::ldap {
+namespace {
+
+constexpr Duration kRetryInterval = 5s;  // after a directory could not be read
+constexpr Duration kLeasePoll = 5ms;
+constexpr size_t kMaxFacadeLookups = 16;  // for one request
+
+const char* operation_label(protocol::Operation operation) {
+  switch (operation) {
+    case protocol::Operation::bind: return "bind";
+    case protocol::Operation::search: return "search";
+    case protocol::Operation::compare: return "compare";
+    case protocol::Operation::extended: return "extended";
+    default: return "write";
+  }
+}
+
+// A text, a number, a boolean, or a list of them. An empty table of Lua may come as an object.
+std::optional<std::vector<std::string>> hook_values(const json::value& value) {
+  std::vector<std::string> texts;
+  if (value.is_object() && value.get_object().empty()) return texts;
+  const std::span<const json::value> items =
+      value.is_array() ? std::span(value.get_array().data(), value.get_array().size()) : std::span(&value, 1);
+  for (const json::value& item : items) {
+    if (item.is_string()) {
+      texts.emplace_back(item.get_string());
+    } else if (item.is_int64()) {
+      texts.push_back(std::to_string(item.get_int64()));
+    } else if (item.is_bool()) {
+      texts.emplace_back(item.get_bool() ? "TRUE" : "FALSE");
+    } else {
+      return std::nullopt;
+    }
+  }
+  return texts;
+}
+
+std::optional<protocol::SearchEntry> hook_entry(std::string_view dn, const json::value& attributes) {
+  protocol::SearchEntry entry{std::string(dn), {}};
+  if (!protocol::parse_dn(dn)) return std::nullopt;
+  if (attributes.is_array() && attributes.get_array().empty()) return entry;
+  if (!attributes.is_object()) return std::nullopt;
+  for (const auto& [name, value] : attributes.get_object()) {
+    auto values = hook_values(value);
+    if (!values) return std::nullopt;
+    if (!values->empty()) entry.attributes.push_back({std::string(name), std::move(*values)});
+  }
+  return entry;
+}
+
+// Runs in the pool, where the former tree is freed too.
+bool replace_tree(Provider& provider, std::vector<identity::Identity> identities) {
+  std::vector<Entry> users;
+  users.reserve(identities.size());
+  for (const identity::Identity& identity : identities)
+    if (auto entry = provider.layout->make_user(identity.subject, identity.claims))
+      users.push_back(std::move(*entry));
+  // Servers list in orders of their own, and a page's cookie is a position.
+  std::ranges::sort(users, {}, &Entry::key);
+  provider.exchange_tree(std::make_shared<const Tree>(provider.layout, std::move(users)));
+  return true;
+}
+
+}  // namespace
+
+Service::Service(const gateway::ModeServices& services, Provider& provider)
+    : provider_(provider),
+      node_(services.node),
+      loop_(node_.ports.loop),
+      scope_(services.scope),
+      hooks_(services.hooks),
+      credentials_(*provider.store, loop_),
+      attempts_(node_.limits),
+      log_(node_.log.named("ldap")),
+      open_connections_(node_.metrics->gauge("ldap_connections_open", "Open connections of LDAP clients.")) {
+  for (const auto& connector : node_.connectors)
+    if (connector->name() == config().connector) connector_ = connector.get();
+  if (!node_.tell) return;
+  attempts_.on_stopped([this](std::string_view limit, const IpAddress& client) {
+    node_.tell(Level::warn, "login.limited", {{"client_ip", client.text()}, {"limit", limit}});
+  });
+}
+
+void Service::start() {
+  if (std::exchange(has_started_, true)) return;
+  provider_.registry->slot_of(loop_).service = this;
+  scope_.spawn(stay_current(scope_.stop_token()));
+  if (config().enabled && connector_ != nullptr && !provider_.has_local_users &&
+      !provider_.is_refreshed.exchange(true))
+    scope_.spawn(refresh_users(scope_.stop_token()));
+}
+
+// The gateway waits for its scope, and so for the operations in flight.
+runtime::Task<void> Service::stay_current(std::stop_token stop) {
+  runtime::Event never;
+  (void)co_await never.wait_until(loop_, kNever, std::move(stop));
+  Registry::Slot& slot = provider_.registry->slot_of(loop_);
+  if (slot.service == this) slot.service = nullptr;
+  while (in_flight_ > 0) (void)co_await runtime::sleep(loop_, kLeasePoll);
+}
+
+runtime::Task<void> Service::refresh_users(std::stop_token stop) {
+  for (bool goes_on = true; goes_on;) {
+    const Result<void> read = co_await read_users();
+    node_.metrics
+        ->counter("ldap_refreshes_total", "Readings of all users from the LDAP provider's connector.",
+                  {{"result", read ? "ok" : "error"}})
+        .add();
+    if (!read)
+      log_.warn("users not read", {{"connector", config().connector}, {"error", read.error().message()}});
+    const Duration pause =
+        read ? config().refresh_interval : std::min(config().refresh_interval, kRetryInterval);
+    goes_on = co_await runtime::sleep(loop_, pause, stop);
+  }
+}
+
+runtime::Task<Result<void>> Service::read_users() {
+  identity::UserDirectory* directory = connector_->user_directory();
+  if (directory == nullptr)
+    co_return Error(Code::invalid, "the connector cannot list its users", Side::config);
+  KITH_CO_TRY(std::vector<identity::Identity> users, co_await directory->list_users());
+  log_.debug("users read", {{"connector", config().connector}, {"count", users.size()}});
+  std::function<bool()> build = [this, &users] { return replace_tree(provider_, std::move(users)); };
+  const std::optional<bool> built =
+      co_await runtime::run_in_pool<bool>(loop_, node_.ports.pool, std::move(build));
+  if (!built) co_return Error(Code::unavailable, "the thread pool is busy");
+  co_return Result<void>();
+}
+
+void Service::count(protocol::Operation operation, protocol::ResultCode code) {
+  metrics::Counter*& counter = counters_[{operation, code}];
+  if (counter == nullptr) {
+    counter = &node_.metrics->counter(
+        "ldap_operations_total", "Requests to the LDAP provider, by operation and result code.",
+        {{"operation", operation_label(operation)}, {"result", std::string(protocol::result_name(code))}});
+  }
+  counter->add();
+}
+
+bool Service::may_read(const Principal& who) const {
+  if (config().allow_anonymous || who.kind == Principal::Kind::user) return true;
+  const auto account = provider_.accounts.find(who.key);
+  return who.kind == Principal::Kind::service_account && account != provider_.accounts.end() &&
+         account->second.password == who.password;
+}
+
+runtime::Task<Result<View>> Service::view(const Principal& who, const protocol::Dn& target,
+                                          const protocol::Filter& filter) {
+  const std::shared_ptr<const Tree> tree = provider_.tree();
+  if (who.kind == Principal::Kind::user && !config().allow_anonymous) {
+    View own(provider_.containers);
+    if (const auto position = tree ? tree->find(who.key) : std::nullopt) {
+      own.add_user(tree->entries()[*position]);
+    } else if (auto entry =
+                   who.profile ? layout().make_user(who.profile->name, who.profile->claims) : std::nullopt) {
+      own.add_user(std::move(*entry));
+    }
+    co_return own;
+  }
+  if (!tree) co_return Error(Code::unavailable, "the users have not been read from the directory yet");
+  View all(tree);
+  std::vector<std::pair<std::string, bool>> wanted;  // names and, with true, addresses
+  const auto want_dn = [&](const protocol::Dn& dn) {
+    const std::string* name = layout().user_name(dn);
+    if (name != nullptr && !tree->find(dn.normalized)) wanted.emplace_back(*name, false);
+  };
+  want_dn(target);
+  for (const protocol::FilterNode& node : filter) {
+    if (node.value.empty() || wanted.size() >= kMaxFacadeLookups) continue;
+    const AttributeType* type = layout().schema.find(node.attribute);
+    if (type == layout().uid || type == layout().mail) {
+      if (tree->lookup(type, protocol::fold_case(node.value)).empty())
+        wanted.emplace_back(node.value, type == layout().mail);
+    } else if (type == layout().member || type == layout().entry_dn) {
+      if (const auto dn = protocol::parse_dn(node.value)) want_dn(*dn);
+    }
+  }
+  for (auto& one : wanted) KITH_CO_TRY_VOID(co_await add_facade_user(all, std::move(one.first), one.second));
+  co_return all;
+}
+
+runtime::Task<Result<void>> Service::add_facade_user(View& view, std::string value, bool is_email) {
+  auto finding =
+      is_email ? credentials_.find_by_email(std::move(value)) : credentials_.find_by_name(std::move(value));
+  KITH_CO_TRY(const std::optional<gateway::FacadeUser> user, co_await std::move(finding));
+  if (auto entry = user ? layout().make_user(user->name, user->claims) : std::nullopt)
+    view.add_user(std::move(*entry));
+  co_return Result<void>();
+}
+
+runtime::Task<Result<std::vector<protocol::SearchEntry>>> Service::search_by_hook(
+    const Principal& who, const protocol::SearchRequest& request) {
+  json::array arguments;
+  arguments.emplace_back(request.base);
+  arguments.emplace_back(protocol::filter_text(request.filter));
+  arguments.emplace_back(json::array(request.attributes.begin(), request.attributes.end()));
+  arguments.emplace_back(who.dn);
+  KITH_CO_TRY(const json::object found,
+              co_await hooks_.table(config().search_hook, nullptr, std::move(arguments)));
+  std::vector<protocol::SearchEntry> entries;
+  entries.reserve(found.size());
+  for (const auto& each : found) {
+    auto entry = hook_entry(each.key(), each.value());
+    if (!entry)
+      co_return hooks_.reject(config().search_hook, nullptr, "returned no table from DNs to attributes");
+    entries.push_back(std::move(*entry));
+  }
+  std::ranges::sort(entries, {}, &protocol::SearchEntry::dn);
+  co_return entries;
+}
+
+}  // namespace kith::modes::ldap

@@ -1,0 +1,109 @@
+// The provider on one loop and for one reload: who a client is, and which entries it may see.
+#pragma once
+
+#include "gateway/facade/credentials.h"
+#include "gateway/mode.h"
+#include "identity/attempt_limiter.h"
+#include "identity/ldap/messages.h"
+#include "modes/ldap/provider.h"
+
+namespace kith::modes::ldap {
+
+// Whom a connection is bound as.
+struct Principal {
+  enum class Kind : uint8_t { anonymous, user, service_account };
+  Kind kind = Kind::anonymous;
+  std::string dn{};
+  std::string key{};          // the normalized DN
+  crypto::Digest password{};  // of a service account, whose rights end when a reload changes it
+  std::optional<gateway::FacadeUser> profile{};  // of a user who is not in the tree
+};
+
+struct Peer {
+  IpAddress address;
+  bool has_tls = false;
+};
+
+class Service final : public gateway::Mode {
+ public:
+  // The provider outlives it.
+  Service(const gateway::ModeServices& services, Provider& provider);
+
+  void start() override;
+  // It has no routes.
+  gateway::Access access(const gateway::RequestContext& /*context*/) const override {
+    return gateway::Access::deny;
+  }
+  runtime::Task<void> serve(gateway::RequestContext& /*context*/) override { co_return; }
+
+  // Keeps the service, and the gateway around it, alive during one operation.
+  class Lease {
+   public:
+    explicit Lease(Service& service) : service_(service) { ++service_.in_flight_; }
+    ~Lease() { --service_.in_flight_; }
+    Lease(const Lease&) = delete;
+    Lease& operator=(const Lease&) = delete;
+
+   private:
+    Service& service_;
+  };
+
+  const ProviderConfig& config() const { return provider_.config; }
+  const Layout& layout() const { return *provider_.layout; }
+  const Log& log() const { return log_; }
+  metrics::Gauge& open_connections() { return open_connections_; }
+  void count(protocol::Operation operation, protocol::ResultCode code);
+
+  // In all of these, the arguments outlive the call.
+
+  // Sets `who` when it succeeds.
+  runtime::Task<protocol::Outcome> bind(const protocol::BindRequest& request, const Peer& peer,
+                                        Principal& who);
+  bool may_read(const Principal& who) const;
+  // What `who` sees. The users of the facade are there only when the target or the filter names them.
+  // Fails with unavailable.
+  runtime::Task<Result<View>> view(const Principal& who, const protocol::Dn& target,
+                                   const protocol::Filter& filter);
+  // What searchSE returns.
+  runtime::Task<Result<std::vector<protocol::SearchEntry>>> search_by_hook(
+      const Principal& who, const protocol::SearchRequest& request);
+
+ private:
+  // One bind with a password.
+  struct Bind {
+    const protocol::BindRequest& request;
+    const Peer& peer;
+    protocol::Dn dn;
+    std::string_view method;  // for the log
+    Principal who;
+  };
+
+  runtime::Task<void> stay_current(std::stop_token stop);
+  runtime::Task<void> refresh_users(std::stop_token stop);
+  runtime::Task<Result<void>> read_users();
+  runtime::Task<Result<void>> add_facade_user(View& view, std::string value, bool is_email);
+
+  // bind.cpp. Failures: unauthenticated, limit (too many attempts), and others where nobody can decide.
+  runtime::Task<Result<void>> authenticate(Bind& bind);
+  Result<void> bind_service_account(Bind& bind, const Provider::Account& account);
+  runtime::Task<Result<void>> bind_one_time(Bind& bind, std::string name);
+  runtime::Task<Result<void>> bind_by_hook(Bind& bind);
+  runtime::Task<Result<void>> bind_at_connector(Bind& bind, std::string name);
+  void accept_user(Bind& bind, gateway::FacadeUser profile) const;
+
+  Provider& provider_;
+  const gateway::Services& node_;
+  runtime::Loop& loop_;
+  runtime::Scope& scope_;
+  gateway::Hooks& hooks_;
+  identity::Connector* connector_ = nullptr;  // null: there is none
+  gateway::OneTimeCredentials credentials_;
+  identity::AttemptLimiter attempts_;
+  const Log log_;
+  metrics::Gauge& open_connections_;
+  std::map<std::pair<protocol::Operation, protocol::ResultCode>, metrics::Counter*> counters_;
+  bool has_started_ = false;
+  size_t in_flight_ = 0;
+};
+
+}  // namespace kith::modes::ldap

@@ -1,0 +1,67 @@
+// The entries of all users and groups, with an equality index on every attribute, so that the cost of a
+// login does not depend on their number.
+#pragma once
+
+#include <memory>
+#include <span>
+
+#include "modes/ldap/layout.h"
+
+namespace kith::modes::ldap {
+
+// Immutable, and shared by all loops.
+class Tree {
+ public:
+  // users: made by the layout. Of two with one DN, the first is kept.
+  Tree(std::shared_ptr<const Layout> layout, std::vector<Entry> users);
+
+  const Layout& layout() const { return *layout_; }
+  // The containers, the users, then the groups.
+  const std::vector<Entry>& entries() const { return entries_; }
+  // The same on all nodes where the same DNs have the same positions.
+  uint32_t version() const { return version_; }
+
+  struct Posting {
+    uint32_t hash;
+    uint32_t position;  // in entries()
+    auto operator<=>(const Posting&) const = default;
+  };
+  // The entries that have the value, in order, and rarely others whose hash is the same.
+  std::span<const Posting> lookup(const AttributeType* type, std::string_view key) const;
+  // The position of the entry with that normalized DN.
+  std::optional<size_t> find(std::string_view key) const;
+
+ private:
+  void build_index();
+
+  const std::shared_ptr<const Layout> layout_;
+  std::vector<Entry> entries_;
+  uint32_t version_ = 0;
+  std::vector<Posting> postings_;  // sorted
+  std::vector<uint32_t> buckets_;  // where the postings of each range of hashes begin
+};
+
+// The entries that one request sees: a tree's, and users from elsewhere with their groups.
+class View {
+ public:
+  explicit View(std::shared_ptr<const Tree> tree) : tree_(std::move(tree)) {}
+
+  const Tree& tree() const { return *tree_; }
+  // Does nothing when there is an entry of that DN. Invalidates references to entries.
+  void add_user(Entry user);
+
+  // Positions below the size of the tree are the tree's.
+  size_t size() const { return tree_->entries().size() + added_.size(); }
+  // Null for a group whose place an added one has taken.
+  const Entry* at(size_t position) const;
+  std::optional<size_t> find(std::string_view key) const;
+  // The nearest ancestor that exists, or "".
+  std::string matched_dn(std::string_view key) const;
+
+ private:
+  std::shared_ptr<const Tree> tree_;
+  std::vector<Entry> added_;
+  std::vector<size_t> replaced_;
+};
+
+}  // namespace kith::modes::ldap
