@@ -3,6 +3,7 @@
 #include "gateway/mode.h"
 #include "gateway/upstream/upstream.h"
 #include "modes/proxy/config.h"
+#include "modes/proxy/upstream_login.h"
 
 namespace kith::modes::proxy {
 
@@ -10,7 +11,8 @@ namespace {
 
 class Proxy final : public gateway::Mode {
  public:
-  Proxy(gateway::Upstream& upstream, gateway::UpstreamPool& pool) : upstream_(upstream), pool_(pool) {}
+  Proxy(gateway::Upstream& upstream, gateway::UpstreamPool& pool, std::unique_ptr<UpstreamLogin> login)
+      : upstream_(upstream), pool_(pool), login_(std::move(login)) {}
 
   // The body of a gRPC call is read on this node even when the request is forwarded.
   void routed(gateway::RequestContext& context) override {
@@ -22,26 +24,32 @@ class Proxy final : public gateway::Mode {
   }
   bool accepts_bearer_tokens() const override { return true; }
   runtime::Task<void> serve(gateway::RequestContext& context) override {
-    return upstream_.run(context, pool_);
+    return login_ ? login_->serve(context) : upstream_.run(context, pool_);
   }
 
  private:
   gateway::Upstream& upstream_;
   gateway::UpstreamPool& pool_;
+  const std::unique_ptr<UpstreamLogin> login_;  // null: the application needs none
 };
 
 class ProxyFactory final : public gateway::ModeFactory {
  public:
-  ProxyFactory(const gateway::ModeSetup& setup, const gateway::UpstreamConfig& upstream)
-      : pool_(setup.app.name, upstream, setup.here,
+  ProxyFactory(const gateway::ModeSetup& setup, const ProxyConfig& config, const state::Store* store)
+      : login_(config.upstream_login),
+        store_(store),
+        pool_(setup.app.name, config.upstream, setup.here,
               setup.former != nullptr ? &static_cast<const ProxyFactory*>(setup.former)->pool_ : nullptr) {}
 
   std::unique_ptr<gateway::Mode> make(const gateway::ModeServices& services) override {
-    return std::make_unique<Proxy>(services.upstream, pool_);
+    auto login = login_ ? std::make_unique<UpstreamLogin>(*login_, *store_, pool_, services) : nullptr;
+    return std::make_unique<Proxy>(services.upstream, pool_, std::move(login));
   }
   std::vector<gateway::UpstreamPool*> pools() override { return {&pool_}; }
 
  private:
+  const std::optional<UpstreamLoginConfig> login_;
+  const state::Store* const store_;  // of its credentials
   gateway::UpstreamPool pool_;
 };
 
@@ -50,7 +58,11 @@ class ProxyFactory final : public gateway::ModeFactory {
 Result<std::shared_ptr<gateway::ModeFactory>> ProxyConfig::build(const gateway::ModeSetup& setup) const {
   if (upstream.servers.empty() || upstream.servers.size() > gateway::Servers::kMax)
     return Error(Code::invalid, "it needs an upstream, and takes up to 64", Side::config);
-  return std::shared_ptr<gateway::ModeFactory>(std::make_shared<ProxyFactory>(setup, upstream));
+  const state::Store* store = nullptr;
+  if (upstream_login) {
+    KITH_TRY(store, setup.stores.find(upstream_login->cache));
+  }
+  return std::shared_ptr<gateway::ModeFactory>(std::make_shared<ProxyFactory>(setup, *this, store));
 }
 
 }  // namespace kith::modes::proxy
