@@ -12,6 +12,8 @@ pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
 pkg_check_modules(re2 REQUIRED re2)
 # Built as C++, so that its errors unwind our frames.
 pkg_check_modules(lua REQUIRED IMPORTED_TARGET lua5.4-c++)
+# With libxml2, and with its OpenSSL backend linked instead of loaded at run time.
+pkg_check_modules(xmlsec REQUIRED IMPORTED_TARGET xmlsec1-openssl)
 pkg_check_modules(sqlite3 REQUIRED IMPORTED_TARGET sqlite3)
 pkg_check_modules(cares REQUIRED IMPORTED_TARGET libcares)
 # The shared library of Debian 12 lacks the calls that restrict a ring; the static one is small.

@@ -10,6 +10,7 @@ kith_mode_list(modes
   oidc
   llm
   ldap
+  saml
 )
 
 add_executable(kith main.cpp)

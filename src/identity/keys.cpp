@@ -13,6 +13,7 @@ namespace kith::identity {
 namespace oidc { std::vector<ConnectorType> connector_types(); }
 namespace local { std::vector<ConnectorType> connector_types(); }
 namespace ldap { std::vector<ConnectorType> connector_types(); }
+namespace saml { std::vector<ConnectorType> connector_types(); }
 namespace continuity { std::vector<ConnectorType> connector_types(); }
 // clang-format on
 
@@ -20,8 +21,8 @@ namespace {
 
 std::vector<ConnectorType> all_types() {
   std::vector<ConnectorType> types;
-  for (auto of_folder :
-       {oidc::connector_types, local::connector_types, ldap::connector_types, continuity::connector_types}) {
+  for (auto of_folder : {oidc::connector_types, local::connector_types, ldap::connector_types,
+                         saml::connector_types, continuity::connector_types}) {
     for (ConnectorType& type : of_folder()) types.push_back(std::move(type));
   }
   return types;
@@ -37,7 +38,7 @@ config::Codec<std::vector<ConnectorConfig>> connectors_codec() {
   auto index_of = [names](const ConnectorConfig& value) {
     return static_cast<size_t>(std::find(names.begin(), names.end(), value->type) - names.begin());
   };
-  auto connector = config::by_type<ConnectorConfig>(std::move(types), {"saml"}, index_of);
+  auto connector = config::by_type<ConnectorConfig>(std::move(types), {}, index_of);
   // The name of a provider is a spelling of its protocol, which is the first word of its table.
   connector.show = [show = connector.show, tables = connector.shape.inner,
                     index_of](const ConnectorConfig& value) {

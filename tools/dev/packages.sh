@@ -7,7 +7,7 @@
   build_packages=(g++ cmake=cmake ninja=ninja-build ccache=ccache ld.lld=lld pkg-config=pkg-config node=nodejs npm=npm
     libprotozero-dev
     libboost1.81-dev libboost-json1.81-dev libssl-dev zlib1g-dev libyaml-cpp-dev libspdlog-dev libcli11-dev libsqlite3-dev
-    liblua5.4-dev
+    liblua5.4-dev libxml2-dev libxmlsec1-dev
     libcjose-dev libldap-dev libjansson-dev libc-ares-dev libnghttp2-dev liburing-dev libre2-dev)
   unit_packages=(python3=python3 libgtest-dev libgmock-dev redis-server=redis-server redis-cli=redis-tools node-llhttp)
   integration_packages=(python3=python3 openssl=openssl curl=curl dnsmasq-base bind9 bind9-dnsutils

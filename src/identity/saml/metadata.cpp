@@ -1,0 +1,193 @@
+#include "identity/saml/metadata.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "config/typing.h"
+#include "identity/saml/encryption.h"
+
+namespace kith::identity::saml {
+namespace {
+
+constexpr size_t kMaxCertificates = 16;  // a signature may have to be tried with each
+constexpr size_t kMaxEndpointUrl = 2000;
+
+struct Candidate {
+  Element entity, descriptor;
+  std::optional<WallTime> valid_until;
+};
+
+std::optional<WallTime> earlier_expiry(std::optional<WallTime> until, Element element) {
+  const std::optional<WallTime> own = parse_instant(element.attribute("validUntil"));
+  return own && (!until || *own < *until) ? own : until;
+}
+
+std::vector<Candidate> find_candidates(Element root, std::string_view descriptor_name,
+                                       std::string_view entity_id) {
+  std::vector<Candidate> found;
+  for (std::vector<Candidate> open = {{root, {}, {}}}; !open.empty();) {
+    const Element element = open.back().entity;
+    const std::optional<WallTime> until = earlier_expiry(open.back().valid_until, element);
+    open.pop_back();
+    if (element.is(kMetadataNs, "EntitiesDescriptor"))
+      for (const Element child : element.children()) open.push_back({child, {}, until});
+    if (!element.is(kMetadataNs, "EntityDescriptor")) continue;
+    if (!entity_id.empty() && config::trim_space(element.attribute("entityID")) != entity_id) continue;
+    for (const Element descriptor : element.children(kMetadataNs, descriptor_name)) {
+      if (descriptor.attribute("protocolSupportEnumeration").find(kProtocolNs) == std::string_view::npos)
+        continue;
+      found.push_back({element, descriptor, earlier_expiry(until, descriptor)});
+      break;
+    }
+  }
+  return found;
+}
+
+// A certificate that cannot be used is skipped, unless no other is left: an old one may still be listed.
+Result<void> read_certificates(Element descriptor, Entity& entity) {
+  std::optional<Error> skipped;
+  const std::vector<Element> keys = descriptor.children(kMetadataNs, "KeyDescriptor");
+  if (keys.size() > kMaxCertificates) return refusal("there are more than 16 KeyDescriptor elements");
+  for (const Element key : keys) {
+    for (const Element data : key.child(kSignatureNs, "KeyInfo").children(kSignatureNs, "X509Data")) {
+      // Those behind the first are its issuers, whose keys must not count.
+      const std::vector<Element> chain = data.children(kSignatureNs, "X509Certificate");
+      if (chain.empty()) continue;
+      Result<Certificate> certificate = parse_certificate(chain.front().text());
+      if (!certificate) {
+        skipped = std::move(certificate).error().within("X509Certificate");
+        break;
+      }
+      if (key.attribute("use") != "encryption") entity.signing_certificates.push_back(*certificate);
+      if (key.attribute("use") != "signing" && is_rsa(certificate->key))
+        entity.encryption_certificates.push_back(*certificate);
+      break;
+    }
+  }
+  if (skipped && entity.signing_certificates.empty()) return *skipped;
+  return {};
+}
+
+Result<std::string> read_location(Element service, std::string_view attribute) {
+  const std::string_view url = config::trim_space(service.attribute(attribute));
+  if (is_endpoint_url(url)) return std::string(url);
+  return refusal(std::string(service.name()) + ": \"" + printable(url) + "\" is not an absolute http(s) URL");
+}
+
+Result<void> read_services(Element descriptor, Entity& entity) {
+  for (const Element service : descriptor.children()) {
+    if (service.is(kMetadataNs, "NameIDFormat")) entity.name_id_formats.push_back(service.text());
+    const std::optional<Binding> binding = binding_named(config::trim_space(service.attribute("Binding")));
+    if (!binding) continue;
+    if (service.is(kMetadataNs, "SingleSignOnService")) {
+      KITH_TRY(std::string url, read_location(service, "Location"));
+      entity.login_services.push_back({*binding, std::move(url)});
+    } else if (service.is(kMetadataNs, "AssertionConsumerService") && binding == Binding::post) {
+      KITH_TRY(std::string url, read_location(service, "Location"));
+      entity.consumer_services.push_back(
+          {std::move(url), service.flag("isDefault"), parse_u64(service.attribute("index"))});
+    } else if (service.is(kMetadataNs, "SingleLogoutService")) {
+      KITH_TRY(std::string url, read_location(service, "Location"));
+      const bool has_own = !service.attribute("ResponseLocation").empty();
+      KITH_TRY(std::string response_url, read_location(service, has_own ? "ResponseLocation" : "Location"));
+      entity.logout_services.push_back({*binding, std::move(url), std::move(response_url)});
+    }
+  }
+  return {};
+}
+
+void write_key(XmlWriter& out, std::string_view use, const Certificate& certificate) {
+  out.open("md:KeyDescriptor", {{"use", use}});
+  out.open("ds:KeyInfo", {{"xmlns:ds", kSignatureNs}});
+  out.open("ds:X509Data");
+  out.element("ds:X509Certificate", {}, certificate.base64);
+  out.close();
+  out.close();
+  if (use == "encryption") {
+    for (const Cipher cipher :
+         {Cipher::aes256_gcm, Cipher::aes128_gcm, Cipher::aes256_cbc, Cipher::aes128_cbc})
+      out.element("md:EncryptionMethod", {{"Algorithm", cipher_uri(cipher)}});
+  }
+  out.close();
+}
+
+}  // namespace
+
+bool is_endpoint_url(std::string_view text) {
+  const size_t scheme_end = text.find("://");
+  const auto is_visible = [](char c) { return c > ' ' && c < 0x7f && c != '#' && c != '\\'; };
+  return scheme_end != std::string_view::npos && text.size() <= kMaxEndpointUrl &&
+         std::ranges::all_of(text, is_visible) &&
+         http::parse_url(text.substr(0, text.find_first_of("/?", scheme_end + 3))).has_value();
+}
+
+const LogoutService* Entity::logout_service(Binding preferred) const {
+  const auto found = std::ranges::find(logout_services, preferred, &LogoutService::binding);
+  if (found != logout_services.end()) return &*found;
+  return logout_services.empty() ? nullptr : &logout_services.front();
+}
+
+Result<Entity> parse_metadata(std::string_view xml, Role role, std::string_view entity_id) {
+  const bool is_idp = role == Role::identity_provider;
+  const std::string party = is_idp ? "identity provider" : "service provider";
+  if (xml.size() > kMetadataLimits.max_bytes) return refusal("the metadata is larger than 4 MiB");
+  if (lower(xml.substr(0, 200)).find("html") != std::string::npos &&
+      xml.find("EntityDescriptor") == std::string_view::npos)
+    return refusal("it is an HTML page, not metadata");
+  KITH_TRY(const Document document, Document::parse(config::as_utf8(xml), kMetadataLimits));
+  const std::vector<Candidate> found =
+      find_candidates(document.root(), is_idp ? "IDPSSODescriptor" : "SPSSODescriptor", entity_id);
+  if (found.empty()) {
+    return refusal("the metadata describes no SAML 2.0 " + party +
+                   (entity_id.empty() ? "" : " with the entity ID " + printable(entity_id)));
+  }
+  if (found.size() > 1)
+    return refusal("the metadata describes several of the kind " + party + ": name its entity ID");
+  const Element descriptor = found.front().descriptor;
+  Entity entity;
+  entity.id = config::trim_space(found.front().entity.attribute("entityID"));
+  if (entity.id.empty() || entity.id.size() > kMaxNameBytes)
+    return refusal("the entityID is missing or too long");
+  entity.valid_until = found.front().valid_until;
+  entity.has_signed_requests = descriptor.flag(is_idp ? "WantAuthnRequestsSigned" : "AuthnRequestsSigned");
+  KITH_TRY_VOID(read_certificates(descriptor, entity));
+  KITH_TRY_VOID(read_services(descriptor, entity));
+  if (is_idp && entity.signing_certificates.empty())
+    return refusal("the metadata has no signing certificate");
+  if (is_idp && entity.login_services.empty())
+    return refusal("the metadata has no SingleSignOnService with the HTTP-Redirect or HTTP-POST binding");
+  if (!is_idp && entity.consumer_services.empty())
+    return refusal("the metadata has no AssertionConsumerService with the HTTP-POST binding");
+  return entity;
+}
+
+std::string write_metadata(const Entity& entity, Role role) {
+  const bool is_idp = role == Role::identity_provider;
+  XmlWriter out;
+  out.markup("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
+  out.open("md:EntityDescriptor", {{"xmlns:md", kMetadataNs}, {"entityID", entity.id}});
+  out.open(is_idp ? "md:IDPSSODescriptor" : "md:SPSSODescriptor",
+           {{"protocolSupportEnumeration", kProtocolNs},
+            {is_idp ? "WantAuthnRequestsSigned" : "AuthnRequestsSigned",
+             entity.has_signed_requests ? "true" : "false"},
+            {"WantAssertionsSigned", is_idp ? "" : "true"}});
+  for (const Certificate& certificate : entity.signing_certificates) write_key(out, "signing", certificate);
+  for (const Certificate& certificate : entity.encryption_certificates)
+    write_key(out, "encryption", certificate);
+  for (const LogoutService& service : entity.logout_services)
+    out.element("md:SingleLogoutService",
+                {{"Binding", binding_uri(service.binding)}, {"Location", service.url}});
+  for (const std::string& format : entity.name_id_formats) out.element("md:NameIDFormat", {}, format);
+  for (const Endpoint& service : entity.login_services)
+    out.element("md:SingleSignOnService",
+                {{"Binding", binding_uri(service.binding)}, {"Location", service.url}});
+  for (const ConsumerService& service : entity.consumer_services) {
+    out.element("md:AssertionConsumerService", {{"Binding", binding_uri(Binding::post)},
+                                                {"Location", service.url},
+                                                {"index", std::to_string(service.index.value_or(0))},
+                                                {"isDefault", service.is_default ? "true" : ""}});
+  }
+  return out.finish() + "\n";
+}
+
+}  // namespace kith::identity::saml

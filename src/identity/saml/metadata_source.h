@@ -1,0 +1,46 @@
+// Another party's metadata at a URL or in a file, read again from time to time. Of one loop.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "identity/cached.h"
+#include "identity/saml/metadata.h"
+#include "identity/saml/worker.h"
+
+namespace kith::identity::saml {
+
+struct MetadataLocation {
+  std::string url;        // http(s); "" for a file
+  std::string path;       // absolute
+  std::string entity_id;  // "" = the only one
+  Duration refresh = 1h;
+};
+
+class MetadataSource {
+ public:
+  using Value = std::shared_ptr<const Entity>;
+
+  // All outlive it. tls may be null: the system's CAs.
+  MetadataSource(MetadataLocation location, Role role, runtime::Ports& ports, http::Client& client,
+                 std::shared_ptr<const crypto::TlsSlot> tls, XmlWorker& worker, const Log& log);
+
+  // Fails with unavailable, also when its validUntil has passed.
+  runtime::Task<Result<Value>> get();
+  // After a signature that `seen` could not verify: see Cached::renewed.
+  runtime::Task<Value> renewed(Value seen) { return cached_.renewed(std::move(seen)); }
+
+ private:
+  runtime::Task<Result<std::string>> download();
+  runtime::Task<Result<Entity>> fetch();
+
+  const MetadataLocation location_;
+  const Role role_;
+  runtime::Ports& ports_;
+  http::Client& client_;
+  const std::shared_ptr<const crypto::TlsSlot> tls_;
+  XmlWorker& worker_;
+  Cached<Entity> cached_;
+};
+
+}  // namespace kith::identity::saml

@@ -1,0 +1,299 @@
+#include "identity/saml/xml.h"
+
+#include <libxml/parser.h>
+#include <libxml/tree.h>
+#include <xmlsec/errors.h>
+#include <xmlsec/openssl/crypto.h>
+#include <xmlsec/xmlsec.h>
+
+#include <algorithm>
+#include <set>
+
+#include "base/text.h"
+#include "config/typing.h"
+
+namespace kith::identity::saml {
+namespace {
+
+std::string_view view_of(const xmlChar* text) {
+  return text == nullptr ? std::string_view() : std::string_view(reinterpret_cast<const char*>(text));
+}
+
+Error bad_xml(std::string message, Code code = Code::invalid) {
+  return {code, std::move(message), Side::client};
+}
+
+// Moves `rest`, which follows a '<', to the tag's '>'.
+Result<void> skip_tag(std::string_view& rest) {
+  for (size_t attributes = 0;;) {
+    const auto is_mark = [](char c) { return c == '>' || c == '"' || c == '\''; };
+    const size_t at = std::ranges::find_if(rest, is_mark) - rest.begin();
+    if (at == rest.size()) return bad_xml("the XML ends within a tag");
+    if (rest[at] == '>') {
+      rest.remove_prefix(at);
+      return {};
+    }
+    const size_t end = rest.find(rest[at], at + 1);
+    if (end == std::string_view::npos) return bad_xml("the XML ends within a tag");
+    if (++attributes > kMaxXmlAttributes)
+      return bad_xml("an XML element has more than 64 attributes", Code::limit);
+    rest.remove_prefix(end + 1);
+  }
+}
+
+// One pass without allocation. It only has to be right about text that libxml2 goes on to accept.
+Result<void> check_markup(std::string_view rest, const XmlLimits& limits) {
+  const auto skip_to = [&rest](std::string_view end) {
+    rest.remove_prefix(std::min(rest.find(end), rest.size()));
+  };
+  if (rest.starts_with("<?xml ")) skip_to("?>");
+  size_t depth = 0, tags = 0;
+  for (skip_to("<"); !rest.empty(); skip_to("<")) {
+    rest.remove_prefix(1);
+    if (++tags > kMaxXmlTags) return bad_xml("the XML has more than 50,000 tags", Code::limit);
+    if (rest.starts_with("![CDATA[")) {
+      skip_to("]]>");
+    } else if (rest.starts_with("!--") || rest.starts_with('?')) {
+      if (!limits.allows_comments) return bad_xml("the XML has a comment or a processing instruction");
+      const bool is_comment = rest.front() == '!';
+      rest.remove_prefix(is_comment ? 3 : 1);
+      skip_to(is_comment ? "-->" : "?>");
+    } else if (rest.starts_with('!')) {
+      return bad_xml("the XML has a DTD");
+    } else if (rest.starts_with('/')) {
+      depth -= std::min<size_t>(depth, 1);
+    } else {
+      const std::string_view tag = rest;
+      KITH_TRY_VOID(skip_tag(rest));
+      if (depth == kMaxXmlDepth) return bad_xml("the XML is nested more than 32 deep", Code::limit);
+      if (!tag.substr(0, tag.size() - rest.size()).ends_with('/')) ++depth;
+    }
+  }
+  return {};
+}
+
+// In document order, without leaving `top`.
+xmlNode* next_within(xmlNode* node, const xmlNode* top) {
+  if (node->type == XML_ELEMENT_NODE && node->children != nullptr) return node->children;
+  while (node != top && node->next == nullptr) node = node->parent;
+  return node == top ? nullptr : node->next;
+}
+
+std::string_view value_of(const xmlAttr& attribute) {
+  return attribute.children == nullptr ? std::string_view() : view_of(attribute.children->content);
+}
+
+bool has_unique_ids(xmlNode* root) {
+  std::set<std::string_view> ids;
+  for (xmlNode* node = root; node != nullptr; node = next_within(node, root)) {
+    if (node->type != XML_ELEMENT_NODE) continue;
+    for (const xmlAttr* attribute = node->properties; attribute != nullptr; attribute = attribute->next)
+      if (iequals(view_of(attribute->name), "id") && !ids.insert(value_of(*attribute)).second) return false;
+  }
+  return true;
+}
+
+// The length of the character at the front; 0 when it is not one of XML 1.0 section 2.2 in UTF-8.
+size_t xml_character_length(std::string_view text) {
+  const auto byte = [text](size_t at) { return static_cast<uint8_t>(text[at]); };
+  if (byte(0) < 0x80) return byte(0) >= 0x20 || text[0] == '\t' || text[0] == '\n' || text[0] == '\r' ? 1 : 0;
+  const size_t length = byte(0) >= 0xf0 ? 4 : byte(0) >= 0xe0 ? 3 : 2;
+  if (byte(0) < 0xc2 || byte(0) > 0xf4 || text.size() < length) return 0;
+  uint32_t point = byte(0) & (0x7fU >> length);
+  for (size_t i = 1; i < length; ++i) {
+    if ((byte(i) & 0xc0) != 0x80) return 0;
+    point = point << 6 | (byte(i) & 0x3fU);
+  }
+  if (length == 4) return point >= 0x10000 && point <= 0x10ffff ? 4 : 0;
+  if (length == 3) return point >= 0x800 && (point < 0xd800 || (point >= 0xe000 && point <= 0xfffd)) ? 3 : 0;
+  return 2;
+}
+
+// White space is written as references too, since a parser would normalise it.
+void append_escaped(std::string& out, std::string_view text) {
+  while (!text.empty()) {
+    const size_t length = xml_character_length(text);
+    switch (length == 0 ? '\0' : text.front()) {
+      case '\0': out += "\xef\xbf\xbd"; break;
+      case '&': out += "&amp;"; break;
+      case '<': out += "&lt;"; break;
+      case '>': out += "&gt;"; break;
+      case '"': out += "&quot;"; break;
+      case '\t': out += "&#9;"; break;
+      case '\n': out += "&#10;"; break;
+      case '\r': out += "&#13;"; break;
+      default: out.append(text.data(), length);
+    }
+    text.remove_prefix(std::max<size_t>(length, 1));
+  }
+}
+
+void ignore_libxml_message(void* /*context*/, const char* /*format*/, ...) {}
+void ignore_xmlsec_message(const char*, int, const char*, const char*, const char*, int, const char*) {}
+
+}  // namespace
+
+void prepare_xml() {
+  static const bool is_ready = [] {
+    xmlInitParser();
+    const bool worked = xmlSecInit() == 0 && xmlSecOpenSSLInit() == 0;
+    xmlSecErrorsSetCallback(ignore_xmlsec_message);
+    return worked;
+  }();
+  KITH_CHECK(is_ready);
+  xmlSetGenericErrorFunc(nullptr, ignore_libxml_message);
+}
+
+void Document::Free::operator()(_xmlDoc* document) const { xmlFreeDoc(document); }
+
+Result<Document> Document::parse(std::string_view text, const XmlLimits& limits) {
+  if (text.size() > limits.max_bytes)
+    return bad_xml("the XML is larger than " + std::to_string(limits.max_bytes >> 10) + " KiB", Code::limit);
+  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
+  // With these two checks libxml2 cannot take the text for another encoding than check_markup does.
+  if (text.find('\0') != std::string_view::npos) return bad_xml("the XML is not UTF-8 (is it UTF-16?)");
+  text = config::trim_space(text);
+  if (!text.starts_with('<')) return bad_xml("it is not XML");
+  KITH_TRY_VOID(check_markup(text, limits));
+  KITH_TRY(Document document, parse_own(text));
+  if (!has_unique_ids(document.root().node())) return bad_xml("two XML elements have the same ID");
+  return document;
+}
+
+Result<Document> Document::parse_own(std::string_view text) {
+  prepare_xml();
+  const std::unique_ptr<xmlParserCtxt, decltype(&xmlFreeParserCtxt)> parser(xmlNewParserCtxt(),
+                                                                            xmlFreeParserCtxt);
+  KITH_CHECK(parser);
+  constexpr int kOptions =
+      XML_PARSE_NONET | XML_PARSE_IGNORE_ENC | XML_PARSE_NOCDATA | XML_PARSE_NOERROR | XML_PARSE_NOWARNING;
+  Document document;
+  document.document_.reset(xmlCtxtReadMemory(parser.get(), text.data(), static_cast<int>(text.size()),
+                                             nullptr, nullptr, kOptions));
+  if (document.document_ && document.document_->intSubset != nullptr) return bad_xml("the XML has a DTD");
+  if (document.document_ && parser->nsWellFormed != 0 && document.root()) return document;
+  const xmlError* error = xmlCtxtGetLastError(parser.get());
+  if (error == nullptr || error->message == nullptr) return bad_xml("the XML is malformed");
+  return bad_xml("the XML is malformed in line " + std::to_string(error->line) + ": " +
+                 printable(config::trim_space(error->message), 120));
+}
+
+Element Document::root() const { return Element(xmlDocGetRootElement(document_.get())); }
+
+std::string Document::serialize() const {
+  // The encoding makes libxml2 write attribute values as they are, instead of with character references.
+  if (document_->encoding == nullptr) document_->encoding = xmlCharStrdup("UTF-8");
+  xmlOutputBuffer* buffer = xmlAllocOutputBuffer(nullptr);
+  KITH_CHECK(buffer != nullptr);
+  xmlNodeDumpOutput(buffer, document_.get(), root().node(), 0, 0, "UTF-8");
+  std::string text(view_of(xmlOutputBufferGetContent(buffer)));
+  xmlOutputBufferClose(buffer);
+  return text;
+}
+
+std::string_view Element::name() const {
+  return node_ == nullptr ? std::string_view() : view_of(node_->name);
+}
+
+bool Element::is(std::string_view name_space, std::string_view local_name) const {
+  return node_ != nullptr && node_->type == XML_ELEMENT_NODE && name() == local_name &&
+         node_->ns != nullptr && view_of(node_->ns->href) == name_space;
+}
+
+std::string_view Element::attribute(std::string_view name) const {
+  for (const xmlAttr* one = node_ == nullptr ? nullptr : node_->properties; one != nullptr; one = one->next)
+    if (one->ns == nullptr && view_of(one->name) == name) return value_of(*one);
+  return {};
+}
+
+bool Element::flag(std::string_view name) const {
+  const std::string_view value = config::trim_space(attribute(name));
+  return value == "true" || value == "1";
+}
+
+std::string Element::text() const {
+  std::string text;
+  for (xmlNode* node = node_; node != nullptr; node = next_within(node, node_))
+    if (node->type == XML_TEXT_NODE) text += view_of(node->content);
+  return std::string(config::trim_space(text));
+}
+
+std::vector<Element> Element::children() const {
+  std::vector<Element> found;
+  for (xmlNode* node = node_ == nullptr ? nullptr : node_->children; node != nullptr; node = node->next)
+    if (node->type == XML_ELEMENT_NODE) found.emplace_back(node);
+  return found;
+}
+
+std::vector<Element> Element::children(std::string_view name_space, std::string_view local_name) const {
+  std::vector<Element> found;
+  for (xmlNode* node = node_ == nullptr ? nullptr : node_->children; node != nullptr; node = node->next)
+    if (Element(node).is(name_space, local_name)) found.emplace_back(node);
+  return found;
+}
+
+Element Element::child(std::string_view name_space, std::string_view local_name) const {
+  const std::vector<Element> found = children(name_space, local_name);
+  return found.size() == 1 ? found.front() : Element();
+}
+
+size_t Element::count_within(std::string_view name_space, std::string_view local_name) const {
+  size_t count = 0;
+  for (xmlNode* node = node_; node != nullptr; node = next_within(node, node_))
+    if (Element(node).is(name_space, local_name)) ++count;
+  return count;
+}
+
+std::string Element::namespace_declarations() const {
+  std::string text;
+  std::set<std::string_view> prefixes;
+  for (const xmlNode* node = node_; node != nullptr && node->type == XML_ELEMENT_NODE; node = node->parent) {
+    for (const xmlNs* declared = node->nsDef; declared != nullptr; declared = declared->next) {
+      const std::string_view prefix = view_of(declared->prefix);
+      if (!prefixes.insert(prefix).second) continue;
+      text.append(prefix.empty() ? " xmlns" : " xmlns:").append(prefix).append("=\"");
+      append_escaped(text, view_of(declared->href));
+      text += '"';
+    }
+  }
+  return text;
+}
+
+bool is_xml_text(std::string_view text) {
+  while (!text.empty()) {
+    const size_t length = xml_character_length(text);
+    if (length == 0) return false;
+    text.remove_prefix(length);
+  }
+  return true;
+}
+
+void XmlWriter::open(std::string_view name, Attributes attributes) {
+  out_.append("<").append(name);
+  for (const Attribute& attribute : attributes) {
+    if (attribute.value.empty()) continue;
+    out_.append(" ").append(attribute.name).append("=\"");
+    append_escaped(out_, attribute.value);
+    out_ += '"';
+  }
+  out_ += '>';
+  open_.push_back(name);
+}
+
+void XmlWriter::close() {
+  out_.append("</").append(open_.back()).append(">");
+  open_.pop_back();
+}
+
+void XmlWriter::element(std::string_view name, Attributes attributes, std::string_view text) {
+  open(name, attributes);
+  append_escaped(out_, text);
+  close();
+}
+
+std::string XmlWriter::finish() {
+  while (!open_.empty()) close();
+  return std::move(out_);
+}
+
+}  // namespace kith::identity::saml

@@ -1,0 +1,103 @@
+// XML as SAML needs it, over libxml2: UTF-8, no DTD, no entities of its own, nothing from the network, and
+// limits that are checked before a tree is built. Parsing is for pool threads (worker.h).
+#pragma once
+
+#include <initializer_list>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+
+struct _xmlDoc;
+struct _xmlNode;
+
+namespace kith::identity::saml {
+
+struct XmlLimits {
+  size_t max_bytes = 0;
+  bool allows_comments = false;  // and processing instructions; either can split a text that was signed
+};
+inline constexpr XmlLimits kRequestLimits = {64 << 10, true};
+inline constexpr XmlLimits kResponseLimits = {512 << 10, false};  // some thousand groups
+inline constexpr XmlLimits kMetadataLimits = {4 << 20, true};
+inline constexpr size_t kMaxXmlDepth = 32;
+inline constexpr size_t kMaxXmlAttributes = 64;  // of an element; libxml2 compares each with each
+inline constexpr size_t kMaxXmlTags = 50'000;
+
+// A view into a Document. An absent element has no attributes, children or text, so lookups can be chained.
+class Element {
+ public:
+  Element() = default;
+  explicit Element(_xmlNode* node) : node_(node) {}
+
+  explicit operator bool() const { return node_ != nullptr; }
+  _xmlNode* node() const { return node_; }
+  std::string_view name() const;
+  bool is(std::string_view name_space, std::string_view local_name) const;
+
+  // Of an attribute without a namespace; "" when it is absent.
+  std::string_view attribute(std::string_view name) const;
+  bool flag(std::string_view name) const;  // xs:boolean
+  // All text within it, without white space at the ends.
+  std::string text() const;
+  std::vector<Element> children() const;
+  std::vector<Element> children(std::string_view name_space, std::string_view local_name) const;
+  // Absent also when there are several.
+  Element child(std::string_view name_space, std::string_view local_name) const;
+  // How often such an element occurs in it, at any depth.
+  size_t count_within(std::string_view name_space, std::string_view local_name) const;
+  // The namespace declarations in scope, as attributes for a start tag.
+  std::string namespace_declarations() const;
+
+ private:
+  _xmlNode* node_ = nullptr;
+};
+
+class Document {
+ public:
+  // Fails with limit, or with invalid, which includes two elements with the same ID.
+  static Result<Document> parse(std::string_view text, const XmlLimits& limits);
+  // For text that XmlWriter made.
+  static Result<Document> parse_own(std::string_view text);
+
+  Element root() const;
+  std::string serialize() const;
+
+ private:
+  struct Free {
+    void operator()(_xmlDoc* document) const;
+  };
+  std::unique_ptr<_xmlDoc, Free> document_;
+};
+
+// Initialises libxml2 and xmlsec at the first call, and silences their messages on this thread.
+void prepare_xml();
+
+// Whether XML can carry the text: it is UTF-8, and has no control characters but tabs and line breaks.
+bool is_xml_text(std::string_view text);
+
+// Values stay text whatever they hold. What XML cannot carry becomes U+FFFD.
+class XmlWriter {
+ public:
+  struct Attribute {
+    std::string_view name;
+    std::string_view value;  // "" leaves the attribute out
+  };
+  using Attributes = std::initializer_list<Attribute>;
+
+  // name: a constant.
+  void open(std::string_view name, Attributes attributes = {});
+  void close();
+  void element(std::string_view name, Attributes attributes, std::string_view text = {});
+  void markup(std::string_view xml) { out_ += xml; }
+  // Closes what is open.
+  std::string finish();
+
+ private:
+  std::string out_;
+  std::vector<std::string_view> open_;
+};
+
+}  // namespace kith::identity::saml

@@ -1,0 +1,33 @@
+// An AuthnRequest (OASIS saml-core-2.0-os section 3.4.1), as it waits for the user to log in.
+#pragma once
+
+#include <string>
+
+#include "modes/saml/services.h"
+
+namespace kith::modes::saml {
+
+// The specification allows 80 bytes, and applications put whole URLs there.
+inline constexpr size_t kMaxRelayState = 2000;
+
+struct PendingLogin {
+  std::string entity_id;
+  std::string request_id;  // "" = the login began here
+  std::string consumer_url;
+  std::string relay_state;
+  std::string name_format;  // as requested
+  bool is_forced = false;
+  bool is_passive = false;
+  WallTime began;
+  bool was_sent_to_login = false;
+  state::SessionKey session;  // that the browser had then
+
+  Bytes encode() const;
+  static Result<PendingLogin> decode(ByteView bytes);
+};
+
+// Fails for a request that must not be answered at all, since it is not known to be the application's or
+// names a URL that is not.
+Result<PendingLogin> read_authn_request(const Inbound& inbound, WallTime now);
+
+}  // namespace kith::modes::saml

@@ -1,0 +1,140 @@
+// Checks between the keys of `samlProvider:`, its apps and the rest of the configuration.
+
+#include <algorithm>
+
+#include "config/checks.h"
+#include "gateway/keys.h"
+#include "http/keys.h"
+#include "identity/keys.h"
+#include "modes/saml/provider.h"
+
+namespace kith::modes::saml {
+namespace {
+
+void check_signed_parts(config::Reader& reader, const std::string& path, const SignedParts& parts) {
+  if (parts.omits_assertion && parts.omits_response)
+    reader.error_at(path, "the response, the assertion or both must be signed");
+}
+
+void check_signing_key(config::Reader& reader, const std::string& path, const ProviderConfig& provider) {
+  for (const char* key : {".certificate", ".privateKey", ".nextCertificate"})
+    check_one_of(reader, path + key, (path + key).append("File"));
+  check_signed_parts(reader, path, provider.signed_parts);
+  if (!config::is_good(reader, path)) return;
+  if (!provider.credential())
+    return reader.error_at(path, "needs certificate and privateKey, or certificateFile and privateKeyFile");
+  if (!provider.credential().is_pair())
+    reader.error_at(path, "the certificate does not belong to the private key");
+}
+
+// Each URL that the provider serves, and each entity ID, may be given once.
+void check_uniqueness(const gateway::Checks& checks, const std::string& path,
+                      const ProviderConfig& provider) {
+  std::map<std::string, std::string> taken;
+  const auto take = [&](const std::string& value, const std::string& key) {
+    const auto [first, fresh] = taken.emplace(value, key);
+    if (!fresh) checks.reader.error_at(key, "is taken by " + first->second);
+  };
+  const auto take_path = [&](const std::string& text, const std::string& key) {
+    if (const Result<http::Url> url = http::parse_url(text)) take("path " + url->target.path, key);
+  };
+  take_path(provider.metadata_url(), path + ".endpoints.metadata");
+  take_path(provider.login_url(), path + ".endpoints.singleSignOnService");
+  take_path(provider.logout_url(), path + ".endpoints.singleLogoutService");
+  for (size_t i = 0; i < checks.gateway.apps.size(); ++i) {
+    const auto* app = gateway::find_mode<ServiceProviderConfig>(checks.gateway.apps[i]);
+    if (app == nullptr) continue;
+    const std::string here = config::item("apps", i);
+    take_path(app->login_url, here + ".idpInitiatedLogin.loginURL");
+    const Result<Registration> known = static_registration(*app);
+    if (known && !known->entity_id.empty()) take("entity " + known->entity_id, here + ".audience");
+  }
+}
+
+void check_registration(config::Reader& reader, const std::string& path, const ServiceProviderConfig& app) {
+  for (const char* key : {".requestVerification.certificate", ".encryption.certificate"})
+    check_one_of(reader, path + key, (path + key).append("File"));
+  check_one_of(reader, path + ".metadata.xml", path + ".metadata.file");
+  check_one_of(reader, path + ".metadata.url", path + ".metadata.file");
+  check_one_of(reader, path + ".metadata.url", path + ".metadata.xml");
+  check_metadata_url(reader, path + ".metadata.url", app.metadata_url);
+  if (std::ranges::count(app.consumer_services, true, &ConsumerService::is_default) > 1)
+    reader.error_at(path + ".consumerServiceURLs", "only one may be the default");
+  if (app.skips_verification && app.request_certificate.value)
+    reader.warn_at(path + ".requestVerification", "with skipVerification the certificate is not used");
+  if (app.signed_parts) check_signed_parts(reader, path + ".signature", *app.signed_parts);
+  if (reader.failed(path)) return;
+  const Result<Registration> known = static_registration(app);
+  if (!known)
+    reader.error_at(app.metadata.value.empty() ? path : path + ".metadata", known.error().message());
+}
+
+void check_authentication(const gateway::Checks& checks, const std::string& path,
+                          const gateway::PolicyConfig& policy) {
+  config::Reader& reader = checks.reader;
+  for (size_t i = 0; i < policy.idps.size(); ++i) {
+    if (!policy.idps[i].empty())
+      identity::check_reference(reader, checks.gateway.connectors, config::item(path + ".idps", i),
+                                policy.idps[i]);
+  }
+  if (!config::is_good(reader, path)) return;
+  const bool has_hooks = policy.is_authenticated || policy.authenticate;
+  if (has_hooks ? !policy.idps.empty() || !policy.is_authenticated || !policy.authenticate
+                : policy.idps.empty())
+    reader.error_at(path, "needs either idps, or both isAuthenticatedSE and authenticateSE");
+}
+
+void check_user_mappings(const gateway::Checks& checks, const std::string& path,
+                         const ServiceProviderConfig& app) {
+  config::Reader& reader = checks.reader;
+  const gateway::PolicyConfig& policy = app.policy;
+  if (app.has_authorization && !policy.allow_all && policy.rules.empty() && !policy.is_authorized &&
+      !reader.failed(path + ".authorization"))
+    reader.warn_at(path + ".authorization", "neither allowAll nor rules are given, so every user is denied");
+  gateway::check_rules(checks, path, policy);
+  const std::string name_path = path + ".nameID.attrMapping";
+  if (config::is_good(reader, name_path)) {
+    gateway::check_template(checks, name_path, app.name_id);
+    if (std::ranges::none_of(app.name_id.parts, &gateway::Template::Part::is_claim))
+      reader.error_at(name_path, "names no claim, so all users would be one");
+  }
+  for (const auto& [name, value] : app.claims) {
+    const std::string here = (path + ".claimsMapping.").append(name);
+    if (name.empty()) reader.error_at(here, "an attribute needs a name");
+    if (!reader.failed(here)) gateway::check_template(checks, here, value);
+  }
+  config::check_unique(reader, path + ".attributes", app.attributes,
+                       [](const AttributeConfig& one) { return one.name; });
+  for (size_t i = 0; i < app.attributes.size(); ++i) {
+    const std::string here = config::item(path + ".attributes", i);
+    if (app.claims.contains(app.attributes[i].name))
+      reader.error_at(here + ".name", "is in claimsMapping too");
+    if (!reader.failed(here)) gateway::check_template(checks, here + ".value", app.attributes[i].value);
+  }
+}
+
+}  // namespace
+
+void ProviderConfig::check(const gateway::Checks& checks, const std::string& path,
+                           const gateway::AppConfig& /*app*/) const {
+  config::Reader& reader = checks.reader;
+  check_signing_key(reader, path + ".signature", *this);
+  if (config::is_good(reader, path + ".issuer") && !reader.failed(path + ".endpoints") &&
+      (metadata_url().empty() || login_url().empty() || logout_url().empty()))
+    reader.error_at(path + ".issuer", "is no http(s) URL, so all three endpoints have to be given");
+  check_uniqueness(checks, path, *this);
+  if (!cache.empty() && cache != kLocalCache && std::ranges::count(checks.caches, cache) == 0)
+    config::unknown_name(reader, path + ".cache", "cache", cache, checks.caches);
+}
+
+void ServiceProviderConfig::check(const gateway::Checks& checks, const std::string& path,
+                                  const gateway::AppConfig& /*app*/) const {
+  check_registration(checks.reader, path, *this);
+  check_authentication(checks, path + ".authentication", policy);
+  check_user_mappings(checks, path, *this);
+  http::check_tls_reference(checks.reader, checks.gateway.tls, path + ".metadata.tls", metadata_tls);
+  if (!checks.gateway.blocks.contains(ProviderConfig::kType))
+    checks.reader.error_at(path + ".type", "an app of this type needs the top-level key samlProvider");
+}
+
+}  // namespace kith::modes::saml

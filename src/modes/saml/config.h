@@ -1,0 +1,98 @@
+// `samlProvider:` and apps of the type saml, which are its service providers.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "gateway/mode_config.h"
+#include "identity/saml/encryption.h"
+#include "identity/saml/keys.h"
+#include "identity/saml/metadata.h"
+
+namespace kith::modes::saml {
+
+using namespace identity::saml;
+
+struct SignedParts {  // signature.disableSignedAssertion, disableSignedResponse
+  bool omits_assertion = false;
+  bool omits_response = false;
+};
+
+struct ProviderConfig final : gateway::ModeConfig {
+  static constexpr std::string_view kType = "samlProvider";
+  static constexpr std::string_view kLocalCache = "local_default";
+
+  std::string issuer;
+  std::string given_metadata_url, given_login_url, given_logout_url;  // endpoints; "" = on the issuer's host
+  Loaded<Certificate> certificate, next_certificate;
+  Loaded<KeyHandle> private_key;
+  SignedParts signed_parts;
+  std::string cache;
+
+  // "" when there is none to be had, which check() reports.
+  std::string metadata_url() const { return url_or(given_metadata_url, "/saml/metadata"); }
+  std::string login_url() const { return url_or(given_login_url, "/saml/sso"); }
+  std::string logout_url() const { return url_or(given_logout_url, "/saml/slo"); }
+  Credential credential() const { return {certificate.value, private_key.value}; }
+
+  std::string_view type() const override { return kType; }
+  void check(const gateway::Checks& checks, const std::string& path,
+             const gateway::AppConfig& app) const override;
+  bool needs_policies() const override { return false; }
+  std::vector<std::string> route_patterns(const gateway::AppConfig& app) const override;
+  Result<std::shared_ptr<gateway::ModeFactory>> build(const gateway::ModeSetup& setup) const override;
+
+ private:
+  std::string url_or(const std::string& given, std::string_view path) const;
+};
+
+struct AttributeConfig {  // attributes[]
+  std::string name;
+  std::string name_format;  // "" = by the name
+  std::string friendly_name;
+  gateway::Template value;
+};
+
+struct ServiceProviderConfig final : gateway::ModeConfig {
+  std::string audience;
+  Loaded<std::string> metadata;  // metadata.xml or metadata.file
+  std::string metadata_url;
+  std::string metadata_tls;
+  Duration metadata_refresh = 1h;
+  std::vector<ConsumerService> consumer_services;
+  std::string logout_url;  // logoutServiceURL
+  Binding logout_binding = Binding::redirect;
+
+  Loaded<Certificate> request_certificate;  // requestVerification
+  bool skips_verification = false;
+  bool allows_sha1 = false;
+  Loaded<Certificate> encryption_certificate;
+  bool encrypts = false;  // also with the metadata's certificate
+  Cipher cipher = Cipher::aes256_gcm;
+  std::optional<SignedParts> signed_parts;  // nullopt: as the provider's
+
+  Duration lifetime = 5min;  // duration
+  std::string name_id_format;
+  gateway::Template name_id;  // nameID.attrMapping; no parts = by the format
+  std::string context_class;  // authnContextClassRef
+  std::map<std::string, gateway::Template> claims;
+  std::vector<AttributeConfig> attributes;
+
+  std::string login_url;    // idpInitiatedLogin.loginURL; "" = none
+  std::string relay_state;  // ... relayStateURL
+  gateway::PolicyConfig policy;
+  bool has_authorization = false;
+  gateway::Hook build_claims, build_relay_state;
+
+  std::string_view type() const override { return "saml"; }
+  void check(const gateway::Checks& checks, const std::string& path,
+             const gateway::AppConfig& app) const override;
+  bool needs_policies() const override { return false; }
+  Result<std::shared_ptr<gateway::ModeFactory>> build(const gateway::ModeSetup& /*setup*/) const override {
+    return std::shared_ptr<gateway::ModeFactory>();
+  }
+};
+
+}  // namespace kith::modes::saml

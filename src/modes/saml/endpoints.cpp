@@ -1,0 +1,104 @@
+// The provider on a node and on a loop: which endpoint a request is for.
+
+#include "gateway/answers.h"
+#include "gateway/login/login.h"
+#include "gateway/login/logout.h"
+#include "modes/saml/single_logout.h"
+#include "modes/saml/single_sign_on.h"
+#include "platform/limits.h"
+#include "platform/pool.h"
+
+namespace kith::modes::saml {
+namespace {
+
+constexpr size_t kMaxQueuedJobs = 1024;
+
+class Endpoints final : public gateway::Mode {
+ public:
+  Endpoints(const gateway::ModeServices& services, const Provider& provider, runtime::Pool& pool)
+      : own_app_(services.app), services_(services, provider, pool) {
+    services.login.notify(logout_);
+    services.logout.notify(logout_);
+  }
+
+  // The login URLs belong to the apps, which have no routes of their own.
+  bool intercepts() const override { return !services_.provider.apps_by_login.empty(); }
+  std::optional<Task<void>> intercept(RequestContext& context) override {
+    if (initiated_app(context) != nullptr) context.app = &own_app_;
+    return std::nullopt;
+  }
+
+  gateway::Access access(const RequestContext& /*context*/) const override { return gateway::Access::open; }
+
+  Task<void> serve(RequestContext& context) override {
+    const Provider& provider = services_.provider;
+    const std::string& path = context.request().target.path;
+    const std::string& method = context.request().method;
+    if (path == provider.metadata_path)
+      return context.is_safe_method() ? serve_metadata(context) : refuse_method(context, "GET, HEAD");
+    const App* initiated = initiated_app(context);
+    if (initiated == nullptr && path != provider.login_path && path != provider.logout_path)
+      return gateway::answer_error(context, 404, "There is nothing here.");
+    if (method != "GET" && method != "POST") return refuse_method(context, "GET, POST");
+    if (path == provider.logout_path) return logout_.serve(context);
+    return serve_login(services_, participations_, context, initiated);
+  }
+
+ private:
+  const App* initiated_app(const RequestContext& context) const {
+    const auto& apps = services_.provider.apps_by_login;
+    const auto found = apps.find(context.request().target.path);
+    const bool is_it =
+        found != apps.end() && found->second->login_host == gateway::host_name(context.request().host);
+    return is_it ? found->second : nullptr;
+  }
+
+  static Task<void> refuse_method(RequestContext& context, std::string_view allowed) {
+    http::Headers headers;
+    headers.add("Allow", allowed);
+    return gateway::answer_error(context, 405, "This method is not allowed here.", std::move(headers));
+  }
+
+  Task<void> serve_metadata(RequestContext& context) const {
+    http::ResponseHead head;
+    head.headers.add("Cache-Control", "public, max-age=300");
+    head.headers.add("X-Content-Type-Options", "nosniff");
+    std::string body = services_.provider.metadata;
+    std::string type(kMetadataType);
+    (void)co_await context.exchange.respond(std::move(head), std::move(body), std::move(type));
+  }
+
+  const gateway::App& own_app_;
+  Services services_;
+  Participations participations_{services_};
+  SingleLogout logout_{services_, participations_};
+};
+
+class ProviderFactory final : public gateway::ModeFactory {
+ public:
+  // A pool of its own, which outlives reloads, so that signatures keep no password check waiting.
+  ProviderFactory(std::shared_ptr<const Provider> provider, const ProviderFactory* former)
+      : provider_(std::move(provider)),
+        pool_(former != nullptr
+                  ? former->pool_
+                  : std::make_shared<platform::ThreadPool>(
+                        std::max<size_t>(platform::usable_processors(), 2) - 1, kMaxQueuedJobs)) {}
+
+  std::unique_ptr<gateway::Mode> make(const gateway::ModeServices& services) override {
+    return std::make_unique<Endpoints>(services, *provider_, *pool_);
+  }
+
+ private:
+  const std::shared_ptr<const Provider> provider_;
+  const std::shared_ptr<runtime::Pool> pool_;
+};
+
+}  // namespace
+
+Result<std::shared_ptr<gateway::ModeFactory>> ProviderConfig::build(const gateway::ModeSetup& setup) const {
+  KITH_TRY(std::shared_ptr<const Provider> provider, make_provider(*this, setup));
+  return std::shared_ptr<gateway::ModeFactory>(std::make_shared<ProviderFactory>(
+      std::move(provider), dynamic_cast<const ProviderFactory*>(setup.former)));
+}
+
+}  // namespace kith::modes::saml

@@ -1,0 +1,245 @@
+// The keys of `samlProvider:` and of apps of the type saml.
+
+#include "gateway/keys.h"
+
+#include "gateway/attributes/keys.h"
+#include "gateway/hooks/keys.h"
+#include "http/keys.h"
+#include "modes/saml/config.h"
+
+namespace kith::modes::saml {
+
+using namespace config;
+
+namespace {
+
+using Idp = ProviderConfig;
+using Sp = ServiceProviderConfig;
+
+template <class T>
+Key<T> take_key(Keys<T> keys, std::string_view name) {
+  const auto found =
+      std::ranges::find_if(keys, [name](const Key<T>& key) { return key.property.name == name; });
+  KITH_CHECK(found != keys.end());
+  return std::move(*found);
+}
+
+Codec<std::string> own_url() {
+  return leaf<std::string>(
+      {Shape::Kind::text, "an absolute URL without a query"},
+      [](const std::string& text) -> Result<std::string> {
+        const Result<http::Url> url = http::parse_url(text);
+        if (!url || url->target.has_query) return plain_mismatch();
+        return text;
+      },
+      [](const std::string& value) { return json::value(value); });
+}
+
+Keys<SignedParts> signed_parts_keys() {
+  return {key("disableSignedAssertion", &SignedParts::omits_assertion, flag(), "Signs the response alone."),
+          key("disableSignedResponse", &SignedParts::omits_response, flag(), "Signs the assertion alone.")};
+}
+
+Keys<Idp> provider_keys() {
+  const Keys<Idp> credentials = {
+      key("certificate", &Idp::certificate, certificate_text(), "The certificate of the signing key."),
+      key("certificateFile", &Idp::certificate, certificate_file(),
+          "A file with it, in place of `certificate`."),
+      key("privateKey", &Idp::private_key, private_key_text(),
+          "The signing key, preferably as a secret reference."),
+      key("privateKeyFile", &Idp::private_key, private_key_file(),
+          "A file with it, in place of `privateKey`."),
+      key("nextCertificate", &Idp::next_certificate, certificate_text(),
+          "A certificate that the metadata lists as well, so that applications know its key before it "
+          "signs."),
+      key("nextCertificateFile", &Idp::next_certificate, certificate_file(),
+          "A file with it, in place of `nextCertificate`.")};
+  return {
+      key("issuer", &Idp::issuer, text("an entity ID", kMaxNameBytes),
+          "The provider's entity ID, usually a URL.")
+          .required(),
+      group<Idp>("endpoints", "The provider's URLs. By default they are on the issuer's host.",
+                 {key("metadata", &Idp::given_metadata_url, own_url(),
+                      "The metadata. The default path is /saml/metadata."),
+                  key("singleSignOnService", &Idp::given_login_url, own_url(),
+                      "Receives authentication requests. The default path is /saml/sso."),
+                  key("singleLogoutService", &Idp::given_logout_url, own_url(),
+                      "Receives logout requests and responses. The default path is /saml/slo.")}),
+      group<Idp>("signature", "How responses are signed.",
+                 credentials + of(&Idp::signed_parts, signed_parts_keys()))
+          .required(),
+      key("cache", &Idp::cache, name("the name of a cache"),
+          "The cache that holds what single logout needs. By default that is where the sessions are."),
+  };
+}
+
+Codec<Loaded<std::string>> metadata_document(bool is_file) {
+  const Shape shape{Shape::Kind::text, is_file ? "the path of a metadata file" : "metadata as XML"};
+  const auto read = [shape, is_file](config::Reader& reader, const Node& node, Loaded<std::string>& out) {
+    read_scalar(reader, node, shape, [&](const std::string& text) -> Result<void> {
+      if (is_file) out.file = reader.absolute(text);
+      KITH_TRY(out.value, is_file ? reader.around().files->read(out.file, kMetadataLimits.max_bytes)
+                                  : Result<std::string>(text));
+      if (out.value.empty()) return Error(Code::invalid, "it is empty", Side::config);
+      return {};
+    });
+  };
+  return {shape, read, [is_file](const Loaded<std::string>& loaded) {
+            return json::value(is_file || !loaded.file.empty() ? (is_file ? loaded.file : "") : loaded.value);
+          }};
+}
+
+Keys<Sp> registration_keys() {
+  Keys<ConsumerService> consumer = {
+      key("url", &ConsumerService::url, endpoint_url(), "The URL, which a request must name exactly.")
+          .required(),
+      key("default", &ConsumerService::is_default, flag(),
+          "Is used when a request names none. Otherwise the first is.")};
+  return {
+      key("audience", &Sp::audience, text("an entity ID", kMaxNameBytes),
+          "The application's entity ID. It may be left out with metadata.file or metadata.xml."),
+      group<Sp>(
+          "metadata", "The application's metadata. Other keys take precedence over it.",
+          {key("file", &Sp::metadata, metadata_document(true),
+               "A file with the metadata, which a reload reads again."),
+           key("xml", &Sp::metadata, metadata_document(false), "The metadata itself."),
+           key("url", &Sp::metadata_url, http::url(), "Where the application publishes it."),
+           key("tls", &Sp::metadata_tls, name("the name of a TLS profile"), "The TLS profile for that URL."),
+           key("refreshInterval", &Sp::metadata_refresh, duration(1s, 24h),
+               "How often that URL is read again.")}),
+      key("consumerServiceURLs", &Sp::consumer_services,
+          list(object_or_value(std::move(consumer), &ConsumerService::url, endpoint_url()), "a list of URLs",
+               true),
+          "The assertion consumer services, to which responses are posted."),
+      key("logoutServiceURL", &Sp::logout_url, endpoint_url(), "The application's single logout service."),
+      key("logoutServiceBinding", &Sp::logout_binding, binding_choice(),
+          "The binding of logout messages to it."),
+      group<Sp>("idpInitiatedLogin", "Logins that begin at Kith.",
+                {key("loginURL", &Sp::login_url, own_url(),
+                     "A URL on this gateway that logs the user in to the application."),
+                 key("relayStateURL", &Sp::relay_state, text("a text", 2000),
+                     "The RelayState, unless the link has that parameter. It need not be a URL.")}),
+  };
+}
+
+Keys<Sp> protection_keys() {
+  return {
+      group<Sp>("requestVerification", "Signatures of the application's requests.",
+                {key("certificate", &Sp::request_certificate, certificate_text(),
+                     "Requests must be signed with this certificate's key."),
+                 key("certificateFile", &Sp::request_certificate, certificate_file(),
+                     "A file with it, in place of `certificate`."),
+                 key("skipVerification", &Sp::skips_verification, flag(),
+                     "Treats every request as unsigned, and accepts it."),
+                 key("allowSHA1", &Sp::allows_sha1, flag(), "Accepts signatures that use SHA-1.")}),
+      group<Sp>(
+          "encryption", "Encrypted assertions.",
+          {key("certificate", &Sp::encryption_certificate, certificate_text(),
+               "Encrypts assertions for this RSA certificate."),
+           key("certificateFile", &Sp::encryption_certificate, certificate_file(),
+               "A file with it, in place of `certificate`."),
+           key("enabled", &Sp::encrypts, flag(), "Encrypts assertions for the certificate in the metadata."),
+           key("cipher", &Sp::cipher,
+               choice<Cipher>({{"aes256-gcm", Cipher::aes256_gcm},
+                               {"aes128-gcm", Cipher::aes128_gcm},
+                               {"aes256-cbc", Cipher::aes256_cbc},
+                               {"aes128-cbc", Cipher::aes128_cbc}}),
+               "The cipher. CBC is for applications that know no GCM.")}),
+      optional_key("signature", &Sp::signed_parts, object<SignedParts>(signed_parts_keys()),
+                   "What is signed for this application, in place of the provider's setting."),
+  };
+}
+
+Codec<Duration> assertion_lifetime() {
+  return leaf<Duration>(
+      {Shape::Kind::text, "seconds, or a duration such as 5m, from 1s to 24h"},
+      [](const std::string& text) -> Result<Duration> {
+        const Result<Duration> value = parse_duration(parse_u64(text) ? text + "s" : text);
+        if (!value || *value < 1s || *value > 24h) return plain_mismatch();
+        return *value;
+      },
+      [](const Duration& value) { return json::value(format_duration(value)); });
+}
+
+Codec<std::string> attribute_name_format() {
+  return leaf<std::string>(
+      {Shape::Kind::text, "basic, uri, unspecified or the URI of a name format"},
+      [](const std::string& text) -> Result<std::string> {
+        for (const char* word : {"basic", "uri", "unspecified"})
+          if (iequals(text, word)) return std::string("urn:oasis:names:tc:SAML:2.0:attrname-format:") + word;
+        if (text.find(':') == std::string::npos) return plain_mismatch();
+        return text;
+      },
+      [](const std::string& value) { return json::value(value); });
+}
+
+Keys<Sp> assertion_keys() {
+  using A = AttributeConfig;
+  Keys<A> attribute = {
+      key("name", &A::name, text("an attribute's name", 1000), "The Name.").required(),
+      key("nameFormat", &A::name_format, attribute_name_format(),
+          "The NameFormat. The default is uri for a name with a colon, else basic."),
+      key("friendlyName", &A::friendly_name, text("a name", 1000), "The FriendlyName."),
+      key("value", &A::value, gateway::template_text(), "A text with claims as `{{ connector.claim }}`.")
+          .required()};
+  return {
+      key("duration", &Sp::lifetime, assertion_lifetime(),
+          "How long the application may accept an assertion."),
+      group<Sp>(
+          "nameID", "How the user is named.",
+          {key("format", &Sp::name_id_format, name_id_format(),
+               "The format, whatever a request asks for. By default the request or the metadata chooses."),
+           key("attrMapping", &Sp::name_id, gateway::claim_or_template(),
+               "The claim that is the NameID. By default the value follows from the format.")}),
+      key("authnContextClassRef", &Sp::context_class, text("a URI", 1000),
+          "The authentication context to state when the connector names none by a URI."),
+      key("claimsMapping", &Sp::claims,
+          map_of(gateway::claim_or_template(), "a map from attribute names to connector.claim"),
+          "The attributes. A list becomes several values, and a claim that the user lacks is left out."),
+      key("attributes", &Sp::attributes, list(object<A>(std::move(attribute)), "a list of attributes"),
+          "Further attributes, with their NameFormat and FriendlyName."),
+      gateway::hook_key("buildClaimsSE", &Sp::build_claims, "Returns further attributes for the assertion."),
+      gateway::hook_key("buildRelayStateSE", &Sp::build_relay_state,
+                        "Returns the RelayState of a login that begins at Kith."),
+  };
+}
+
+Keys<Sp> user_keys() {
+  using Policy = gateway::PolicyConfig;
+  Keys<Policy> authentication = {
+      key("idps", &Policy::idps, list(name("the name of a connector", false), "a list of connectors' names"),
+          "The connectors that users log in with. With several, the user chooses."),
+      gateway::hook_key("isAuthenticatedSE", &Policy::is_authenticated,
+                        "Says whether the user is logged in, in place of `idps`."),
+      gateway::hook_key("authenticateSE", &Policy::authenticate, "Logs the user in, in place of `idps`.")};
+  Key<Sp> authorization = take_key(of(&Sp::policy, gateway::policy_keys()), "authorization");
+  authorization.property.doc = "Which users get assertions. Without this key, all who are logged in do.";
+  authorization.read = [read = authorization.read](config::Reader& reader, const Node& node, Sp& out) {
+    out.has_authorization = true;
+    read(reader, node, out);
+  };
+  authorization.show = [show = authorization.show](const Sp& value) {
+    return value.has_authorization ? show(value) : std::nullopt;
+  };
+  return {group<Sp>("authentication", "How users authenticate.", of(&Sp::policy, std::move(authentication)))
+              .required(),
+          std::move(authorization)};
+}
+
+}  // namespace
+
+gateway::ModeType mode_type() {
+  auto app = gateway::app_keys("saml", "A service provider of the SAML provider.") +
+             gateway::mode_keys(registration_keys() + protection_keys() + user_keys() + assertion_keys());
+  app.push_back(gateway::attr_providers_key());
+  app.push_back(gateway::hook_key("loadAttrsSE", &gateway::AppConfig::load_attrs,
+                                  "Adds attributes to the session before the user is judged."));
+  auto provider = gateway::mode_keys(provider_keys());
+  provider.push_back(take_key(gateway::access_keys(), "rateLimits"));
+  return {.apps = {gateway::app_type<Sp>(std::move(app))},
+          .blocks = {gateway::block_key<Idp>(
+              "The SAML 2.0 identity provider. Its service providers are the apps of the type saml.",
+              std::move(provider))}};
+}
+
+}  // namespace kith::modes::saml

@@ -1,0 +1,165 @@
+#include "modes/saml/participations.h"
+
+#include "base/codec.h"
+#include "crypto/hash.h"
+
+namespace kith::modes::saml {
+namespace {
+
+constexpr uint8_t kRecordVersion = 1;
+constexpr Duration kRoundLifetime = 10min;
+// The browser's next request may reach any node, so a write waits this long for all of them. It stands
+// anyway.
+constexpr Duration kSpreadPatience = 500ms;
+
+std::string cache_key(std::string_view kind, ByteView first, std::string_view second = {}) {
+  Bytes text;
+  Writer out(text);
+  out.bytes(first);
+  out.string(second);
+  return state::key_in("/saml", std::string(kind) + ":" + base64url(crypto::sha256(text)));
+}
+
+void write_participation(Writer& out, const Participation& one) {
+  for (const std::string* text : {&one.entity_id, &one.name.value, &one.name.format, &one.session_index})
+    out.string(*text);
+}
+
+Participation read_participation(Reader& in) {
+  Participation one;
+  for (std::string* text : {&one.entity_id, &one.name.value, &one.name.format, &one.session_index})
+    *text = in.string(kMaxNameBytes);
+  return one;
+}
+
+Error cache_failure(const Error& error) {
+  return {Code::unavailable, "samlProvider.cache: " + error.message()};
+}
+
+}  // namespace
+
+state::WriteTerms Participations::terms(state::AckLevel level) const {
+  const bool is_redis = services_.provider.store->records.is_elsewhere();
+  return {services_.loop.now() + (is_redis ? kStoreTimeout : kSpreadPatience), level};
+}
+
+Task<Result<std::optional<Bytes>>> Participations::get(std::string key) {
+  auto reading = services_.provider.store->cache.get(services_.loop, std::move(key), Dot(),
+                                                     services_.loop.now() + kStoreTimeout);
+  Result<std::optional<Bytes>> value = co_await std::move(reading);
+  if (!value) co_return cache_failure(value.error());
+  co_return value;
+}
+
+Task<Result<void>> Participations::set(std::string key, Bytes value, Duration lifetime,
+                                       state::AckLevel level) {
+  auto writing = services_.provider.store->cache.set(services_.loop, std::move(key), std::move(value),
+                                                     lifetime, terms(level));
+  const Result<state::CacheWrite> written = co_await std::move(writing);
+  if (!written) co_return cache_failure(written.error());
+  co_return Result<void>();
+}
+
+Task<Result<void>> Participations::add(state::SessionKey session, const Participation& participation) {
+  const Duration lifetime = services_.provider.session_lifetime;
+  auto indexing = set(cache_key("index", as_bytes(participation.session_index)),
+                      Bytes(session.bytes.begin(), session.bytes.end()), lifetime, state::AckLevel::local);
+  KITH_CO_TRY_VOID(co_await std::move(indexing));
+  Bytes value(1, kRecordVersion);
+  Writer out(value);
+  write_participation(out, participation);
+  auto writing = set(cache_key("app", session.view(), participation.entity_id), std::move(value), lifetime,
+                     state::AckLevel::all);
+  co_return co_await std::move(writing);
+}
+
+Task<Result<std::optional<Participation>>> Participations::find(state::SessionKey session,
+                                                                const std::string& entity_id) {
+  auto reading = get(cache_key("app", session.view(), entity_id));
+  KITH_CO_TRY(const std::optional<Bytes> value, co_await std::move(reading));
+  std::optional<Participation> found;
+  if (!value) co_return found;
+  Reader in(*value);
+  if (in.u8() == kRecordVersion) found = read_participation(in);
+  if (!in.ok()) found.reset();
+  co_return found;
+}
+
+Task<Result<std::optional<state::SessionKey>>> Participations::find_session(
+    const std::string& entity_id, const std::string& session_index) {
+  auto reading = get(cache_key("index", as_bytes(session_index)));
+  KITH_CO_TRY(const std::optional<Bytes> value, co_await std::move(reading));
+  std::optional<state::SessionKey> session = value ? state::SessionKey::from(*value) : std::nullopt;
+  if (!session) co_return session;
+  KITH_CO_TRY(const std::optional<Participation> latest, co_await find(*session, entity_id));
+  if (!latest || latest->session_index != session_index) session.reset();
+  co_return session;
+}
+
+Task<Result<void>> Participations::remove(state::SessionKey session, const std::string& entity_id) {
+  auto removing = services_.provider.store->cache.remove(
+      services_.loop, cache_key("app", session.view(), entity_id), terms(state::AckLevel::all));
+  const Result<state::CacheWrite> removed = co_await std::move(removing);
+  if (!removed) co_return cache_failure(removed.error());
+  co_return Result<void>();
+}
+
+Task<Result<std::vector<Participation>>> Participations::take_all(state::SessionKey session) {
+  std::vector<Participation> taken;
+  for (const auto& entry : services_.provider.apps) {
+    if (!entry.second.may_log_out()) continue;
+    KITH_CO_TRY(std::optional<Participation> one, co_await find(session, entry.first));
+    if (!one) continue;
+    KITH_CO_TRY_VOID(co_await remove(session, entry.first));
+    taken.push_back(*std::move(one));
+  }
+  co_return taken;
+}
+
+Task<Result<void>> Participations::save_round(const std::string& id, const LogoutRound& round) {
+  Bytes value(1, kRecordVersion);
+  Writer out(value);
+  out.id(round.session);
+  out.varint(round.participations.size());
+  for (const Participation& one : round.participations) write_participation(out, one);
+  out.string(round.last.url);
+  out.varint(round.last.form.size());
+  for (const auto& [name, text] : round.last.form) {
+    out.string(name);
+    out.string(text);
+  }
+  return set(cache_key("round", as_bytes(id)), std::move(value), kRoundLifetime, state::AckLevel::all);
+}
+
+Task<Result<std::optional<LogoutRound>>> Participations::find_round(const std::string& id) {
+  auto reading = get(cache_key("round", as_bytes(id)));
+  KITH_CO_TRY(const std::optional<Bytes> value, co_await std::move(reading));
+  std::optional<LogoutRound> round;
+  if (!value) co_return round;
+  Reader in(*value);
+  if (in.u8() != kRecordVersion) co_return round;
+  round.emplace().session = in.id<state::SessionKey>();
+  for (uint64_t count = in.varint(); count > 0 && in.ok(); --count)
+    round->participations.push_back(read_participation(in));
+  round->last.url = in.string(value->size());
+  for (uint64_t count = in.varint(); count > 0 && in.ok(); --count) {
+    std::string name = in.string(value->size());
+    round->last.form.emplace_back(std::move(name), in.string(value->size()));
+  }
+  if (!in.ok()) round.reset();
+  co_return round;
+}
+
+Task<void> Participations::note_partial(state::SessionKey session) {
+  auto writing = set(cache_key("partial", session.view()), Bytes(1, kRecordVersion), kRoundLifetime,
+                     state::AckLevel::all);
+  (void)co_await std::move(writing);
+}
+
+Task<bool> Participations::is_partial(state::SessionKey session) {
+  auto reading = get(cache_key("partial", session.view()));
+  const Result<std::optional<Bytes>> value = co_await std::move(reading);
+  co_return !value || value->has_value();
+}
+
+}  // namespace kith::modes::saml

@@ -1,0 +1,55 @@
+// What single logout needs to know, in the provider's cache: which applications a session has logged in to,
+// and the logouts in progress. Keys and values: docs/formats/saml-provider.md.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "modes/saml/services.h"
+
+namespace kith::modes::saml {
+
+// A session's latest login to one application.
+struct Participation {
+  std::string entity_id;
+  NameId name;
+  std::string session_index;
+};
+
+// The applications that a browser visits after its session has ended.
+struct LogoutRound {
+  state::SessionKey session;
+  std::vector<Participation> participations;
+  Navigation last;
+};
+
+// Calls fail with unavailable. Arguments outlive their tasks.
+class Participations {
+ public:
+  explicit Participations(Services& services) : services_(services) {}
+
+  Task<Result<void>> add(state::SessionKey session, const Participation& participation);
+  Task<Result<std::optional<Participation>>> find(state::SessionKey session, const std::string& entity_id);
+  // The session in whose latest login to the application it got this index.
+  Task<Result<std::optional<state::SessionKey>>> find_session(const std::string& entity_id,
+                                                              const std::string& session_index);
+  Task<Result<void>> remove(state::SessionKey session, const std::string& entity_id);
+  // Removes all of the session's, and returns them.
+  Task<Result<std::vector<Participation>>> take_all(state::SessionKey session);
+
+  Task<Result<void>> save_round(const std::string& id, const LogoutRound& round);
+  Task<Result<std::optional<LogoutRound>>> find_round(const std::string& id);
+  // That an application of the session has not confirmed its logout.
+  Task<void> note_partial(state::SessionKey session);
+  Task<bool> is_partial(state::SessionKey session);
+
+ private:
+  Task<Result<std::optional<Bytes>>> get(std::string key);
+  Task<Result<void>> set(std::string key, Bytes value, Duration lifetime, state::AckLevel level);
+  state::WriteTerms terms(state::AckLevel level) const;
+
+  Services& services_;
+};
+
+}  // namespace kith::modes::saml

@@ -1,0 +1,142 @@
+#include "modes/saml/provider.h"
+
+#include <algorithm>
+
+namespace kith::modes::saml {
+namespace {
+
+Error misregistered(std::string why) { return {Code::invalid, std::move(why), Side::config}; }
+
+std::string provider_metadata(const Provider& provider) {
+  Entity entity;
+  entity.id = provider.config.issuer;
+  // The key in use comes first, since some applications read only one.
+  entity.signing_certificates = {provider.credential.certificate};
+  const Certificate& next = provider.config.next_certificate.value;
+  if (next && next.base64 != provider.credential.certificate.base64)
+    entity.signing_certificates.push_back(next);
+  for (const Binding binding : {Binding::redirect, Binding::post}) {
+    entity.login_services.push_back({binding, provider.login_url});
+    entity.logout_services.push_back({binding, provider.logout_url, ""});
+  }
+  entity.name_id_formats.assign(std::begin(kNameIdFormats), std::end(kNameIdFormats));
+  return write_metadata(entity, Role::identity_provider);
+}
+
+Result<App> make_app(const gateway::AppConfig& common, const ServiceProviderConfig& config) {
+  App app{.name = common.name, .common = common, .config = config};
+  if (!config.has_authorization) app.config.policy.allow_all = true;
+  KITH_TRY(Registration registration, static_registration(config));
+  app.registration = std::make_shared<const Registration>(std::move(registration));
+  if (const Result<http::Url> url = http::parse_url(config.login_url)) {
+    app.login_host = gateway::host_name(url->authority());
+    app.login_path = url->target.path;
+  }
+  return app;
+}
+
+Result<std::string> path_of(const std::string& text) {
+  KITH_TRY(const http::Url url, http::parse_url(text));
+  return url.target.path;
+}
+
+}  // namespace
+
+std::string ProviderConfig::url_or(const std::string& given, std::string_view path) const {
+  if (!given.empty()) return given;
+  const Result<http::Url> url = http::parse_url(issuer);
+  return url ? url->origin().append(path) : "";
+}
+
+std::vector<std::string> ProviderConfig::route_patterns(const gateway::AppConfig& /*app*/) const {
+  std::vector<std::string> patterns;
+  for (const std::string& text : {metadata_url(), login_url(), logout_url()}) {
+    const Result<http::Url> url = http::parse_url(text);
+    // Without the port, which a load balancer may change.
+    if (url) patterns.push_back(std::string(gateway::host_name(url->authority())).append(url->target.path));
+  }
+  return patterns;
+}
+
+const ConsumerService& Registration::default_consumer() const {
+  const auto found = std::ranges::find(consumer_services, true, &ConsumerService::is_default);
+  return found != consumer_services.end() ? *found : consumer_services.front();
+}
+
+Result<Registration> make_registration(const ServiceProviderConfig& config, const Entity* metadata) {
+  const Entity none;
+  const Entity& described = metadata != nullptr ? *metadata : none;
+  Registration out;
+  out.entity_id = config.audience.empty() ? described.id : config.audience;
+  out.consumer_services =
+      config.consumer_services.empty() ? described.consumer_services : config.consumer_services;
+  if (out.entity_id.empty() || out.consumer_services.empty())
+    return misregistered("needs audience and consumerServiceURLs, or metadata");
+  out.name_id_formats = described.name_id_formats;
+  if (const LogoutService* service = described.logout_service(config.logout_binding))
+    out.logout_service = *service;
+  if (!config.logout_url.empty())
+    out.logout_service = LogoutService{config.logout_binding, config.logout_url, config.logout_url};
+
+  if (!config.skips_verification) {
+    const Certificate& given = config.request_certificate.value;
+    out.trust = {given ? std::vector{given} : described.signing_certificates, config.allows_sha1};
+    out.must_sign = given || described.has_signed_requests;
+    if (out.must_sign && out.trust.certificates.empty())
+      return misregistered("the metadata says AuthnRequestsSigned and has no signing certificate");
+  }
+  out.encryption_certificate = config.encryption_certificate.value;
+  if (config.encrypts && !out.encryption_certificate) {
+    if (described.encryption_certificates.empty())
+      return misregistered("encryption needs a certificate, in encryption.certificate or in the metadata");
+    out.encryption_certificate = described.encryption_certificates.front();
+  }
+  if (out.encryption_certificate && !is_rsa(out.encryption_certificate.key))
+    return misregistered("encryption needs the certificate of an RSA key");
+  return out;
+}
+
+Result<Registration> static_registration(const ServiceProviderConfig& config) {
+  if (!config.metadata_url.empty()) {
+    if (config.audience.empty())
+      return misregistered("metadata.url needs audience, the application's entity ID");
+    return Registration{.entity_id = config.audience};
+  }
+  if (config.metadata.value.empty()) return make_registration(config, nullptr);
+  KITH_TRY(const Entity entity,
+           parse_metadata(config.metadata.value, Role::service_provider, config.audience));
+  return make_registration(config, &entity);
+}
+
+const App* Provider::find_app(std::string_view entity_id) const {
+  const auto found = apps.find(entity_id);
+  return found == apps.end() ? nullptr : &found->second;
+}
+
+Result<std::shared_ptr<const Provider>> make_provider(const ProviderConfig& config,
+                                                      const gateway::ModeSetup& setup) {
+  auto provider = std::make_shared<Provider>();
+  provider->config = config;
+  provider->credential = config.credential();
+  provider->login_url = config.login_url();
+  provider->logout_url = config.logout_url();
+  KITH_TRY(provider->metadata_path, path_of(config.metadata_url()));
+  KITH_TRY(provider->login_path, path_of(provider->login_url));
+  KITH_TRY(provider->logout_path, path_of(provider->logout_url));
+  provider->metadata = provider_metadata(*provider);
+  provider->session_lifetime = setup.gateway.session.max_timeout;
+  Result<const state::Store*> store = setup.stores.find(config.cache);
+  if (!store && config.cache == ProviderConfig::kLocalCache) store = &setup.stores.main();
+  KITH_TRY(provider->store, std::move(store));
+  for (const gateway::AppConfig& common : setup.gateway.apps) {
+    const auto* own = gateway::find_mode<ServiceProviderConfig>(common);
+    if (own == nullptr) continue;
+    KITH_TRY(App app, make_app(common, *own));
+    std::string entity_id = app.registration->entity_id;
+    const App& added = provider->apps.emplace(std::move(entity_id), std::move(app)).first->second;
+    if (!added.login_path.empty()) provider->apps_by_login.emplace(added.login_path, &added);
+  }
+  return std::shared_ptr<const Provider>(std::move(provider));
+}
+
+}  // namespace kith::modes::saml

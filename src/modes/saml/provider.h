@@ -1,0 +1,55 @@
+// The provider's configuration, compiled: immutable, and shared by all loops until the next reload.
+#pragma once
+
+#include <map>
+#include <memory>
+
+#include "modes/saml/config.h"
+#include "state/stores.h"
+
+namespace kith::modes::saml {
+
+// A service provider as its keys and its metadata describe it together.
+struct Registration {
+  std::string entity_id;
+  std::vector<ConsumerService> consumer_services;
+  std::optional<LogoutService> logout_service;
+  Trust trust;  // without certificates, signatures are ignored
+  bool must_sign = false;
+  Certificate encryption_certificate;  // none: assertions are not encrypted
+  std::vector<std::string> name_id_formats;
+
+  const ConsumerService& default_consumer() const;
+};
+// metadata may be null.
+Result<Registration> make_registration(const ServiceProviderConfig& config, const Entity* metadata);
+// What is known without IO. Of an app with metadata.url that is only its entity ID.
+Result<Registration> static_registration(const ServiceProviderConfig& config);
+
+struct App {
+  std::string name;
+  gateway::AppConfig common;
+  ServiceProviderConfig config;  // with allow_all where no authorization is given
+  std::shared_ptr<const Registration> registration;
+  std::string login_host, login_path;  // of idpInitiatedLogin.loginURL
+
+  bool may_log_out() const { return registration->logout_service || !config.metadata_url.empty(); }
+};
+
+struct Provider {
+  ProviderConfig config;
+  Credential credential;
+  std::string login_url, logout_url;
+  std::string metadata_path, login_path, logout_path;
+  std::string metadata;
+  std::map<std::string, App, std::less<>> apps;                  // by entity ID
+  std::map<std::string, const App*, std::less<>> apps_by_login;  // by App::login_path
+  const state::Store* store = nullptr;
+  Duration session_lifetime{};
+
+  const App* find_app(std::string_view entity_id) const;
+};
+Result<std::shared_ptr<const Provider>> make_provider(const ProviderConfig& config,
+                                                      const gateway::ModeSetup& setup);
+
+}  // namespace kith::modes::saml

@@ -1,0 +1,289 @@
+#include "modes/saml/single_sign_on.h"
+
+#include <algorithm>
+
+#include "gateway/answers.h"
+#include "gateway/attributes/attributes.h"
+#include "gateway/hooks/hooks.h"
+#include "gateway/login/login.h"
+#include "modes/saml/assertion.h"
+#include "modes/saml/authn_request.h"
+
+namespace kith::modes::saml {
+namespace {
+
+constexpr std::string_view kUnspecifiedContext = "urn:oasis:names:tc:SAML:2.0:ac:classes:unspecified";
+
+// One visit of the browser.
+class SignOn {
+ public:
+  SignOn(Services& services, Participations& participations, RequestContext& context)
+      : services_(services), participations_(participations), context_(context) {}
+
+  Task<void> run(const App* initiated) {
+    app_ = initiated;
+    Result<void> done = co_await read_request();
+    if (done) done = co_await decide();
+    if (done) co_return;
+    if (app_ != nullptr && done.error().code() == Code::denied) services_.count_login(*app_, "denied");
+    auto refusing = services_.refuse(context_, done.error(), app_);
+    co_await std::move(refusing);
+  }
+
+ private:
+  Task<Result<void>> read_request() {
+    if (Services::is_resumed(context_)) co_return co_await read_resumed();
+    if (app_ != nullptr) co_return co_await begin_here();
+    KITH_CO_TRY(const Inbound inbound, co_await services_.receive(context_, services_.provider.login_url));
+    app_ = inbound.app;
+    registration_ = inbound.registration;
+    KITH_CO_TRY(login_, read_authn_request(inbound, context_.now));
+    co_return Result<void>();
+  }
+
+  // A reload may have changed the app since.
+  Task<Result<void>> read_resumed() {
+    KITH_CO_TRY(const Bytes bytes, services_.open_resumed(context_));
+    KITH_CO_TRY(login_, PendingLogin::decode(bytes));
+    app_ = services_.provider.find_app(login_.entity_id);
+    if (app_ == nullptr) co_return refusal("the app has been removed");
+    KITH_CO_TRY(registration_, co_await services_.registration_of(*app_));
+    if (std::ranges::count(registration_->consumer_services, login_.consumer_url, &ConsumerService::url) == 0)
+      co_return refusal("the assertion consumer service has been removed");
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> begin_here() {
+    KITH_CO_TRY(registration_, co_await services_.registration_of(*app_));
+    KITH_CO_TRY(const auto parameters, http::parse_form(context_.request().target.query));
+    login_.entity_id = registration_->entity_id;
+    login_.consumer_url = registration_->default_consumer().url;
+    login_.relay_state = app_->config.relay_state;
+    for (const auto& parameter : parameters)
+      if (parameter.first == "RelayState") login_.relay_state = parameter.second;
+    if (login_.relay_state.size() > kMaxRelayState)
+      co_return refusal("the RelayState is longer than 2000 bytes");
+    login_.began = context_.now;
+    co_return Result<void>();
+  }
+
+  // Responds to the browser, or fails with what a page is to say.
+  Task<Result<void>> decide() {
+    const std::optional<std::string> format = choose_name_format(*app_, *registration_, login_.name_format);
+    if (!format) co_return co_await report("Requester", "InvalidNameIDPolicy");
+    // A browser does not send a SameSite cookie with the POST of another site, and does with this GET.
+    if (context_.request().method == "POST" && !context_.session.known && !Services::is_resumed(context_))
+      co_return co_await come_again();
+    KITH_CO_TRY(bool is_known, co_await is_logged_in());
+    if (!is_known) {
+      if (login_.is_passive) co_return co_await report("Responder", "NoPassive");
+      if (app_->config.policy.authenticate) {
+        KITH_CO_TRY(const bool has_responded, co_await run_login_hook());
+        if (has_responded) co_return Result<void>();
+        KITH_CO_TRY(is_known, co_await is_logged_in());
+      } else if (!login_.was_sent_to_login) {
+        co_return co_await send_to_login();
+      }
+    }
+    if (!is_known) co_return co_await report("Responder", "AuthnFailed");
+    KITH_CO_TRY_VOID(co_await authorize());
+    co_return co_await issue(*format);
+  }
+
+  // The latest login that counts for the app. The pointer is void after a hook or a directory was asked.
+  const identity::Identity* find_user() const {
+    const gateway::PolicyConfig& policy = app_->config.policy;
+    const identity::Identity* latest = nullptr;
+    for (const identity::Identity& one : context_.session.identities()) {
+      // What hooks keep in a session is an identity too, but one without an issuer.
+      if (policy.is_authenticated ? !one.issuer.empty() : std::ranges::count(policy.idps, one.connector) > 0)
+        latest = &one;
+    }
+    return context_.session.live ? latest : nullptr;
+  }
+
+  Task<Result<bool>> is_logged_in() {
+    if (const gateway::Hook& hook = app_->config.policy.is_authenticated) {
+      auto testing = context_.hooks->test(hook, &context_, json::array());
+      KITH_CO_TRY(const bool says_so, co_await std::move(testing));
+      if (!says_so) co_return false;
+    }
+    const identity::Identity* user = find_user();
+    if (user == nullptr || !login_.is_forced) co_return user != nullptr;
+    // The time is the identity provider's, which may have ignored the demand.
+    co_return login_.was_sent_to_login&& context_.session.known->key() !=
+        login_.session&& shifted(user->authenticated, kClockSkew) >= login_.began;
+  }
+
+  void note_login() {
+    login_.was_sent_to_login = true;
+    login_.session = context_.session.known ? context_.session.known->key() : state::SessionKey();
+  }
+
+  gateway::LoginRequest login_request() {
+    gateway::LoginRequest request;
+    request.connectors = app_->config.policy.idps;
+    request.return_url = services_.resume_target(context_, login_.encode());
+    // Only an application that asked can be told of a failure.
+    if (!login_.request_id.empty()) request.failure_url = request.return_url;
+    request.interactive = true;
+    if (login_.is_forced) {
+      request.options.prompt = identity::Prompt::login;
+      request.options.max_age = 0s;  // for which an OpenID provider must tell auth_time
+    }
+    return request;
+  }
+
+  Task<Result<void>> send_to_login() {
+    note_login();
+    auto beginning = services_.login.begin(context_, login_request());
+    co_await std::move(beginning);
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> come_again() {
+    auto redirecting =
+        gateway::answer_onward(context_, 303, services_.resume_target(context_, login_.encode()), {}, 200);
+    co_await std::move(redirecting);
+    co_return Result<void>();
+  }
+
+  // The hook runs at a URL that holds the request, so that a form of its own can post back to it. True when
+  // the browser has got its response.
+  Task<Result<bool>> run_login_hook() {
+    if (!login_.was_sent_to_login) {
+      note_login();
+      KITH_CO_TRY_VOID(co_await come_again());
+      co_return true;
+    }
+    auto responding = context_.hooks->respond(app_->config.policy.authenticate, context_, login_request());
+    co_return co_await std::move(responding);
+  }
+
+  Task<Result<void>> authorize() {
+    const Result<void> loaded =
+        co_await context_.attributes->load(app_->common.attr_providers, context_.session);
+    if (!loaded) co_return Error(Code::unavailable, loaded.error().message(), Side::upstream);
+    KITH_CO_TRY(const bool is_allowed,
+                co_await context_.hooks->authorize(app_->config.policy, app_->common.load_attrs, context_));
+    if (!is_allowed)
+      co_return Error(Code::denied, "the app's authorization does not allow the user", Side::client);
+    co_return Result<void>();
+  }
+
+  Task<Result<std::vector<Attribute>>> collect_attributes() {
+    const gateway::Hook& hook = app_->config.build_claims;
+    json::object more;
+    if (hook) {
+      auto building = context_.hooks->table(hook, &context_, json::array());
+      KITH_CO_TRY(more, co_await std::move(building));
+    }
+    std::vector<Attribute> attributes = map_attributes(*app_, context_.claims());
+    const Result<void> merged = merge_attributes(attributes, more);
+    if (!merged) co_return context_.hooks->reject(hook, &context_, merged.error().message());
+    co_return attributes;
+  }
+
+  Task<Result<void>> build_relay_state() {
+    const gateway::Hook& hook = app_->config.build_relay_state;
+    json::array arguments;
+    arguments.emplace_back(login_.relay_state);
+    auto building = context_.hooks->call(hook, &context_, std::move(arguments));
+    KITH_CO_TRY(const json::value built, co_await std::move(building));
+    if (built.is_null()) co_return Result<void>();
+    if (!built.is_string() || built.get_string().size() > kMaxRelayState)
+      co_return context_.hooks->reject(hook, &context_, "returned no text of at most 2000 bytes");
+    login_.relay_state = built.get_string();
+    co_return Result<void>();
+  }
+
+  Result<Statement> describe_user(const std::string& format, const identity::Identity& user) const {
+    runtime::Entropy& entropy = services_.node.ports.entropy;
+    Statement statement;
+    statement.assertion_id = random_id(entropy);
+    KITH_TRY(statement.name, name_user(*app_, format, context_.claims(), user, random_id(entropy)));
+    statement.session_index = random_id(entropy);
+    statement.authenticated = user.authenticated;
+    statement.session_ends = context_.session.expires;
+    statement.context_class = user.acr.find(':') != std::string::npos ? user.acr : app_->config.context_class;
+    if (statement.context_class.empty()) statement.context_class = kUnspecifiedContext;
+    return statement;
+  }
+
+  Task<Result<void>> issue(const std::string& format) {
+    if (app_->config.build_relay_state && login_.request_id.empty())
+      KITH_CO_TRY_VOID(co_await build_relay_state());
+    KITH_CO_TRY(std::vector<Attribute> attributes, co_await collect_attributes());
+    const identity::Identity* user = find_user();
+    if (user == nullptr) co_return Error(Code::denied, "a hook has ended the session", Side::client);
+    KITH_CO_TRY(Statement statement, describe_user(format, *user));
+    statement.attributes = std::move(attributes);
+    if (registration_->logout_service) {
+      const Participation participation{login_.entity_id, statement.name, statement.session_index};
+      KITH_CO_TRY_VOID(co_await participations_.add(context_.session.known->key(), participation));
+    }
+    const Outgoing how = outgoing();
+    const MessageHead head = head_of(how);
+    auto encoding = services_.worker.run<Navigation>(
+        [&] { return encode_assertion(services_.provider, *app_, *registration_, how, head, statement); });
+    KITH_CO_TRY(const Navigation navigation, co_await std::move(encoding));
+    context_.reason = "assertion issued";
+    services_.count_login(*app_, "success");
+    audit(*user, statement);
+    auto posting = gateway::answer_navigation(context_, navigation);
+    co_await std::move(posting);
+    co_return Result<void>();
+  }
+
+  void audit(const identity::Identity& user, const Statement& statement) const {
+    services_.log.info("assertion issued", {{"request_id", context_.request_id},
+                                            {"app", app_->name},
+                                            {"connector", user.connector},
+                                            {"user_id", user.subject},
+                                            {"name_id", statement.name.value},
+                                            {"assertion_id", statement.assertion_id},
+                                            {"client_ip", context_.client.address.text()}});
+  }
+
+  // Tells the application that there is no assertion. Both are constants.
+  Task<Result<void>> report(const char* code, const char* detail) {
+    if (login_.request_id.empty()) co_return Error(Code::denied, "the user did not log in", Side::client);
+    const Outgoing how = outgoing();
+    const MessageHead head = head_of(how);
+    const Status status{code, detail};
+    auto encoding = services_.worker.run<Navigation>([&] { return encode_failure(how, head, status); });
+    KITH_CO_TRY(const Navigation navigation, co_await std::move(encoding));
+    context_.decision = "deny";
+    context_.reason = detail;
+    services_.count_login(*app_, detail);
+    auto posting = gateway::answer_navigation(context_, navigation);
+    co_await std::move(posting);
+    co_return Result<void>();
+  }
+
+  Outgoing outgoing() const {
+    return services_.outgoing({Binding::post, login_.consumer_url}, login_.relay_state);
+  }
+  MessageHead head_of(const Outgoing& how) const {
+    MessageHead head = services_.head_of(how);
+    head.in_response_to = login_.request_id;
+    return head;
+  }
+
+  Services& services_;
+  Participations& participations_;
+  RequestContext& context_;
+  const App* app_ = nullptr;
+  std::shared_ptr<const Registration> registration_;
+  PendingLogin login_;
+};
+
+}  // namespace
+
+Task<void> serve_login(Services& services, Participations& participations, RequestContext& context,
+                       const App* initiated) {
+  SignOn sign_on(services, participations, context);
+  co_await sign_on.run(initiated);
+}
+
+}  // namespace kith::modes::saml
