@@ -24,8 +24,11 @@ class Endpoints final : public gateway::Mode {
   // The login URLs belong to the apps, which have no routes of their own.
   bool intercepts() const override { return !services_.provider.apps_by_login.empty(); }
   std::optional<Task<void>> intercept(RequestContext& context) override {
-    if (initiated_app(context) != nullptr) context.app = &own_app_;
-    return std::nullopt;
+    if (initiated_app(context) == nullptr) return std::nullopt;
+    context.app = &own_app_;
+    context.mode = this;
+    context.decision = "allow";
+    return serve(context);
   }
 
   gateway::Access access(const RequestContext& /*context*/) const override { return gateway::Access::open; }

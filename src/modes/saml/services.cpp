@@ -3,7 +3,6 @@
 #include "base/codec.h"
 #include "gateway/answers.h"
 #include "gateway/login/login.h"
-#include "metrics/cells.h"
 
 namespace kith::modes::saml {
 namespace {
@@ -37,6 +36,7 @@ Services::Services(const gateway::ModeServices& services, const Provider& provid
                                      "Messages that the SAML provider refused with an error page.")) {
   for (const auto& [entity_id, app] : provider.apps) {
     const ServiceProviderConfig& config = app.config;
+    login_counter(app, "success");  // so that each app has a series from the start
     if (config.metadata_url.empty()) continue;
     std::shared_ptr<const crypto::TlsSlot> tls;
     if (node.tls && node.tls->contains(config.metadata_tls)) tls = node.tls->at(config.metadata_tls);
@@ -149,14 +149,14 @@ Task<void> Services::refuse(RequestContext& context, const Error& error, const A
                                std::move(extra));
 }
 
-void Services::count_login(const App& app, std::string_view result) {
+metrics::Counter& Services::login_counter(const App& app, std::string_view result) {
   metrics::Counter*& counter = login_counters_[{&app, result}];
   if (counter == nullptr) {
     counter =
         &node.metrics->counter("saml_logins_total", "Logins to apps of the SAML provider, by their result.",
                                {{"app", app.name}, {"result", std::string(result)}});
   }
-  counter->add();
+  return *counter;
 }
 
 void Services::count_logout(const App& app, std::string_view result) {

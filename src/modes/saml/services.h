@@ -7,6 +7,7 @@
 #include "gateway/mode.h"
 #include "gateway/session/sealer.h"
 #include "identity/saml/metadata_source.h"
+#include "metrics/cells.h"
 #include "modes/saml/provider.h"
 
 namespace kith::modes::saml {
@@ -58,11 +59,12 @@ class Services {
   // Logs the cause and shows the user a page. app may be null.
   Task<void> refuse(RequestContext& context, const Error& error, const App* app);
   // result: a constant.
-  void count_login(const App& app, std::string_view result);
+  void count_login(const App& app, std::string_view result) { login_counter(app, result).add(); }
   void count_logout(const App& app, std::string_view result);
 
  private:
   Task<Result<void>> verify(Inbound& inbound);
+  metrics::Counter& login_counter(const App& app, std::string_view result);
 
   gateway::Sealer sealer_;
   Duration resume_lifetime_;
