@@ -76,7 +76,9 @@ class KeyPair:
 
     def sign(self, xml: str, element_id: str, digest: str = "sha256") -> str:
         """Puts an enveloped signature, with the certificate in it, behind the Issuer of the element with that ID."""
-        method = f"{NS['ds']}rsa-sha1" if digest == "sha1" else f"{MORE}{'ecdsa' if self.kind == 'ec' else 'rsa'}-sha256"
+        method = (
+            f"{NS['ds']}rsa-sha1" if digest == "sha1" else f"{MORE}{'ecdsa' if self.kind == 'ec' else 'rsa'}-sha256"
+        )
         template = (
             f'<ds:Signature xmlns:ds="{NS["ds"]}"><ds:SignedInfo><ds:CanonicalizationMethod Algorithm="{EXCLUSIVE}"/>'
             f'<ds:SignatureMethod Algorithm="{method}"/><ds:Reference URI="#{element_id}"><ds:Transforms>'
@@ -128,7 +130,9 @@ def check_schema(run: Run, xml: str, schema: str = "protocol") -> None:
         f'<system systemId="{url}" uri="file:///usr/share/xml/xmltooling/{file}"/>'
         for url, file in IMPORTED_SCHEMAS.items()
     )
-    catalog = run.path("catalog.xml", f'<catalog xmlns="urn:oasis:names:tc:entity:xmlns:xml:catalog">{entries}</catalog>')
+    catalog = run.path(
+        "catalog.xml", f'<catalog xmlns="urn:oasis:names:tc:entity:xmlns:xml:catalog">{entries}</catalog>'
+    )
     file = f"/usr/share/xml/opensaml/saml-schema-{schema}-2.0.xsd"
     run_tool(["xmllint", "--nonet", "--noout", "--schema", file, "-"], xml, env={"XML_CATALOG_FILES": str(catalog)})
 
