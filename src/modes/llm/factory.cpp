@@ -87,7 +87,7 @@ class GatewayFactory final : public gateway::ModeFactory, public gateway::ModelA
     return providers;
   }
 
-  // The loop that looks after discovery finds the providers due at its next tick.
+  // A worker loop finds the providers due at its next tick.
   runtime::Task<json::object> refresh(runtime::Loop& here) override {
     const std::shared_ptr<const Catalog> catalog = node_.catalogs.current();
     const MonoTime deadline = here.now() + kRefreshWait;

@@ -130,15 +130,15 @@ Keys<LlmConfig> model_keys() {
       {{"off", FallbackMode::off}, {"manual", FallbackMode::manual}, {"auto", FallbackMode::automatic}});
   return {
       group<L>("models", "Which models exist, and who may use them.",
-               {key("enabled_by_default", &L::models_enabled_by_default, config::flag(),
+               {key("enabledByDefault", &L::models_enabled_by_default, config::flag(),
                     "Whether a model without an access override may be used."),
-                key("keep_only_aliases_at_models_endpoint", &L::lists_only_aliases, config::flag(),
+                key("listOnlyAliases", &L::lists_only_aliases, config::flag(),
                     "Lists only aliases and combos at /v1/models."),
-                key("configured_provider_models_mode", &L::only_configured_models,
+                key("configured", &L::only_configured_models,
                     config::choice<bool>({{"fallback", false}, {"allowlist", true}}),
                     "With allowlist, a provider that has a models list serves only those and is not asked "
                     "for more."),
-                key("refresh_interval", &L::discovery_interval, config::duration(1s, 24h * 30),
+                key("refreshInterval", &L::discovery_interval, config::duration(1s, 24h * 30),
                     "How often each node asks the providers for their models.")}),
       group<L>("fallback", "Other models to try when one fails.",
                {key("mode", &L::fallback_mode, modes,
@@ -153,23 +153,23 @@ Keys<LlmConfig> gateway_keys() {
       key("enabled", &L::enabled, config::flag(), "Serves the routes of the gateway."),
       key("hosts", &L::hosts, config::list(config::text("a host", 260), "a list of hosts"),
           "The hosts on which the routes are served. By default all."),
-      key("base_path", &L::base_path, http::local_path(), "A prefix for all routes, such as /ai."),
-      key("body_size_limit", &L::body_size_limit, body_limit(),
+      key("basePath", &L::base_path, http::local_path(), "A prefix for all routes, such as /ai."),
+      key("bodySizeLimit", &L::body_size_limit, body_limit(),
           "The largest request body, in bytes or with K or M. A larger one gets 413."),
       key("timeout", &L::timeout, config::duration(1ms, 24h),
           "How long a provider may take to begin its response, and stay silent within it."),
-      key("token_user_path", &L::token_user_path, gateway::template_text(),
+      key("tokenUserPath", &L::token_user_path, gateway::template_text(),
           "The user path of a caller with a bearer token, such as \"/team/{{ corp.department }}\". By "
           "default "
           "/users/CONNECTOR/SUBJECT."),
-      key("token_tenant", &L::token_tenant, gateway::template_text(),
+      key("tokenTenant", &L::token_tenant, gateway::template_text(),
           "The tenant of a caller with a bearer token. Without it, the tenant is default."),
       key("store", &L::cache, config::name("the name of a cache"),
           "The entry of caches for cached and stored responses. By default they are in the cluster of the "
           "rows."),
-      key("cache_ttl", &L::cache_ttl, config::duration(1s, 24h * 365),
+      key("cacheTTL", &L::cache_ttl, config::duration(1s, 24h * 365),
           "How long the exact cache keeps a response. A workflow turns the cache on."),
-      key("responses_ttl", &L::responses_ttl, config::duration(1s, 24h * 365),
+      key("responsesTTL", &L::responses_ttl, config::duration(1s, 24h * 365),
           "How long a response of the Responses API is stored.")};
 }
 
@@ -253,8 +253,8 @@ void LlmConfig::check(const gateway::Checks& checks, const std::string& path,
   if (!cache.empty() && std::ranges::find(checks.caches, cache) == checks.caches.end())
     config::unknown_name(reader, path + ".store", "cache", cache, checks.caches);
   gateway::check_policies(checks, path, app);
-  gateway::check_template(checks, path + ".token_user_path", token_user_path);
-  gateway::check_template(checks, path + ".token_tenant", token_tenant);
+  gateway::check_template(checks, path + ".tokenUserPath", token_user_path);
+  gateway::check_template(checks, path + ".tokenTenant", token_tenant);
   for (const auto& [name, provider] : providers) check_provider(checks, name, provider);
   const bool may_have_keys =
       reader.has("server") || reader.has("cluster") || reader.has("storage") || reader.has("admin.connector");

@@ -17,10 +17,10 @@ using YamlNode = config::Node;
 using NameAndKey = std::pair<std::string_view, std::string_view>;
 
 constexpr std::array<NameAndKey, 14> kSettingVariables = {{
-    {"BODY_SIZE_LIMIT", "llm.body_size_limit"},
-    {"MODELS_ENABLED_BY_DEFAULT", "llm.models.enabled_by_default"},
-    {"KEEP_ONLY_ALIASES_AT_MODELS_ENDPOINT", "llm.models.keep_only_aliases_at_models_endpoint"},
-    {"CONFIGURED_PROVIDER_MODELS_MODE", "llm.models.configured_provider_models_mode"},
+    {"BODY_SIZE_LIMIT", "llm.bodySizeLimit"},
+    {"MODELS_ENABLED_BY_DEFAULT", "llm.models.enabledByDefault"},
+    {"KEEP_ONLY_ALIASES_AT_MODELS_ENDPOINT", "llm.models.listOnlyAliases"},
+    {"CONFIGURED_PROVIDER_MODELS_MODE", "llm.models.configured"},
     {"FEATURE_FALLBACK_MODE", "llm.fallback.mode"},
     {"LLM_ENABLED", "llm.enabled"},
     {"RETRY_MAX_RETRIES", "resilience.retry.max_retries"},

@@ -3,6 +3,7 @@
 #include <re2/re2.h>
 
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 
 #include "base/text.h"
 #include "modes/llm/routing/fields.h"
@@ -15,6 +16,7 @@ constexpr std::array<std::string_view, 5> kGuardrailTypes = {"system_prompt", "r
                                                              "length_limit", "llm_based_altering"};
 // Replacements may lengthen a text by so much. Beyond, a short pattern could multiply a large body.
 constexpr size_t kMaxGrowthBytes = 16 << 20;
+constexpr JsonLimits kEmbeddedJsonLimits = {.max_bytes = 1 << 20, .max_depth = 64};
 constexpr std::string_view kDefaultRewritePrompt =
     "Rewrite the user's message so that it holds no personal data: replace names, addresses, phone numbers "
     "and "
@@ -48,7 +50,7 @@ constexpr std::array<PiiPattern, 5> kPiiPatterns = {{
     {"ssn", R"(\b\d{3}[\- ]\d{2}[\- ]\d{4}\b)", "[SSN_REDACTED]"},
     {"phone",
      R"(\+\d{1,3}[ .\-]?(?:\(\d{1,4}\)[ .\-]?)?\d(?:[ .\-]?\d){5,12}\b)"
-     R"(|(?:\b1[ .\-])?(?:\(\d{3}\) ?|\b\d{3}[ .\-]?)\d{3}[ .\-]?\d{4}\b)",
+     R"(|(?:\b1[ .\-])?(?:\(\d{3}\) ?|\b\d{3}[ .\-]|\b[2-9]\d{2})\d{3}[ .\-]?\d{4}\b)",
      "[PHONE_REDACTED]"},
 }};
 
@@ -115,6 +117,51 @@ Passage replace_matches(const Guardrail::Rewrite& rewrite, std::string& text, si
   return Passage::changed;
 }
 
+Passage apply_rewrites(const Guardrail& guardrail, std::string& text, size_t& growth) {
+  Passage passage = Passage::unchanged;
+  for (const Guardrail::Rewrite& rewrite : guardrail.rewrites) {
+    if (guardrail.blocks_matches && RE2::PartialMatch(text, *rewrite.pattern)) return Passage::blocked;
+    const Passage replaced =
+        guardrail.blocks_matches ? Passage::unchanged : replace_matches(rewrite, text, growth);
+    if (replaced == Passage::blocked) return replaced;
+    if (replaced == Passage::changed) passage = replaced;
+  }
+  return passage;
+}
+
+// Where the string or number that begins here ends, in valid JSON.
+size_t end_of_scalar(std::string_view text, size_t begin) {
+  if (text[begin] != '"') return text.find_first_not_of("0123456789+-.eE", begin);
+  size_t at = begin + 1;
+  while (text[at] != '"') at += text[at] == '\\' ? 2U : 1U;
+  return at + 1;
+}
+
+// The arguments of a tool call are JSON within a text. Each value is rewritten by itself, so that they stay
+// JSON and an escape hides nothing.
+Passage rewrite_json_values(const Guardrail& guardrail, std::string& text, size_t& growth) {
+  constexpr std::string_view kScalarStarts = "\"-0123456789";
+  std::string result;
+  size_t copied = 0;
+  for (size_t at = text.find_first_of(kScalarStarts); at != std::string::npos;) {
+    const size_t end = end_of_scalar(text, at);
+    std::string value = text.substr(at, end - at);
+    if (const auto parsed = parse_json(value, kEmbeddedJsonLimits); parsed && parsed->is_string())
+      value = parsed->get_string();
+    const Passage passage = apply_rewrites(guardrail, value, growth);
+    if (passage == Passage::blocked) return passage;
+    if (passage == Passage::changed) {
+      result.append(text, copied, at - copied).append(json::serialize(json::string(value)));
+      copied = end;
+    }
+    at = text.find_first_of(kScalarStarts, end);
+  }
+  if (copied == 0) return Passage::unchanged;
+  result.append(text, copied);
+  text = std::move(result);
+  return Passage::changed;
+}
+
 // Tokens are a quarter of the characters, and at least the words.
 bool is_too_long(const Guardrail& guardrail, const std::vector<dialects::Text>& texts) {
   uint64_t characters = 0, words = 0;
@@ -169,15 +216,13 @@ Passage Guardrail::filter(std::vector<dialects::Text>& texts, bool is_output) co
   size_t growth = 0;
   for (dialects::Text& text : texts) {
     if (!covers(text, is_output)) continue;
-    for (const Rewrite& rewrite : rewrites) {
-      if (blocks_matches) {
-        if (RE2::PartialMatch(text.text, *rewrite.pattern)) return Passage::blocked;
-        continue;
-      }
-      const Passage replaced = replace_matches(rewrite, text.text, growth);
-      if (replaced == Passage::blocked) return replaced;
-      if (replaced == Passage::changed) passage = replaced;
-    }
+    // An operator's pattern may span several values, so it sees the text as it is.
+    const bool is_json =
+        type == Type::pii_redact && text.text.starts_with('{') && parse_json(text.text, kEmbeddedJsonLimits);
+    const Passage own =
+        is_json ? rewrite_json_values(*this, text.text, growth) : apply_rewrites(*this, text.text, growth);
+    if (own == Passage::blocked) return own;
+    if (own == Passage::changed) passage = own;
   }
   return passage;
 }

@@ -87,7 +87,7 @@ std::optional<ApiError> Planner::make(const Wish& wish, Plan& plan) const {
   plan.workflow = &catalog_.workflow_for(first.pool, first.provider->name, first.model, user_path_);
   if (!plan.workflow->fallback || wish.is_pinned) return std::nullopt;
   Wish fallback = wish;
-  fallback.draw.reset();
+  if (fallback.draw) fallback.draw->is_reserve = true;
   for (; combo != nullptr && next < combo->size(); ++next)
     (void)add({"", (*combo)[next], {wish.model}}, fallback, plan);
   if (combo == nullptr && wish.takes_fallback_rules) add_fallbacks(fallback, plan);
@@ -172,15 +172,15 @@ Planner::Refusal Planner::add_bare(const Selection& selection, Plan& plan) const
   }
   if (refusal) return refusal;
   // The only provider is asked when it will not tell what it has.
-  if (catalog_.providers.items->size() == 1) {
-    const Provider& only = catalog_.providers.items->begin()->second;
-    if (only.discovers() && only.state->discovered().finished && models_of(catalog_, only).empty()) {
-      refusal = check(only, "", selection);
-      if (!refusal) add_candidate(plan, only, selection.model);
-      return refusal;
-    }
-  }
-  return model_not_found(selection.model);
+  const ByName<Provider>& all = *catalog_.providers.items;
+  const auto is_usable = [](const auto& entry) { return entry.second.problem.empty(); };
+  if (std::ranges::count_if(all, is_usable) != 1) return model_not_found(selection.model);
+  const Provider& only = std::ranges::find_if(all, is_usable)->second;
+  if (!only.state->discovered().finished || !models_of(catalog_, only).empty())
+    return model_not_found(selection.model);
+  refusal = check(only, "", selection);
+  if (!refusal) add_candidate(plan, only, selection.model);
+  return refusal;
 }
 
 void Planner::add_fallbacks(const Wish& wish, Plan& plan) const {

@@ -49,16 +49,13 @@ void Pool::order(std::vector<Member>& members, const Draw& draw) const {
 
 size_t Pool::choose(Members members, const Draw& draw) const {
   if (!draw.affinity.empty()) return choose_by_affinity(members, draw.affinity);
-  switch (strategy_) {
-    case Strategy::weighted: return choose_weighted(members);
-    case Strategy::adaptive: return choose_adaptive(members, draw.random);
-    case Strategy::random:
-      return std::min(static_cast<size_t>(draw.random * static_cast<double>(members.size())),
-                      members.size() - 1);
-    case Strategy::round_robin:
-    case Strategy::least_loaded: break;
-  }
-  const size_t first = turn_.fetch_add(1, std::memory_order_relaxed) % members.size();
+  if (strategy_ == Strategy::adaptive) return choose_adaptive(members, draw.random);
+  if (strategy_ == Strategy::weighted)
+    return draw.is_reserve ? draw_weighted(members, draw.random) : choose_weighted(members);
+  const size_t turn = strategy_ == Strategy::random || draw.is_reserve
+                          ? static_cast<size_t>(draw.random * static_cast<double>(members.size()))
+                          : turn_.fetch_add(1, std::memory_order_relaxed);
+  const size_t first = turn % members.size();
   size_t best = first;
   for (size_t i = 1; strategy_ == Strategy::least_loaded && i < members.size(); ++i) {
     const size_t other = (first + i) % members.size();
@@ -79,6 +76,16 @@ size_t Pool::choose_weighted(Members members) const {
   }
   credits_[members[best].index] -= total;
   return best;
+}
+
+size_t Pool::draw_weighted(Members members, double random) const {
+  double rest = 0;
+  for (const Member& member : members) rest += weights_[member.index] * random;
+  for (size_t i = 0; i + 1 < members.size(); ++i) {
+    rest -= weights_[members[i].index];
+    if (rest < 0) return i;
+  }
+  return members.size() - 1;
 }
 
 size_t Pool::choose_adaptive(Members members, double random) const {

@@ -22,6 +22,7 @@ class Pool {
     double random = 0;          // from 0 to 1
     std::string_view affinity;  // requests that share one go to the same member; may be empty
     WallTime now;
+    bool is_reserve = false;  // for a fallback, which is seldom used and so must not take a turn
   };
 
   explicit Pool(const json::object& fields);
@@ -36,6 +37,7 @@ class Pool {
   using Members = std::span<const Member>;
   size_t choose(Members members, const Draw& draw) const;
   size_t choose_weighted(Members members) const;
+  size_t draw_weighted(Members members, double random) const;
   size_t choose_adaptive(Members members, double random) const;
   size_t choose_by_affinity(Members members, std::string_view affinity) const;
 

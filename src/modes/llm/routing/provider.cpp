@@ -209,7 +209,8 @@ http::Url Provider::url_for(std::string_view path, std::string_view model) const
   const size_t question = std::min(path.find('?'), path.size());
   const bool is_old_azure = type->name == "azure" && !base.target.path.ends_with("/v1");
   http::Url url = base;
-  if (is_old_azure) url.target.path = azure_prefix(base.target.path, path == "/responses" ? "" : model);
+  const bool needs_deployment = !path.starts_with("/responses") && !path.starts_with("/deployments/");
+  if (is_old_azure) url.target.path = azure_prefix(base.target.path, needs_deployment ? model : "");
   url.target.path += path.substr(0, question);
   if (url.target.path.empty()) url.target.path = "/";
   if (question < path.size()) add_to_query(url.target, path.substr(question + 1));

@@ -6,7 +6,8 @@
 
 namespace kith::modes::llm {
 
-// Until the scope stops: discovers what is due, and keeps this node's view of the circuit breakers fresh.
+// On each loop until its scope stops: discovers what is due and nobody has begun, and keeps this node's view
+// of the circuit breakers fresh.
 runtime::Task<void> keep_up(Services& services);
 
 // Discovers where the last attempt is older than a few seconds, or for a listing where there was no success

@@ -60,14 +60,14 @@ Attempt after_error_status(int status, const http::Headers& headers) {
   return attempt;
 }
 
-// Many servers that are declared as openai have no Responses API. A missing model or response is another 404.
+// Many servers that are declared as openai have no Responses API. A missing model or item is another 404.
 bool lacks_responses_api(const Reply& reply) {
   const auto mentions = [&reply](std::string_view word) {
     return reply.body.find(word) != std::string::npos;
   };
   if (reply.error || reply.bridge.provider != Dialect::responses) return false;
   return reply.status == 405 || reply.status == 501 ||
-         (reply.status == 404 && !mentions("model") && !mentions("resp_"));
+         (reply.status == 404 && !mentions("model") && !mentions("with id"));
 }
 
 std::string comma_list(const Strings& names) {

@@ -47,13 +47,15 @@ Address address_of(std::string_view path) {
   return {true, path.substr(0, slash), path.substr(slash)};
 }
 
-// base_url has the version, and the SDKs of Anthropic and Google add it too.
+// base_url has the version, and the SDKs of Anthropic and Google add it too. Azure's adds /openai.
 std::string_view without_version(std::string_view rest, const Provider& provider) {
   const std::string_view base = provider.base.target.path;
-  const std::string_view version = base.substr(std::min(base.rfind('/'), base.size()));
-  const bool repeats =
-      version.starts_with("/v") && rest.starts_with(version) && rest.substr(version.size()).starts_with('/');
-  return repeats ? rest.substr(version.size()) : rest;
+  const std::string_view last = base.substr(std::min(base.rfind('/'), base.size()));
+  for (const std::string_view prefix : {std::string_view(provider.type->name == "azure" ? "/openai" : ""),
+                                        last.starts_with("/v") ? last : ""})
+    if (rest.starts_with(prefix) && rest.substr(prefix.size()).starts_with('/'))
+      rest.remove_prefix(prefix.size());
+  return rest;
 }
 
 Dialect dialect_of(const Address& address, const http::Headers& headers) {
@@ -130,7 +132,7 @@ class Front final : public gateway::Mode {
 
   void start() override {
     services_.ledger.start();
-    if (!services_.node.has_upkeep.exchange(true)) services_.scope.spawn(keep_up(services_));
+    if (!std::exchange(has_started_, true)) services_.scope.spawn(keep_up(services_));
   }
   bool accepts_bearer_tokens() const override { return true; }
   // Policies judge tokens. Keys are checked in serve(), where a session cookie counts for nothing.
@@ -176,7 +178,8 @@ class Front final : public gateway::Mode {
   }
 
   Services services_;
-  const size_t prefix_bytes_;  // of base_path
+  const size_t prefix_bytes_;  // of basePath
+  bool has_started_ = false;
 };
 
 }  // namespace

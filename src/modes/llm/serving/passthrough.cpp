@@ -45,9 +45,7 @@ class Passthrough {
   runtime::Task<Refusal> check() {
     const http::RequestHead& request = visit_.context.request();
     Refusal refusal = co_await visit_.read_body();
-    if (!refusal)
-      refusal =
-          inspect_passthrough(request.method, path_, request.headers.get("Content-Type"), visit_.body, call_);
+    call_ = inspect_passthrough(request.method, path_, request.headers.get("Content-Type"), visit_.body);
     if (!refusal) refusal = check_access();
     if (refusal) co_return refusal;
     visit_.use_model(provider_, call_.model);

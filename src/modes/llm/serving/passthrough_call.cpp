@@ -9,72 +9,89 @@
 namespace kith::modes::llm {
 namespace {
 
-using dialects::ApiError;
+constexpr size_t kMaxBoundaryBytes = 70;     // RFC 2046 section 5.1.1
+constexpr size_t kMaxFormModelBytes = 1024;  // more than any model has
 
 bool has_any_word(std::string_view text, std::initializer_list<std::string_view> words) {
   return std::ranges::any_of(
       words, [text](std::string_view word) { return text.find(word) != std::string_view::npos; });
 }
 
-// Google's "/models/MODEL:generateContent".
+// Google's "/models/MODEL:generateContent", and Azure's "/deployments/MODEL/chat/completions".
 std::string model_in_path(std::string_view path) {
-  constexpr std::string_view kPrefix = "/models/";
-  const size_t colon = path.rfind(':');
-  if (!path.starts_with(kPrefix) || colon == std::string_view::npos) return "";
-  return http::decode_component(path.substr(kPrefix.size(), colon - kPrefix.size())).value_or("");
+  const bool is_google = path.starts_with("/models/");
+  if (!is_google && !path.starts_with("/deployments/")) return "";
+  const std::string_view rest = path.substr(path.find('/', 1) + 1);
+  const size_t end = is_google ? rest.rfind(':') : rest.find('/');
+  return end == std::string_view::npos ? "" : http::decode_component(rest.substr(0, end)).value_or("");
 }
 
-// The field `model` of multipart/form-data (RFC 7578), as the audio and image APIs take it.
-std::optional<ApiError> find_form_model(std::string_view content_type, std::string_view body,
-                                        std::string& model) {
-  const size_t at = lower(content_type).find("boundary=");
-  if (at == std::string::npos) return std::nullopt;
+// The name of a part, from its head in lower case. Empty unless it is spelt so that all parsers agree on it.
+std::string_view part_name(std::string_view head) {
+  constexpr std::string_view kField = "\r\ncontent-disposition: form-data; name=";
+  const size_t at = head.find(kField);
+  if (at == std::string_view::npos || head.find("content-disposition") != head.rfind("content-disposition"))
+    return "";
+  std::string_view name = head.substr(at + kField.size());
+  const size_t end = std::min(name.find_first_of(";\r"), name.size());
+  if (has_any_word(name.substr(end), {" name", ";name", "\tname"})) return "";
+  name = name.substr(0, end);
+  if (name.size() > 2 && name.front() == '"' && name.back() == '"') name = name.substr(1, name.size() - 2);
+  return name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_-.[]") == std::string_view::npos ? name
+                                                                                                       : "";
+}
+
+// The field `model` of multipart/form-data (RFC 7578), as the audio and image APIs take it. Empty also when a
+// provider might find another one in the form.
+std::string model_in_form(std::string_view content_type, std::string_view body) {
+  const std::string type = lower(content_type);
+  const size_t at = type.find("boundary=");
+  if (at == std::string::npos || type.find("boundary") != type.rfind("boundary=")) return "";
   std::string_view boundary = content_type.substr(at + 9);
   boundary = trim(boundary.substr(0, boundary.find(';')));
   if (boundary.size() >= 2 && boundary.front() == '"') boundary = boundary.substr(1, boundary.size() - 2);
-  const std::string delimiter = "\r\n--" + std::string(boundary);
-  for (size_t begin = 0; begin < body.size();) {
-    const size_t end = std::min(body.find(delimiter, begin + 1), body.size());
-    const std::string_view part = body.substr(begin, end - begin);
-    begin = end;
+  const std::string delimiter = "--" + std::string(boundary);
+  if (boundary.size() > kMaxBoundaryBytes || !body.starts_with(delimiter)) return "";
+  std::optional<std::string_view> model;
+  body.remove_prefix(delimiter.size());
+  for (size_t end = body.find(delimiter); end != std::string_view::npos; end = body.find(delimiter)) {
+    const std::string_view part = body.substr(0, end);
+    body.remove_prefix(end + delimiter.size());
     const size_t head_size = part.find("\r\n\r\n");
-    if (head_size == std::string_view::npos) continue;
-    const std::string head = lower(part.substr(0, head_size)) + "\r";
-    if (!has_any_word(head, {" name=\"model\"", ";name=\"model\"", " name=model\r", ";name=model\r"}))
-      continue;
-    if (!model.empty()) return ApiError{400, "The form has the field model twice.", "", "model"};
-    model = part.substr(head_size + 4, 1024);
+    if (head_size == std::string_view::npos || !part.substr(head_size + 4).ends_with("\r\n")) return "";
+    const std::string head = lower(part.substr(0, head_size));
+    const std::string_view name = part_name(head);
+    if (name.empty() || (name == "model" && model)) return "";
+    if (name == "model") model = part.substr(head_size + 4, part.size() - head_size - 6);
   }
-  return std::nullopt;
+  return std::string(body.starts_with("--") ? model.value_or("").substr(0, kMaxFormModelBytes) : "");
 }
 
 }  // namespace
 
-std::optional<ApiError> inspect_passthrough(std::string_view method, std::string_view path,
-                                            std::string_view content_type, std::string_view body,
-                                            PassthroughCall& out) {
-  out = {};
-  if (method == "GET" || method == "HEAD" || method == "DELETE") return std::nullopt;
+PassthroughCall inspect_passthrough(std::string_view method, std::string_view path,
+                                    std::string_view content_type, std::string_view body) {
+  PassthroughCall call;
+  if (method == "GET" || method == "HEAD" || method == "DELETE") return call;
   const std::string words = lower(path);
-  if (words.starts_with("/files") || words.starts_with("/uploads") || words.ends_with("/cancel"))
-    return std::nullopt;
-  out.runs_a_model = true;
-  out.generates_text = has_any_word(
+  if (words.starts_with("/files") || words.starts_with("/uploads") || words.ends_with("/cancel")) return call;
+  call.runs_a_model = true;
+  call.generates_text = has_any_word(
       words, {"complet", "generatecontent", "batch", "responses", "messages", "threads", "interactions"});
-  out.is_stream = words.ends_with(":streamgeneratecontent");
-  out.model = model_in_path(path);
-  if (!out.model.empty()) return std::nullopt;
-  if (iequals(content_type.substr(0, 10), "multipart/"))
-    return find_form_model(content_type, body, out.model);
+  call.is_stream = words.ends_with(":streamgeneratecontent");
+  call.model = model_in_path(path);
+  if (call.model.empty() && iequals(content_type.substr(0, 10), "multipart/"))
+    call.model = model_in_form(content_type, body);
+  if (!call.model.empty()) return call;
   // A batch names its models in a file or deeper in the body, whatever stands at the top.
   dialects::Request request;
   if (has_any_word(words, {"batch"}) ||
       dialects::scan_request(dialects::Dialect::chat, dialects::Operation::generate, body, request))
-    return std::nullopt;
-  out.model = std::move(request.model);
-  out.max_tokens = request.max_tokens;
-  out.is_stream = request.stream;
-  return std::nullopt;
+    return call;
+  call.model = std::move(request.model);
+  call.max_tokens = request.max_tokens;
+  call.is_stream = request.stream;
+  return call;
 }
 
 std::string_view CredentialMask::pass(std::string_view piece) {

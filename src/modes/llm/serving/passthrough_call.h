@@ -1,11 +1,10 @@
 // What the gateway can tell of a call below /p/ whose API it does not know. No IO.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-
-#include "modes/llm/dialects/dialect.h"
 
 namespace kith::modes::llm {
 
@@ -17,10 +16,9 @@ struct PassthroughCall {
   bool generates_text = false;  // so guardrails would have had to see it
 };
 
-// The error is a 400 for a body that names its model in a way that a provider might read differently.
-std::optional<dialects::ApiError> inspect_passthrough(std::string_view method, std::string_view path,
-                                                      std::string_view content_type, std::string_view body,
-                                                      PassthroughCall& out);
+// A model that a provider might read differently, as when it is given twice, does not show.
+PassthroughCall inspect_passthrough(std::string_view method, std::string_view path,
+                                    std::string_view content_type, std::string_view body);
 
 // Masks a credential in a body that passes in pieces. The length stays the same.
 class CredentialMask {

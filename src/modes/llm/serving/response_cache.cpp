@@ -36,7 +36,9 @@ runtime::Task<std::optional<CachedResponse>> CacheSlot::find() {
 }
 
 runtime::Task<void> CacheSlot::keep(const Candidate& candidate, dialects::Usage usage, std::string body) {
-  if (candidate.is_fallback || body.size() > kMaxBodyBytes) co_return;
+  const bool was_cut_by_limit =
+      visit_.ticket.max_tokens != 0 && usage.output_tokens >= visit_.ticket.max_tokens;
+  if (candidate.is_fallback || was_cut_by_limit || body.size() > kMaxBodyBytes) co_return;
   Duration ttl = visit_.services.config.cache_ttl;
   const uint64_t wanted = parse_u64(visit_.context.request().headers.get("X-Cache-TTL")).value_or(0);
   if (wanted > 0 && wanted < static_cast<uint64_t>(ttl / 1s)) ttl = std::chrono::seconds(wanted);

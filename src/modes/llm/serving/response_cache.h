@@ -18,7 +18,8 @@ class CacheSlot {
   void open(const dialects::Request& request, const Plan& plan, std::string_view output_version);
   bool is_open() const { return !key_.empty(); }
   runtime::Task<std::optional<CachedResponse>> find();
-  // Keeps nothing of a fallback model, which the next caller may not be allowed to use.
+  // Keeps nothing of a fallback model, which the next caller may not be allowed to use, and no answer that
+  // this caller's budget has cut short.
   runtime::Task<void> keep(const Candidate& candidate, dialects::Usage usage, std::string body);
 
  private:

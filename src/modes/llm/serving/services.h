@@ -20,8 +20,7 @@ struct NodeServices {
   const state::Store& breaker_store;
   const state::Store& response_store;
   Catalogs catalogs;
-  std::atomic<bool> has_upkeep{false};  // one loop looks after discovery
-  std::atomic<int64_t> upkeep_ms{0};    // when it last looked at the circuit breakers
+  std::atomic<int64_t> upkeep_ms{0};  // when a loop last looked at the circuit breakers
 };
 
 struct Services {

@@ -159,7 +159,8 @@ class StoredEndpoint {
 
   // The request that first sees the end of a background response is charged for it.
   runtime::Task<Refusal> refresh(bool cancels) {
-    Refusal refusal = co_await ask_provider(cancels ? "POST" : "GET", cancels ? "/cancel" : "");
+    auto asking = cancels ? ask_provider("POST", "/cancel") : ask_provider("GET", "");
+    Refusal refusal = co_await std::move(asking);
     if (refusal || status_ != 200 || !has_ended(body_)) co_return refusal;
     const Provider& provider = *visit_.catalog->usable_provider(record_.provider);
     auto claiming = services_.node.breaker_store.seen_ids.claim(

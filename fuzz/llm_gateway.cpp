@@ -1,0 +1,55 @@
+// What the LLM gateway decodes beside the dialects: its records in the cache, user paths, calls below /p/,
+// and a provider's body while a credential is masked in it.
+
+#include "base/check.h"
+#include "modes/llm/routing/caller.h"
+#include "modes/llm/routing/guardrail.h"
+#include "modes/llm/serving/passthrough_call.h"
+#include "modes/llm/shared/records.h"
+
+namespace {
+
+namespace llm = kith::modes::llm;
+
+template <class Record>
+void check_round_trip(std::optional<Record> (*decode)(kith::ByteView), kith::ByteView input) {
+  if (const std::optional<Record> record = decode(input)) KITH_CHECK(decode(llm::encode(*record)) == record);
+}
+
+// However the body is cut, it keeps its length and loses the credential.
+void check_mask(std::string_view body, size_t piece_bytes) {
+  constexpr std::string_view kCredential = "abaab";
+  llm::CredentialMask mask(kCredential);
+  std::string sent;
+  for (size_t at = 0; at < body.size(); at += piece_bytes) sent += mask.pass(body.substr(at, piece_bytes));
+  sent += mask.pass("");
+  KITH_CHECK(sent.size() == body.size() && sent.find(kCredential) == std::string::npos);
+}
+
+// What was a JSON object is one afterwards.
+void check_redaction(std::string_view text) {
+  static const llm::Guardrail guardrail(std::make_shared<const kith::rows::Row>(
+      kith::rows::Row{.id = "pii", .body = R"({"type":"pii_redact"})"}));
+  std::vector<llm::dialects::Text> texts = {{"user", std::string(text)}};
+  (void)guardrail.filter(texts, false);
+  if (text.starts_with('{') && kith::parse_json(text))
+    KITH_CHECK(kith::parse_json(texts[0].text).has_value());
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  const kith::ByteView input(data, size);
+  const std::string_view text = kith::as_text(input);
+  check_round_trip(llm::decode_breaker, input);
+  check_round_trip(llm::decode_cached, input);
+  check_round_trip(llm::decode_stored, input);
+  if (const auto path = llm::canonical_path(text)) KITH_CHECK(llm::canonical_path(*path) == path);
+  const std::string_view first_line = text.substr(0, text.find('\n'));
+  (void)llm::inspect_passthrough("POST", first_line, "", "");
+  (void)llm::inspect_passthrough("POST", "/audio/speech", first_line,
+                                 text.substr(std::min(first_line.size() + 1, size)));
+  check_mask(text, size % 7 + 1);
+  check_redaction(text);
+  return 0;
+}
