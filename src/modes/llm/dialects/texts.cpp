@@ -10,6 +10,9 @@ namespace kith::modes::llm::dialects {
 
 namespace {
 
+// Each costs about 100 bytes here, and only three in a body.
+constexpr size_t kMaxVisitedValues = 200'000;
+
 bool key_among(Json member, Names names) {
   return std::any_of(names.begin(), names.end(),
                      [member](std::string_view name) { return folds_to(member.key(), name); });
@@ -23,7 +26,7 @@ class TextCollector {
   explicit TextCollector(bool skips_signed) : skips_signed_(skips_signed) {}
 
   void add(Json value, std::string_view role) {
-    pending_.push_back({value, role, false});
+    push({value, role, false});
     while (!pending_.empty()) {
       const Pending next = pending_.back();
       pending_.pop_back();
@@ -31,7 +34,8 @@ class TextCollector {
     }
   }
 
-  std::vector<Text> take() {
+  Result<std::vector<Text>> take(Side side) {
+    if (visits_ > kMaxVisitedValues) return Error(Code::limit, "the body has too many texts to check", side);
     std::sort(texts_.begin(), texts_.end(), [](const Text& a, const Text& b) { return a.offset < b.offset; });
     return std::move(texts_);
   }
@@ -43,33 +47,40 @@ class TextCollector {
     bool free_form;  // the arguments of a call, in which every string is text
   };
 
+  void push(const Pending& next) {
+    if ((next.value.is_string() || !next.value.empty()) && ++visits_ <= kMaxVisitedValues)
+      pending_.push_back(next);
+  }
+
   void visit(const Pending& at) {
     const Json value = at.value;
     if (value.is_string()) {
       texts_.push_back({at.role, value.text(), value.offset(), value.raw().size()});
     } else if (value.is_array() || at.free_form) {
-      for (const Json item : value) pending_.push_back({item, at.role, at.free_form});
+      for (const Json item : value) push({item, at.role, at.free_form});
     } else if (value.is_object()) {
       visit_object(value, role_of(value, at.role));
     }
   }
 
   void visit_object(Json object, std::string_view role) {
+    const Json type = object["type"];
     const std::string_view signature = object["signature"].escaped();
     const bool sealed = skips_signed_ && !signature.empty() && !signature.starts_with(kCarrierPrefix) &&
-                        is_one_of(object["type"], {"thinking", "reasoning.text"});
+                        role == "assistant" && is_one_of(type, {"thinking", "reasoning.text"});
+    const std::string_view signed_key = type == "thinking" ? "thinking" : "text";
+    const bool plain_source = type == "text";
     for (const Json member : object) {
-      if (sealed && (member.key() == "thinking" || (member.key() == "text" && object["type"] != "thinking")))
-        continue;
+      if (sealed && member.key() == signed_key) continue;
       if (key_among(member, {"input", "arguments"})) {
-        pending_.push_back({member, role, true});
+        push({member, role, true});
       } else if (key_among(member,
                            {"content", "text", "refusal", "output", "message", "tool_calls", "function",
                             "function_call", "custom", "thinking", "reasoning", "reasoning_content",
                             "reasoning_details", "summary", "transcript", "audio", "title", "context"}) ||
                  (key_among(member, {"source"}) && member.is_object()) ||
-                 (key_among(member, {"data"}) && object["type"] == "text")) {
-        pending_.push_back({member, role, false});
+                 (plain_source && key_among(member, {"data"}))) {
+        push({member, role, false});
       }
     }
   }
@@ -84,6 +95,7 @@ class TextCollector {
   }
 
   bool skips_signed_;
+  size_t visits_ = 0;
   std::vector<Pending> pending_;
   std::vector<Text> texts_;
 };
@@ -133,7 +145,7 @@ Result<std::vector<Text>> request_texts(Dialect /*dialect*/, std::string_view bo
     if (key_among(member, {"system", "instructions"})) collector.add(member, "system");
     if (key_among(member, {"messages", "input", "prediction"})) collector.add(member, "user");
   }
-  return collector.take();
+  return collector.take(Side::client);
 }
 
 Result<std::vector<Text>> response_texts(Dialect /*dialect*/, std::string_view body) {
@@ -144,7 +156,7 @@ Result<std::vector<Text>> response_texts(Dialect /*dialect*/, std::string_view b
     if (key_among(member, {"choices", "content", "output", "output_text"}))
       collector.add(member, "assistant");
   }
-  return collector.take();
+  return collector.take(Side::upstream);
 }
 
 std::string with_texts(std::string_view body, const std::vector<Text>& texts) {

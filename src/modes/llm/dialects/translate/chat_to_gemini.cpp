@@ -109,7 +109,7 @@ class ChatToGemini {
       json.object().object("functionCall");
       if (!id.starts_with(kOwnCallPrefix)) json.escaped("id", id);
       json.escaped("name", name).raw("args", call_arguments(call, call_at, translation_)).end_object();
-      std::string_view signature = signatures[id];
+      std::string_view signature = std::exchange(signatures[id], {});
       if (signature.empty() && index == 0 && !before_gemini_3_) signature = kForeignCallSignature;
       if (!signature.empty()) json.escaped("thoughtSignature", signature);
       json.end_object();
@@ -119,18 +119,19 @@ class ChatToGemini {
 
   void add_result(Json message, const std::string& at) {
     const std::string_view id = translation_.string(at, message, "tool_call_id");
-    const auto call = calls_.find(id);
-    if (call == calls_.end())
-      return translation_.refuse(at + ".tool_call_id", "names no call of the assistant message before it");
+    const auto call = calls_.extract(id);
+    if (call.empty())
+      return translation_.refuse(at + ".tool_call_id",
+                                 "names no unanswered call of the assistant message before it");
     const Json content = message["content"];
     std::string output(content.escaped());
     size_t index = 0;
     for (const Json part : translation_.array(at + ".content", content.is_string() ? Json() : content))
       output.append(translation_.string(item_path(at, "content", index++), part, "text"));
-    JsonWriter json(results_[call->second.position]);
+    JsonWriter json(results_[call.mapped().position]);
     json.object().object("functionResponse");
     if (!id.starts_with(kOwnCallPrefix)) json.escaped("id", id);
-    json.escaped("name", call->second.name).object("response").escaped("output", output).end_object();
+    json.escaped("name", call.mapped().name).object("response").escaped("output", output).end_object();
     json.end_object().end_object();
   }
 

@@ -230,7 +230,8 @@ class ChatToMessages {
     const Json effort = chat_effort(body), native = body["thinking"];
     const bool adaptive = version_ >= 46;
     uint64_t budget = native["budget_tokens"].count().value_or(effort ? thinking_budget(effort) : 0);
-    const uint64_t limit = translation_.max_tokens().value_or(version_ >= 37 ? 32000 : 4096 + budget);
+    const uint64_t wanted = translation_.request.max_tokens.value_or(version_ >= 37 ? 32000 : 4096 + budget);
+    const uint64_t limit = std::min(wanted, translation_.max_tokens().value_or(wanted));
     json_.number("max_tokens", limit);
     if (native) {
       json_.copy("thinking", native);

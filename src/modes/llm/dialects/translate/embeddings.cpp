@@ -30,8 +30,9 @@ std::string embeddings_to_gemini(Json body, Translation& translation) {
   constexpr size_t kMaxInputs = 2048;
   translation.check_fields(body, {"input", "encoding_format", "dimensions"}, {});
   translation.out.bridge.base64_embeddings = body["encoding_format"] == "base64";
-  const Json dimensions = body["dimensions"], input = body["input"];
-  if (dimensions && !dimensions.count()) translation.refuse("dimensions", "must be a whole number");
+  const Json input = body["input"];
+  const std::optional<uint64_t> dimensions = body["dimensions"].count();
+  if (body["dimensions"] && !dimensions) translation.refuse("dimensions", "must be a whole number");
   const std::string model = std::string("models/").append(gemini_model(translation.target));
   std::string out;
   JsonWriter json(out);
@@ -43,7 +44,7 @@ std::string embeddings_to_gemini(Json body, Translation& translation) {
     if (++count > kMaxInputs) return translation.refuse("input", "has more than 2048 items");
     json.object().text("model", model).object("content").array("parts");
     json.object().copy("text", text).end_object().end_array().end_object();
-    if (dimensions.count()) json.number("outputDimensionality", *dimensions.count());
+    if (dimensions) json.number("outputDimensionality", *dimensions);
     json.end_object();
   };
   if (input.is_array()) {

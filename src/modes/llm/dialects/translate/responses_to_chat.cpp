@@ -17,6 +17,9 @@ constexpr std::string_view kCustomToolParameters =
     R"({"type":"object","properties":{"input":{"type":"string","description":"The tool's input, as plain text."}},)"
     R"("required":["input"],"additionalProperties":false})";
 
+// It is repeated for each of its tools.
+constexpr size_t kMaxNamespaceBytes = 256;
+
 // Escaped, like its arguments.
 std::string flat_function_name(std::string_view name_space, std::string_view name) {
   constexpr size_t kMaxFunctionNameBytes = 64, kDigestBytes = 8;
@@ -175,6 +178,8 @@ class ResponsesToChat {
       const Json type = tool["type"];
       if (type == "function" || type == "custom") {
         add_function(tool, at, name_space);
+      } else if (type == "namespace" && tool["name"].escaped().size() > kMaxNamespaceBytes) {
+        translation_.refuse(at + ".name", "is longer than 256 bytes");
       } else if (type == "namespace" && name_space.empty() && !tool["name"].escaped().empty()) {
         add_tools(tool["tools"], at, tool["name"].escaped());
       } else if (type.escaped().starts_with("web_search") || type == "tool_search") {
