@@ -1,0 +1,76 @@
+// A client's body, in the dialect and for the provider that the first two bytes choose. The scanner takes
+// what Boost.JSON takes, and whatever is made of a body that it took is JSON again.
+#include "base/bytes.h"
+#include "base/json.h"
+#include "llm_json.h"
+#include "modes/llm/dialects/request.h"
+#include "modes/llm/dialects/stand_in.h"
+#include "modes/llm/dialects/texts.h"
+
+using namespace kith;
+using namespace kith::modes::llm::dialects;
+
+namespace {
+
+void compare_with_boost(std::string_view text) {
+  JsonIndex index;
+  const bool ours = index.parse(text);
+  const auto theirs = parse_json(text, {.max_depth = kMaxJsonDepth});
+  // Boost also refuses a byte order mark, lone surrogates and huge exponents.
+  const bool lenient = text.starts_with('\xEF') || text.find("\\u") != std::string_view::npos ||
+                       (!theirs && theirs.error().message().find("exponent") != std::string::npos);
+  KITH_CHECK(ours == theirs.has_value() || (ours && lenient));
+  if (!theirs || !theirs->is_object()) return;
+  for (const auto& member : theirs->get_object()) {
+    if (member.value().is_string())
+      KITH_CHECK(index.root()[member.key()].text() == std::string_view(member.value().get_string()));
+  }
+}
+
+void rewrite_texts(Dialect dialect, std::string_view body, uint8_t choice) {
+  std::vector<Text> texts = request_texts(dialect, body).value();
+  KITH_CHECK(with_texts(body, texts) == body);
+  for (Text& text : texts) text.text = "\"\n";
+  const std::vector<Text> changed = request_texts(dialect, with_texts(body, texts)).value();
+  KITH_CHECK(changed.size() == texts.size());
+  for (const Text& text : changed) KITH_CHECK(text.text == "\"\n");
+  if (const auto prompted =
+          with_system_prompt(dialect, body, static_cast<SystemPrompt>(choice % 3), "be \"brief\""))
+    check_json_object(*prompted);
+  check_json_object(continue_conversation(body, conversation_items(body, body)));
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  if (size < 2) return 0;
+  const std::string_view body = as_text(ByteView(data + 2, size - 2));
+  compare_with_boost(body);
+  const int route = data[0] % 5;
+  const Operation operation = route == 3   ? Operation::embed
+                              : route == 4 ? Operation::count_tokens
+                                           : Operation::generate;
+  const Dialect dialect = route == 4 ? Dialect::messages : static_cast<Dialect>(route % 3);
+  Request request;
+  if (const auto error = scan_request(dialect, operation, body, request)) {
+    check_json_object(error_body(dialect, *error));
+    return 0;
+  }
+  rewrite_texts(dialect, body, data[1]);
+
+  Target target{.dialect = static_cast<Dialect>(data[1] % 4),
+                .provider_type = (data[1] & 4) != 0 ? "openrouter" : "openai",
+                .model = request.model,
+                .drop_reasoning = (data[1] & 8) != 0,
+                .unstreamed = (data[1] & 16) != 0,
+                .max_tokens = (data[1] & 32) != 0 ? 2000U : 0U};
+  if ((data[1] & 128) != 0) target.drop_fields = {"thinking", "user"};
+  ProviderRequest prepared;
+  if (const auto error = prepare_request(request, body, target, prepared)) {
+    KITH_CHECK(error->status == 400);
+    return 0;
+  }
+  check_json_object(prepared.local_response.empty() ? prepared.body : prepared.local_response);
+  if (target.dialect == Dialect::chat && !prepared.stream) check_json_object(stand_in_response(prepared));
+  return 0;
+}
