@@ -109,7 +109,10 @@ def usual_answer(body: Json) -> Answer:
     answered = any(mark in text for mark in ("tool_call_id", "tool_use_id", "_call_output", "functionResponse"))
     if answered or not any(names):
         return Answer()
-    calls = [(names[0], {"city": "Zürich"}), (names[-1], {"city": 'São "P{"', "days": [1, 2.5]})]
+    calls: list[tuple[str, Json]] = [
+        (names[0], {"city": "Zürich"}),
+        (names[-1], {"city": 'São "P{"', "days": [1, 2.5]}),
+    ]
     return Answer(text="Looking it up.", reasoning=REASONING, calls=calls)
 
 

@@ -190,7 +190,7 @@ def responses(answer: Answer, model: str, number: int) -> Json:
 
 
 def responses_events(response: Json) -> Iterator[Event]:
-    events = [
+    events: list[Json] = [
         {"type": "response.created", "response": response | {"status": "in_progress", "output": [], "usage": None}}
     ]
     for index, item in enumerate(response["output"]):
