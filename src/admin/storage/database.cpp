@@ -7,15 +7,12 @@
 
 #include <array>
 #include <filesystem>
-#include <system_error>
+
+#include "admin/storage/sqlite.h"
 
 namespace kith::admin {
 namespace {
 
-constexpr int64_t kApplicationId = 0x6b697468;  // "kith"
-constexpr int kBusyTimeoutMs = 2000;            // an operator's sqlite3 may hold a lock for a moment
-
-// Migration N takes user_version from N to N + 1. Append only.
 // Rows are clustered by position, the order in which peers send them, so a joining node appends.
 constexpr std::array kMigrations = {R"(
   CREATE TABLE admin_rows (
@@ -37,97 +34,7 @@ constexpr const char* kUpsert = R"(
         (generation, state, stamp, created_ms, body)
 )";
 
-// Code::protocol stands for damage in this file.
-Error sqlite_error(sqlite3* connection) {
-  const int code = sqlite3_errcode(connection) & 0xff;
-  const bool is_damage = code == SQLITE_CORRUPT || code == SQLITE_NOTADB;
-  std::string message = sqlite3_errmsg(connection);
-  if (const int number = sqlite3_system_errno(connection); number != 0 && !is_damage && code != SQLITE_FULL)
-    message += " (" + std::system_category().message(number) + ")";
-  return {is_damage ? Code::protocol : Code::io, std::move(message)};
-}
-
-Error errno_error(const std::string& path) {
-  return {Code::io, path + ": " + std::system_category().message(errno)};
-}
-
-Result<void> execute(sqlite3* connection, const std::string& sql) {
-  if (sqlite3_exec(connection, sql.c_str(), nullptr, nullptr, nullptr) == SQLITE_OK) return {};
-  return sqlite_error(connection);
-}
-
-class Statement {
- public:
-  static Result<Statement> prepare(sqlite3* connection, const char* sql) {
-    sqlite3_stmt* raw = nullptr;
-    if (sqlite3_prepare_v2(connection, sql, -1, &raw, nullptr) != SQLITE_OK) return sqlite_error(connection);
-    return Statement(raw);
-  }
-
-  // Starts over with these parameters. Texts have to outlive the steps.
-  template <class... Values>
-  void bind(const Values&... values) {
-    sqlite3_reset(statement_.get());
-    int index = 0;
-    (bind_one(++index, values), ...);
-  }
-  // Whether there is another row.
-  Result<bool> step() {
-    const int code = sqlite3_step(statement_.get());
-    if (code != SQLITE_ROW && code != SQLITE_DONE) return sqlite_error(sqlite3_db_handle(statement_.get()));
-    return code == SQLITE_ROW;
-  }
-  int64_t number(int column) { return sqlite3_column_int64(statement_.get(), column); }
-  std::string text(int column) {
-    const auto* data = static_cast<const char*>(sqlite3_column_blob(statement_.get(), column));
-    const auto size = static_cast<size_t>(sqlite3_column_bytes(statement_.get(), column));
-    return data == nullptr ? std::string() : std::string(data, size);
-  }
-
- private:
-  explicit Statement(sqlite3_stmt* raw) : statement_(raw, sqlite3_finalize) {}
-  void bind_one(int index, int64_t value) { sqlite3_bind_int64(statement_.get(), index, value); }
-  void bind_one(int index, const std::string& value) {
-    sqlite3_bind_text(statement_.get(), index, value.c_str(), static_cast<int>(value.size()), nullptr);
-  }
-
-  std::unique_ptr<sqlite3_stmt, int (*)(sqlite3_stmt*)> statement_;
-};
-
-Result<int64_t> query_number(sqlite3* connection, const char* sql) {
-  KITH_TRY(Statement statement, Statement::prepare(connection, sql));
-  KITH_TRY_VOID(statement.step());
-  return statement.number(0);
-}
-
-Result<Database::Connection> connect_to(const std::string& path, int flags) {
-  sqlite3* raw = nullptr;
-  const int code = sqlite3_open_v2(path.c_str(), &raw, flags | SQLITE_OPEN_NOMUTEX, nullptr);
-  Database::Connection connection(raw);
-  if (code != SQLITE_OK) return sqlite_error(raw);
-  sqlite3_busy_timeout(raw, kBusyTimeoutMs);
-  return connection;
-}
-
-// SQLite would let others read the file; its other files take this one's mode.
-Result<void> create_private(const std::string& path) {
-  if (::access(path.c_str(), F_OK) == 0) return {};
-  const platform::Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
-  if (file.get() < 0) return errno_error(path);
-  return {};
-}
-
-// The schema's version, after a check that we can use it.
-Result<size_t> schema_version(sqlite3* connection) {
-  KITH_TRY(const int64_t application, query_number(connection, "PRAGMA application_id"));
-  KITH_TRY(const int64_t version, query_number(connection, "PRAGMA user_version"));
-  KITH_TRY(const int64_t tables, query_number(connection, "SELECT count(*) FROM sqlite_schema"));
-  if (application != kApplicationId && (application != 0 || version != 0 || tables != 0))
-    return Error(Code::invalid, "this is the database of another program", Side::config);
-  if (version < 0 || static_cast<size_t>(version) > kMigrations.size())
-    return Error(Code::invalid, "a later version of kith has migrated this database", Side::config);
-  return static_cast<size_t>(version);
-}
+constexpr SqliteSchema kRowsSchema{0x6b697468, kMigrations};  // "kith"
 
 // Visits the rows that are intact. SQLite has no checksums, so each row carries its fingerprint.
 Result<void> scan_rows(sqlite3* connection, const std::function<void(rows::RowPtr, uint64_t)>& visit) {
@@ -212,31 +119,10 @@ Result<void> Database::lock() {
                Side::config);
 }
 
-Result<void> Database::connect() {
-  KITH_TRY_VOID(create_private(path_));
-  KITH_TRY(connection_, connect_to(path_, SQLITE_OPEN_READWRITE));
-  sqlite3* connection = connection_.get();
-  KITH_TRY(size_t version, schema_version(connection));
-  KITH_TRY_VOID(execute(connection,
-                        "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;"
-                        "PRAGMA journal_size_limit = 8388608; PRAGMA temp_store = MEMORY"));
-  for (; version < kMigrations.size(); ++version) {
-    KITH_TRY_VOID(execute(connection, std::string("BEGIN IMMEDIATE;") + kMigrations.at(version) +
-                                          "PRAGMA application_id = " + std::to_string(kApplicationId) +
-                                          "; PRAGMA user_version = " + std::to_string(version + 1) +
-                                          "; COMMIT"));
-  }
-  return {};
-}
+Result<void> Database::connect() { return open_and_migrate(path_, kRowsSchema, connection_); }
 
 Result<void> Database::set_aside(const Error& damage, WallTime now) {
-  // Closing would write the WAL into the damaged file and remove it.
-  if (connection_) sqlite3_db_config(connection_.get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
-  connection_.reset();
-  const std::string aside = path_ + ".damaged-" + std::to_string(unix_ms(now));
-  for (const char* suffix : {"-wal", "-shm", ""})
-    if (::rename((path_ + suffix).c_str(), (aside + suffix).c_str()) != 0 && errno != ENOENT)
-      return errno_error(path_ + suffix);
+  KITH_TRY(const std::string aside, move_aside(path_, connection_, now));
   log_.error("the database is damaged and was set aside: intact rows are kept, peers supply the rest",
              {{"error", damage.message()}, {"moved_to", aside}});
   needs_refill_ = true;
@@ -324,7 +210,7 @@ Result<void> Database::copy(const std::string& path, const std::string& to) {
 
 Result<std::vector<rows::RowPtr>> Database::read_rows(const std::string& path) {
   KITH_TRY(const Connection connection, connect_to(path, SQLITE_OPEN_READONLY));
-  KITH_TRY_VOID(schema_version(connection.get()));
+  KITH_TRY_VOID(schema_version(connection.get(), kRowsSchema));
   std::vector<rows::RowPtr> found;
   KITH_TRY_VOID(scan_rows(connection.get(), [&found](rows::RowPtr row, uint64_t /*fingerprint*/) {
     found.push_back(std::move(row));

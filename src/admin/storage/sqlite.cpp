@@ -1,0 +1,181 @@
+#include "admin/storage/sqlite.h"
+
+#include <fcntl.h>
+#include <sqlite3.h>
+#include <unistd.h>
+
+#include <system_error>
+
+namespace kith::admin {
+namespace {
+
+constexpr int kBusyTimeoutMs = 2000;  // an operator's sqlite3 may hold a lock for a moment
+
+// 0 when the text does not begin with a well-formed character (RFC 3629 section 4).
+size_t utf8_length(std::string_view text) {
+  const auto byte = [text](size_t at) { return at < text.size() ? static_cast<uint8_t>(text[at]) : 0; };
+  const int lead = byte(0);
+  if (lead < 0x80) return 1;
+  if (lead < 0xc2 || lead > 0xf4) return 0;
+  const int least = lead == 0xe0 ? 0xa0 : lead == 0xf0 ? 0x90 : 0x80;
+  const int most = lead == 0xed ? 0x9f : lead == 0xf4 ? 0x8f : 0xbf;
+  if (byte(1) < least || byte(1) > most) return 0;
+  const size_t length = lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
+  for (size_t at = 2; at < length; ++at)
+    if ((byte(at) & 0xc0) != 0x80) return 0;
+  return length;
+}
+
+std::string valid_utf8(std::string text) {
+  for (size_t at = 0; at < text.size();) {
+    const size_t length = utf8_length(std::string_view(text).substr(at));
+    if (length == 0) text[at] = '?';
+    at += std::max<size_t>(length, 1);
+  }
+  return text;
+}
+
+}  // namespace
+
+Error sqlite_error(sqlite3* connection) {
+  const int code = sqlite3_errcode(connection) & 0xff;
+  const bool is_damage = code == SQLITE_CORRUPT || code == SQLITE_NOTADB;
+  std::string message = sqlite3_errmsg(connection);
+  if (const int number = sqlite3_system_errno(connection); number != 0 && !is_damage && code != SQLITE_FULL)
+    message += " (" + std::system_category().message(number) + ")";
+  return {is_damage ? Code::protocol : Code::io, std::move(message)};
+}
+
+Error errno_error(const std::string& path) {
+  return {Code::io, path + ": " + std::system_category().message(errno)};
+}
+
+Result<void> execute(sqlite3* connection, const std::string& sql) {
+  if (sqlite3_exec(connection, sql.c_str(), nullptr, nullptr, nullptr) == SQLITE_OK) return {};
+  return sqlite_error(connection);
+}
+
+Statement::Statement(sqlite3_stmt* raw) : statement_(raw, sqlite3_finalize) {}
+
+Result<Statement> Statement::prepare(sqlite3* connection, const char* sql) {
+  sqlite3_stmt* raw = nullptr;
+  if (sqlite3_prepare_v2(connection, sql, -1, &raw, nullptr) != SQLITE_OK) return sqlite_error(connection);
+  return Statement(raw);
+}
+
+void Statement::reset() {
+  sqlite3_reset(statement_.get());
+  bound_ = 0;
+}
+
+void Statement::add(int64_t value) { sqlite3_bind_int64(statement_.get(), ++bound_, value); }
+
+void Statement::add(std::optional<double> value) {
+  if (value) {
+    sqlite3_bind_double(statement_.get(), ++bound_, *value);
+  } else {
+    sqlite3_bind_null(statement_.get(), ++bound_);
+  }
+}
+
+// A null pointer would bind NULL.
+void Statement::add(std::string_view value) {
+  const char* data = value.empty() ? "" : value.data();
+  sqlite3_bind_text64(statement_.get(), ++bound_, data, value.size(), nullptr, SQLITE_UTF8);
+}
+
+void Statement::add(ByteView value) {
+  const void* data = value.empty() ? static_cast<const void*>("") : value.data();
+  sqlite3_bind_blob64(statement_.get(), ++bound_, data, value.size(), nullptr);
+}
+
+Result<bool> Statement::step() {
+  const int code = sqlite3_step(statement_.get());
+  if (code != SQLITE_ROW && code != SQLITE_DONE) return sqlite_error(sqlite3_db_handle(statement_.get()));
+  return code == SQLITE_ROW;
+}
+
+int64_t Statement::number(int column) { return sqlite3_column_int64(statement_.get(), column); }
+
+std::string Statement::text(int column) {
+  const auto* data = static_cast<const char*>(sqlite3_column_blob(statement_.get(), column));
+  const auto size = static_cast<size_t>(sqlite3_column_bytes(statement_.get(), column));
+  return data == nullptr ? std::string() : std::string(data, size);
+}
+
+int Statement::columns() { return sqlite3_column_count(statement_.get()); }
+
+std::string_view Statement::name(int column) { return sqlite3_column_name(statement_.get(), column); }
+
+json::value Statement::value(int column) {
+  switch (sqlite3_column_type(statement_.get(), column)) {
+    case SQLITE_NULL: return nullptr;
+    case SQLITE_INTEGER: return number(column);
+    case SQLITE_FLOAT: return sqlite3_column_double(statement_.get(), column);
+    default: return json::string(valid_utf8(text(column)));
+  }
+}
+
+Result<int64_t> query_number(sqlite3* connection, const char* sql) {
+  KITH_TRY(Statement statement, Statement::prepare(connection, sql));
+  KITH_TRY_VOID(statement.step());
+  return statement.number(0);
+}
+
+Result<Database::Connection> connect_to(const std::string& path, int flags) {
+  sqlite3* raw = nullptr;
+  const int code = sqlite3_open_v2(path.c_str(), &raw, flags | SQLITE_OPEN_NOMUTEX, nullptr);
+  Database::Connection connection(raw);
+  if (code != SQLITE_OK) return sqlite_error(raw);
+  sqlite3_busy_timeout(raw, kBusyTimeoutMs);
+  return connection;
+}
+
+Result<void> create_private(const std::string& path) {
+  if (::access(path.c_str(), F_OK) == 0) return {};
+  const platform::Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+  if (file.get() < 0) return errno_error(path);
+  return {};
+}
+
+Result<size_t> schema_version(sqlite3* connection, const SqliteSchema& schema) {
+  KITH_TRY(const int64_t application, query_number(connection, "PRAGMA application_id"));
+  KITH_TRY(const int64_t version, query_number(connection, "PRAGMA user_version"));
+  KITH_TRY(const int64_t tables, query_number(connection, "SELECT count(*) FROM sqlite_schema"));
+  if (application != schema.application_id && (application != 0 || version != 0 || tables != 0))
+    return Error(Code::invalid, "this is the database of another program", Side::config);
+  if (version < 0 || static_cast<size_t>(version) > schema.migrations.size())
+    return Error(Code::invalid, "a later version of kith has migrated this database", Side::config);
+  return static_cast<size_t>(version);
+}
+
+Result<void> open_and_migrate(const std::string& path, const SqliteSchema& schema,
+                              Database::Connection& connection) {
+  KITH_TRY_VOID(create_private(path));
+  KITH_TRY(connection, connect_to(path, SQLITE_OPEN_READWRITE));
+  KITH_TRY(size_t version, schema_version(connection.get(), schema));
+  KITH_TRY_VOID(execute(connection.get(),
+                        "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;"
+                        "PRAGMA journal_size_limit = 8388608; PRAGMA temp_store = MEMORY"));
+  for (; version < schema.migrations.size(); ++version) {
+    std::string sql = "BEGIN IMMEDIATE;";
+    sql.append(schema.migrations[version]).append("PRAGMA application_id = ");
+    sql.append(std::to_string(schema.application_id)).append("; PRAGMA user_version = ");
+    sql.append(std::to_string(version + 1)).append("; COMMIT");
+    KITH_TRY_VOID(execute(connection.get(), sql));
+  }
+  return {};
+}
+
+Result<std::string> move_aside(const std::string& path, Database::Connection& connection, WallTime now) {
+  // Closing would write the WAL into the damaged file and remove it.
+  if (connection) sqlite3_db_config(connection.get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
+  connection.reset();
+  const std::string aside = path + ".damaged-" + std::to_string(unix_ms(now));
+  for (const char* suffix : {"-wal", "-shm", ""})
+    if (::rename((path + suffix).c_str(), (aside + suffix).c_str()) != 0 && errno != ENOENT)
+      return errno_error(path + suffix);
+  return aside;
+}
+
+}  // namespace kith::admin

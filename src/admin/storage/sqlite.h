@@ -1,0 +1,79 @@
+// What the node's SQLite files share: statements, migrations, and setting a damaged file aside.
+// Errors have Code::protocol for damage, and Code::io otherwise.
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "admin/storage/database.h"
+#include "base/bytes.h"
+#include "base/json.h"
+
+struct sqlite3_stmt;
+
+namespace kith::admin {
+
+Error sqlite_error(sqlite3* connection);
+Error errno_error(const std::string& path);
+Result<void> execute(sqlite3* connection, const std::string& sql);
+
+class Statement {
+ public:
+  static Result<Statement> prepare(sqlite3* connection, const char* sql);
+
+  // Starts over with these parameters. Texts and bytes have to outlive the steps.
+  template <class... Values>
+  void bind(const Values&... values) {
+    reset();
+    (add(values), ...);
+  }
+  // The next parameter.
+  void add(int64_t value);
+  void add(std::optional<double> value);
+  void add(std::string_view value);
+  void add(ByteView value);
+
+  // Whether there is another row.
+  Result<bool> step();
+  int64_t number(int column);
+  std::string text(int column);
+  int columns();
+  std::string_view name(int column);
+  json::value value(int column);  // bytes that are not UTF-8 become question marks
+
+ private:
+  explicit Statement(sqlite3_stmt* raw);
+  void reset();
+
+  std::unique_ptr<sqlite3_stmt, int (*)(sqlite3_stmt*)> statement_;
+  int bound_ = 0;
+};
+
+// Runs one statement that returns no rows.
+template <class... Values>
+Result<void> execute_with(sqlite3* connection, const char* sql, const Values&... values) {
+  KITH_TRY(Statement statement, Statement::prepare(connection, sql));
+  statement.bind(values...);
+  KITH_TRY_VOID(statement.step());
+  return {};
+}
+
+Result<int64_t> query_number(sqlite3* connection, const char* sql);
+Result<Database::Connection> connect_to(const std::string& path, int flags);
+// SQLite would let others read the file; its other files take this one's mode.
+Result<void> create_private(const std::string& path);
+
+struct SqliteSchema {
+  int64_t application_id;
+  std::span<const char* const> migrations;  // number N takes user_version from N to N + 1. Append only
+};
+// After a check that we can use it; fails with invalid for another program's file or a later version.
+Result<size_t> schema_version(sqlite3* connection, const SqliteSchema& schema);
+// Creates the file if it is missing, and brings it to the latest version, in WAL mode with full syncs.
+// The connection is set even when that fails.
+Result<void> open_and_migrate(const std::string& path, const SqliteSchema& schema,
+                              Database::Connection& connection);
+// Closes and renames the file; returns its new name.
+Result<std::string> move_aside(const std::string& path, Database::Connection& connection, WallTime now);
+
+}  // namespace kith::admin
