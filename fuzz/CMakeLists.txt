@@ -79,6 +79,7 @@ kith_fuzzer(oidc_provider ROOMS mode_oidc)
 kith_fuzzer(security_event ROOMS gateway)
 kith_fuzzer(original_request ROOMS mode_forward_auth)
 kith_fuzzer(accept ROOMS gateway)
+kith_fuzzer(quota_message ROOMS metering)
 
 if(NOT KITH_FUZZ)
   return()

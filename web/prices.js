@@ -26,7 +26,7 @@ function term({ constraint = {}, prices }) {
   if (![undefined, "start_date", "time_of_date"].includes(constraint.type)) {
     throw new Error(`unknown price constraint ${constraint.type}`);
   }
-  const ofDay = (time) => (time ? (Date.parse(`1970-01-02T${time}`) % 86_400_000) : 0);
+  const ofDay = (time) => (time ? Date.parse(`1970-01-02T${time}`) % 86_400_000 : 0);
   return {
     from_ms: constraint.start_date ? Date.parse(constraint.start_date) : 0,
     day_start_ms: ofDay(constraint.start_time),

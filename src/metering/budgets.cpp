@@ -45,6 +45,18 @@ int64_t seconds_of_period(std::string_view period) {
 
 int64_t ms_into_day(int64_t hour, int64_t minute) { return (hour * 60 + minute) * 60'000; }
 
+// Of what format_rfc3339 has written, to the second; 0 for anything shorter.
+int64_t ms_of_timestamp(std::string_view text) {
+  namespace chrono = std::chrono;
+  if (text.size() < 19) return 0;
+  const auto part = [text](size_t at, size_t size) {
+    return static_cast<int>(parse_u64(text.substr(at, size)).value_or(1));
+  };
+  const chrono::sys_days day = chrono::year(part(0, 4)) / part(5, 2) / part(8, 2);
+  return (day.time_since_epoch().count() * kDaySeconds + part(17, 2)) * 1000 +
+         ms_into_day(part(11, 2), part(14, 2));
+}
+
 Period repeating(int64_t now_ms, int64_t seconds, int64_t offset_ms) {
   const int64_t length_ms = seconds * 1000;
   const int64_t start_ms = now_ms - ((now_ms - offset_ms) % length_ms + length_ms) % length_ms;
@@ -93,6 +105,7 @@ Budget Budget::of(const rows::Row& row) {
           .tenant = std::string(tenant.empty() ? "default" : tenant),
           .period_seconds = seconds_of_period(std::string_view(row.id).substr(row.id.rfind('/') + 1)),
           .amount = amount != nullptr && amount->is_number() ? to_amount(amount->to_number<double>()) : 0,
+          .reset_ms = ms_of_timestamp(find_string(fields, "last_reset_at")),
           .limit = limit_id("budget " + row.id + " " + std::string(find_string(fields, "last_reset_at")))};
 }
 

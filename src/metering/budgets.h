@@ -33,7 +33,8 @@ struct Budget {
   std::string id, user_path, tenant;
   int64_t period_seconds = 0;
   Amount amount = 0;
-  LimitId limit;  // another one after each reset
+  int64_t reset_ms = 0;  // 0: never
+  LimitId limit;         // another one after each reset
 
   Period period_at(WallTime now, const ResetAnchors& anchors) const;
   Window window_at(WallTime now, const ResetAnchors& anchors) const {

@@ -21,7 +21,8 @@ void Hold::settle(Amount tokens, Amount money) {
 }
 
 Amount QuotaTable::Account::ahead(size_t nodes) const {
-  return std::min(std::max(taken_now, taken_before), room() / (kAheadDivisor * nodes));
+  const Amount most = room() / (kAheadDivisor * nodes);
+  return most < taken_last ? 0 : std::min(std::max(taken_now, taken_before), most);
 }
 
 QuotaTable::Account* QuotaTable::open(const Share& share) {
@@ -60,6 +61,7 @@ Verdict QuotaTable::take(Hold& hold, bool is_strict) {
     Amount& counted = share.unit == Unit::requests ? account.used : account.reserved;
     counted = plus(counted, share.taken);
     account.taken_now = plus(account.taken_now, share.taken);
+    account.taken_last = share.taken;
     account.is_lenient = !is_strict;
     share.left = minus(share.left, share.taken);
     activate(share.window, account);

@@ -90,6 +90,7 @@ class QuotaTable {
     Amount used = 0, reserved = 0;
     Amount confirmed = 0, asked = 0;
     Amount taken_now = 0, taken_before = 0;  // in this second and the one before
+    Amount taken_last = 0;
     bool is_active = false, is_lenient = false;
 
     Amount held() const { return plus(used, reserved); }

@@ -1,0 +1,273 @@
+// Quotas in the simulator: the real table, roster and exchanges over links that are slow, lossy and split, on
+// nodes that crash, leave, join and lose their disks.
+#include <gtest/gtest.h>
+
+#include <deque>
+
+#include "metering/key_limits.h"
+#include "metering/quota/quotas.h"
+#include "scenario/seeds.h"
+#include "sim/ports.h"
+
+namespace kith::metering {
+namespace {
+
+using runtime::Task;
+
+class QuotaWorld {
+ public:
+  struct Disk {
+    VoterId voter = 0;
+    Roster roster;
+    std::map<std::pair<Window, Life>, Slot> slots;
+  };
+
+  // One life of a node. A dead one stays as a ghost that reaches neither peers nor its disk.
+  struct Process final : QuotaPorts {
+    Process(QuotaWorld& world_in, size_t index_in) : world(world_in), index(index_in) {}
+
+    std::vector<NodeId> linked() const override {
+      std::vector<NodeId> ids;
+      for (size_t other = 0; other < world.nodes.size(); ++other)
+        if (other != index && reaches(other)) ids.emplace_back().bytes[0] = static_cast<uint8_t>(other);
+      return ids;
+    }
+    Task<Result<Bytes>> ask(NodeId peer, Bytes request) override {
+      const size_t other = peer.bytes[0];
+      co_await world.delay();
+      if (!reaches(other) || world.loses()) co_return Error(Code::unavailable, "lost");
+      Process& responder = *world.nodes[other].process;
+      Task<Result<Bytes>> responding = responder.quotas->sync().respond(std::move(request));
+      Result<Bytes> response = co_await std::move(responding);
+      co_await world.delay();
+      if (!responder.is_alive || !reaches(other) || world.loses()) co_return Error(Code::unavailable, "lost");
+      co_return response;
+    }
+    Task<Result<void>> save(SavedQuotas changes) override {
+      co_await world.delay();
+      if (!is_alive) co_return Error(Code::io, "dead");
+      Disk& disk = world.nodes[index].disk;
+      disk.voter = changes.voter;
+      disk.roster = changes.roster;
+      for (const SlotEntry& entry : changes.entries) disk.slots[{entry.window, entry.life}] = entry.slot;
+      co_return Result<void>();
+    }
+    bool may_found() const override { return world.is_founding; }
+    bool reaches(size_t other) const {
+      return is_alive && world.is_up(other) && world.nodes[other].side == world.nodes[index].side;
+    }
+
+    QuotaWorld& world;
+    const size_t index;
+    bool is_alive = true, is_leaving = false;
+    std::optional<Quotas> quotas;
+  };
+
+  struct Node {
+    Disk disk;
+    Process* process = nullptr;
+    uint64_t side = 0;
+  };
+
+  QuotaWorld(uint64_t seed, size_t count) : world(seed), loop(world.start(world.add_host("all"))) {
+    nodes.resize(Roster::kMaxVoters + 2);
+    for (size_t i = 0; i < count; ++i) start(i);
+    world.run_for(3s);
+    is_founding = false;
+  }
+  ~QuotaWorld() {
+    for (size_t i = 0; i < nodes.size(); ++i) crash(i);
+    world.run_for(2 * Quotas::kPatience);
+  }
+
+  bool is_up(size_t index) const { return nodes[index].process != nullptr && nodes[index].process->is_alive; }
+  Quotas& quotas(size_t index) { return *nodes[index].process->quotas; }
+
+  void start(size_t index) {
+    if (is_up(index)) return;
+    const Disk& disk = nodes[index].disk;
+    SavedQuotas saved{disk.voter != 0 ? disk.voter : world.random().next() | 1, disk.roster, {}};
+    for (const auto& [key, slot] : disk.slots) saved.entries.push_back({key.first, key.second, slot});
+    Process& process = processes_.emplace_back(*this, index);
+    nodes[index].process = &process;
+    process.quotas.emplace(loop, process, std::to_string(index), world.random().next() | 1, saved).start();
+  }
+  void crash(size_t index) {
+    if (is_up(index)) kill(*nodes[index].process);
+  }
+  void leave(size_t index) {
+    if (is_up(index) && !std::exchange(nodes[index].process->is_leaving, true))
+      scope_.spawn(leave_and_die(*nodes[index].process));
+  }
+
+  // One request, and up to `money` of a budget, of which a random part is spent a moment later.
+  void call(size_t index, Window window, Amount limit, Amount money = 0, bool is_strict = true) {
+    if (is_up(index)) scope_.spawn(make_call(*nodes[index].process, window, limit, money, is_strict));
+  }
+  // Returns how many of the calls were admitted.
+  Amount burst(const std::vector<size_t>& at, size_t calls, Window window, Amount limit,
+               bool is_strict = true) {
+    const Amount before = consumed[window];
+    for (size_t i = 0; i < calls; ++i) call(at[i % at.size()], window, limit, 0, is_strict);
+    world.run_for(Quotas::kPatience + 1s);
+    return consumed[window] - before;
+  }
+  Window window(Duration length, std::string_view name = "requests") {
+    const int64_t length_ms = length / 1ms;
+    return {(unix_ms(loop.wall_now()) / length_ms + 1) * length_ms, limit_id(name)};
+  }
+
+  sim::World world;
+  sim::ProcessPorts loop;
+  std::vector<Node> nodes;
+  bool is_founding = true;
+  uint64_t loss_per_mille = 0;
+  std::map<Window, Amount>
+      consumed;  // by calls that were admitted; of those in flight, all that they reserved
+  std::map<Verdict::Kind, size_t> verdicts;
+
+ private:
+  Task<void> delay() {
+    const Duration time = world.random().between(50us, world.random().chance(1, 10) ? 30ms : 2ms);
+    (void)co_await runtime::sleep(loop, time);
+  }
+  bool loses() { return world.random().chance(loss_per_mille, 1000); }
+  void kill(Process& process) {
+    if (std::exchange(process.is_alive, false)) scope_.spawn(process.quotas->stop());
+  }
+  Task<void> leave_and_die(Process& process) {
+    co_await process.quotas->leave(loop.now() + 1s);
+    kill(process);
+  }
+  Task<void> make_call(Process& process, Window window, Amount limit, Amount money, bool is_strict) {
+    const Amount size = std::max<Amount>(money, 1);
+    Hold hold;
+    hold.shares.push_back({window, money == 0 ? Unit::requests : Unit::money, limit, size, size, size});
+    Verdict verdict = process.quotas->try_take(hold, is_strict);
+    if (verdict.kind == Verdict::Kind::unclaimed) verdict = co_await process.quotas->take(loop, hold);
+    if (!process.is_alive) co_return;
+    ++verdicts[verdict.kind];
+    if (verdict.kind != Verdict::Kind::taken) co_return;
+    consumed[window] += size;
+    EXPECT_TRUE(!is_strict || consumed[window] <= limit) << consumed[window] << " of " << limit;
+    if (money == 0) co_return;
+    const Duration time = world.random().between(1ms, 300ms);
+    (void)co_await runtime::sleep(loop, time);
+    const Amount unspent = world.random().below(money);
+    consumed[window] -= unspent;
+    hold.settle(0, money - unspent);
+  }
+
+  std::deque<Process> processes_;
+  runtime::Scope scope_;
+};
+
+TEST(QuotaScenarios, ParallelCallsOnAllNodesGetExactlyTheLimit) {
+  sim::for_each_seed([](uint64_t seed) {
+    const size_t count = 1 + seed % 9;
+    QuotaWorld quota(seed, count);
+    const Window window = quota.window(24h);
+    for (size_t i = 0; i < 1000; ++i) {
+      quota.call(i % count, window, 100);
+      if (seed % 2 == 0) quota.world.run_for(quota.world.random().between(0ms, 1ms));
+    }
+    quota.world.run_for(Quotas::kPatience + 1s);
+    EXPECT_EQ(quota.consumed[window], 100U);
+    EXPECT_EQ(quota.verdicts[Verdict::Kind::unavailable], 0U);
+    EXPECT_GE(quota.quotas(0).sync().roster().count(Roster::Role::voting),
+              std::min(count, Roster::kMaxVoters));
+  });
+}
+
+TEST(QuotaScenarios, TheMajorityOfASplitSpendsTheRestAndTheMinorityFailsClosed) {
+  sim::for_each_seed([](uint64_t seed) {
+    QuotaWorld quota(seed, 3);
+    const Window window = quota.window(24h);
+    EXPECT_EQ(quota.burst({0, 1, 2}, 30, window, 100), 30U);
+    quota.nodes[0].side = 1;
+    EXPECT_EQ(quota.burst({0}, 50, window, 100), 0U);
+    EXPECT_EQ(quota.verdicts[Verdict::Kind::unavailable], 50U);
+    EXPECT_EQ(quota.burst({1, 2}, 200, window, 100), 70U);
+    quota.nodes[0].side = 0;
+    EXPECT_EQ(quota.burst({0, 1, 2}, 30, window, 100), 0U);
+  });
+}
+
+TEST(QuotaScenarios, EachSideOfASplitSpendsTheRestOfALenientLimitOnce) {
+  sim::for_each_seed([](uint64_t seed) {
+    QuotaWorld quota(seed, 3);
+    const Window window = quota.window(24h);
+    EXPECT_EQ(quota.burst({2}, 30, window, 100, false), 30U);
+    quota.nodes[0].side = 1;
+    EXPECT_EQ(quota.burst({0}, 200, window, 100, false), 70U);
+    EXPECT_EQ(quota.burst({1}, 200, window, 100, false), 70U);
+    EXPECT_EQ(quota.burst({2}, 200, window, 100, false), 0U);
+  });
+}
+
+TEST(QuotaScenarios, WhatWasSpentOutlivesACrashOfAllAndTheReplacementOfEveryNode) {
+  sim::for_each_seed([](uint64_t seed) {
+    QuotaWorld quota(seed, 3);
+    const Window window = quota.window(24h);
+    EXPECT_EQ(quota.burst({0, 1, 2}, 40, window, 100), 40U);
+    for (size_t i = 0; i < 3; ++i) quota.crash(i);
+    for (size_t i = 0; i < 3; ++i) quota.start(i);
+    EXPECT_EQ(quota.burst({0, 1, 2}, 20, window, 100), 20U);
+    for (size_t i = 0; i < 3; ++i) {
+      seed % 2 == 0 ? quota.crash(i) : quota.leave(i);
+      quota.start(3 + i);
+      quota.world.run_for(Quotas::kEvictAfter + 3s);
+    }
+    EXPECT_EQ(quota.quotas(3).sync().roster().size(), 3U);
+    EXPECT_EQ(quota.burst({3, 4, 5}, 200, window, 100), 40U);
+  });
+}
+
+void disturb(QuotaWorld& quota, bool wipes) {
+  sim::Random& random = quota.world.random();
+  const size_t index = random.below(quota.nodes.size());
+  switch (random.below(8)) {
+    case 0: return quota.crash(index);
+    case 1: return quota.leave(index);
+    case 2:
+      for (QuotaWorld::Node& node : quota.nodes) node.side = random.below(2);
+      return;
+    case 3:
+      for (QuotaWorld::Node& node : quota.nodes) node.side = 0;
+      return;
+    case 4:
+      if (wipes && !quota.is_up(index)) quota.nodes[index].disk = {};
+      return;
+    default: return quota.start(index);
+  }
+}
+
+TEST(QuotaScenarios, NoFaultMakesTheClusterExceedALimitOrABudget) {
+  sim::for_each_seed([](uint64_t seed) {
+    QuotaWorld quota(seed, 1 + seed % 5);
+    sim::Random& random = quota.world.random();
+    const bool wipes = seed % 3 == 0;
+    quota.loss_per_mille = random.below(50);
+    for (int step = 0; step < 200 && !testing::Test::HasFailure(); ++step) {
+      if (random.chance(1, 3)) disturb(quota, wipes);
+      for (uint64_t calls = random.below(16); calls > 0; --calls) {
+        const size_t index = random.below(quota.nodes.size());
+        quota.call(index, quota.window(300ms), 6);
+        quota.call(index, quota.window(2s, "money"), 5000, 1 + random.below(200));
+      }
+      quota.world.run_for(random.between(1ms, 150ms));
+    }
+    if (wipes) return;  // they may have taken the majority for good
+    quota.loss_per_mille = 0;
+    quota.world.run_for(2s);
+    for (size_t i = 0; i < quota.nodes.size(); ++i) {
+      quota.nodes[i].side = 0;
+      quota.start(i);
+    }
+    quota.world.run_for(5s);
+    EXPECT_EQ(quota.burst({0, 4, 8}, 60, quota.window(24h), 50), 50U);
+  });
+}
+
+}  // namespace
+}  // namespace kith::metering
