@@ -2,6 +2,8 @@
 
 #include "admin/api/kinds.h"
 #include "admin/api/routes.h"
+#include "admin/metering/metering.h"
+#include "admin/metering/routes.h"
 
 namespace kith::admin {
 
@@ -18,6 +20,9 @@ Result<std::unique_ptr<ControlPlane>> ControlPlane::open(ControlPlaneConfig conf
   auto store = RowStore::open(std::move(options), ports, log.named("storage"));
   if (!store) return std::move(store).error().within("storage.sqlite.path (SQLITE_PATH)");
   plane->store_ = std::move(*store);
+  auto metering = Metering::open(*plane, log.named("metering"));
+  if (!metering) return std::move(metering).error().within("storage.sqlite.path (SQLITE_PATH)");
+  plane->metering_ = std::move(*metering);
   return plane;
 }
 
@@ -31,20 +36,30 @@ void ControlPlane::attach(cluster::Cluster* cluster, RouteTable& routes, std::fu
   serve_rows(routes, *this);
   serve_transfers(routes, *this);
   serve_status(routes, *this);
-  serve_audit(routes, *this);
+  metering_->attach();
+  serve_usage(routes, *metering_);
+  serve_logs(routes, *metering_);
+  serve_budgets(routes, *metering_);
+  routes.audit_with([this](Caller caller, std::string action, std::string target) {
+    return audit(std::move(caller), std::move(action), std::move(target));
+  });
 }
 
 void ControlPlane::start() {
   store_->start();
   if (replicator_) replicator_->start();
+  metering_->start();
 }
+
+runtime::Task<void> ControlPlane::leave(MonoTime deadline) { return metering_->leave(deadline); }
 
 runtime::Task<void> ControlPlane::stop() {
   if (replicator_) co_await replicator_->stop();
+  co_await metering_->stop();
   co_await store_->stop();
 }
 
-metering::Meter* ControlPlane::meter() const { return nullptr; }
+metering::Meter* ControlPlane::meter() const { return metering_.get(); }
 
 const std::string& ControlPlane::node_id() const {
   return config_.cluster.enabled ? config_.cluster.node_id : node_name_;
@@ -64,6 +79,7 @@ void ControlPlane::collect(metrics::Samples& out) const {
   out.gauge("rows_unsaved", "Rows from other members that are not on the disk yet.", {}, store_->unsaved());
   out.gauge("rows_database_failing", "1 if the last write to the database failed.", {},
             store_->failure().empty() ? 0 : 1);
+  metering_->collect(out);
   if (!replicator_) return;
   Duration lag{};
   for (const auto& [id, peer] : replicator_->peers())

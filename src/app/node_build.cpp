@@ -5,6 +5,7 @@
 #include "admin/dashboard.h"
 #include "admin/event_control.h"
 #include "admin/grant_control.h"
+#include "admin/metering/routes.h"
 #include "admin/session_control.h"
 #include "admin/traffic_control.h"
 #include "app/left_sessions.h"
@@ -136,6 +137,7 @@ void Node::attach_control_plane() {
                                    .node_id = plane_->node_id(),
                                    .routes = [this] { return routes_; },
                                    .scrape = [this] { return scrape(); }});
+  admin::serve_models(*control_, *plane_, [this] { return routes_; });
   if (config_.admin.enabled || !config.server.master_key.empty())
     front_ = std::make_unique<admin::Front>(*plane_, *control_, *this, config_.admin.enabled,
                                             admin::serve_dashboard);

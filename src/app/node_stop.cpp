@@ -101,6 +101,7 @@ runtime::Task<void> Node::shut_down() {
   for (size_t i = 0; i < workers_.size(); ++i) drains.spawn(drain_on(i, deadline));
   drains.spawn(tls_.close());
   co_await drains.close();
+  if (plane_) co_await plane_->leave(loop.now() + kLeaveTimeout);
   for (auto& cluster : clusters_) {
     co_await cluster->leave(loop.now() + kLeaveTimeout);
     co_await cluster->stop();

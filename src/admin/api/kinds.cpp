@@ -220,6 +220,12 @@ FieldCheck prepare_pool(Draft& draft) {
   return std::nullopt;
 }
 
+FieldCheck prepare_budget(Draft& draft) {
+  const json::object former = draft.former ? state::fields_of(*draft.former) : json::object();
+  if (const json::value* reset = find(former, "last_reset_at")) draft.fields["last_reset_at"] = *reset;
+  return std::nullopt;
+}
+
 // ---- Derived fields
 
 void describe_nothing(Viewing& /*viewing*/, const rows::Row& /*row*/, json::object& /*view*/) {}
@@ -327,7 +333,7 @@ constexpr std::array<RowKind, 11> kRowKinds = {{
     {Kind::price, "model-pricing", "Price", "selector", model_id, prepare_nothing, describe_price},
     {Kind::provider, "providers", "Provider", "name", plain_id, prepare_provider, describe_provider, true},
     {Kind::pool, "pools", "Pool", "name", plain_id, prepare_pool, describe_nothing},
-    {Kind::budget, "budgets", "Budget", "", budget_id, prepare_nothing, describe_budget},
+    {Kind::budget, "budgets", "Budget", "", budget_id, prepare_budget, describe_budget},
 }};
 
 }  // namespace

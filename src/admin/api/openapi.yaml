@@ -889,16 +889,415 @@ paths:
   /audit/log:
     get:
       operationId: getAuditLog
-      summary: The changes made on all reachable nodes, newest first.
+      summary: The changes and the model requests of all reachable nodes, newest first.
       x-role: viewer
       parameters:
-        - {name: search, in: query, description: "Part of the actor, action or target.", schema: {type: string}}
+        - $ref: "#/components/parameters/Days"
+        - $ref: "#/components/parameters/StartDate"
+        - $ref: "#/components/parameters/EndDate"
+        - $ref: "#/components/parameters/UserPath"
+        - $ref: "#/components/parameters/AuthKeyId"
+        - $ref: "#/components/parameters/TenantId"
+        - $ref: "#/components/parameters/ProviderFilter"
+        - $ref: "#/components/parameters/ModelFilter"
+        - $ref: "#/components/parameters/CacheMode"
+        - $ref: "#/components/parameters/RequestedModel"
+        - $ref: "#/components/parameters/StatusCode"
+        - $ref: "#/components/parameters/ErrorType"
+        - $ref: "#/components/parameters/Method"
+        - $ref: "#/components/parameters/Path"
+        - $ref: "#/components/parameters/Stream"
+        - $ref: "#/components/parameters/LogSearch"
+        - {name: kind, in: query, schema: {type: string, enum: [change, request]}}
         - {name: limit, in: query, description: "25 by default, at most 100.", schema: {type: integer}}
-        - {name: before, in: query, description: "The `next` of the previous page.", schema: {type: string}}
+        - $ref: "#/components/parameters/Before"
+        - $ref: "#/components/parameters/LogOffset"
       responses:
         "200":
           description: OK
           content: {application/json: {schema: {$ref: "#/components/schemas/AuditPage"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /audit/log/export:
+    get:
+      operationId: exportAuditLog
+      summary: The same as CSV, without pages.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Days"
+        - $ref: "#/components/parameters/StartDate"
+        - $ref: "#/components/parameters/EndDate"
+        - $ref: "#/components/parameters/UserPath"
+        - $ref: "#/components/parameters/AuthKeyId"
+        - $ref: "#/components/parameters/TenantId"
+        - $ref: "#/components/parameters/ProviderFilter"
+        - $ref: "#/components/parameters/ModelFilter"
+        - $ref: "#/components/parameters/CacheMode"
+        - $ref: "#/components/parameters/RequestedModel"
+        - $ref: "#/components/parameters/StatusCode"
+        - $ref: "#/components/parameters/ErrorType"
+        - $ref: "#/components/parameters/Method"
+        - $ref: "#/components/parameters/Path"
+        - $ref: "#/components/parameters/Stream"
+        - $ref: "#/components/parameters/LogSearch"
+        - {name: kind, in: query, schema: {type: string, enum: [change, request]}}
+      responses:
+        "200":
+          description: OK
+          headers: {X-Missing-Nodes: {$ref: "#/components/headers/MissingNodes"}}
+          content: {text/csv: {schema: {type: string}}}
+        default: {$ref: "#/components/responses/Error"}
+  /audit/log/{id}:
+    get:
+      operationId: getAuditEntry
+      summary: One model request, with its bodies if they were logged.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/AuditEntry"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /usage/summary:
+    get:
+      operationId: getUsageSummary
+      summary: Calls, tokens and cost of all reachable nodes.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Days"
+        - $ref: "#/components/parameters/StartDate"
+        - $ref: "#/components/parameters/EndDate"
+        - $ref: "#/components/parameters/UserPath"
+        - $ref: "#/components/parameters/AuthKeyId"
+        - $ref: "#/components/parameters/TenantId"
+        - $ref: "#/components/parameters/ProviderFilter"
+        - $ref: "#/components/parameters/ModelFilter"
+        - $ref: "#/components/parameters/CacheMode"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/UsageSummary"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /usage/daily:
+    get:
+      operationId: getUsageOverTime
+      summary: The same for each interval that has any, oldest first.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Days"
+        - $ref: "#/components/parameters/StartDate"
+        - $ref: "#/components/parameters/EndDate"
+        - $ref: "#/components/parameters/UserPath"
+        - $ref: "#/components/parameters/AuthKeyId"
+        - $ref: "#/components/parameters/TenantId"
+        - $ref: "#/components/parameters/ProviderFilter"
+        - $ref: "#/components/parameters/ModelFilter"
+        - $ref: "#/components/parameters/CacheMode"
+        - {name: interval, in: query, schema: {type: string, enum: [hourly, daily, weekly, monthly, yearly], default: daily}}
+      responses:
+        "200":
+          description: OK
+          headers: {X-Missing-Nodes: {$ref: "#/components/headers/MissingNodes"}, X-Truncated: {$ref: "#/components/headers/Truncated"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/UsageGroup"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /usage/models:
+    get:
+      operationId: getUsageByModel
+      summary: The same for each model, dearest first.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Days"
+        - $ref: "#/components/parameters/StartDate"
+        - $ref: "#/components/parameters/EndDate"
+        - $ref: "#/components/parameters/UserPath"
+        - $ref: "#/components/parameters/AuthKeyId"
+        - $ref: "#/components/parameters/TenantId"
+        - $ref: "#/components/parameters/ProviderFilter"
+        - $ref: "#/components/parameters/ModelFilter"
+        - $ref: "#/components/parameters/CacheMode"
+      responses:
+        "200":
+          description: OK
+          headers: {X-Missing-Nodes: {$ref: "#/components/headers/MissingNodes"}, X-Truncated: {$ref: "#/components/headers/Truncated"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/UsageGroup"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /usage/user-paths:
+    get:
+      operationId: getUsageByUserPath
+      summary: The same for each user path, dearest first.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Days"
+        - $ref: "#/components/parameters/StartDate"
+        - $ref: "#/components/parameters/EndDate"
+        - $ref: "#/components/parameters/UserPath"
+        - $ref: "#/components/parameters/AuthKeyId"
+        - $ref: "#/components/parameters/TenantId"
+        - $ref: "#/components/parameters/ProviderFilter"
+        - $ref: "#/components/parameters/ModelFilter"
+        - $ref: "#/components/parameters/CacheMode"
+      responses:
+        "200":
+          description: OK
+          headers: {X-Missing-Nodes: {$ref: "#/components/headers/MissingNodes"}, X-Truncated: {$ref: "#/components/headers/Truncated"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/UsageGroup"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /usage/auth-keys:
+    get:
+      operationId: getUsageByAuthKey
+      summary: The same for each auth key, dearest first.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Days"
+        - $ref: "#/components/parameters/StartDate"
+        - $ref: "#/components/parameters/EndDate"
+        - $ref: "#/components/parameters/UserPath"
+        - $ref: "#/components/parameters/AuthKeyId"
+        - $ref: "#/components/parameters/TenantId"
+        - $ref: "#/components/parameters/ProviderFilter"
+        - $ref: "#/components/parameters/ModelFilter"
+        - $ref: "#/components/parameters/CacheMode"
+      responses:
+        "200":
+          description: OK
+          headers: {X-Missing-Nodes: {$ref: "#/components/headers/MissingNodes"}, X-Truncated: {$ref: "#/components/headers/Truncated"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/UsageGroup"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /usage/log:
+    get:
+      operationId: getUsageLog
+      summary: Each call that consumed tokens, newest first.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Days"
+        - $ref: "#/components/parameters/StartDate"
+        - $ref: "#/components/parameters/EndDate"
+        - $ref: "#/components/parameters/UserPath"
+        - $ref: "#/components/parameters/AuthKeyId"
+        - $ref: "#/components/parameters/TenantId"
+        - $ref: "#/components/parameters/ProviderFilter"
+        - $ref: "#/components/parameters/ModelFilter"
+        - $ref: "#/components/parameters/CacheMode"
+        - $ref: "#/components/parameters/RequestedModel"
+        - $ref: "#/components/parameters/StatusCode"
+        - $ref: "#/components/parameters/ErrorType"
+        - $ref: "#/components/parameters/Method"
+        - $ref: "#/components/parameters/Path"
+        - $ref: "#/components/parameters/Stream"
+        - $ref: "#/components/parameters/LogSearch"
+        - {name: limit, in: query, description: "50 by default, at most 200.", schema: {type: integer}}
+        - $ref: "#/components/parameters/Before"
+        - $ref: "#/components/parameters/LogOffset"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/UsagePage"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /usage/log/export:
+    get:
+      operationId: exportUsageLog
+      summary: The same as CSV, without pages.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Days"
+        - $ref: "#/components/parameters/StartDate"
+        - $ref: "#/components/parameters/EndDate"
+        - $ref: "#/components/parameters/UserPath"
+        - $ref: "#/components/parameters/AuthKeyId"
+        - $ref: "#/components/parameters/TenantId"
+        - $ref: "#/components/parameters/ProviderFilter"
+        - $ref: "#/components/parameters/ModelFilter"
+        - $ref: "#/components/parameters/CacheMode"
+        - $ref: "#/components/parameters/RequestedModel"
+        - $ref: "#/components/parameters/StatusCode"
+        - $ref: "#/components/parameters/ErrorType"
+        - $ref: "#/components/parameters/Method"
+        - $ref: "#/components/parameters/Path"
+        - $ref: "#/components/parameters/Stream"
+        - $ref: "#/components/parameters/LogSearch"
+      responses:
+        "200":
+          description: OK
+          headers: {X-Missing-Nodes: {$ref: "#/components/headers/MissingNodes"}}
+          content: {text/csv: {schema: {type: string}}}
+        default: {$ref: "#/components/responses/Error"}
+  /usage/recalculate-pricing:
+    post:
+      operationId: recalculatePricing
+      summary: Applies the current prices to recorded usage. Budgets are not charged again.
+      x-role: operator
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Recalculation"}}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Recalculated"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /cache/overview:
+    get:
+      operationId: getCacheOverview
+      summary: Hits of the response cache and what they saved, as `summary` and `daily`.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Days"
+        - $ref: "#/components/parameters/StartDate"
+        - $ref: "#/components/parameters/EndDate"
+        - $ref: "#/components/parameters/UserPath"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /auth-keys/{id}/stats:
+    get:
+      operationId: getAuthKeyStats
+      summary: The requests, usage and rate limits of an auth key.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - $ref: "#/components/parameters/Days"
+        - $ref: "#/components/parameters/StartDate"
+        - $ref: "#/components/parameters/EndDate"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/AuthKeyStats"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /budgets/status:
+    get:
+      operationId: getBudgetStatus
+      summary: Lists budgets with what is spent of each in its current period.
+      x-role: viewer
+      parameters:
+        - {name: search, in: query, description: "Part of the id.", schema: {type: string}}
+        - {name: limit, in: query, description: "200 by default, at most 2000.", schema: {type: integer}}
+        - $ref: "#/components/parameters/Offset"
+      responses:
+        "200":
+          description: OK
+          headers: {X-Total-Count: {$ref: "#/components/headers/Total"}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/BudgetStatus"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /budgets/forecast:
+    get:
+      operationId: getRootForecast
+      summary: The budgets of the root path, with their forecasts.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/BudgetStatus"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /budgets/forecast/{id}:
+    get:
+      operationId: getBudgetForecast
+      summary: The budgets that cover a user path, with their forecasts.
+      x-role: viewer
+      parameters:
+        - {name: id, in: path, required: true, description: The user path., schema: {type: string}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/BudgetStatus"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /budgets/settings:
+    get:
+      operationId: getBudgetSettings
+      summary: When periods begin.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/BudgetSettings"}}}
+        default: {$ref: "#/components/responses/Error"}
+    put:
+      operationId: putBudgetSettings
+      summary: Changes the settings that the body names. Budgets whose period moves begin a new count.
+      x-role: operator
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/BudgetSettings"}}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/BudgetSettings"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /budgets/reset-one:
+    post:
+      operationId: resetBudget
+      summary: Sets what is spent of one budget to zero.
+      x-role: operator
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/BudgetReset"}}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/ResetCount"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /budgets/reset:
+    post:
+      operationId: resetBudgets
+      summary: Sets what is spent of every budget to zero.
+      x-role: operator
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/BudgetsReset"}}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/ResetCount"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /limits/voters:
+    get:
+      operationId: listVoters
+      summary: The nodes of which strict limits need a majority, as this node sees them.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Voters"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /limits/voters/drop-unreachable:
+    post:
+      operationId: dropUnreachableVoters
+      summary: Without a majority, removes the voters that do not answer. Only for nodes that are gone for good.
+      x-role: admin
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /providers/status:
+    get:
+      operationId: getProviderStatus
+      summary: The health, circuit and load of each provider on this node, as `providers`.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /models/catalog:
+    get:
+      operationId: getModelCatalog
+      summary: The models that this node serves, with the prices that apply now.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/ModelCatalog"}}}
+        default: {$ref: "#/components/responses/Error"}
+  /runtime/refresh:
+    post:
+      operationId: refreshModels
+      summary: Has this node ask each provider for its models again.
+      x-role: operator
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
         default: {$ref: "#/components/responses/Error"}
   /members:
     get:
@@ -1145,6 +1544,8 @@ components:
       name: __Host-kith_session
       description: A user of `admin.connector`. Requests other than GET also need the header `X-Requested-With`.
   headers:
+    MissingNodes: {description: "The nodes whose data is missing, percent-encoded, with commas between.", schema: {type: string}}
+    Truncated: {description: Present when a node left out its smallest groups., schema: {type: boolean}}
     Total: {description: How many rows match., schema: {type: integer}}
   parameters:
     Id:
@@ -1156,6 +1557,24 @@ components:
     Search: {name: search, in: query, description: "Part of the id, name or description.", schema: {type: string}}
     Limit: {name: limit, in: query, description: By default all rows are returned., schema: {type: integer}}
     Offset: {name: offset, in: query, schema: {type: integer}}
+    Days: {name: days, in: query, description: "The last so many UTC days. 30 by default; the audit log has no default.", schema: {type: integer}}
+    StartDate: {name: start_date, in: query, description: "The first day, such as 2026-11-21.", schema: {type: string}}
+    EndDate: {name: end_date, in: query, description: "The last day. Today by default.", schema: {type: string}}
+    UserPath: {name: user_path, in: query, description: "This path and all below it.", schema: {type: string}}
+    AuthKeyId: {name: auth_key_id, in: query, schema: {type: string}}
+    TenantId: {name: tenant_id, in: query, schema: {type: string}}
+    ProviderFilter: {name: provider, in: query, description: "A provider's name or type.", schema: {type: string}}
+    ModelFilter: {name: model, in: query, description: "The provider's id of the model that answered.", schema: {type: string}}
+    CacheMode: {name: cache_mode, in: query, description: "uncached, cached or all. Usage is uncached by default.", schema: {type: string}}
+    RequestedModel: {name: requested_model, in: query, schema: {type: string}}
+    StatusCode: {name: status_code, in: query, schema: {type: integer}}
+    ErrorType: {name: error_type, in: query, schema: {type: string}}
+    Method: {name: method, in: query, schema: {type: string}}
+    Path: {name: path, in: query, schema: {type: string}}
+    Stream: {name: stream, in: query, schema: {type: boolean}}
+    LogSearch: {name: search, in: query, description: "Part of a change's actor, action or target, or of a request's id, caller, path, model or error.", schema: {type: string}}
+    Before: {name: before, in: query, description: "The `next` of the previous page.", schema: {type: string}}
+    LogOffset: {name: offset, in: query, description: "At most 10000.", schema: {type: integer}}
     Overwrite:
       name: overwrite
       in: query
@@ -1632,8 +2051,9 @@ components:
         period: {type: string, readOnly: true, description: "hourly, daily, weekly, monthly or a number of seconds."}
         period_seconds: {type: integer, readOnly: true}
         source: {type: string, readOnly: true}
-        amount: {type: number, minimum: 0}
-        tenant_id: {type: string, maxLength: 256, default: default}
+        amount: {type: number, minimum: 0, description: In dollars.}
+        tenant_id: {type: string, maxLength: 256, default: default, description: "`default` covers every tenant."}
+        last_reset_at: {type: string, format: date-time, readOnly: true}
         description: {type: string}
         id: {type: string, readOnly: true}
         created_at: {type: string, format: date-time, readOnly: true}
@@ -1665,21 +2085,230 @@ components:
         name: {type: string}
         path: {type: string}
         bytes: {type: integer}
+    MissingNodes: {type: array, description: Nodes whose data could not be read., items: {type: string}}
+    AuditEntry:
+      type: object
+      description: A change has `actor`, `action` and `target`; a request has the other fields.
+      properties:
+        kind: {type: string, enum: [change, request]}
+        id: {type: string}
+        timestamp: {type: string, format: date-time}
+        node_id: {type: string}
+        request_id: {type: string}
+        auth_key_id: {type: string}
+        tenant_id: {type: string}
+        user_path: {type: string}
+        requested_model: {type: string}
+        provider_name: {type: string}
+        provider: {type: string, description: "The provider's type."}
+        status_code: {type: integer}
+        input_tokens: {type: integer}
+        output_tokens: {type: integer}
+        total_tokens: {type: integer}
+        stream: {type: boolean}
+        cache_type: {type: [string, "null"]}
+        total_cost: {type: [number, "null"], description: "In dollars. Of a cache hit, what it saved."}
+        cost_source: {type: [string, "null"], description: "catalog, model, override, provider or no_price."}
+        client_ip: {type: string}
+        actor: {type: string}
+        target: {type: string}
+        action: {type: string, description: "Such as auth_key.created or DELETE /sessions."}
+        auth_method: {type: string}
+        subject: {type: string}
+        user_agent: {type: string}
+        method: {type: string}
+        path: {type: string}
+        resolved_model: {type: string}
+        workflow_version_id: {type: string}
+        error_type: {type: string}
+        error_message: {type: string}
+        request_body: {type: string}
+        response_body: {type: string}
+        duration_ns: {type: integer}
     AuditPage:
       type: object
       required: [entries, next, missing_nodes]
       properties:
-        entries:
-          type: array
-          items:
-            type: object
-            properties:
-              id: {type: string}
-              timestamp: {type: string, format: date-time}
-              node_id: {type: string}
-              actor: {type: string}
-              client_ip: {type: string}
-              action: {type: string, description: "Such as auth_key.created or DELETE /sessions."}
-              target: {type: string}
+        entries: {type: array, items: {$ref: "#/components/schemas/AuditEntry"}}
         next: {type: [string, "null"]}
-        missing_nodes: {type: array, description: Members whose entries could not be read., items: {type: string}}
+        limit: {type: integer}
+        offset: {type: integer}
+        total: {type: integer, description: "Only of requests. Each node counts up to 100,000."}
+        missing_nodes: {$ref: "#/components/schemas/MissingNodes"}
+    UsageEntry:
+      type: object
+      properties:
+        id: {type: string}
+        timestamp: {type: string, format: date-time}
+        node_id: {type: string}
+        request_id: {type: string}
+        auth_key_id: {type: string}
+        tenant_id: {type: string}
+        user_path: {type: string}
+        requested_model: {type: string}
+        provider_name: {type: string}
+        provider: {type: string, description: "The provider's type."}
+        status_code: {type: integer}
+        input_tokens: {type: integer}
+        output_tokens: {type: integer}
+        total_tokens: {type: integer}
+        stream: {type: boolean}
+        cache_type: {type: [string, "null"]}
+        total_cost: {type: [number, "null"], description: "In dollars. Of a cache hit, what it saved."}
+        cost_source: {type: [string, "null"], description: "catalog, model, override, provider or no_price."}
+        model: {type: string}
+        endpoint: {type: string}
+        provider_id: {type: string, description: "The id of the provider's response."}
+        cached_input_tokens: {type: integer}
+        cache_write_input_tokens: {type: integer}
+        reasoning_tokens: {type: integer}
+        input_cost: {type: [number, "null"]}
+        output_cost: {type: [number, "null"]}
+        estimated: {type: boolean, description: "The provider's counts never came."}
+    UsagePage:
+      type: object
+      required: [entries, next, missing_nodes]
+      properties:
+        entries: {type: array, items: {$ref: "#/components/schemas/UsageEntry"}}
+        next: {type: [string, "null"]}
+        limit: {type: integer}
+        offset: {type: integer}
+        total: {type: integer, description: "Only of requests. Each node counts up to 100,000."}
+        missing_nodes: {$ref: "#/components/schemas/MissingNodes"}
+    UsageSummary:
+      type: object
+      properties:
+        total_requests: {type: integer, description: "Calls that consumed tokens."}
+        total_input_tokens: {type: integer}
+        total_output_tokens: {type: integer}
+        total_tokens: {type: integer}
+        total_cached_input_tokens: {type: integer}
+        total_cache_write_input_tokens: {type: integer}
+        total_input_cost: {type: [number, "null"]}
+        total_output_cost: {type: [number, "null"]}
+        total_cost: {type: [number, "null"], description: "In dollars; null when no call had a price."}
+        unpriced_requests: {type: integer, description: "Calls that the costs leave out, since their model has no price."}
+        failed_requests: {type: integer, description: "Requests that were refused or failed."}
+        missing_nodes: {$ref: "#/components/schemas/MissingNodes"}
+    UsageGroup:
+      type: object
+      description: Has the fields that it is grouped by, and the sums of `UsageSummary`.
+      properties:
+        date: {type: string}
+        model: {type: string}
+        provider_name: {type: string}
+        provider: {type: string}
+        user_path: {type: string}
+        auth_key_id: {type: string}
+        name: {type: [string, "null"]}
+        requests: {type: integer}
+        input_tokens: {type: integer}
+        output_tokens: {type: integer}
+        total_tokens: {type: integer}
+        cached_input_tokens: {type: integer}
+        cache_write_input_tokens: {type: integer}
+        input_cost: {type: [number, "null"]}
+        output_cost: {type: [number, "null"]}
+        total_cost: {type: [number, "null"]}
+        unpriced_requests: {type: integer, description: "Calls that the costs leave out, since their model has no price."}
+        failed_requests: {type: integer, description: "Requests that were refused or failed."}
+    Recalculation:
+      type: object
+      required: [confirmation]
+      properties:
+        confirmation: {type: string, enum: [recalculate]}
+        selector: {type: string, maxLength: 512, description: "`provider/model`, `provider/` or `model`."}
+        user_path: {type: string, format: user-path}
+        days: {type: integer, minimum: 1, maximum: 3660, default: 30}
+        start_date: {type: string}
+        end_date: {type: string}
+    Recalculated:
+      type: object
+      properties:
+        status: {type: string, enum: [ok, partial]}
+        matched: {type: integer}
+        recalculated: {type: integer}
+        with_pricing: {type: integer}
+        without_pricing: {type: integer}
+        missing_nodes: {$ref: "#/components/schemas/MissingNodes"}
+    AuthKeyStats:
+      type: object
+      properties:
+        key: {$ref: "#/components/schemas/AuthKey"}
+        window: {type: object}
+        requests: {type: object}
+        latency: {type: object}
+        cache: {type: object}
+        usage: {type: object}
+        top_models: {type: array, items: {type: object}}
+        top_providers: {type: array, items: {type: object}}
+        top_errors: {type: array, items: {type: object}}
+        daily: {type: array, items: {type: object}}
+        rate_limit_status: {type: object, description: "By limit: `limit`, `used`, `reserved`, `remaining` and `reset_at`."}
+        last_used_at: {type: [string, "null"]}
+        missing_nodes: {$ref: "#/components/schemas/MissingNodes"}
+    BudgetStatus:
+      type: object
+      properties:
+        id: {type: string}
+        user_path: {type: string}
+        period: {type: string}
+        tenant_id: {type: string}
+        description: {type: string}
+        source: {type: string}
+        period_seconds: {type: integer}
+        created_at: {type: string, format: date-time}
+        updated_at: {type: string, format: date-time}
+        last_reset_at: {type: string, format: date-time}
+        period_start: {type: string, format: date-time}
+        period_end: {type: string, format: date-time}
+        amount: {type: number}
+        spent: {type: number}
+        reserved: {type: number, description: "For calls in flight, or by a node that crashed or cannot be reached."}
+        remaining: {type: number}
+        usage_ratio: {type: number}
+        projected_spend: {type: number, description: "By the end of the period, at the pace so far."}
+        exhausted_at: {type: [string, "null"], description: "When the amount runs out at that pace; null if it lasts."}
+    BudgetSettings:
+      type: object
+      description: In UTC.
+      properties:
+        daily_reset_hour: {type: integer, minimum: 0, maximum: 23}
+        daily_reset_minute: {type: integer, minimum: 0, maximum: 59}
+        weekly_reset_weekday: {type: integer, minimum: 0, maximum: 6, description: "Sunday is 0. Monday by default."}
+        weekly_reset_hour: {type: integer, minimum: 0, maximum: 23}
+        weekly_reset_minute: {type: integer, minimum: 0, maximum: 59}
+        monthly_reset_day: {type: integer, minimum: 1, maximum: 31, description: "A shorter month takes its last day."}
+        monthly_reset_hour: {type: integer, minimum: 0, maximum: 23}
+        monthly_reset_minute: {type: integer, minimum: 0, maximum: 59}
+        confirmed: {$ref: "#/components/schemas/Confirmed"}
+        waiting_for: {$ref: "#/components/schemas/WaitingFor"}
+    BudgetReset:
+      type: object
+      required: [user_path]
+      properties:
+        user_path: {type: string, format: user-path}
+        period: {type: string}
+        period_seconds: {type: integer, minimum: 1, description: "In place of `period`."}
+    BudgetsReset:
+      type: object
+      required: [confirmation]
+      properties:
+        confirmation: {type: string, enum: [reset]}
+    ResetCount:
+      type: object
+      properties:
+        reset: {type: integer}
+        confirmed: {$ref: "#/components/schemas/Confirmed"}
+        waiting_for: {$ref: "#/components/schemas/WaitingFor"}
+    Voters:
+      type: object
+      properties:
+        node_id: {type: string}
+        has_quorum: {type: boolean}
+        voters: {type: array, items: {type: object}, description: "Each has `node_id`, `state` and `reachable`."}
+    ModelCatalog:
+      type: object
+      properties:
+        price_catalog: {type: string, description: "Its name and version."}
+        models: {type: array, items: {type: object}, description: "Each has `id`, `provider_name`, `provider_type`, `model`, `pricing`, `catalog_model` and `price_source`."}

@@ -8,7 +8,6 @@ namespace kith::admin {
 void serve_rows(RouteTable& table, ControlPlane& plane);       // row_routes.cpp
 void serve_transfers(RouteTable& table, ControlPlane& plane);  // transfer_routes.cpp: export, import, backups
 void serve_status(RouteTable& table, ControlPlane& plane);     // status_routes.cpp: cluster, storage, caller
-void serve_audit(RouteTable& table, ControlPlane& plane);      // audit_routes.cpp
 
 // Responds 503 until the node has all rows.
 RouteTable::Action when_ready(const ControlPlane& plane, RouteTable::Action action);

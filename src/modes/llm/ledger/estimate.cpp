@@ -77,8 +77,10 @@ metering::Share Estimate::share_of(metering::Window window, metering::Unit unit,
         std::max(static_cast<double>(limit) / 10, weight.output_token * kFewestOutputTokens);
     share.least = std::min(share.usual, whole(weight.likely_input + output));
   }
+  // A call without a share would not be charged what it turns out to cost.
   share.least = std::max<Amount>(share.least, 1);
   share.usual = std::max(share.usual, share.least);
+  share.most = std::max(share.most, share.usual);
   return share;
 }
 

@@ -17,7 +17,7 @@ class Estimate {
   // Makes the estimate cover a model with these rates too.
   void add_rates(const metering::Rates& rates);
 
-  // Of tokens or money. Its `most` is 0 for a model that is free.
+  // Of tokens or money.
   metering::Share share_of(metering::Window window, metering::Unit unit, metering::Amount limit) const;
   // The output tokens for each choice that the share covers once it is taken; 0 when it covers all.
   uint64_t covered_output(const metering::Share& share) const;

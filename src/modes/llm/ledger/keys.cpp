@@ -20,8 +20,8 @@ config::Keys<Config> keys() {
                "each node decides at once by what it knows, and each side of a partition can spend what is "
                "left."),
            key("unpricedModels", &Config::unpriced, unpriced,
-               "What happens to a call under a budget when its model has no price. With allow it is not "
-               "charged."),
+               "What happens to a call under a budget when its model has no price. With allow it is "
+               "charged only what its provider reports as the cost."),
            key("reservedOutputTokens", &Config::reserved_output_tokens,
                config::number<uint64_t>(1, 10'000'000),
                "The output tokens reserved for a call that states no maximum. A call whose maximum does not "

@@ -81,7 +81,7 @@ std::optional<Refusal> Ledger::Parts::list_shares(const Call& call, const Demand
   const WallTime now = loop.wall_now();
   const auto add = [&shares](const metering::Share& share) {
     if (shares.empty()) shares.reserve(6);
-    if (share.most > 0) shares.push_back(share);
+    shares.push_back(share);
   };
   if (call.limits != nullptr) {
     for (const metering::KeyLimit& limit : call.limits->limits) {

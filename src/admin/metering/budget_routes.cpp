@@ -1,0 +1,221 @@
+// What is spent of each budget, its forecast and its reset; and the voters that strict limits depend on.
+
+#include <algorithm>
+
+#include "admin/api/kinds.h"
+#include "admin/api/routes.h"
+#include "admin/metering/metering.h"
+#include "admin/metering/parameters.h"
+#include "admin/metering/routes.h"
+#include "admin/metering/usage_queries.h"
+#include "base/text.h"
+#include "metering/budgets.h"
+
+namespace kith::admin {
+namespace {
+
+using BudgetRows = std::vector<rows::RowPtr>;
+
+constexpr int64_t kBudgetPage = 200, kMaxBudgetPage = 2000;
+constexpr int64_t kShortestForecastMs = 60'000;  // less than that says nothing about the pace
+
+// At the pace since the period began, or since the budget was created or reset if that was later.
+void add_forecast(json::object& view, const metering::Budget& budget, metering::Period period,
+                  int64_t since_ms, metering::Amount spent, WallTime now) {
+  const int64_t now_ms = unix_ms(now);
+  const auto elapsed_ms =
+      static_cast<double>(std::max(now_ms - std::max(period.start_ms, since_ms), kShortestForecastMs));
+  const double dollars = metering::to_dollars(spent), per_ms = dollars / elapsed_ms;
+  const double projected = dollars + per_ms * static_cast<double>(period.end_ms - now_ms);
+  const double left = metering::to_dollars(metering::minus(budget.amount, spent));
+  view["projected_spend"] = projected;
+  view["exhausted_at"] = nullptr;
+  if (per_ms > 0 && projected >= metering::to_dollars(budget.amount))
+    view["exhausted_at"] = format_rfc3339(from_unix_ms(now_ms + static_cast<int64_t>(left / per_ms)));
+}
+
+runtime::Task<ControlReply> describe_budgets(Metering& metering, BudgetRows budget_rows) {
+  const ControlPlane& plane = metering.plane();
+  const WallTime now = plane.ports().loop.wall_now();
+  const auto anchors = metering::ResetAnchors::of(plane.store());
+  std::vector<metering::Budget> budgets;
+  std::vector<metering::Window> windows;
+  budgets.reserve(budget_rows.size());
+  windows.reserve(budget_rows.size());
+  for (const rows::RowPtr& row : budget_rows)
+    windows.push_back(budgets.emplace_back(metering::Budget::of(*row)).window_at(now, anchors));
+  runtime::Task<void> refreshing = metering.quotas().refresh(windows);
+  co_await std::move(refreshing);
+
+  Viewing viewing{plane.store(), plane.spec(), now, std::nullopt};
+  json::array items;
+  for (size_t i = 0; i < budgets.size(); ++i) {
+    const metering::Budget& budget = budgets[i];
+    const metering::Period period = budget.period_at(now, anchors);
+    const metering::QuotaTable::Totals counted = metering.quotas().table().totals(windows[i]);
+    json::object view = view_of(*find_row_kind(rows::Kind::budget), viewing, *budget_rows[i]);
+    view["period_start"] = format_rfc3339(from_unix_ms(period.start_ms));
+    view["period_end"] = format_rfc3339(from_unix_ms(period.end_ms));
+    view["spent"] = metering::to_dollars(counted.used);
+    view["reserved"] = metering::to_dollars(counted.claimed - counted.used);
+    view["remaining"] = metering::to_dollars(metering::minus(budget.amount, counted.claimed));
+    view["usage_ratio"] =
+        budget.amount == 0 ? 1 : metering::to_dollars(counted.used) / metering::to_dollars(budget.amount);
+    const int64_t since_ms = std::max(budget_rows[i]->created_ms, budget.reset_ms);
+    add_forecast(view, budget, period, since_ms, counted.used, now);
+    items.push_back(std::move(view));
+  }
+  co_return list_reply(items);
+}
+
+BudgetRows sorted_budgets(const Metering& metering) {
+  BudgetRows found = metering.plane().store().list(rows::Kind::budget);
+  std::ranges::sort(found, {}, [](const rows::RowPtr& row) { return std::string_view(row->id); });
+  return found;
+}
+
+runtime::Task<ControlReply> budget_status(Metering& metering, ControlRequest request) {
+  int64_t limit = kBudgetPage, offset = 0;
+  if (auto error = read_count(request, "limit", 1, kMaxBudgetPage, limit)) co_return error->reply();
+  if (auto error = read_count(request, "offset", 0, INT32_MAX, offset)) co_return error->reply();
+  BudgetRows found = sorted_budgets(metering);
+  const std::string search = lower(request.get("search"));
+  std::erase_if(
+      found, [&search](const rows::RowPtr& row) { return lower(row->id).find(search) == std::string::npos; });
+  const auto total = static_cast<int64_t>(found.size());
+  runtime::Task<ControlReply> describing = describe_budgets(
+      metering,
+      BudgetRows(found.begin() + std::min(offset, total), found.begin() + std::min(offset + limit, total)));
+  ControlReply reply = co_await std::move(describing);
+  reply.headers.emplace_back("X-Total-Count", std::to_string(total));
+  co_return reply;
+}
+
+// Of the budgets on that path and on its ancestors.
+runtime::Task<ControlReply> budget_forecast(Metering& metering, ControlRequest request) {
+  const auto path = canonical_user_path(request.argument);
+  if (!path) return reply_now(field_failure(400, "user_path", path.error().message()));
+  BudgetRows found = sorted_budgets(metering);
+  const std::string below = *path + "/";
+  std::erase_if(found, [&below](const rows::RowPtr& row) {
+    return !below.starts_with(std::string_view(row->id).substr(0, row->id.rfind('/') + 1));
+  });
+  return describe_budgets(metering, std::move(found));
+}
+
+runtime::Task<ControlReply> write_settled(Metering& metering, BudgetRows changed, Caller caller,
+                                          std::string action, std::string target, json::object body) {
+  runtime::Task<Result<json::object>> writing =
+      metering.plane().write(std::move(changed), std::move(caller), std::move(action), std::move(target));
+  const Result<json::object> confirmation = co_await std::move(writing);
+  if (!confirmation) co_return failure_of(confirmation.error());
+  for (const auto& field : *confirmation) body[field.key()] = field.value();
+  co_return ControlReply{200, std::move(body)};
+}
+
+// The time of the reset is part of the counter's name, so the budget begins a new count.
+runtime::Task<ControlReply> reset_budgets(Metering& metering, BudgetRows budget_rows, Caller caller,
+                                          std::string target) {
+  const WallTime now = metering.plane().ports().loop.wall_now();
+  for (rows::RowPtr& row : budget_rows) {
+    json::object fields = state::fields_of(*row);
+    fields["last_reset_at"] = format_rfc3339(std::max(now, row->updated() + 1ms));
+    row = std::make_shared<const rows::Row>(
+        rows::next_version(row.get(), row->kind, row->id, row->state, stored_text(fields), now));
+  }
+  json::object body;
+  body["reset"] = budget_rows.size();
+  return write_settled(metering, std::move(budget_rows), std::move(caller), "budget.reset", std::move(target),
+                       std::move(body));
+}
+
+runtime::Task<ControlReply> reset_one_budget(Metering& metering, ControlRequest request) {
+  json::object body;
+  if (auto error = read_checked_body(request, metering.plane().spec(), "BudgetReset", body))
+    return reply_now(error->reply());
+  std::string period(find_string(body, "period"));
+  if (period.empty()) period = std::to_string(integer_at(body, "period_seconds"));
+  const auto id = find_row_kind(rows::Kind::budget)
+                      ->canonical_id(std::string(find_string(body, "user_path")) + "/" + period);
+  if (!id || period.find('/') != std::string::npos)
+    return reply_now(
+        field_failure(400, "period", "expected hourly, daily, weekly, monthly or a number of seconds"));
+  const rows::RowPtr row = metering.plane().store().find(rows::Kind::budget, *id);
+  if (!row) return reply_now(control_failure(404, "there is no budget " + printable(*id)));
+  return reset_budgets(metering, BudgetRows(1, row), std::move(request.caller), *id);
+}
+
+runtime::Task<ControlReply> reset_all_budgets(Metering& metering, ControlRequest request) {
+  json::object body;
+  if (auto error = read_checked_body(request, metering.plane().spec(), "BudgetsReset", body))
+    return reply_now(error->reply());
+  return reset_budgets(metering, sorted_budgets(metering), std::move(request.caller), "all");
+}
+
+runtime::Task<ControlReply> read_budget_settings(Metering& metering, ControlRequest /*request*/) {
+  return reply_now({200, metering::ResetAnchors::of(metering.plane().store()).to_json()});
+}
+
+runtime::Task<ControlReply> write_budget_settings(Metering& metering, ControlRequest request) {
+  ControlPlane& plane = metering.plane();
+  json::object body, settings = metering::ResetAnchors::of(plane.store()).to_json();
+  if (auto error = read_checked_body(request, plane.spec(), "BudgetSettings", body))
+    return reply_now(error->reply());
+  for (const auto& field : body) settings[field.key()] = field.value();
+  const std::string id(metering::kBudgetSettingsId);
+  const rows::RowPtr former = plane.store().table().find(metering::kSettingsKind, id).row;
+  const auto row = std::make_shared<const rows::Row>(
+      rows::next_version(former.get(), metering::kSettingsKind, id, rows::State::live, stored_text(settings),
+                         plane.ports().loop.wall_now()));
+  return write_settled(metering, BudgetRows(1, row), std::move(request.caller), "budget_settings.updated", id,
+                       std::move(settings));
+}
+
+runtime::Task<ControlReply> list_voters(Metering& metering, ControlRequest /*request*/) {
+  const metering::QuotaSync& sync = metering.quotas().sync();
+  const std::set<metering::VoterId> live = sync.live_voters();
+  json::array voters;
+  for (const auto& [voter, seat] : sync.roster().seats()) {
+    if (seat.role() == metering::Roster::Role::out) continue;
+    voters.push_back(json::object{
+        {"node_id", seat.name}, {"state", to_string(seat.role())}, {"reachable", live.contains(voter)}});
+  }
+  ControlReply reply;
+  reply.body["node_id"] = metering.plane().node_id();
+  reply.body["has_quorum"] = metering.quotas().has_quorum();
+  reply.body["voters"] = std::move(voters);
+  return reply_now(std::move(reply));
+}
+
+runtime::Task<ControlReply> drop_unreachable_voters(Metering& metering, ControlRequest /*request*/) {
+  const std::vector<std::string> dropped = co_await metering.quotas().drop_silent_voters();
+  ControlReply reply;
+  reply.body["dropped"] = json::array(dropped.begin(), dropped.end());
+  co_return reply;
+}
+
+}  // namespace
+
+void serve_budgets(RouteTable& table, Metering& metering) {
+  using Handler = runtime::Task<ControlReply> (*)(Metering&, ControlRequest);
+  const auto on = [&](std::string_view route, Handler handler, RouteOptions options = {}) {
+    table.on(route,
+             when_ready(metering.plane(),
+                        [&metering, handler](ControlRequest request) {
+                          return handler(metering, std::move(request));
+                        }),
+             options);
+  };
+  const RouteOptions writes{.max_body_bytes = 1 << 20, .audits_itself = true};
+  on("GET /v1/budgets/status", budget_status);
+  on("GET /v1/budgets/forecast", budget_forecast);
+  on("GET /v1/budgets/forecast/{id}", budget_forecast);
+  on("GET /v1/budgets/settings", read_budget_settings);
+  on("PUT /v1/budgets/settings", write_budget_settings, writes);
+  on("POST /v1/budgets/reset-one", reset_one_budget, writes);
+  on("POST /v1/budgets/reset", reset_all_budgets, writes);
+  on("GET /v1/limits/voters", list_voters);
+  on("POST /v1/limits/voters/drop-unreachable", drop_unreachable_voters);
+}
+
+}  // namespace kith::admin

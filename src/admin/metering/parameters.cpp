@@ -1,0 +1,116 @@
+#include "admin/metering/parameters.h"
+
+#include <array>
+#include <boost/json/serialize.hpp>
+
+#include "base/text.h"
+#include "http/message.h"
+#include "identity/jose/strict_json.h"
+
+namespace kith::admin {
+namespace {
+
+constexpr size_t kMaxFilterBytes = 600;
+constexpr int64_t kMaxQueryDays = 3660;
+
+// Parameter and column.
+constexpr std::array<std::pair<const char*, std::string_view>, 7> kTextFilters = {
+    {{"auth_key_id", "key_id"},
+     {"tenant_id", "tenant"},
+     {"model", "model"},
+     {"error_type", "error_type"},
+     {"requested_model", "requested_model"},
+     {"method", "method"},
+     {"path", "path"}}};
+
+FieldCheck read_date(const ControlRequest& request, const std::string& name,
+                     std::optional<int64_t>& time_ms) {
+  const std::string_view text = request.get(name);
+  if (text.empty()) return std::nullopt;
+  const bool has_shape = text.size() == 10 && text[4] == '-' && text[7] == '-';
+  const auto part = [&](size_t at, size_t size) {
+    return static_cast<unsigned>(has_shape ? parse_u64(text.substr(at, size)).value_or(0) : 0);
+  };
+  const std::chrono::year_month_day date{std::chrono::year(static_cast<int>(part(0, 4))),
+                                         std::chrono::month(part(5, 2)), std::chrono::day(part(8, 2))};
+  if (!date.ok() || part(0, 4) < 1970) return FieldError{name, "expected a date such as 2026-11-21"};
+  time_ms = std::chrono::sys_days(date).time_since_epoch().count() * kDayMs;
+  return std::nullopt;
+}
+
+FieldCheck read_period(const ControlRequest& request, WallTime now, int64_t days, json::object& query) {
+  std::optional<int64_t> first_ms, last_ms;
+  if (auto error = read_count(request, "days", 1, kMaxQueryDays, days)) return error;
+  if (auto error = read_date(request, "start_date", first_ms)) return error;
+  if (auto error = read_date(request, "end_date", last_ms)) return error;
+  const int64_t to_ms = last_ms.value_or(unix_ms(now) / kDayMs * kDayMs) + kDayMs;
+  if (first_ms && *first_ms >= to_ms) return FieldError{"start_date", "is after the end"};
+  query["from_ms"] = first_ms.value_or(days == 0 ? 0 : std::max<int64_t>(0, to_ms - days * kDayMs));
+  query["to_ms"] = to_ms;
+  return std::nullopt;
+}
+
+}  // namespace
+
+FieldCheck read_count(const ControlRequest& request, const std::string& name, int64_t least, int64_t most,
+                      int64_t& value) {
+  if (request.get(name).empty()) return std::nullopt;
+  const auto number = parse_u64(request.get(name));
+  if (!number || *number < static_cast<uint64_t>(least) || *number > static_cast<uint64_t>(most))
+    return FieldError{name,
+                      "expected a number from " + std::to_string(least) + " to " + std::to_string(most)};
+  value = static_cast<int64_t>(*number);
+  return std::nullopt;
+}
+
+FieldCheck read_usage_query(const ControlRequest& request, WallTime now, int64_t default_days,
+                            json::object& query) {
+  for (const auto& [name, value] : request.query) {
+    if (value.size() > kMaxFilterBytes) return FieldError{printable(name, 80), "is too long"};
+    if (!parse_json(json::serialize(json::string(value))))
+      return FieldError{printable(name, 80), "is not UTF-8"};
+  }
+  if (auto error = read_period(request, now, default_days, query)) return error;
+  json::object equal;
+  for (const auto& [name, column] : kTextFilters)
+    if (!request.get(name).empty()) equal[column] = request.get(name);
+  int64_t status = 0;
+  if (auto error = read_count(request, "status_code", 100, 599, status)) return error;
+  if (status != 0) equal["status"] = status;
+  if (const std::string_view stream = request.get("stream"); !stream.empty()) {
+    if (stream != "true" && stream != "false") return FieldError{"stream", "expected true or false"};
+    equal["is_stream"] = stream == "true" ? 1 : 0;
+  }
+  if (const std::string_view cache = request.get("cache_mode"); !cache.empty() && cache != "all") {
+    if (cache != "cached" && cache != "uncached")
+      return FieldError{"cache_mode", "expected uncached, cached or all"};
+    equal["is_cached"] = cache == "cached" ? 1 : 0;
+  }
+  query["equal"] = std::move(equal);
+  const auto user_path = canonical_user_path(request.get("user_path"));
+  if (!user_path) return FieldError{"user_path", user_path.error().message()};
+  query["user_path"] = *user_path;
+  for (const char* name : {"provider", "search", "before"}) query[name] = request.get(name);
+  return std::nullopt;
+}
+
+FieldCheck read_checked_body(const ControlRequest& request, const ApiSpec& spec, std::string_view schema,
+                             json::object& body) {
+  std::string_view text = request.body;
+  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+  auto parsed = identity::jose::parse_strict_object(text.empty() ? "{}" : text, {});
+  if (!parsed) return FieldError{"body", "is no JSON object: " + parsed.error().message()};
+  body = std::move(*parsed);
+  return spec.check(spec.schema(schema), body, ApiSpec::Source::request);
+}
+
+std::string date_of(int64_t time_ms) { return format_rfc3339(from_unix_ms(time_ms)).substr(0, 10); }
+
+void add_missing_header(ControlReply& reply, const json::array& missing_nodes) {
+  std::string names;
+  for (size_t i = 0; i < std::min<size_t>(missing_nodes.size(), 32); ++i)
+    names.append(i == 0 ? "" : ",").append(http::encode_component(missing_nodes[i].as_string()));
+  if (!names.empty()) reply.headers.emplace_back("X-Missing-Nodes", std::move(names));
+}
+
+}  // namespace kith::admin

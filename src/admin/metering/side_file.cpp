@@ -1,0 +1,46 @@
+#include "admin/metering/side_file.h"
+
+#include <sqlite3.h>
+#include <sys/stat.h>
+
+namespace kith::admin {
+
+bool SideFile::exists() const {
+  struct stat status {};
+  return ::stat(path_.c_str(), &status) == 0 && status.st_size > 0;
+}
+
+Result<void> SideFile::attempt(const Work& work) {
+  if (!is_ready_) {
+    connection_.reset();
+    KITH_TRY_VOID(open_and_migrate(path_, schema_, connection_));
+    KITH_TRY_VOID(execute(connection_.get(), pragmas_));
+    is_ready_ = true;
+  }
+  sqlite3* connection = connection_.get();
+  KITH_TRY_VOID(execute(connection, "BEGIN IMMEDIATE"));
+  Result<void> done = work(connection);
+  if (done) done = execute(connection, "COMMIT");
+  if (!done && sqlite3_get_autocommit(connection) == 0) (void)execute(connection, "ROLLBACK");
+  return done;
+}
+
+Result<void> SideFile::transact(const Work& work, WallTime now) {
+  Result<void> done = attempt(work);
+  if (done) return done;
+  if (done.error().code() == Code::protocol) {
+    is_ready_ = false;
+    KITH_TRY(const std::string aside, move_aside(path_, connection_, now));
+    log_.error("a file is damaged and was set aside",
+               {{"error", done.error().message()}, {"moved_to", aside}});
+  }
+  return std::move(done).error().within(path_);
+}
+
+Result<void> SideFile::load(const Work& work, WallTime now) {
+  if (!exists()) return {};
+  Result<void> loaded = transact(work, now);
+  return !loaded && loaded.error().code() == Code::protocol ? Result<void>() : loaded;
+}
+
+}  // namespace kith::admin

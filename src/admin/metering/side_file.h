@@ -1,0 +1,37 @@
+// A SQLite file beside the node's database, which that one's lock covers. It is created by the first write,
+// so a node starts with a full disk, and a damaged one is set aside. One thread at a time uses it.
+#pragma once
+
+#include <functional>
+
+#include "admin/storage/sqlite.h"
+
+namespace kith::admin {
+
+class SideFile {
+ public:
+  using Work = std::function<Result<void>(sqlite3* connection)>;
+
+  // pragmas: for each new connection.
+  SideFile(std::string path, SqliteSchema schema, std::string pragmas, Log log)
+      : path_(std::move(path)), schema_(schema), pragmas_(std::move(pragmas)), log_(std::move(log)) {}
+
+  // In one transaction. Fails with protocol when the file was damaged; the next call begins a new one.
+  Result<void> transact(const Work& work, WallTime now);
+  // Likewise if the file exists. Damage is no failure here.
+  Result<void> load(const Work& work, WallTime now);
+  bool exists() const;  // these two from any thread
+  const std::string& path() const { return path_; }
+
+ private:
+  Result<void> attempt(const Work& work);
+
+  const std::string path_;
+  const SqliteSchema schema_;
+  const std::string pragmas_;
+  Log log_;
+  Database::Connection connection_;
+  bool is_ready_ = false;
+};
+
+}  // namespace kith::admin

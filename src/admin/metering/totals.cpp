@@ -1,0 +1,81 @@
+#include "admin/metering/totals.h"
+
+#include <boost/json/serialize.hpp>
+
+namespace kith::admin {
+
+Sums Sums::of(std::span<const json::value, kSumCount> values) {
+  Sums sums;
+  for (size_t i = 0; i < kSumCount; ++i)
+    sums.values_.at(i) = values[i].is_number() ? values[i].to_number<double>() : 0;
+  return sums;
+}
+
+void Sums::add(const Sums& other) {
+  const bool is_first = count(Sum::requests) == 0;
+  for (size_t i = 0; i < kSumCount; ++i) {
+    double& value = values_.at(i);
+    const double more = other.values_.at(i);
+    const auto sum = static_cast<Sum>(i);
+    if (sum == Sum::min_us) {
+      value = is_first ? more : std::min(value, more);
+    } else {
+      value = sum > Sum::min_us ? std::max(value, more) : value + more;
+    }
+  }
+}
+
+json::value Sums::total_cost() const {
+  if (count(Sum::metered) == count(Sum::unpriced)) return nullptr;
+  return (*this)[Sum::input_cost] + (*this)[Sum::output_cost];
+}
+
+void Sums::describe(json::object& out, const std::string& prefix) const {
+  out[prefix + "requests"] = count(Sum::metered);
+  out[prefix + "input_tokens"] = count(Sum::input_tokens);
+  out[prefix + "output_tokens"] = count(Sum::output_tokens);
+  out["total_tokens"] = count(Sum::input_tokens) + count(Sum::output_tokens);
+  out[prefix + "cached_input_tokens"] = count(Sum::cache_read_tokens);
+  out[prefix + "cache_write_input_tokens"] = count(Sum::cache_write_tokens);
+  const bool is_priced = !total_cost().is_null();
+  out[prefix + "input_cost"] = is_priced ? json::value((*this)[Sum::input_cost]) : json::value();
+  out[prefix + "output_cost"] = is_priced ? json::value((*this)[Sum::output_cost]) : json::value();
+  out["total_cost"] = total_cost();
+  out["unpriced_requests"] = count(Sum::unpriced);
+  out["failed_requests"] = errors();
+}
+
+Sums UsageTotals::overall() const {
+  Sums all;
+  for (const auto& [values, sums] : groups) all.add(sums);
+  return all;
+}
+
+runtime::Task<UsageTotals> sum_usage(Metering& metering, json::object query,
+                                     std::vector<std::string> columns) {
+  query["op"] = "totals";
+  query["group"] = json::array(columns.begin(), columns.end());
+  runtime::Task<Metering::Reports> gathering = metering.gather(std::move(query));
+  Metering::Reports reports = co_await std::move(gathering);
+  UsageTotals totals;
+  totals.missing_nodes = std::move(reports.missing_nodes);
+  for (auto& [node_id, report] : reports.by_node) {
+    totals.is_truncated = totals.is_truncated || report["truncated"] == json::value(true);
+    const json::array* groups = report["groups"].if_array();
+    if (groups == nullptr) continue;
+    for (const json::value& group : *groups) {
+      const json::array* values = group.if_array();
+      if (values == nullptr || values->size() != columns.size() + kSumCount) continue;
+      std::vector<std::string> key(columns.size());
+      for (size_t i = 0; i < key.size(); ++i) {
+        const json::value& value = (*values)[i];
+        key[i] = value.is_string() ? std::string(value.get_string()) : json::serialize(value);
+      }
+      totals.groups[key].add(
+          Sums::of(std::span<const json::value, kSumCount>(values->data() + key.size(), kSumCount)));
+    }
+  }
+  co_return totals;
+}
+
+}  // namespace kith::admin

@@ -1,0 +1,36 @@
+// Usage summed over the cluster.
+#pragma once
+
+#include "admin/metering/metering.h"
+#include "admin/metering/usage_queries.h"
+
+namespace kith::admin {
+
+class Sums {
+ public:
+  double operator[](Sum sum) const { return values_.at(static_cast<size_t>(sum)); }
+  int64_t count(Sum sum) const { return static_cast<int64_t>(std::clamp((*this)[sum], 0.0, 9e18)); }
+  int64_t errors() const { return count(Sum::client_errors) + count(Sum::server_errors); }
+  json::value total_cost() const;  // null when no call had a price
+
+  void add(const Sums& other);
+  static Sums of(std::span<const json::value, kSumCount> values);
+  // The counts of calls and tokens, and the costs; the names of all but total_* begin with the prefix.
+  void describe(json::object& out, const std::string& prefix = "") const;
+
+ private:
+  std::array<double, kSumCount> values_{};
+};
+
+struct UsageTotals {
+  std::map<std::vector<std::string>, Sums> groups;  // by the values of the columns, numbers in decimal
+  json::array missing_nodes;
+  bool is_truncated = false;  // a node left out its smallest groups
+
+  Sums overall() const;
+};
+
+runtime::Task<UsageTotals> sum_usage(Metering& metering, json::object query,
+                                     std::vector<std::string> columns);
+
+}  // namespace kith::admin

@@ -1,0 +1,221 @@
+#include "admin/metering/usage_file.h"
+
+#include <array>
+#include <bit>
+
+#include "base/codec.h"
+
+namespace kith::admin {
+namespace {
+
+constexpr size_t kMaxRecordText = 512, kMaxRecordBody = 64 << 10;
+constexpr int kRecordNumbers = 16, kRecordTexts = 21;
+
+constexpr std::array kUsageMigrations = {R"(
+  CREATE TABLE requests (
+    id INTEGER PRIMARY KEY, duration_us INTEGER, status INTEGER, in_usage INTEGER, in_audit INTEGER,
+    has_tokens INTEGER, is_estimated INTEGER, is_stream INTEGER, is_cached INTEGER,
+    input_tokens INTEGER, cache_read_tokens INTEGER, cache_write_tokens INTEGER, cache_write_1h_tokens INTEGER,
+    input_audio_tokens INTEGER, output_tokens INTEGER, reasoning_tokens INTEGER, output_audio_tokens INTEGER,
+    input_cost REAL, output_cost REAL, cost_source TEXT, request_id TEXT, response_id TEXT, path TEXT,
+    key_id TEXT, tenant TEXT, user_path TEXT, requested_model TEXT, provider_name TEXT, provider_type TEXT,
+    model TEXT, error_type TEXT, auth_method TEXT, subject TEXT, client_ip TEXT, user_agent TEXT, method TEXT,
+    workflow_id TEXT, error_message TEXT, request_body TEXT, response_body TEXT);
+  CREATE TABLE usage_hours (
+    hour INTEGER, key_id TEXT, tenant TEXT, user_path TEXT, provider_name TEXT, provider_type TEXT, model TEXT,
+    is_cached INTEGER, error_type TEXT,
+    requests INTEGER, client_errors INTEGER, server_errors INTEGER, streams INTEGER, metered INTEGER,
+    unpriced INTEGER, input_tokens INTEGER, output_tokens INTEGER, cache_read_tokens INTEGER,
+    cache_write_tokens INTEGER, input_cost REAL, output_cost REAL, duration_us INTEGER,
+    min_us INTEGER, max_us INTEGER, last_ms INTEGER,
+    PRIMARY KEY (hour, key_id, tenant, user_path, provider_name, provider_type, model, is_cached, error_type))
+    WITHOUT ROWID;
+  CREATE TABLE expiry (usage_id INTEGER NOT NULL, audit_id INTEGER NOT NULL);
+  INSERT INTO expiry VALUES (0, 0);
+)"};
+constexpr SqliteSchema kUsageSchema{0x6b697475, kUsageMigrations};  // "kitu"
+
+// Adds the rows with ids above ?2 and up to ?3 to the sums, or with ?1 = -1 takes them out.
+constexpr const char* kRollUp = R"(
+  INSERT INTO usage_hours
+  SELECT (id >> 16) / 3600000, key_id, tenant, user_path, provider_name, provider_type, model, is_cached,
+    error_type, ?1 * count(*), ?1 * sum(status BETWEEN 400 AND 499),
+    ?1 * sum(status >= 500 OR (status < 400 AND error_type != '')), ?1 * sum(is_stream), ?1 * sum(has_tokens),
+    ?1 * sum(has_tokens AND input_cost IS NULL), ?1 * sum(input_tokens), ?1 * sum(output_tokens),
+    ?1 * sum(cache_read_tokens), ?1 * sum(cache_write_tokens), ?1 * total(input_cost), ?1 * total(output_cost),
+    ?1 * sum(duration_us), min(duration_us), max(duration_us), max(id) >> 16
+  FROM requests WHERE id > ?2 AND id <= ?3 AND in_usage GROUP BY 1, 2, 3, 4, 5, 6, 7, 8, 9
+  ON CONFLICT DO UPDATE SET requests = requests + excluded.requests,
+    client_errors = client_errors + excluded.client_errors, server_errors = server_errors + excluded.server_errors,
+    streams = streams + excluded.streams, metered = metered + excluded.metered,
+    unpriced = unpriced + excluded.unpriced, input_tokens = input_tokens + excluded.input_tokens,
+    output_tokens = output_tokens + excluded.output_tokens,
+    cache_read_tokens = cache_read_tokens + excluded.cache_read_tokens,
+    cache_write_tokens = cache_write_tokens + excluded.cache_write_tokens,
+    input_cost = max(0.0, input_cost + excluded.input_cost), output_cost = max(0.0, output_cost + excluded.output_cost),
+    duration_us = duration_us + excluded.duration_us, min_us = min(min_us, excluded.min_us),
+    max_us = max(max_us, excluded.max_us), last_ms = max(last_ms, excluded.last_ms)
+)";
+
+Result<void> insert_records(sqlite3* connection, ByteView packed) {
+  std::string sql = "INSERT INTO requests VALUES (?";
+  for (int i = 0; i < kRecordNumbers + 2 + kRecordTexts; ++i) sql += ",?";
+  sql += ")";
+  KITH_TRY(Statement insert, Statement::prepare(connection, sql.c_str()));
+  KITH_TRY(const int64_t former, query_number(connection, "SELECT max(id) FROM requests"));
+  int64_t id = former;
+  for (Reader in(packed); in.remaining() > 0;) {
+    id = std::max(id + 1, static_cast<int64_t>(in.varint() << kRequestIdShift));
+    insert.bind(id);
+    for (int i = 0; i < kRecordNumbers; ++i) insert.add(static_cast<int64_t>(in.varint()));
+    const bool is_priced = in.u8() != 0;
+    for (int i = 0; i < 2; ++i)
+      insert.add(is_priced ? std::optional(std::bit_cast<double>(in.u64())) : std::nullopt);
+    for (int i = 0; i < kRecordTexts; ++i) insert.add(as_text(in.bytes(kMaxRecordBody)));
+    KITH_TRY_VOID(insert.step());
+  }
+  return execute_with(connection, kRollUp, int64_t{1}, former, id);
+}
+
+// The id of the last of the next few thousand rows between these two; `after` when there is none.
+Result<int64_t> end_of_chunk(sqlite3* connection, int64_t after, int64_t before) {
+  KITH_TRY(Statement select,
+           Statement::prepare(connection,
+                              "SELECT coalesce(max(id), ?1) FROM "
+                              "(SELECT id FROM requests WHERE id > ?1 AND id < ?2 ORDER BY id LIMIT 4000)"));
+  select.bind(after, before);
+  KITH_TRY_VOID(select.step());
+  return select.number(0);
+}
+
+// A row stays until both its uses have expired; the audit log's part of it goes at that one's time.
+struct Expiry {
+  const char *read_mark, *write_mark, *remove, *strip;
+};
+constexpr Expiry kUsageExpiry{"SELECT usage_id FROM expiry", "UPDATE expiry SET usage_id = ?",
+                              "DELETE FROM requests WHERE id > ? AND id <= ? AND NOT in_audit",
+                              "UPDATE requests SET in_usage = 0 WHERE id > ? AND id <= ?"};
+constexpr Expiry kAuditExpiry{
+    "SELECT audit_id FROM expiry", "UPDATE expiry SET audit_id = ?",
+    "DELETE FROM requests WHERE id > ? AND id <= ? AND NOT (in_usage AND has_tokens)",
+    "UPDATE requests SET in_audit = 0, auth_method = '', subject = '', client_ip = '', user_agent = '', "
+    "method = '', "
+    "workflow_id = '', error_message = '', request_body = '', response_body = '' WHERE id > ? AND id <= ?"};
+
+Result<bool> expire_chunk(sqlite3* connection, const Expiry& expiry, int64_t before_ms) {
+  KITH_TRY(const int64_t mark, query_number(connection, expiry.read_mark));
+  KITH_TRY(const int64_t end, end_of_chunk(connection, mark, before_ms << kRequestIdShift));
+  if (end == mark) return false;
+  KITH_TRY_VOID(execute_with(connection, expiry.remove, mark, end));
+  KITH_TRY_VOID(execute_with(connection, expiry.strip, mark, end));
+  KITH_TRY_VOID(execute_with(connection, expiry.write_mark, end));
+  return true;
+}
+
+Result<void> reprice_rows(sqlite3* connection, UsageFile::Repricing& job, int64_t end) {
+  KITH_TRY(Statement select, Statement::prepare(connection, R"(
+    SELECT id, provider_name, provider_type, model, input_tokens, cache_read_tokens, cache_write_tokens,
+      cache_write_1h_tokens, input_audio_tokens, output_tokens, reasoning_tokens, output_audio_tokens
+    FROM requests WHERE id > ?1 AND id <= ?2 AND in_usage AND has_tokens AND cost_source != 'provider'
+      AND ?3 IN ('', model, provider_name || '/', provider_name || '/' || model)
+      AND (?4 IN ('', '/', user_path) OR instr(user_path, ?4 || '/') = 1))"));
+  KITH_TRY(
+      Statement update,
+      Statement::prepare(
+          connection, "UPDATE requests SET input_cost = ?, output_cost = ?, cost_source = ? WHERE id = ?"));
+  select.bind(job.after_id, end, job.selector, job.user_path);
+  for (;;) {
+    KITH_TRY(const bool has_row, select.step());
+    if (!has_row) return {};
+    const std::array<std::string, 3> names = {select.text(1), select.text(2), select.text(3)};
+    const auto [known, is_new] = job.prices.try_emplace(names);
+    if (is_new) known->second = job.list.find(names[0], names[1], names[2]);
+    const auto count = [&select](int column) { return static_cast<uint64_t>(select.number(column)); };
+    const int64_t id = select.number(0);
+    std::optional<double> input, output;
+    if (const metering::Rates* rates = known->second.at(from_unix_ms(id >> kRequestIdShift))) {
+      const metering::Cost cost =
+          rates->cost_of({count(4), count(5), count(6), count(7), count(8), count(9), count(10), count(11)});
+      input = cost.input;
+      output = cost.output;
+    }
+    ++(input ? job.with_price : job.without_price);
+    update.bind(input, output, known->second.source, id);
+    KITH_TRY_VOID(update.step());
+  }
+}
+
+}  // namespace
+
+// In the order of the table's columns.
+void pack_record(const metering::RequestRecord& record, Bytes& out) {
+  Writer writer(out);
+  writer.varint(static_cast<uint64_t>(unix_ms(record.time)));
+  writer.varint(static_cast<uint64_t>(record.duration / 1us));
+  writer.varint(static_cast<uint64_t>(record.status));
+  for (const bool flag : {record.in_usage, record.in_audit, record.has_tokens, record.is_estimated,
+                          record.is_stream, record.is_cache_hit})
+    writer.u8(flag ? 1 : 0);
+  const metering::Tokens& tokens = record.tokens;
+  for (const uint64_t count : {tokens.input, tokens.cache_read, tokens.cache_write, tokens.cache_write_1h,
+                               tokens.input_audio, tokens.output, tokens.reasoning, tokens.output_audio})
+    writer.varint(count);
+  writer.u8(record.cost ? 1 : 0);
+  if (record.cost)
+    for (const double dollars : {record.cost->input, record.cost->output})
+      writer.u64(std::bit_cast<uint64_t>(dollars));
+  for (const std::string_view text :
+       {record.cost_source, record.request_id, record.response_id, record.path, record.key_id, record.tenant,
+        record.user_path, record.requested_model, record.provider_name, record.provider_type, record.model,
+        record.error_type, record.auth_method, record.subject, record.client_ip, record.user_agent,
+        record.method, record.workflow_id, record.error_message})
+    writer.string(text.substr(0, kMaxRecordText));
+  writer.string(record.request_body.substr(0, kMaxRecordBody));
+  writer.string(record.response_body.substr(0, kMaxRecordBody));
+}
+
+// A power failure may take the last moments of usage; it cannot damage the file.
+UsageFile::UsageFile(const std::string& database, Log log)
+    : file_(database + ".usage", kUsageSchema, "PRAGMA synchronous = NORMAL; PRAGMA secure_delete = ON",
+            std::move(log)) {}
+
+Result<void> UsageFile::migrate(WallTime now) {
+  return file_.load([](sqlite3*) { return Result<void>(); }, now);
+}
+
+Result<void> UsageFile::insert(ByteView packed, WallTime now) {
+  return file_.transact([packed](sqlite3* connection) { return insert_records(connection, packed); }, now);
+}
+
+Result<bool> UsageFile::expire(metering::Retention retention, WallTime now) {
+  const auto cutoff_ms = [now](uint32_t days) {
+    return days == 0 ? 0 : std::max<int64_t>(0, unix_ms(now) / kHourMs - int64_t{days} * 24) * kHourMs;
+  };
+  bool has_more = false;
+  const auto work = [&](sqlite3* connection) -> Result<void> {
+    KITH_TRY(const bool has_usage, expire_chunk(connection, kUsageExpiry, cutoff_ms(retention.usage_days)));
+    KITH_TRY(const bool has_audit, expire_chunk(connection, kAuditExpiry, cutoff_ms(retention.audit_days)));
+    has_more = has_usage || has_audit;
+    return execute_with(connection, "DELETE FROM usage_hours WHERE hour < ?",
+                        cutoff_ms(retention.usage_days) / kHourMs);
+  };
+  KITH_TRY_VOID(file_.load(work, now));
+  return has_more;
+}
+
+Result<bool> UsageFile::reprice(Repricing& job, WallTime now) {
+  bool has_more = false;
+  const auto work = [&](sqlite3* connection) -> Result<void> {
+    KITH_TRY(const int64_t end, end_of_chunk(connection, job.after_id, job.before_id));
+    has_more = end != job.after_id;
+    KITH_TRY_VOID(execute_with(connection, kRollUp, int64_t{-1}, job.after_id, end));
+    KITH_TRY_VOID(reprice_rows(connection, job, end));
+    KITH_TRY_VOID(execute_with(connection, kRollUp, int64_t{1}, job.after_id, end));
+    job.after_id = end;
+    return {};
+  };
+  KITH_TRY_VOID(file_.load(work, now));
+  return has_more;
+}
+
+}  // namespace kith::admin

@@ -1,0 +1,42 @@
+// The requests that this node has served, in NAME.db.usage (docs/formats/quotas.md): a row for each, which is
+// its usage record and its audit entry, and their sums by the hour. Every call blocks.
+#pragma once
+
+#include "admin/metering/side_file.h"
+#include "metering/meter.h"
+#include "metering/prices/price_list.h"
+
+namespace kith::admin {
+
+// A row's id is the Unix time in milliseconds, shifted, plus a counter; as with the audit log of changes.
+inline constexpr int kRequestIdShift = 16;
+inline constexpr int64_t kHourMs = 3'600'000;
+
+// Appends the record in the form that UsageFile::insert takes.
+void pack_record(const metering::RequestRecord& record, Bytes& out);
+
+class UsageFile {
+ public:
+  UsageFile(const std::string& database, Log log);
+
+  Result<void> migrate(WallTime now);  // a file that exists
+  Result<void> insert(ByteView packed, WallTime now);
+
+  // These two do a few thousand rows at a time, and return whether there are more.
+  Result<bool> expire(metering::Retention retention, WallTime now);
+  struct Repricing {
+    int64_t after_id = 0, before_id = 0;
+    std::string selector, user_path;  // empty: all
+    int64_t with_price = 0, without_price = 0;
+    metering::PriceList list;
+    std::map<std::array<std::string, 3>, metering::Price> prices;
+  };
+  Result<bool> reprice(Repricing& job, WallTime now);
+
+  const SideFile& file() const { return file_; }
+
+ private:
+  SideFile file_;
+};
+
+}  // namespace kith::admin

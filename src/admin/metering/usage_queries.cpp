@@ -1,0 +1,203 @@
+#include "admin/metering/usage_queries.h"
+
+#include <sqlite3.h>
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <charconv>
+
+#include "admin/metering/usage_file.h"
+#include "base/text.h"
+
+namespace kith::admin {
+namespace {
+
+constexpr int64_t kLatestMs = int64_t{1} << 46;
+constexpr std::array<std::string_view, 13> kFilterColumns = {
+    "key_id",     "tenant",          "user_path", "provider_name", "provider_type", "model",    "is_cached",
+    "error_type", "requested_model", "method",    "path",          "status",        "is_stream"};
+
+constexpr std::string_view kSharedColumns =
+    "id, request_id, requested_model, provider_type AS provider, provider_name, key_id AS auth_key_id, "
+    "tenant AS tenant_id, user_path, iif(is_cached, 'exact', NULL) AS cache_type, status AS status_code, "
+    "is_stream AS stream, input_tokens, output_tokens, input_tokens + output_tokens AS total_tokens, "
+    "input_cost + output_cost AS total_cost, "
+    "CASE WHEN NOT has_tokens THEN NULL WHEN input_cost IS NULL THEN 'no_price' ELSE cost_source END AS "
+    "cost_source, ";
+constexpr std::string_view kUsageColumns =
+    "model, response_id AS provider_id, path AS endpoint, cache_read_tokens AS cached_input_tokens, "
+    "cache_write_tokens AS cache_write_input_tokens, reasoning_tokens, input_cost, output_cost, "
+    "is_estimated AS estimated";
+constexpr std::string_view kAuditColumns =
+    "'request' AS kind, model AS resolved_model, duration_us * 1000 AS duration_ns, auth_method, subject, "
+    "client_ip, user_agent, method, path, workflow_id AS workflow_version_id, error_type, error_message";
+
+// A WHERE clause. No text of the query gets into the SQL but the names of known columns.
+class Conditions {
+ public:
+  void add(std::string_view condition, json::value parameter) {
+    parameters_.push_back(std::move(parameter));
+    const std::string number = "?" + std::to_string(parameters_.size());
+    sql_ += " AND ";
+    for (const char c : condition) sql_ += c == '?' ? std::string_view(number) : std::string_view(&c, 1);
+  }
+
+  void add_filters(const json::object& query) {
+    if (const json::value* equal = find(query, "equal"); equal != nullptr && equal->is_object())
+      for (const std::string_view column : kFilterColumns)
+        if (const json::value* value = find(equal->get_object(), column))
+          add(std::string(column).append(" = ?"), *value);
+    if (const std::string_view path = find_string(query, "user_path"); path.size() > 1)
+      add("(user_path = ? OR instr(user_path, ? || '/') = 1)", json::string(path));
+    if (const std::string_view provider = find_string(query, "provider"); !provider.empty())
+      add("? IN (provider_name, provider_type)", json::string(provider));
+  }
+
+  // This outlives the statement's steps.
+  Result<Statement> prepare(sqlite3* connection, const std::string& head, const std::string& tail) const {
+    KITH_TRY(Statement statement, Statement::prepare(connection, (head + sql_ + tail).c_str()));
+    for (const json::value& parameter : parameters_) {
+      if (parameter.is_string()) {
+        statement.add(std::string_view(parameter.get_string()));
+      } else {
+        statement.add(parameter.is_int64() ? parameter.get_int64() : int64_t{0});
+      }
+    }
+    return statement;
+  }
+
+ private:
+  std::string sql_;
+  std::vector<json::value> parameters_;
+};
+
+int64_t time_at(const json::object& query, std::string_view key, int64_t fallback) {
+  return std::clamp<int64_t>(integer_at(query, key, fallback), 0, kLatestMs);
+}
+
+std::string hex_id(int64_t id) {
+  std::array<uint8_t, 8> bytes{};
+  for (size_t i = 0; i < bytes.size(); ++i) bytes[i] = static_cast<uint8_t>(id >> (56 - (8 * i)));
+  return hex(bytes);
+}
+
+// The greatest row id whose entry sorts before that id.
+int64_t last_id_before(std::string_view before, std::string_view suffix) {
+  const std::string_view digits = before.substr(0, 16);
+  int64_t id = 0;
+  if (digits.size() < 16 ||
+      std::from_chars(digits.data(), digits.data() + digits.size(), id, 16).ec != std::errc())
+    return INT64_MAX;
+  return id <= 0 || suffix < before.substr(16) ? id : id - 1;
+}
+
+json::object entry_of(Statement& row, std::string_view suffix) {
+  json::object entry;
+  entry["id"] = hex_id(row.number(0)).append(suffix);
+  entry["timestamp"] = format_rfc3339(from_unix_ms(row.number(0) >> kRequestIdShift));
+  for (int column = 1; column < row.columns(); ++column) {
+    const std::string_view name = row.name(column);
+    entry[name] =
+        name == "stream" || name == "estimated" ? json::value(row.number(column) != 0) : row.value(column);
+  }
+  return entry;
+}
+
+Result<int64_t> count_requests(sqlite3* connection, const Conditions& conditions, const std::string& from) {
+  KITH_TRY(Statement count,
+           conditions.prepare(connection, "SELECT count(*) FROM (SELECT 1" + from, " LIMIT 100000)"));
+  KITH_TRY_VOID(count.step());
+  return count.number(0);
+}
+
+}  // namespace
+
+int64_t integer_at(const json::object& object, std::string_view key, int64_t fallback) {
+  const json::value* value = find(object, key);
+  return value != nullptr && value->is_int64() ? value->get_int64() : fallback;
+}
+
+std::string id_at_time(int64_t time_ms) {
+  return hex_id(std::clamp<int64_t>(time_ms, 0, kLatestMs) << kRequestIdShift);
+}
+
+Result<json::object> read_usage_totals(const std::string& path, const json::object& query) {
+  std::string columns, positions;
+  int count = 0;
+  const json::value* group = find(query, "group");
+  for (const json::value& name : group != nullptr && group->is_array() ? group->get_array() : json::array()) {
+    const std::string_view column = name.is_string() ? std::string_view(name.get_string()) : "";
+    if (column != "hour" && column != "day" &&
+        std::ranges::find(kFilterColumns, column) == kFilterColumns.end())
+      return Error(Code::protocol, "usage cannot be grouped by that column", Side::peer);
+    columns.append(column == "day" ? "hour / 24" : column).append(", ");
+    positions.append(positions.empty() ? " GROUP BY " : ", ").append(std::to_string(++count));
+  }
+  Conditions conditions;
+  conditions.add("hour >= ?", time_at(query, "from_ms", 0) / kHourMs);
+  conditions.add("hour < ?", (time_at(query, "to_ms", kLatestMs) + kHourMs - 1) / kHourMs);
+  conditions.add_filters(query);
+  KITH_TRY(const Database::Connection connection, connect_to(path, SQLITE_OPEN_READONLY));
+  KITH_TRY(Statement select,
+           conditions.prepare(
+               connection.get(),
+               "SELECT " + columns +
+                   "sum(requests), sum(client_errors), sum(server_errors), sum(streams), sum(metered), "
+                   "sum(unpriced), sum(input_tokens), sum(output_tokens), sum(cache_read_tokens), "
+                   "sum(cache_write_tokens), sum(input_cost), sum(output_cost), sum(duration_us), "
+                   "min(min_us), max(max_us), max(last_ms) FROM usage_hours WHERE 1",
+               positions + " ORDER BY sum(input_cost + output_cost) DESC, sum(requests) DESC"));
+  json::array groups;
+  size_t bytes = 0;
+  while (bytes < kMaxReportBytes) {
+    KITH_TRY(const bool has_row, select.step());
+    if (!has_row || select.number(count) == 0) break;
+    json::array& values = groups.emplace_back(nullptr).emplace_array();
+    for (int column = 0; column < select.columns(); ++column) values.push_back(select.value(column));
+    bytes += json::serialize(values).size();
+  }
+  json::object report;
+  report["groups"] = std::move(groups);
+  report["truncated"] = bytes >= kMaxReportBytes;
+  return report;
+}
+
+Result<json::object> read_request_log(const std::string& path, const json::object& query,
+                                      std::string_view suffix) {
+  const std::string_view log = find_string(query, "log");
+  const std::string from =
+      log == "usage" ? " FROM requests WHERE in_usage AND has_tokens" : " FROM requests WHERE in_audit";
+  std::string columns = std::string(kSharedColumns).append(log == "usage" ? kUsageColumns : kAuditColumns);
+  if (log == "detail") columns += ", request_body, response_body";
+  Conditions conditions;
+  conditions.add("id >= ?", time_at(query, "from_ms", 0) << kRequestIdShift);
+  conditions.add_filters(query);
+  if (const std::string_view search = find_string(query, "search"); !search.empty())
+    conditions.add(
+        "instr(lower(request_id || ' ' || key_id || ' ' || subject || ' ' || user_path || ' ' || "
+        "requested_model || "
+        "' ' || provider_name || '/' || model || ' ' || error_type || ' ' || error_message), lower(?))",
+        json::string(search));
+  // SQLite seeks by one upper bound only.
+  conditions.add("id <= ?", std::min((time_at(query, "to_ms", kLatestMs) << kRequestIdShift) - 1,
+                                     last_id_before(find_string(query, "before"), suffix)));
+  KITH_TRY(const Database::Connection connection, connect_to(path, SQLITE_OPEN_READONLY));
+  json::object report;
+  if (integer_at(query, "counts") != 0) {
+    KITH_TRY(report["total"], count_requests(connection.get(), conditions, from));
+  }
+  KITH_TRY(Statement select,
+           conditions.prepare(connection.get(), "SELECT " + columns + from, " ORDER BY id DESC"));
+  const auto limit = static_cast<size_t>(std::clamp<int64_t>(integer_at(query, "limit"), 1, kMaxLogPage));
+  json::array entries;
+  for (size_t bytes = 0;; bytes += json::serialize(entries.back()).size()) {
+    KITH_TRY(const bool has_row, select.step());
+    report["has_more"] = has_row;
+    if (!has_row || entries.size() == limit || bytes >= kMaxReportBytes / 2) break;
+    entries.push_back(entry_of(select, suffix));
+  }
+  report["entries"] = std::move(entries);
+  return report;
+}
+
+}  // namespace kith::admin

@@ -1,0 +1,312 @@
+// Usage as sums: overall, by time, model, path and key, of the cache, and of one key.
+
+#include "admin/api/kinds.h"
+#include "admin/api/routes.h"
+#include "admin/metering/parameters.h"
+#include "admin/metering/routes.h"
+#include "admin/metering/totals.h"
+#include "base/text.h"
+#include "metering/key_limits.h"
+
+namespace kith::admin {
+namespace {
+
+using Columns = std::vector<std::string>;
+
+constexpr int64_t kDefaultUsageDays = 30;
+constexpr size_t kTopCount = 5;
+constexpr Duration kRepricingPatience = 60s;
+
+WallTime wall_now(const Metering& metering) { return metering.plane().ports().loop.wall_now(); }
+
+// Cache hits cost nothing, so they are left out unless cache_mode asks for them.
+FieldCheck read_sums_query(const Metering& metering, ControlRequest& request, json::object& query) {
+  for (const char* name : {"requested_model", "method", "path", "status_code", "stream", "search"})
+    if (!request.get(name).empty()) return FieldError{name, "filters the logs only"};
+  request.query.emplace("cache_mode", "uncached");
+  return read_usage_query(request, wall_now(metering), kDefaultUsageDays, query);
+}
+
+ControlReply reply_with_list(const json::array& items, const UsageTotals& totals) {
+  ControlReply reply = list_reply(items);
+  add_missing_header(reply, totals.missing_nodes);
+  if (totals.is_truncated) reply.headers.emplace_back("X-Truncated", "true");
+  return reply;
+}
+
+int64_t number_of(const std::string& digits) {
+  return static_cast<int64_t>(std::min<uint64_t>(parse_u64(digits).value_or(0), INT32_MAX));
+}
+
+// A week belongs to the year of its Thursday (ISO 8601).
+std::string week_of(int64_t day) {
+  namespace chrono = std::chrono;
+  const chrono::sys_days thursday{chrono::days(day - (day + 3) % 7 + 3)};
+  const chrono::year year = chrono::year_month_day(thursday).year();
+  const auto week = (thursday - chrono::sys_days(year / 1 / 1)).count() / 7 + 1;
+  return std::to_string(static_cast<int>(year)) + (week < 10 ? "-W0" : "-W") + std::to_string(week);
+}
+
+// The first column of the groups is the hour or the day.
+std::map<std::string, Sums> by_interval(const UsageTotals& totals, std::string_view interval) {
+  std::map<std::string, Sums> series;
+  for (const auto& [values, sums] : totals.groups) {
+    const int64_t number = number_of(values.front());
+    std::string label = date_of(number * kDayMs)
+                            .substr(0, interval == "yearly"    ? 4
+                                       : interval == "monthly" ? 7
+                                                               : 10);
+    if (interval == "weekly") label = week_of(number);
+    if (interval == "hourly") label = format_rfc3339(from_unix_ms(number * kHourMs));
+    series[label].add(sums);
+  }
+  return series;
+}
+
+runtime::Task<ControlReply> usage_summary(Metering& metering, ControlRequest request) {
+  json::object query;
+  if (auto error = read_sums_query(metering, request, query)) co_return error->reply();
+  runtime::Task<UsageTotals> summing = sum_usage(metering, std::move(query), {});
+  const UsageTotals totals = co_await std::move(summing);
+  ControlReply reply;
+  totals.overall().describe(reply.body, "total_");
+  reply.body["missing_nodes"] = totals.missing_nodes;
+  co_return reply;
+}
+
+runtime::Task<ControlReply> usage_over_time(Metering& metering, ControlRequest request) {
+  json::object query;
+  if (auto error = read_sums_query(metering, request, query)) co_return error->reply();
+  const std::string_view interval = request.get("interval");
+  if (!interval.empty() && interval != "hourly" && interval != "daily" && interval != "weekly" &&
+      interval != "monthly" && interval != "yearly")
+    co_return field_failure(400, "interval", "expected hourly, daily, weekly, monthly or yearly");
+  runtime::Task<UsageTotals> summing =
+      sum_usage(metering, std::move(query), Columns(1, interval == "hourly" ? "hour" : "day"));
+  const UsageTotals totals = co_await std::move(summing);
+  json::array items;
+  for (const auto& [label, sums] : by_interval(totals, interval)) {
+    json::object& item = items.emplace_back(nullptr).emplace_object();
+    item["date"] = label;
+    sums.describe(item);
+  }
+  co_return reply_with_list(items, totals);
+}
+
+// The dearest first. fields: what the columns are called in the response.
+runtime::Task<ControlReply> usage_by(Metering& metering, ControlRequest request, Columns columns,
+                                     Columns fields) {
+  json::object query;
+  if (auto error = read_sums_query(metering, request, query)) co_return error->reply();
+  runtime::Task<UsageTotals> summing = sum_usage(metering, std::move(query), std::move(columns));
+  const UsageTotals totals = co_await std::move(summing);
+  std::multimap<std::pair<double, double>, json::object, std::greater<>> sorted;
+  for (const auto& [values, sums] : totals.groups) {
+    if (fields.front() == "model" && values.front().empty()) continue;  // refused before a model was chosen
+    json::object item;
+    for (size_t i = 0; i < fields.size(); ++i) item[fields[i]] = values[i];
+    if (fields.front() == "auth_key_id") {
+      const rows::RowPtr key = metering.plane().store().find(rows::Kind::auth_key, values.front());
+      item["name"] = key ? state::fields_of(*key)["name"] : json::value();
+    }
+    sums.describe(item);
+    sorted.emplace(std::pair(sums[Sum::input_cost] + sums[Sum::output_cost], sums[Sum::metered]),
+                   std::move(item));
+  }
+  json::array items;
+  for (auto& [order, item] : sorted) items.push_back(std::move(item));
+  co_return reply_with_list(items, totals);
+}
+
+runtime::Task<ControlReply> cache_overview(Metering& metering, ControlRequest request) {
+  json::object query;
+  request.query["cache_mode"] = "cached";
+  if (auto error = read_sums_query(metering, request, query)) co_return error->reply();
+  runtime::Task<UsageTotals> summing = sum_usage(metering, std::move(query), Columns(1, "day"));
+  const UsageTotals totals = co_await std::move(summing);
+  const auto describe = [](const Sums& sums, const std::string& prefix) {
+    json::object hits;
+    hits[prefix + "hits"] = sums.count(Sum::requests);
+    hits["exact_hits"] = sums.count(Sum::requests);
+    hits[prefix + "input_tokens"] = sums.count(Sum::input_tokens);
+    hits[prefix + "output_tokens"] = sums.count(Sum::output_tokens);
+    hits["total_tokens"] = sums.count(Sum::input_tokens) + sums.count(Sum::output_tokens);
+    hits[prefix + "saved_cost"] = sums.total_cost();
+    return hits;
+  };
+  json::array daily;
+  for (const auto& [date, sums] : by_interval(totals, "daily"))
+    daily.emplace_back(describe(sums, "")).as_object()["date"] = date;
+  ControlReply reply;
+  reply.body["summary"] = describe(totals.overall(), "total_");
+  reply.body["daily"] = std::move(daily);
+  reply.body["missing_nodes"] = totals.missing_nodes;
+  co_return reply;
+}
+
+// ---------------------------------------------------------------- one key
+
+enum KeyColumn : uint8_t { kDayColumn, kCachedColumn, kProviderColumn, kModelColumn, kErrorColumn };
+
+json::array top_of(const UsageTotals& totals, KeyColumn column) {
+  std::map<std::string, int64_t> counts;
+  for (const auto& [values, sums] : totals.groups)
+    if (!values[column].empty()) counts[values[column]] += sums.count(Sum::requests);
+  std::multimap<int64_t, std::string, std::greater<>> sorted;
+  for (const auto& [label, count] : counts) sorted.emplace(count, label);
+  json::array top;
+  for (const auto& [count, label] : sorted)
+    if (top.size() < kTopCount) top.push_back(json::object{{"label", label}, {"count", count}});
+  return top;
+}
+
+void describe_key_usage(const UsageTotals& totals, json::object& out) {
+  const Sums all = totals.overall();
+  Sums billed, cached;
+  std::map<std::string, int64_t> hits;
+  for (const auto& [values, sums] : totals.groups) {
+    (values[kCachedColumn] == "1" ? cached : billed).add(sums);
+    if (values[kCachedColumn] == "1")
+      hits[date_of(number_of(values[kDayColumn]) * kDayMs)] += sums.count(Sum::requests);
+  }
+  const int64_t total = all.count(Sum::requests), hit_count = cached.count(Sum::requests);
+  const auto part = [total](int64_t count) {
+    return total == 0 ? 0 : static_cast<double>(count) / static_cast<double>(total);
+  };
+  out["requests"] = json::object{{"total", total},
+                                 {"success_count", total - all.errors()},
+                                 {"client_error_count", all.count(Sum::client_errors)},
+                                 {"server_error_count", all.count(Sum::server_errors)},
+                                 {"error_count", all.errors()},
+                                 {"stream_count", all.count(Sum::streams)},
+                                 {"success_rate", part(total - all.errors())},
+                                 {"error_rate", part(all.errors())}};
+  const auto nanoseconds = [](double us) { return static_cast<int64_t>(std::clamp(us * 1000, 0.0, 9e18)); };
+  out["latency"] = json::object{{"min_ns", nanoseconds(all[Sum::min_us])},
+                                {"avg_ns", nanoseconds(part(all.count(Sum::duration_us)))},
+                                {"max_ns", nanoseconds(all[Sum::max_us])}};
+  out["cache"] = json::object{{"exact_hits", hit_count},
+                              {"total_hits", hit_count},
+                              {"misses", total - hit_count},
+                              {"hit_rate", part(hit_count)}};
+  json::object& usage = out["usage"].emplace_object();
+  billed.describe(usage);
+  usage["total_requests"] = billed.count(Sum::metered);
+  usage.erase("requests");
+  out["top_models"] = top_of(totals, kModelColumn);
+  out["top_providers"] = top_of(totals, kProviderColumn);
+  out["top_errors"] = top_of(totals, kErrorColumn);
+  json::array daily;
+  for (const auto& [date, sums] : by_interval(totals, "daily"))
+    daily.push_back(json::object{{"date", date},
+                                 {"requests", sums.count(Sum::requests)},
+                                 {"errors", sums.errors()},
+                                 {"cache_hits", hits[date]}});
+  out["daily"] = std::move(daily);
+  out["last_used_at"] = nullptr;
+  if (total > 0) out["last_used_at"] = format_rfc3339(from_unix_ms(all.count(Sum::last_ms)));
+  out["missing_nodes"] = totals.missing_nodes;
+}
+
+runtime::Task<json::object> rate_limit_status(Metering& metering, rows::RowPtr key) {
+  const metering::KeyLimits limits = metering::KeyLimits::of(key->id, state::fields_of(*key));
+  std::vector<metering::Window> windows;
+  windows.reserve(limits.limits.size());
+  for (const metering::KeyLimit& limit : limits.limits)
+    windows.push_back(limit.window_at(wall_now(metering)));
+  runtime::Task<void> refreshing = metering.quotas().refresh(windows);
+  co_await std::move(refreshing);
+  json::object status;
+  for (size_t i = 0; i < windows.size(); ++i) {
+    const metering::QuotaTable::Totals counted = metering.quotas().table().totals(windows[i]);
+    json::object& entry = status[limits.limits[i].name].emplace_object();
+    entry["limit"] = limits.limits[i].limit;
+    entry["used"] = counted.used;
+    entry["reserved"] = counted.claimed - counted.used;
+    entry["remaining"] = metering::minus(limits.limits[i].limit, counted.claimed);
+    entry["reset_at"] = format_rfc3339(from_unix_ms(windows[i].ends_ms));
+  }
+  co_return status;
+}
+
+runtime::Task<ControlReply> key_stats(Metering& metering, ControlRequest request) {
+  const ControlPlane& plane = metering.plane();
+  const rows::RowPtr key = plane.store().find(rows::Kind::auth_key, request.argument);
+  if (!key) co_return control_failure(404, "there is no auth_key " + printable(request.argument));
+  json::object query;
+  request.query["auth_key_id"] = key->id;
+  request.query["cache_mode"] = "all";
+  if (auto error = read_sums_query(metering, request, query)) co_return error->reply();
+  ControlReply reply;
+  Viewing viewing{plane.store(), plane.spec(), wall_now(metering), std::nullopt};
+  reply.body["key"] = view_of(*find_row_kind(rows::Kind::auth_key), viewing, *key);
+  const int64_t from_ms = integer_at(query, "from_ms"), to_ms = integer_at(query, "to_ms");
+  json::object& window = reply.body["window"].emplace_object();
+  window["start_date"] = date_of(from_ms);
+  window["end_date"] = date_of(to_ms - 1);
+  window["days"] = (to_ms - from_ms) / kDayMs;
+  window["timezone"] = "UTC";
+  static const Columns kKeyColumns = {"day", "is_cached", "provider_name", "model", "error_type"};
+  runtime::Task<UsageTotals> summing = sum_usage(metering, std::move(query), kKeyColumns);
+  const UsageTotals totals = co_await std::move(summing);
+  describe_key_usage(totals, reply.body);
+  runtime::Task<json::object> reading = rate_limit_status(metering, key);
+  json::object status = co_await std::move(reading);
+  reply.body["rate_limit_status"] = std::move(status);
+  co_return reply;
+}
+
+runtime::Task<ControlReply> recalculate_pricing(Metering& metering, ControlRequest request) {
+  json::object body, query;
+  if (auto error = read_checked_body(request, metering.plane().spec(), "Recalculation", body))
+    co_return error->reply();
+  request.query.clear();
+  for (const char* name : {"start_date", "end_date", "user_path"})
+    request.query[name] = find_string(body, name);
+  if (auto error =
+          read_usage_query(request, wall_now(metering), integer_at(body, "days", kDefaultUsageDays), query))
+    co_return error->reply();
+  query["op"] = "reprice";
+  query["selector"] = find_string(body, "selector");
+  runtime::Task<Metering::Reports> gathering = metering.gather(std::move(query), kRepricingPatience);
+  const Metering::Reports reports = co_await std::move(gathering);
+  int64_t with = 0, without = 0;
+  for (const auto& [node_id, report] : reports.by_node) {
+    with += std::clamp<int64_t>(integer_at(report, "with_pricing"), 0, INT32_MAX);
+    without += std::clamp<int64_t>(integer_at(report, "without_pricing"), 0, INT32_MAX);
+  }
+  ControlReply reply;
+  reply.body["status"] = reports.missing_nodes.empty() ? "ok" : "partial";
+  for (const char* name : {"matched", "recalculated"}) reply.body[name] = with + without;
+  reply.body["with_pricing"] = with;
+  reply.body["without_pricing"] = without;
+  reply.body["missing_nodes"] = reports.missing_nodes;
+  co_return reply;
+}
+
+}  // namespace
+
+void serve_usage(RouteTable& table, Metering& metering) {
+  using Handler = runtime::Task<ControlReply> (*)(Metering&, ControlRequest);
+  const auto action = [&metering](Handler handler) {
+    return when_ready(metering.plane(), [&metering, handler](ControlRequest request) {
+      return handler(metering, std::move(request));
+    });
+  };
+  const auto grouped = [&](std::string_view route, const Columns& columns, const Columns& fields) {
+    table.on(route, when_ready(metering.plane(), [&metering, columns, fields](ControlRequest request) {
+               return usage_by(metering, std::move(request), columns, fields);
+             }));
+  };
+  table.on("GET /v1/usage/summary", action(usage_summary));
+  table.on("GET /v1/usage/daily", action(usage_over_time));
+  grouped("GET /v1/usage/models", {"model", "provider_name", "provider_type"},
+          {"model", "provider_name", "provider"});
+  grouped("GET /v1/usage/user-paths", Columns(1, "user_path"), Columns(1, "user_path"));
+  grouped("GET /v1/usage/auth-keys", Columns(1, "key_id"), Columns(1, "auth_key_id"));
+  table.on("POST /v1/usage/recalculate-pricing", action(recalculate_pricing), {.max_body_bytes = 1 << 20});
+  table.on("GET /v1/cache/overview", action(cache_overview));
+  table.on("GET /v1/auth-keys/{id}/stats", action(key_stats));
+}
+
+}  // namespace kith::admin

@@ -1,0 +1,120 @@
+#include "admin/metering/usage_store.h"
+
+namespace kith::admin {
+namespace {
+
+constexpr Duration kFlushEvery = 200ms;
+constexpr Duration kExpireUsageEvery = 10min;
+constexpr size_t kMaxUsageBuffer = 16 << 20;  // 50,000 records; as much again waits for a disk that refuses
+constexpr size_t kKeptCapacity = 1 << 20;
+constexpr size_t kMaxUsageJobs = 64;
+
+}  // namespace
+
+UsageStore::UsageStore(const std::string& database, runtime::Loop& loop, Log log)
+    : loop_(loop),
+      log_(log),
+      file_(database, std::move(log)),
+      writer_(1, kMaxUsageJobs),
+      reader_(1, kMaxUsageJobs) {}
+
+runtime::Task<void> UsageStore::stop() {
+  co_await scope_.close();
+  co_await flush();
+}
+
+void UsageStore::record(const metering::RequestRecord& record) {
+  const std::lock_guard lock(mutex_);
+  if (buffer_.size() >= kMaxUsageBuffer) {
+    dropped_.fetch_add(1, std::memory_order_relaxed);
+    return;
+  }
+  pack_record(record, buffer_);
+  has_records_.store(true, std::memory_order_relaxed);
+}
+
+void UsageStore::set_retention(metering::Retention retention) {
+  if (std::exchange(retention_, retention) != retention) next_expiry_ = {};
+}
+
+runtime::Task<Result<bool>> UsageStore::on_writer(std::function<Result<bool>()> job) {
+  std::optional<Result<bool>> done = co_await runtime::run_in_pool<Result<bool>>(loop_, writer_, job);
+  if (!done) co_return Error(Code::unavailable, "the usage database is busy");
+  co_return std::move(*done);
+}
+
+// On the writer's thread.
+Result<bool> UsageStore::write_buffer(WallTime now) {
+  // A second time when the first was for what the disk had refused.
+  for (bool is_backlog = !unwritten_.empty();; is_backlog = false) {
+    if (!is_backlog) {
+      const std::lock_guard lock(mutex_);
+      unwritten_.swap(buffer_);
+      has_records_ = false;
+    }
+    if (!unwritten_.empty()) KITH_TRY_VOID(file_.insert(unwritten_, now));
+    if (unwritten_.capacity() > kKeptCapacity) unwritten_ = Bytes();
+    unwritten_.clear();
+    if (!is_backlog) return true;
+  }
+}
+
+runtime::Task<void> UsageStore::flush() {
+  runtime::Task<Result<bool>> writing =
+      on_writer([this, now = loop_.wall_now()] { return write_buffer(now); });
+  const Result<bool> written = co_await std::move(writing);
+  if (!written && !is_failing_)
+    log_.error("usage cannot be written: it waits in memory, and is dropped beyond 32 MiB",
+               {{"error", written.error().message()}});
+  if (written && is_failing_) log_.info("usage is written again");
+  is_failing_ = !written;
+}
+
+runtime::Task<void> UsageStore::write_loop() {
+  for (bool is_expiring = false;;) {
+    const bool goes_on =
+        co_await runtime::sleep(loop_, is_expiring ? kFlushEvery / 20 : kFlushEvery, scope_.stop_token());
+    if (!goes_on) co_return;
+    if (has_records_ || is_failing_) co_await flush();
+    if (!retention_ || (!is_expiring && loop_.now() < next_expiry_)) continue;
+    next_expiry_ = loop_.now() + kExpireUsageEvery;
+    runtime::Task<Result<bool>> expiring = on_writer(
+        [this, retention = *retention_, now = loop_.wall_now()] { return file_.expire(retention, now); });
+    const Result<bool> has_more = co_await std::move(expiring);
+    if (!has_more) log_.warn("old usage cannot be removed", {{"error", has_more.error().message()}});
+    is_expiring = has_more.value_or(false);
+  }
+}
+
+runtime::Task<UsageStore::Report> UsageStore::read(std::function<Report(const std::string& path)> read) {
+  co_await flush();
+  const std::function<Report()> job = [this, &read] {
+    return file_.file().exists() ? read(file_.file().path()) : Report(json::object());
+  };
+  std::optional<Report> report = co_await runtime::run_in_pool<Report>(loop_, reader_, job);
+  if (!report) co_return Error(Code::unavailable, "the usage database is busy");
+  co_return std::move(*report);
+}
+
+runtime::Task<Result<void>> UsageStore::reprice(UsageFile::Repricing& job) {
+  if (std::exchange(is_repricing_, true))
+    co_return Error(Code::conflict, "prices are being recalculated already");
+  co_await flush();
+  Result<bool> has_more = true;
+  while (has_more && *has_more && !scope_.stopping()) {
+    runtime::Task<Result<bool>> repricing =
+        on_writer([this, &job, now = loop_.wall_now()] { return file_.reprice(job, now); });
+    has_more = co_await std::move(repricing);
+  }
+  is_repricing_ = false;
+  if (!has_more) co_return std::move(has_more).error();
+  co_return Result<void>();
+}
+
+void UsageStore::collect(metrics::Samples& out) const {
+  out.gauge("llm_usage_database_failing", "1 if the last write of usage failed.", {}, is_failing_ ? 1 : 0);
+  out.counter("llm_usage_dropped_total", "Records of requests that were lost because the buffer was full.",
+              {}, dropped_.load());
+}
+
+}  // namespace kith::admin

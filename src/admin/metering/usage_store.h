@@ -1,0 +1,57 @@
+// Takes records of requests off the request path: a worker copies one into a buffer, and a thread of its own
+// writes the buffer in one transaction a moment later. On the control loop, but for record().
+#pragma once
+
+#include <atomic>
+#include <mutex>
+
+#include "admin/metering/usage_file.h"
+#include "metrics/samples.h"
+#include "platform/pool.h"
+#include "runtime/scope.h"
+#include "runtime/sync.h"
+
+namespace kith::admin {
+
+class UsageStore {
+ public:
+  using Report = Result<json::object>;
+
+  UsageStore(const std::string& database, runtime::Loop& loop, Log log);
+  Result<void> open() { return file_.migrate(loop_.wall_now()); }
+  void start() { scope_.spawn(write_loop()); }
+  runtime::Task<void> stop();  // writes what is left
+
+  void record(const metering::RequestRecord& record);
+  void set_retention(metering::Retention retention);
+
+  // Calls `read` with the file's path on another thread, once all that was recorded has been written.
+  // An empty object when nothing was ever recorded.
+  runtime::Task<Report> read(std::function<Report(const std::string& path)> read);
+  // Prices the recorded calls again. One at a time; fails with conflict.
+  runtime::Task<Result<void>> reprice(UsageFile::Repricing& job);
+
+  void collect(metrics::Samples& out) const;
+
+ private:
+  runtime::Task<void> write_loop();
+  runtime::Task<void> flush();
+  Result<bool> write_buffer(WallTime now);
+  runtime::Task<Result<bool>> on_writer(std::function<Result<bool>()> job);
+
+  runtime::Loop& loop_;
+  Log log_;
+  UsageFile file_;
+  std::mutex mutex_;
+  Bytes buffer_;
+  Bytes unwritten_;  // the writer's; what the disk refused stays here
+  std::atomic<uint64_t> dropped_{0};
+  std::atomic<bool> has_records_{false};
+  std::optional<metering::Retention> retention_;  // unknown while no mode records
+  MonoTime next_expiry_{};
+  bool is_failing_ = false, is_repricing_ = false;
+  platform::ThreadPool writer_, reader_;  // end before what they use
+  runtime::Scope scope_;
+};
+
+}  // namespace kith::admin
