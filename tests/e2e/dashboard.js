@@ -255,4 +255,51 @@ async function large(dashboard) {
   });
 }
 
-await withDashboard(origin, { key, rows, identity, failover, large }[scenario]);
+async function models(dashboard) {
+  const { page } = dashboard;
+  await dashboard.signIn(masterKey, "/usage");
+  await dashboard.stat("Cost", "$1.20").waitFor();
+  await dashboard.row("lab/homegrown", "No price").waitFor();
+  await dashboard.check("usage");
+  await page.getByRole("radio", { name: "Auth key" }).click();
+  await dashboard.row(MARKUP, "$1.20").waitFor();
+  const download = page.waitForEvent("download");
+  await dashboard.button("Export CSV").click();
+  assert.equal(await (await download).failure(), null);
+
+  await dashboard.open("Requests");
+  await dashboard.row("403").waitFor();
+  await dashboard.check("requests");
+  await dashboard.open("Auth keys");
+  await dashboard.button(MARKUP).click();
+  await page.getByText("6 of 100").waitFor();
+  await dashboard.check("key-stats");
+  await page.keyboard.press("Escape");
+  await dashboard.open("Models");
+  await dashboard.row("lab/homegrown", "No price").waitFor();
+  await dashboard.check("models");
+  await dashboard.open("Pools");
+  await dashboard.row("east", "Healthy").waitFor();
+  await dashboard.check("pools");
+
+  await page.getByRole("radio", { name: "Dark" }).press("Enter");
+  await dashboard.open("Budgets");
+  await dashboard.row("$1.20 of $1.50").waitFor();
+  await dashboard.check("budgets-dark");
+  await dashboard.confirm("Reset /team/daily");
+  await dashboard.row("$0.00 of $1.50").waitFor();
+
+  await dashboard.open("Playground");
+  await page.getByLabel("Model", { exact: true }).fill("east/gpt-4o-mini");
+  await page.getByLabel("Auth key", { exact: true }).fill("sk_kith_wrong");
+  await page.getByLabel("Message").fill("Say something.");
+  await page.keyboard.press("Enter");
+  await page.getByRole("alert").waitFor();
+  await page.getByLabel("Auth key", { exact: true }).fill("");
+  await dashboard.button("Send").click();
+  await page.getByRole("log").getByText(MARKUP).waitFor();
+  await page.getByText("100 tokens in, 20 out").waitFor();
+  await dashboard.check("playground-dark");
+}
+
+await withDashboard(origin, { key, rows, identity, failover, large, models }[scenario]);

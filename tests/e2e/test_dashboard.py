@@ -13,6 +13,7 @@ import unittest
 from harness import oidc
 from harness.admin import MASTER_KEY, Api, EnvironmentNode, exported_key, start_nodes, wait_for_cluster
 from harness.cluster import PASSWORD
+from harness.model_provider import Answer, ModelProvider
 from harness.process import run_tool, wait_until
 from harness.testing import ProcessTest, program
 from harness.tiers import heavy
@@ -89,6 +90,24 @@ class InChromium(DashboardTest):
         a, b, _ = start_nodes(self.run_, program())
         self.browse("key", a.api.port)
         wait_until(lambda: [key["active"] for key in b.api.get("/auth-keys")] == [False], 10, "b has the deactivation")
+
+    @heavy("many pages, each checked by axe")
+    def test_usage_prices_budgets_and_the_playground(self):
+        markup = '<img src=x alt="a"> & <b>ci</b>'
+        provider, api = ModelProvider(self.run_.ports.next()), self.single_node().api
+        self.addCleanup(provider.close)
+        provider.default = lambda seen: Answer(text=markup)
+        api.call("PUT", "/providers/east", provider.config("openai"))
+        api.call("PUT", "/providers/lab", provider.config("vllm", models=["homegrown"]))
+        api.call("PUT", "/pools/main", {"members": ["east", "lab"]})
+        api.call("PUT", "/model-pricing/gpt-4o-mini", {"input_per_mtok": 1000, "output_per_mtok": 5000})
+        api.call("PUT", "/budgets/team/daily", {"amount": 1.5})
+        fields = {"name": markup, "user_path": "/team", "rate_limits": {"requests_per_day": 100}}
+        client = Api(api.port, api.call("POST", "/auth-keys", fields)["value"])
+        for caller, model in [(client, "east/gpt-4o-mini")] * 6 + [(client, "lab/homegrown"), (api, "lab/homegrown")]:
+            body = {"model": model, "max_tokens": 20, "messages": [{"role": "user", "content": "Hi"}]}
+            caller.send("POST", "//v1/chat/completions", body)
+        self.browse("models", api.port)
 
     @heavy("a form of each kind, each checked by axe")
     def test_each_kind_of_row_is_made_and_edited_on_a_single_node(self):

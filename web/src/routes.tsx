@@ -8,6 +8,9 @@ import { Events } from "./pages/Events";
 import { Overview } from "./pages/Overview";
 import { Sessions } from "./pages/Sessions";
 import { RoutingSettings, Settings } from "./pages/Settings";
+import { Playground } from "./llm/Playground";
+import { Requests } from "./llm/Requests";
+import { Usage } from "./llm/Usage";
 import { KINDS } from "./rows/kinds";
 import { Rows } from "./rows/Rows";
 
@@ -28,6 +31,9 @@ export const ROUTES: Route[] = [
   { path: "/caches", title: "Caches", group: "Monitor", page: <Caches /> },
   { path: "/sessions", title: "Sessions", group: "Identity", page: <Sessions /> },
   { path: "/clients", title: "Clients and grants", group: "Identity", page: <Clients /> },
+  { path: "/usage", title: "Usage", group: "AI gateway", page: <Usage /> },
+  { path: "/requests", title: "Requests", group: "AI gateway", page: <Requests /> },
+  { path: "/playground", title: "Playground", group: "AI gateway", page: <Playground /> },
   ...KINDS.map((kind) => ({ path: kind.path, title: kind.title, group: "AI gateway", page: <Rows kind={kind} /> })),
   { path: "/audit", title: "Audit log", group: "Manage", page: <Audit /> },
   { path: "/settings", title: "Settings", group: "Manage", page: <Settings /> },

@@ -24,6 +24,9 @@ export function setMasterKey(key: string | null, remember = false) {
   else sessionStorage.removeItem(STORED_KEY);
 }
 
+/** Null when the user signed in through a connector. */
+export const currentMasterKey = () => masterKey;
+
 /** Fires "unauthorized" when the API refuses the credentials. */
 export const credentials = new EventTarget();
 

@@ -4,7 +4,7 @@ import { usePoll } from "../api/hooks";
 import type { AuditEntry, AuditLog } from "../api/types";
 import { Card, Notice, PageHead, Search } from "../ui/basics";
 import { some, text } from "../ui/format";
-import { type Column, Table } from "../ui/Table";
+import { type Column, CursorPager, Table } from "../ui/Table";
 
 const COLUMNS: Column<AuditEntry>[] = [
   { name: "Time", cell: (entry) => new Date(entry.timestamp).toLocaleString() },
@@ -16,9 +16,9 @@ const COLUMNS: Column<AuditEntry>[] = [
 ];
 
 function Entries({ search }: { search: string }) {
-  // The cursors of the pages that led to this one.
   const [cursors, setCursors] = useState<string[]>([]);
-  const { data, error } = usePoll<AuditLog>(withQuery("/audit/log", { search, before: cursors.at(-1) ?? "" }), 10_000);
+  const query = { kind: "change", search, before: cursors.at(-1) ?? "" };
+  const { data, error } = usePoll<AuditLog>(withQuery("/audit/log", query), 10_000);
   const missing = data?.missing_nodes ?? [];
   return (
     <>
@@ -32,17 +32,7 @@ function Entries({ search }: { search: string }) {
           rowKey={(entry) => entry.id}
           empty="No changes to show."
         />
-        <div className="pager">
-          <button disabled={cursors.length === 0} onClick={() => setCursors(cursors.slice(0, -1))}>
-            Newer
-          </button>
-          <button
-            disabled={!data?.next || data.next === cursors.at(-1)}
-            onClick={() => setCursors([...cursors, data?.next ?? ""])}
-          >
-            Older
-          </button>
-        </div>
+        <CursorPager cursors={cursors} next={data?.next} onMove={setCursors} />
       </Card>
     </>
   );

@@ -24,7 +24,7 @@ function warningsOf(scrape?: Scrape): string[] {
 }
 
 function RecentChanges() {
-  const entries = usePoll<AuditLog>("/audit/log?limit=6", 10_000).data?.entries;
+  const entries = usePoll<AuditLog>("/audit/log?kind=change&limit=6", 10_000).data?.entries;
   return (
     <Card title="Recent changes" aside={<Link to="/audit">Audit log</Link>}>
       {entries?.length === 0 && <p className="empty">Nobody has changed anything yet.</p>}

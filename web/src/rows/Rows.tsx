@@ -145,13 +145,14 @@ export function Rows({ kind }: { kind: Kind }) {
         />
         <Pager offset={query.offset} total={total} onMove={(offset) => setQuery({ ...query, offset })} />
       </Card>
-      <p className="muted">Kith stores and replicates these rows. It does not apply them to requests yet.</p>
+      {kind.live}
       {dialog?.is === "editor" && (
         <Editor kind={kind} schemas={dialog.schemas} row={dialog.row} onSaved={saved} onClose={close} />
       )}
       {dialog?.is === "secret" && <Secret value={String(dialog.row.value)} onClose={close} />}
       {dialog?.is === "details" && (
         <Modal title={nameOf(dialog.row)} onClose={close}>
+          {kind.details?.(dialog.row)}
           <Facts facts={Object.fromEntries(Object.entries(dialog.row).map(([name, v]) => [label(name), text(v)]))} />
         </Modal>
       )}

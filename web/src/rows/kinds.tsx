@@ -1,5 +1,9 @@
 // The kinds of replicated rows, and how each is listed.
+import type { ReactNode } from "react";
 import type { Role } from "../api/types";
+import { BudgetSpend } from "../llm/BudgetSpend";
+import { KeyStats } from "../llm/KeyStats";
+import { PoolLoad, ProviderHealth, ServedModels } from "../llm/Serving";
 import { Badge, When } from "../ui/basics";
 import { count, label, text } from "../ui/format";
 import type { Column } from "../ui/Table";
@@ -24,6 +28,9 @@ export interface Kind {
   deactivates?: boolean;
   /** A change is a new row, and none is deleted. */
   immutable?: boolean;
+  /** What the rows do at the moment: below their table, and in the details of one. */
+  live?: ReactNode;
+  details?: (row: Row) => ReactNode;
 }
 
 const field = (name: string, title = label(name), style?: Column<Row>["style"]): Column<Row> => ({
@@ -65,6 +72,7 @@ export const KINDS: Kind[] = [
     about: "Keys for the gateway's clients. Kith stores only their hashes.",
     schema: "AuthKey",
     stored: "auth_key",
+    details: (row) => <KeyStats id={row.id} />,
     deactivates: true,
     columns: [
       { name: "Status", cell: keyStatus },
@@ -80,6 +88,7 @@ export const KINDS: Kind[] = [
     about: "The services that run models. Their API keys are stored sealed.",
     schema: "Provider",
     stored: "provider",
+    live: <ProviderHealth />,
     role: "admin",
     columns: [
       enabled,
@@ -98,6 +107,7 @@ export const KINDS: Kind[] = [
     about: "Providers that share a load.",
     schema: "Pool",
     stored: "pool",
+    live: <PoolLoad />,
     id: NAME,
     columns: [field("strategy"), field("members")],
   },
@@ -105,9 +115,10 @@ export const KINDS: Kind[] = [
     path: "/models",
     title: "Models",
     noun: "model",
-    about: "What is known about each model.",
+    about: "Metadata of models. A model needs no row here to be served.",
     schema: "Model",
     stored: "model",
+    live: <ServedModels />,
     id: SELECTOR,
     columns: [
       enabled,
@@ -193,6 +204,7 @@ export const KINDS: Kind[] = [
     about: "What a user path may spend in a period.",
     schema: "Budget",
     stored: "budget",
+    live: <BudgetSpend />,
     id: { name: "user_path_and_period", hint: "Such as /team/monthly: hourly, daily, weekly, monthly or seconds." },
     columns: [field("user_path"), field("period"), field("amount", "Amount", "number"), field("description")],
   },

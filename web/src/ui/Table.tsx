@@ -67,6 +67,27 @@ export function Pager({ offset, total, onMove }: { offset: number; total: number
   );
 }
 
+interface CursorPagerProps {
+  /** Those of the pages that led to this one. */
+  cursors: string[];
+  next?: string | null;
+  onMove: (cursors: string[]) => void;
+}
+
+/** For logs, which grow at their head. */
+export function CursorPager({ cursors, next, onMove }: CursorPagerProps) {
+  return (
+    <div className="pager">
+      <button disabled={cursors.length === 0} onClick={() => onMove(cursors.slice(0, -1))}>
+        Newer
+      </button>
+      <button disabled={!next || next === cursors.at(-1)} onClick={() => onMove([...cursors, next ?? ""])}>
+        Older
+      </button>
+    </div>
+  );
+}
+
 /** For lists that are in memory as a whole. */
 export function PagedTable<T>(props: TableProps<T>) {
   const [wanted, setOffset] = useState(0);

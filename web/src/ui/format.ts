@@ -9,6 +9,16 @@ export const short = (value: Maybe) => (value == null ? NONE : rounded.format(va
 export const percent = (part: number, total: number) => (total > 0 ? `${short((100 * part) / total)}%` : NONE);
 export const plural = (value: number, noun: string) => `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
 
+const cents = new Intl.NumberFormat("en", { style: "currency", currency: "USD" });
+const fractions = new Intl.NumberFormat("en", { style: "currency", currency: "USD", maximumSignificantDigits: 3 });
+
+/** One call often costs a fraction of a cent, which must not show as zero. */
+export function dollars(value: Maybe): string {
+  if (value == null) return NONE;
+  const isWholeCents = Math.abs(value * 100 - Math.round(value * 100)) < 1e-9;
+  return (value >= 0.1 || isWholeCents ? cents : fractions).format(value);
+}
+
 export function milliseconds(value: Maybe): string {
   if (value == null) return NONE;
   return value >= 1000 ? `${short(value / 1000)} s` : `${short(value)} ms`;

@@ -1,0 +1,61 @@
+import { type ReactNode, useState } from "react";
+import { itemPath } from "../api/client";
+import { usePoll } from "../api/hooks";
+import { Choice, Facts, Notice, Stat, When } from "../ui/basics";
+import { BAD_COLOR, COLORS } from "../ui/Chart";
+import { count, label, milliseconds, short } from "../ui/format";
+import { Bars, DAY, type Layer } from "./Bars";
+import { Cost, Meter } from "./parts";
+import type { KeyStatistics } from "./types";
+
+const REQUESTS: Layer<KeyStatistics["daily"][number]>[] = [
+  { name: "Served", color: COLORS[0], value: (day) => day.requests - day.errors },
+  { name: "Failed or refused", color: BAD_COLOR, value: (day) => day.errors },
+];
+
+function factsOf(stats: KeyStatistics): Record<string, ReactNode> {
+  const facts: Record<string, ReactNode> = {};
+  for (const [name, { limit, used, reserved }] of Object.entries(stats.rate_limit_status)) {
+    facts[label(name)] = (
+      <>
+        <Meter used={used} reserved={reserved} of={limit} /> {count(used)} of {count(limit)}
+      </>
+    );
+  }
+  facts["Top models"] = stats.top_models.map((model) => `${model.label} (${count(model.count)})`).join(", ");
+  facts["Last used"] = <When time={stats.last_used_at} />;
+  return facts;
+}
+
+export function KeyStats({ id }: { id: string }) {
+  const [days, setDays] = useState("7");
+  const { data, error } = usePoll<KeyStatistics>(`${itemPath("/auth-keys", id)}/stats?days=${days}`);
+  return (
+    <>
+      <div className="card-head">
+        <h3>Usage</h3>
+        <Choice name="Period" value={days} options={{ 7: "7 days", 30: "30 days", 90: "90 days" }} onChange={setDays} />
+      </div>
+      <Notice>{error?.message}</Notice>
+      {data && (
+        <div className="key-stats">
+          <dl className="stats">
+            <Stat name="Cost" value={<Cost value={data.usage.total_cost} unpriced={data.usage.unpriced_requests} />} />
+            <Stat name="Tokens" value={short(data.usage.total_tokens)} />
+            <Stat name="Mean duration" value={milliseconds(data.requests.total ? data.latency.avg_ns / 1e6 : null)} />
+          </dl>
+          <Bars
+            name="Requests over time"
+            rows={data.daily}
+            step={DAY}
+            bars={Number(days)}
+            layers={REQUESTS}
+            format={short}
+          />
+          <Facts facts={factsOf(data)} />
+        </div>
+      )}
+      <h3>Settings</h3>
+    </>
+  );
+}

@@ -1,0 +1,44 @@
+// What the pages of the AI gateway share.
+import { send } from "../api/client";
+import { useHasRole } from "../api/hooks";
+import { Badge, Notice, type Tone } from "../ui/basics";
+import { toast, useAction } from "../ui/dialogs";
+import { dollars, some } from "../ui/format";
+
+/** `unpriced` calls are not in the value. */
+export function Cost({ value, unpriced }: { value: number | null; unpriced: number }) {
+  if (unpriced === 0) return dollars(value);
+  return value === null ? <Badge tone="warn">No price</Badge> : `${dollars(value)} or more`;
+}
+
+/** Its figures have to stand beside it as text. */
+export function Meter({ used, reserved = 0, of, tone }: { used: number; reserved?: number; of: number; tone?: Tone }) {
+  const part = (amount: number) => (of > 0 ? Math.min(1, amount / of) : 1);
+  const byLevel = part(used) >= 1 ? "bad" : part(used) >= 0.8 ? "warn" : "good";
+  return (
+    <span className={`meter ${tone ?? byLevel}`} aria-hidden>
+      <i style={{ width: `${100 * part(used)}%` }} />
+      <i style={{ width: `${100 * (part(used + reserved) - part(used))}%` }} />
+    </span>
+  );
+}
+
+export function MissingNodes({ nodes = [] }: { nodes?: string[] }) {
+  return <Notice tone="warn">{nodes.length > 0 && `Requests served by ${some(nodes)} are missing.`}</Notice>;
+}
+
+/** A plain link would not carry the master key. */
+export function ExportButton({ path, file }: { path: string; file: string }) {
+  const { busy, run } = useAction();
+  const save = async () => {
+    const url = URL.createObjectURL(await (await send("GET", path)).blob());
+    Object.assign(document.createElement("a"), { href: url, download: file }).click();
+    setTimeout(() => URL.revokeObjectURL(url), 60_000);
+  };
+  if (!useHasRole("operator")) return null;
+  return (
+    <button aria-busy={busy} onClick={() => run(() => save().catch((error) => toast(error.message, "bad")))}>
+      Export CSV
+    </button>
+  );
+}

@@ -1,0 +1,100 @@
+// What the admin API says about model calls. Costs are dollars, and null when no call had a price.
+
+export interface UsageSummary {
+  total_requests: number;
+  total_input_tokens: number;
+  total_output_tokens: number;
+  total_tokens: number;
+  total_cached_input_tokens: number;
+  total_cost: number | null;
+  unpriced_requests: number;
+  failed_requests: number;
+  missing_nodes: string[];
+}
+
+export interface UsageGroup {
+  date?: string;
+  model?: string;
+  provider_name?: string;
+  user_path?: string;
+  auth_key_id?: string;
+  name?: string | null;
+  requests: number;
+  input_tokens: number;
+  output_tokens: number;
+  total_tokens: number;
+  input_cost: number | null;
+  output_cost: number | null;
+  total_cost: number | null;
+  unpriced_requests: number;
+}
+
+export interface RequestEntry {
+  id: string;
+  timestamp: string;
+  node_id: string;
+  user_path: string;
+  path: string;
+  requested_model: string;
+  provider_name: string;
+  resolved_model: string;
+  status_code: number;
+  error_type: string;
+  cache_type: string | null;
+  duration_ns: number;
+  total_tokens: number;
+  total_cost: number | null;
+  cost_source: string | null;
+}
+
+export interface KeyStatistics {
+  requests: { total: number; error_count: number };
+  latency: { avg_ns: number };
+  usage: { total_tokens: number; total_cost: number | null; unpriced_requests: number };
+  daily: { date: string; requests: number; errors: number }[];
+  top_models: { label: string; count: number }[];
+  rate_limit_status: Record<string, { limit: number; used: number; reserved: number }>;
+  last_used_at: string | null;
+}
+
+export interface BudgetStatus {
+  id: string;
+  user_path: string;
+  period: string;
+  amount: number;
+  spent: number;
+  reserved: number;
+  period_end: string;
+  projected_spend: number;
+  exhausted_at: string | null;
+}
+
+export interface ProviderStatus {
+  name: string;
+  type: string;
+  source: string;
+  healthy: boolean;
+  circuit: string;
+  model_count: number;
+  active_requests: number;
+  total_requests: number;
+  total_errors: number;
+  latency_ewma_us: number;
+  last_error: string | null;
+}
+
+export interface Providers {
+  node_id: string;
+  providers: ProviderStatus[];
+}
+
+export interface ServedModel {
+  id: string;
+  price_source: string;
+  pricing: { input_per_mtok?: number; cached_input_per_mtok?: number; output_per_mtok?: number } | null;
+}
+
+export interface ModelCatalog {
+  price_catalog: string;
+  models: ServedModel[];
+}
