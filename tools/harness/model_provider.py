@@ -22,6 +22,7 @@ import http.server
 import itertools
 import json
 import select
+import ssl
 import struct
 import threading
 import time
@@ -82,6 +83,10 @@ class ModelProvider:
         path = {"gemini": "/v1beta", "azure": "/openai/v1"}.get(provider_type, "/v1")
         return {"type": provider_type, "api_key": self.api_key, "base_url": self.url + path, **more}
 
+    def use_tls(self, context: ssl.SSLContext) -> None:
+        """Before the first connection."""
+        self._server.tls = context
+
     def queue(self, *answers: Answer) -> None:
         """For the next requests to a model, one each."""
         self.queued.extend(answers)
@@ -120,6 +125,11 @@ class _Server(http.server.ThreadingHTTPServer):
     daemon_threads = True
     request_queue_size = 1024
     owner: ModelProvider
+    tls: ssl.SSLContext | None = None
+
+    def get_request(self) -> Any:
+        connection, address = super().get_request()
+        return self.tls.wrap_socket(connection, server_side=True) if self.tls else connection, address
 
 
 class _Handler(http.server.BaseHTTPRequestHandler):

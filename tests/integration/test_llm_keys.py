@@ -1,0 +1,154 @@
+"""Every key of the LLM gateway, its variables, and when it runs by itself."""
+
+import copy
+import json
+import subprocess
+
+from harness.admin import MASTER_KEY
+from harness.cluster import local_users
+from harness.testing import ProcessTest, program
+
+BLOCKS = ("llm", "providers", "resilience")
+SHARED_WITH_PROXY_APPS = ("llm.policies", "llm.rateLimits")
+RESILIENCE = {
+    "retry": {
+        "max_retries": 1,
+        "initial_backoff": "250ms",
+        "max_backoff": "9s",
+        "backoff_factor": 1.5,
+        "jitter_factor": 0.25,
+    },
+    "circuit_breaker": {"failure_threshold": 7, "success_threshold": 3, "timeout": "11s"},
+}
+PROVIDER = {
+    "type": "azure",
+    "api_key": "s3cret",
+    "base_url": "https://models.example.test/openai",
+    "api_version": "2025-04-01",
+    "models": ["one", "two"],
+    "dialects": ["chat", "messages"],
+    "drop_fields": ["context_management"],
+    "drain_timeout": "20s",
+    "tls": "models",
+    "resilience": RESILIENCE,
+}
+LLM = {
+    "enabled": False,
+    "hosts": ["ai.example.test"],
+    "basePath": "/ai",
+    "bodySizeLimit": 4096,
+    "timeout": "45s",
+    "tokenUserPath": "/team/{{ local.team }}",
+    "tokenTenant": "{{ local.company }}",
+    "store": "responses",
+    "cacheTTL": "30s",
+    "responsesTTL": "50s",
+    "models": {"enabledByDefault": False, "listOnlyAliases": True, "configured": "allowlist", "refreshInterval": "40s"},
+    "fallback": {"mode": "auto", "rules": {"NAME": ["two"]}},
+    "limits": {"enforcement": "lenient", "unpricedModels": "allow", "reservedOutputTokens": 100},
+    "usage": {"enabled": False, "retentionDays": 7},
+    "audit": {"enabled": False, "retentionDays": 8, "logBodies": True},
+}
+SERVER = {"server": {"master_key": MASTER_KEY}}
+WHOLE = {
+    **SERVER,
+    "tls": {"models": {"minVersion": "1.3"}},
+    "connectors": [{"name": "local", "type": "local", "enabled": True, "users": local_users(["alice"])}],
+    "caches": [{"name": "responses", "type": "redis", "redis": {"addresses": ["127.0.0.1:6379"]}}],
+    "providers": {"NAME": PROVIDER},
+    "resilience": RESILIENCE,
+    "llm": LLM,
+}
+
+
+def leaves(value, path):
+    if not isinstance(value, dict):
+        return {path: value}
+    return {where: leaf for key, inner in value.items() for where, leaf in leaves(inner, f"{path}.{key}").items()}
+
+
+def schema_leaves(schema, path):
+    inner = schema.get("properties") or {}
+    if isinstance(schema.get("additionalProperties"), dict):
+        inner = {"NAME": schema["additionalProperties"]}
+    return {leaf for key, one in inner.items() for leaf in schema_leaves(one, f"{path}.{key}")} or {path}
+
+
+GIVEN = {path: value for block in BLOCKS for path, value in leaves(WHOLE[block], block).items()}
+
+
+def changed(changes):
+    config = json.loads(json.dumps(WHOLE))
+    for path, value in changes.items():
+        *steps, last = path.split(".")
+        place = config
+        for step in steps:
+            place = place[step]
+        place[last] = copy.deepcopy(value)
+    return config
+
+
+class Keys(ProcessTest):
+    def kith(self, config, *command, **variables):
+        path = self.run_.path("kith.yaml", json.dumps(config, indent=1), 0o600)
+        words = [program(), *command, "-c", path]
+        return subprocess.run(words, capture_output=True, text=True, timeout=30, env=variables)
+
+    def shown(self, config, **variables):
+        done = self.kith(config, "config", "show", "-o", "json", **variables)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertNotIn("s3cret", done.stdout)
+        return json.loads(done.stdout)
+
+    def problems(self, config):
+        done = self.kith(config, "validate")
+        self.assertNotIn("s3cret", done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def test_every_key_is_read_and_shown_as_it_was_given_but_for_secrets(self):
+        shown = self.shown(WHOLE)
+        found = {path: value for block in BLOCKS for path, value in leaves(shown[block], block).items()}
+        self.assertEqual(found, GIVEN | {"providers.NAME.api_key": "***"})
+
+    def test_no_key_of_the_schema_is_missing_here(self):
+        schema = json.loads(subprocess.check_output([program(), "config", "schema"]))["properties"]
+        keys = {key for block in BLOCKS for key in schema_leaves(schema[block], block)}
+        self.assertEqual({key for key in keys if not key.startswith(SHARED_WITH_PROXY_APPS)}, set(GIVEN))
+
+    def test_a_value_of_the_wrong_form_is_refused_by_its_path(self):
+        said = self.problems(changed({path: {"a": "map"} for path in GIVEN}))
+        for path in GIVEN:
+            self.assertIn(f"{path}: expected", said)
+
+    def test_what_cannot_work_is_reported_with_its_cause(self):
+        for path, value, words in (
+            ("llm.store", "nowhere", "llm.store"),
+            ("llm.hosts", ["https://ai.example.test"], "expected a host name"),
+            ("llm.bodySizeLimit", "1G", "a size from 1K to 512M"),
+            ("llm.tokenUserPath", "/{{ corp.team }}", '"corp"'),
+            ("resilience.retry.jitter_factor", "nan", "a number from 0 to 1"),
+            ("providers.NAME.tls", "other", "providers.NAME.tls"),
+            ("providers.NAME.api_key", "s3cret\nsecond line", "a header cannot carry"),
+            ("providers.NAME", {"type": "azure", "api_key": "s3cret"}, "is left out: it has no base_url"),
+            ("providers", {"a/b": {"type": "vllm"}}, "expected a name"),
+        ):
+            self.assertIn(words, self.problems(changed({path: value})))
+        self.assertIn("nobody can call", self.problems({"providers": {"local": {"type": "vllm"}}}))
+
+    def test_variables_win_over_the_file_and_declare_only_providers_that_can_be_called(self):
+        config = SERVER | {"providers": {"openai": {"type": "openai", "base_url": "${URL:-http://file.test/v1}"}}}
+        variables = {"OPENAI_API_KEY": "s3cret", "GROQ_EU_API_KEY": "s3cret", "VLLM_BASE_URL": "http://gpu.test/v1"}
+        variables |= {"AZURE_API_KEY": "s3cret", "OLLAMA_MODELS": "/var/lib/ollama", "STRIPE_API_KEY": "s3cret"}
+        shown = self.shown(config, **variables, RETRY_MAX_RETRIES="0", BODY_SIZE_LIMIT="2M")
+        self.assertEqual(shown["providers"].keys(), {"openai", "groq-eu", "vllm"})
+        self.assertEqual(shown["providers"]["openai"]["base_url"], "http://file.test/v1")
+        self.assertEqual((shown["resilience"], shown["llm"]["bodySizeLimit"]), ({"retry": {"max_retries": 0}}, 2 << 20))
+
+    def test_the_gateway_takes_no_route_from_an_app_unless_it_is_asked_for(self):
+        def runs(pattern, **more):
+            app = {"name": "app", "type": "proxy", "routePatterns": [pattern], "upstream": "http://app.test"}
+            return "llm" in self.shown({"apps": [app], **more}, OPENAI_API_KEY="s3cret")
+
+        self.assertEqual([runs(one, **SERVER) for one in ("/", "/v1/orders", "/p")], [False] * 3)
+        self.assertEqual([runs(one, **SERVER) for one in ("/shop", "shop.example.test")], [True] * 2)
+        self.assertEqual((runs("/shop"), runs("/", llm=None, **SERVER)), (False, True))
