@@ -53,13 +53,15 @@ std::optional<FacadeUser> decode_profile(ByteView bytes) {
 }  // namespace
 
 runtime::Task<Result<std::string>> OneTimeCredentials::issue(FacadeUser user, Duration lifetime) {
-  const std::string profile = encode_profile(user, loop_.wall_now());
-  auto publishing = publish(profile_key("name", user.name), profile);
+  const WallTime now = loop_.wall_now();
+  auto publishing = publish(profile_key("name", user.name), encode_profile(user, now));
   KITH_CO_TRY_VOID(co_await std::move(publishing));
-  for (const char* claim : {"mail", "email"}) {
-    const auto email = user.claims.find(claim);
-    if (email == user.claims.end() || email->second.values.empty()) continue;
-    auto by_email = publish(profile_key("email", email->second.values.front()), profile);
+  const auto email = user.claims.find(user.claims.contains("mail") ? "mail" : "email");
+  if (email != user.claims.end() && !email->second.values.empty()) {
+    // Only the name, so that an address that the user has given up leads to no old claims.
+    const FacadeUser name_only{user.name, {}};
+    auto by_email =
+        publish(profile_key("email", email->second.values.front()), encode_profile(name_only, now));
     KITH_CO_TRY_VOID(co_await std::move(by_email));
   }
   state::SingleUse::NewCode code{{}, lifetime, proof_of_name(user.name), std::string(kCredentialKind)};
@@ -100,7 +102,10 @@ runtime::Task<Result<std::optional<FacadeUser>>> OneTimeCredentials::find_by_nam
 }
 
 runtime::Task<Result<std::optional<FacadeUser>>> OneTimeCredentials::find_by_email(std::string email) {
-  return find(profile_key("email", email));
+  auto by_email = find(profile_key("email", email));
+  KITH_CO_TRY(std::optional<FacadeUser> user, co_await std::move(by_email));
+  if (!user) co_return user;
+  co_return co_await find_by_name(std::move(user->name));
 }
 
 runtime::Task<Result<std::optional<FacadeUser>>> OneTimeCredentials::find(std::string key) {

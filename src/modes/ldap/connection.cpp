@@ -118,7 +118,7 @@ runtime::Task<void> Connection::serve(Request request) {
   const bool was_bound = authenticated();
   co_await perform(service, request, response);
   // An application's connection, on which a user has just mistyped, gets the full time again.
-  if (was_bound) unbound_since_ = loop_.now();
+  if (was_bound || service.config().allow_anonymous) unbound_since_ = loop_.now();
   service.count(request.operation, response.outcome.code);
   protocol::encode_response(response, output_);
 }

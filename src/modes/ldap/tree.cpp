@@ -83,23 +83,27 @@ void View::add_user(Entry user) {
         added_[*position - listed] = std::move(group);
         continue;
       }
-      if (position) replaced_.push_back(*position);
-      added_.push_back(std::move(group));
+      if (position) replaced_.insert(*position);
+      append(std::move(group));
     }
   }
-  added_.push_back(std::move(user));
+  append(std::move(user));
+}
+
+void View::append(Entry entry) {
+  added_positions_.emplace(entry.key, size());
+  added_.push_back(std::move(entry));
 }
 
 const Entry* View::at(size_t position) const {
   const std::vector<Entry>& listed = tree_->entries();
   if (position >= listed.size()) return &added_[position - listed.size()];
-  return std::ranges::find(replaced_, position) == replaced_.end() ? &listed[position] : nullptr;
+  return replaced_.contains(position) ? nullptr : &listed[position];
 }
 
 std::optional<size_t> View::find(std::string_view key) const {
-  for (size_t i = 0; i < added_.size(); ++i)
-    if (added_[i].key == key) return tree_->entries().size() + i;
-  return tree_->find(key);
+  const auto added = added_positions_.find(key);
+  return added != added_positions_.end() ? added->second : tree_->find(key);
 }
 
 std::string View::matched_dn(std::string_view key) const {

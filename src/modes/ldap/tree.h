@@ -2,7 +2,9 @@
 // login does not depend on their number.
 #pragma once
 
+#include <map>
 #include <memory>
+#include <set>
 #include <span>
 
 #include "modes/ldap/layout.h"
@@ -59,9 +61,12 @@ class View {
   std::string matched_dn(std::string_view key) const;
 
  private:
+  void append(Entry entry);
+
   std::shared_ptr<const Tree> tree_;
   std::vector<Entry> added_;
-  std::vector<size_t> replaced_;
+  std::map<std::string, size_t, std::less<>> added_positions_;  // by normalized DN
+  std::set<size_t> replaced_;
 };
 
 }  // namespace kith::modes::ldap
