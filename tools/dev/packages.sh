@@ -11,7 +11,7 @@
     libcjose-dev libldap-dev libjansson-dev libc-ares-dev libnghttp2-dev liburing-dev libre2-dev)
   unit_packages=(python3=python3 libgtest-dev libgmock-dev redis-server=redis-server redis-cli=redis-tools node-llhttp)
   saml_packages=(xmlsec1=xmlsec1 xmllint=libxml2-utils opensaml-schemas xmltooling-schemas)
-  integration_packages=(python3=python3 openssl=openssl curl=curl dnsmasq-base bind9 bind9-dnsutils
+  integration_packages=(python3=python3 openssl=openssl curl=curl dnsmasq-base bind9 bind9-dnsutils slapd ldap-utils
     redis-server=redis-server redis-cli=redis-tools python3-redis h2load=nghttp2-client python3-h2 haproxy=haproxy
     node=nodejs npm=npm nginx=nginx-light apache2=apache2-bin caddy=caddy gunicorn=gunicorn wrk=wrk
     promtool=prometheus systemd-analyze=systemd "${saml_packages[@]}")
@@ -21,7 +21,8 @@
     openssl=openssl curl=curl apache2=apache2-bin libapache2-mod-auth-openidc redis-server=redis-server
     "${saml_packages[@]}" libapache2-mod-auth-mellon libapache2-mod-shib simplesamlphp php-cli php-xml php-mbstring)
   fuzz_packages=(python3=python3 clang++=clang libclang-rt-14-dev libjemalloc-dev node-llhttp)
-  bench_packages=(python3=python3 nginx=nginx-light haproxy=haproxy wrk=wrk ip=iproute2 go=golang-go
+  bench_packages=(python3=python3 slapd ldap-utils
+    nginx=nginx-light haproxy=haproxy wrk=wrk ip=iproute2 go=golang-go
     golang-github-hashicorp-memberlist-dev redis-server=redis-server redis-benchmark=redis-tools openssl=openssl
     h2load=nghttp2-client apache2=apache2-bin libapache2-mod-auth-openidc node=nodejs npm=npm
     "${saml_packages[@]}")
