@@ -166,6 +166,9 @@ async function identity(dashboard) {
     await dashboard.row(shown).waitFor();
     await dashboard.check(title);
   }
+  await dashboard.open("LDAP");
+  await dashboard.row("invalidCredentials").waitFor();
+  await dashboard.check("LDAP");
   await dashboard.open("Overview");
   await dashboard.stat("Requests per second", /^[1-9]/).waitFor();
   await dashboard.check("overview");

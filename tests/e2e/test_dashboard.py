@@ -10,7 +10,7 @@ import tempfile
 import threading
 import unittest
 
-from harness import oidc
+from harness import ldap, oidc
 from harness.admin import MASTER_KEY, Api, EnvironmentNode, exported_key, start_nodes, wait_for_cluster
 from harness.cluster import PASSWORD
 from harness.model_provider import Answer, ModelProvider
@@ -123,8 +123,10 @@ class InChromium(DashboardTest):
     @heavy("many pages, each checked by axe")
     def test_sessions_grants_events_caches_and_a_viewer_behind_a_load_balancer(self):
         upstream, cache_ports = self.make_upstream(), {name: self.run_.ports.next() for name in "abc"}
+        ldap_ports = {name: self.run_.ports.next() for name in "abc"}
 
         def customize(config, node):
+            config["ldapProvider"] = {"uri": f"ldap://127.0.0.1:{ldap_ports[node.name]}", "baseDN": ldap.BASE}
             config["server"] = {"master_key": MASTER_KEY}
             config["admin"] = {"connector": "local", "roleClaim": "groups", "roles": {"viewer": ["staff"]}}
             config["apps"][0]["upstream"] = upstream.url
@@ -144,6 +146,9 @@ class InChromium(DashboardTest):
         with socket.create_connection(("127.0.0.1", cache_ports["a"]), 10) as cache:
             cache.sendall(b"SET greeting <i>hello</i>\r\n")
             self.assertEqual(cache.recv(100), b"+OK\r\n")
+        for client in map(ldap.Client, ldap_ports.values()):
+            self.assertEqual(client.bind("cn=nobody", "wrong"), 49)
+            client.close()
         self.keep_requesting([provider.port], "/public")
         self.browse("identity", provider.port, change=lambda: api.call("PUT", "/aliases/live", {"target_model": "m"}))
         self.assertEqual([web.userinfo(token).status for token in tokens], [401, 401])

@@ -5,6 +5,7 @@ import { Caches } from "./pages/Caches";
 import { Clients } from "./pages/Clients";
 import { Cluster } from "./pages/Cluster";
 import { Events } from "./pages/Events";
+import { Ldap } from "./pages/Ldap";
 import { Overview } from "./pages/Overview";
 import { Sessions } from "./pages/Sessions";
 import { RoutingSettings, Settings } from "./pages/Settings";
@@ -31,6 +32,7 @@ export const ROUTES: Route[] = [
   { path: "/caches", title: "Caches", group: "Monitor", page: <Caches /> },
   { path: "/sessions", title: "Sessions", group: "Identity", page: <Sessions /> },
   { path: "/clients", title: "Clients and grants", group: "Identity", page: <Clients /> },
+  { path: "/ldap", title: "LDAP", group: "Identity", page: <Ldap /> },
   { path: "/usage", title: "Usage", group: "AI gateway", page: <Usage /> },
   { path: "/requests", title: "Requests", group: "AI gateway", page: <Requests /> },
   { path: "/playground", title: "Playground", group: "AI gateway", page: <Playground /> },
