@@ -4,6 +4,7 @@ import socket
 import threading
 
 from harness import ldap, oidc
+from harness.cluster import local_users
 from harness.ldap import BASE, ber, present
 from harness.mock_provider import MockProvider
 from harness.process import wait_until
@@ -48,6 +49,9 @@ def directory():
     )
     for name, dns in members.items():
         entries[f"cn={name},{GROUPS}"] = {"objectClass": ["groupOfNames"], "cn": [name], "member": dns}
+    unique = {"objectClass": ["groupOfUniqueNames"], "cn": ["audit"], "uniqueMember": [user_dn("dave")]}
+    entries[f"cn=audit,{GROUPS}"] = unique
+    entries[user_dn("dave")]["roomNumber"] = [f"{number:0100}" for number in range(700)]  # more than a session holds
     entries[f"cn=wheel,{GROUPS}"] = {"objectClass": ["posixGroup"], "cn": ["wheel"], "memberUid": ["dave"]}
     return {dn: {**entry, "structuralObjectClass": entry["objectClass"][-1:]} for dn, entry in entries.items()}
 
@@ -74,6 +78,7 @@ class Connector(LdapTest):
     """The connector NAME guards /echo/NAME."""
 
     names = "ab"
+    listed = local_users(["alice", "bob"])
 
     @classmethod
     def prepare(cls):
@@ -141,7 +146,8 @@ class Connector(LdapTest):
         config["tls"] = {"trusting": ca, "elsewhere": {**ca, "serverName": "ldap.example.test"}}
         config["connectors"] = cls.connectors()
         config["apps"] = [cls.app(one["name"], one["name"], [allow("/", one["name"])]) for one in cls.connectors()]
-        config["connectors"].append(cls.provider.realm("corp").connector("corp", ORIGIN))
+        bearer = {"bearerTokens": {"enabled": True, "audiences": ["api"]}}
+        config["connectors"].append(cls.provider.realm("corp").connector("corp", ORIGIN, **bearer))
         for name, source, ttl in (("enriched", "mail", "0s"), ("cached", "mail", "1h"), ("orphan", "locked", "1h")):
             policies = [
                 allow(f"/echo/{name}/staff", "corp", rule={"contains": ["{{ %s.groups }}" % source, "staff"]}),
@@ -151,6 +157,11 @@ class Connector(LdapTest):
             ]
             providers = [{"connector": source, "usernameMapping": "{{ corp.sub }}@example.test", "cacheTTL": ttl}]
             config["apps"].append(cls.app(name, source, policies, attrProviders=providers))
+        rules = [allow("/", "corp", rule={"equals": ["{{ listed.name }}", "Alice"]})]
+        gate = {"name": "gate", "type": "forwardAuth", "routePatterns": ["/gate"], "policies": rules}
+        config["apps"].append({**gate, "attrProviders": [{"connector": "listed", "usernameMapping": "corp.sub"}]})
+        config["connectors"].append({"name": "listed", "type": "local", "enabled": True, "users": cls.listed})
+        config["http"]["trustedProxies"] = ["127.0.0.1"]
         config["oidcProvider"] = {"discovery": {"issuer": ORIGIN}}
         client = {"authentication": {"idps": ["corp"]}, "credentials": {"secrets": ["<app-secret>"]}}
         client["attrProviders"] = [{"connector": "dir", "usernameMapping": "corp.sub"}]
@@ -183,9 +194,10 @@ class Connector(LdapTest):
         self.assertEqual(browser.route(self.cluster.a.address).get("/echo/dir").status, 200)
 
     def test_groups_are_nested_in_cycles_paged_and_of_posix(self):
-        for user, groups in (("alice", "all,dev,staff"), ("carol", ",".join(MANY)), ("dave", "admins,wheel")):
+        for user, groups in (("alice", "all,dev,staff"), ("carol", ",".join(MANY)), ("dave", "admins,audit,wheel")):
             self.assertEqual(self.claims("dir", user)["x-groups"], groups)
         self.assertNotIn("x-groups", self.claims("dir", "erin"))
+        self.assertNotIn("x-roomnumber", self.claims("dir", "dave"))
         flat = self.claims("flat")
         self.assertEqual((flat["x-groups"], flat["x-title"]), ("dev", "Chief|<b>Clerk</b>"))
 
@@ -270,6 +282,17 @@ class Connector(LdapTest):
         self.assertEqual(stranger.get("/echo/enriched/staff").status, 403)
         self.assertNotIn("x-name", seen_headers(stranger.get("/echo/enriched")))
 
+    def test_a_bearer_token_gets_attributes(self):
+        realm = self.provider.realm("corp")
+        for realm.user, status in (("alice", 200), ("carol", 403)):
+            headers = {"Authorization": f"Bearer {realm.token(aud='api')}"}
+            self.assertEqual(self.browser(self.cluster).get("/echo/cached/staff", headers=headers).status, status)
+
+    def test_forward_auth_gets_attributes_and_a_local_connector_gives_them(self):
+        told = {"X-Forwarded-Host": "localhost:8080", "X-Forwarded-Uri": "/gate", "X-Forwarded-Method": "GET"}
+        for user, status in (("alice", 200), ("bob", 403), ("carol", 403)):
+            self.assertEqual(self.corp_user(user).get("/.kith/auth", headers=told).status, status, user)
+
     def test_attributes_are_no_login_at_the_directory(self):
         alice = self.corp_user("alice")
         self.assertNotIn("x-authenticated", seen_headers(alice.get("/echo/enriched")))
@@ -304,7 +327,7 @@ class Connector(LdapTest):
         self.assertEqual(
             users[user_dn("alice")]["memberOf"], [f"cn={name},{GROUPS}" for name in ("all", "dev", "staff")]
         )
-        self.assertEqual(users[user_dn("dave")]["memberOf"], [f"cn={name},{GROUPS}" for name in ("admins", "wheel")])
+        self.assertEqual(users[user_dn("dave")]["memberOf"], [f"cn={name},{GROUPS}" for name in ("admins", "audit", "wheel")])
         self.assertEqual(len(users[user_dn("carol")]["memberOf"]), len(MANY))
         self.assertEqual([client.bind(user_dn("dave"), password) for password in (PASSWORD, "wrong")], [0, 49])
         self.assertEqual(client.bind(SERVICE, SECRET), 0)

@@ -127,7 +127,7 @@ class FacadeTest(LdapTest):
 
 
 class Facade(FacadeTest):
-    names = "abc"
+    names, cache = "abc", {"cache": "local_default"}
 
     @classmethod
     def prepare(cls):

@@ -14,6 +14,12 @@
 
 namespace kith::gateway {
 
+// The store of a key `cache`. "" and local_default, the name of the built-in cache, are where the sessions
+// are.
+inline std::string_view facade_store_name(std::string_view cache) {
+  return cache == "local_default" ? "" : cache;
+}
+
 struct FacadeUser {
   std::string name;
   identity::ClaimMap claims;

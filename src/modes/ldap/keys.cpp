@@ -6,6 +6,7 @@
 #include <set>
 
 #include "config/checks.h"
+#include "gateway/facade/credentials.h"
 #include "gateway/hooks/keys.h"
 #include "http/keys.h"
 #include "identity/connectors/local/config.h"
@@ -164,7 +165,8 @@ void ProviderConfig::check(const gateway::Checks& checks, const std::string& pat
   check_addresses(checks, path, *this);
   check_accounts(checks, path, *this);
   check_users(checks, path + ".connector", *this);
-  if (!cache.empty() && std::ranges::find(checks.caches, cache) == checks.caches.end())
+  if (!gateway::facade_store_name(cache).empty() &&
+      std::ranges::find(checks.caches, cache) == checks.caches.end())
     unknown_name(checks.reader, path + ".cache", "cache", cache, checks.caches);
   for (const auto& [attribute, claim] : attributes) {
     if (Schema::is_mappable(attribute)) continue;

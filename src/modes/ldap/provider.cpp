@@ -84,7 +84,7 @@ Result<std::shared_ptr<gateway::ModeFactory>> ProviderConfig::build(const gatewa
   Provider& provider = factory->provider;
   provider.config = *this;
   provider.registry = former != nullptr ? former->registry : std::make_shared<Registry>();
-  KITH_TRY(provider.store, setup.stores.find(cache));
+  KITH_TRY(provider.store, setup.stores.find(gateway::facade_store_name(cache)));
   provider.layout = former != nullptr && has_same_layout(former->config, *this)
                         ? former->layout
                         : std::make_shared<const Layout>(*this);

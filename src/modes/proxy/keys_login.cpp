@@ -4,6 +4,7 @@
 
 #include "config/checks.h"
 #include "gateway/attributes/keys.h"
+#include "gateway/facade/credentials.h"
 #include "gateway/hooks/keys.h"
 #include "http/keys.h"
 #include "modes/proxy/keys_login.h"
@@ -77,7 +78,8 @@ void check_upstream_login(const gateway::Checks& checks, const std::string& path
     return reader.error_at(path, "expected type and username, or isLoggedInSE and loginSE");
   gateway::check_user_template(checks, path + ".username", login.username);
   for (const auto& [claim, value] : login.claims) gateway::check_template(checks, path + ".claims", value);
-  if (!login.cache.empty() && std::ranges::find(checks.caches, login.cache) == checks.caches.end())
+  if (!gateway::facade_store_name(login.cache).empty() &&
+      std::ranges::find(checks.caches, login.cache) == checks.caches.end())
     unknown_name(reader, path + ".cache", "cache", login.cache, checks.caches);
   if ((login.method == Method::form) == login.form.path.empty())
     reader.error_at(path + ".form", "the type form needs the key form, and no other type takes it");

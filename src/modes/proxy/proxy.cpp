@@ -60,7 +60,7 @@ Result<std::shared_ptr<gateway::ModeFactory>> ProxyConfig::build(const gateway::
     return Error(Code::invalid, "it needs an upstream, and takes up to 64", Side::config);
   const state::Store* store = nullptr;
   if (upstream_login) {
-    KITH_TRY(store, setup.stores.find(upstream_login->cache));
+    KITH_TRY(store, setup.stores.find(gateway::facade_store_name(upstream_login->cache)));
   }
   return std::shared_ptr<gateway::ModeFactory>(std::make_shared<ProxyFactory>(setup, *this, store));
 }

@@ -12,7 +12,8 @@ namespace {
 
 constexpr size_t kMaxListedEntries = 250'000;  // all of them are held in memory
 constexpr size_t kMembersPerSearch = 50;       // in one filter
-constexpr size_t kMaxAttributeValueBytes = 4096;
+constexpr size_t kMaxNameBytes = 1024;
+constexpr size_t kMaxClaimBytes = 16 << 10;  // a session has 64 KiB
 
 // Attributes are named, and never requested by "*": a service account may be allowed to read password hashes.
 constexpr std::string_view kUsualAttributes[] = {"cn",
@@ -39,15 +40,19 @@ Error search_failed(const SearchRequest& search, const Outcome& outcome) {
   return Error(Code::protocol, describe("search in " + printable(search.base), outcome), Side::upstream);
 }
 
-bool is_text_value(const std::string& value) {
-  return value.size() <= kMaxAttributeValueBytes && value.find('\0') == std::string::npos && is_utf8(value);
+bool is_usable_name(const std::string& value) {
+  return value.size() <= kMaxNameBytes && value.find('\0') == std::string::npos && is_utf8(value);
 }
 
+// Without values when it is too large for a session. A part of it would let notContains allow.
 Claim claim_of(const std::vector<std::string>& values, bool is_list, const std::string& delimiter) {
   Claim claim;
   const bool joins = delimiter != ",";
+  size_t bytes = 0;
   for (const std::string& value : values) {
-    if (!is_text_value(value) || claim.values.size() == kMaxClaimValues) continue;
+    if (value.find('\0') != std::string::npos || !is_utf8(value)) continue;
+    bytes += value.size();
+    if (bytes > kMaxClaimBytes || claim.values.size() == kMaxClaimValues) return {};
     if (joins && !claim.values.empty()) {
       claim.values.front().append(delimiter).append(value);
     } else {
@@ -56,6 +61,12 @@ Claim claim_of(const std::vector<std::string>& values, bool is_list, const std::
   }
   claim.list = !joins && (is_list || claim.values.size() > 1);
   return claim;
+}
+
+// Few servers index uniqueMember, and one term without an index makes them read every entry.
+Filter member_of_class(const char* object_class, const char* attribute, const std::string& value) {
+  return combine_filters(FilterNode::Kind::conjunction,
+                         {equality_filter("objectClass", object_class), equality_filter(attribute, value)});
 }
 
 }  // namespace
@@ -111,14 +122,14 @@ runtime::Task<Result<Queries::Entries>> Queries::search_all(Connection& connecti
 
 bool Queries::has_subject(const SearchEntry& user) const {
   const std::vector<std::string>& names = user.values(username_key_);
-  return !user.dn.empty() && !names.empty() && !names.front().empty() && is_text_value(names.front());
+  return !user.dn.empty() && !names.empty() && !names.front().empty() && is_usable_name(names.front());
 }
 
 runtime::Task<Result<std::optional<SearchEntry>>> Queries::find_user(Connection& connection,
                                                                      const std::string& username,
                                                                      const std::string& own_dn) const {
   std::optional<SearchEntry> user;
-  if (!is_text_value(username)) co_return user;
+  if (!is_usable_name(username)) co_return user;
   SearchRequest search =
       user_search(own_dn.empty() ? equality_filter(username_key_, username) : presence_filter(username_key_));
   search.size_limit = 2;
@@ -147,10 +158,11 @@ runtime::Task<Result<std::vector<std::string>>> Queries::find_groups(Connection&
   std::vector<Filter> terms;
   const auto add_member = [&terms](const std::string& dn) {
     terms.push_back(equality_filter("member", dn));
-    terms.push_back(equality_filter("uniqueMember", dn));
+    terms.push_back(member_of_class("groupOfUniqueNames", "uniqueMember", dn));
   };
   add_member(user.dn);
-  for (const std::string& uid : user.values("uid")) terms.push_back(equality_filter("memberUid", uid));
+  for (const std::string& uid : user.values("uid"))
+    terms.push_back(member_of_class("posixGroup", "memberUid", uid));
   for (size_t depth = 0; depth < kMaxGroupDepth && !terms.empty(); ++depth) {
     std::vector<Filter> level;
     level.swap(terms);
@@ -162,7 +174,7 @@ runtime::Task<Result<std::vector<std::string>>> Queries::find_groups(Connection&
       for (const SearchEntry& group : groups) {
         if (!seen.insert(dn_key(group.dn)).second) continue;
         const std::vector<std::string>& name = group.values(config_.groups.name_attribute);
-        if (!name.empty() && is_text_value(name.front())) names.insert(name.front());
+        if (!name.empty() && is_usable_name(name.front())) names.insert(name.front());
         if (config_.groups.nested) add_member(group.dn);
       }
       if (seen.size() > kMaxClaimValues) co_return Error(Code::limit, "a user has more than 4096 groups");
@@ -204,7 +216,8 @@ runtime::Task<Result<Identity>> Queries::identify(Connection& connection, const 
 runtime::Task<Result<std::vector<Identity>>> Queries::list_users(Connection& connection) const {
   Entries groups;
   if (config_.groups.enabled) {
-    SearchRequest search = group_search(*parse_filter("(|(member=*)(uniqueMember=*)(memberUid=*))"));
+    SearchRequest search =
+        group_search(*parse_filter("(|(member=*)(objectClass=groupOfUniqueNames)(objectClass=posixGroup))"));
     for (const char* name : {"member", "uniqueMember", "memberUid", "memberOf"})
       search.attributes.emplace_back(name);
     KITH_CO_TRY(groups, co_await search_all(connection, std::move(search), kMaxListedEntries));
