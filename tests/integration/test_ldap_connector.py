@@ -327,7 +327,9 @@ class Connector(LdapTest):
         self.assertEqual(
             users[user_dn("alice")]["memberOf"], [f"cn={name},{GROUPS}" for name in ("all", "dev", "staff")]
         )
-        self.assertEqual(users[user_dn("dave")]["memberOf"], [f"cn={name},{GROUPS}" for name in ("admins", "audit", "wheel")])
+        self.assertEqual(
+            users[user_dn("dave")]["memberOf"], [f"cn={name},{GROUPS}" for name in ("admins", "audit", "wheel")]
+        )
         self.assertEqual(len(users[user_dn("carol")]["memberOf"]), len(MANY))
         self.assertEqual([client.bind(user_dn("dave"), password) for password in (PASSWORD, "wrong")], [0, 49])
         self.assertEqual(client.bind(SERVICE, SECRET), 0)
