@@ -1,5 +1,7 @@
 #include "identity/attempt_limiter.h"
 
+#include "identity/attempt_check.h"
+
 namespace kith::identity {
 namespace {
 
@@ -7,16 +9,28 @@ constexpr auto kWindow = std::chrono::minutes(1);
 
 std::string network_of(const IpAddress& client) { return std::string(as_text(client.network().bytes)); }
 
-}  // namespace
-
-AttemptLimiter::Limits AttemptLimiter::limits_of(const std::string& name, const IpAddress& client,
-                                                 WallTime now) const {
+std::array<store::Counters::Limit, 3> attempt_counters(const AttemptLimits& limits, const std::string& name,
+                                                       const IpAddress& client, WallTime now) {
   const std::string network = network_of(client);
   auto limit = [now](const std::string& what, size_t most) {
     return store::Counters::Limit{store::Counters::of("login " + what, kWindow, now), most};
   };
-  return {limit("b" + network + name, limits_.per_name_and_client), limit("c" + network, limits_.per_client),
-          limit("n" + name, limits_.per_name)};
+  return {limit("b" + network + name, limits.per_name_and_client), limit("c" + network, limits.per_client),
+          limit("n" + name, limits.per_name)};
+}
+
+}  // namespace
+
+bool are_attempts_used_up(const store::Counters& counters, const std::string& name, const IpAddress& client,
+                          WallTime now) {
+  for (const store::Counters::Limit& limit : attempt_counters({}, name, client, now))
+    if (counters.count(limit.counter) >= limit.most) return true;
+  return false;
+}
+
+AttemptLimiter::Limits AttemptLimiter::limits_of(const std::string& name, const IpAddress& client,
+                                                 WallTime now) const {
+  return attempt_counters(limits_, name, client, now);
 }
 
 bool AttemptLimiter::take(const std::string& name, const IpAddress& client, WallTime now) {

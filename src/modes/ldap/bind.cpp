@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "gateway/hooks/hooks.h"
+#include "identity/attempt_check.h"
 #include "modes/ldap/service.h"
 
 namespace kith::modes::ldap {
@@ -58,6 +59,7 @@ runtime::Task<protocol::Outcome> Service::bind(const protocol::BindRequest& requ
     const Result<void> result = co_await authenticate(bind);
     outcome = bind_outcome(result);
     if (result) who = std::move(bind.who);
+    if (!result && result.error().code() == Code::limit) takes_attempts_until_ = loop_.now() + 1min;
   }
   if (log_.enabled(Level::info)) {
     log_.info(outcome->code == protocol::ResultCode::success ? "bind accepted" : "bind refused",
@@ -81,14 +83,25 @@ runtime::Task<Result<void>> Service::authenticate(Bind& bind) {
   co_return co_await bind_at_connector(bind, std::move(name));
 }
 
+// A limiter also refuses when it has no room for another counter, which only taking an attempt shows. So
+// after any refusal, attempts are taken for a while before a password is compared.
+bool Service::may_attempt(const std::string& account, const IpAddress& client) {
+  const WallTime now = loop_.wall_now();
+  if (loop_.now() >= takes_attempts_until_ &&
+      !identity::are_attempts_used_up(node_.limits, account, client, now))
+    return true;
+  if (!attempts_.take(account, client, now)) return false;
+  attempts_.refund(account, client, now);
+  return true;
+}
+
 Result<void> Service::bind_service_account(Bind& bind, const Provider::Account& account) {
   bind.method = "service_account";
   const std::string attempt = "ldap " + bind.dn.normalized;
-  const WallTime now = loop_.wall_now();
-  if (!attempts_.take(attempt, bind.peer.address, now)) return too_many_binds();
+  if (!may_attempt(attempt, bind.peer.address)) return too_many_binds();
   if (!crypto::equal_constant_time(crypto::sha256(bind.request.password.reveal()), account.password))
-    return invalid_credentials();
-  attempts_.refund(attempt, bind.peer.address, now);
+    return attempts_.take(attempt, bind.peer.address, loop_.wall_now()) ? invalid_credentials()
+                                                                        : too_many_binds();
   bind.who = {Principal::Kind::service_account, account.dn, bind.dn.normalized, account.password};
   return {};
 }
@@ -144,13 +157,11 @@ runtime::Task<Result<void>> Service::bind_at_connector(Bind& bind, std::string n
     name = tree->entries()[*position].find(layout().uid)->values.front().text;
 
   const bool is_cached = provider_.has_local_users && config().password_cache_ttl > Duration::zero();
+  const std::string attempt = connector_->name() + '\0' + name;
   crypto::Digest digest{};
   if (is_cached) {
     // The connector's own counters: the cache must not confirm a guess that the connector would not check.
-    const std::string attempt = connector_->name() + '\0' + name;
-    const WallTime now = loop_.wall_now();
-    if (!attempts_.take(attempt, bind.peer.address, now)) co_return too_many_binds();
-    attempts_.refund(attempt, bind.peer.address, now);
+    if (!may_attempt(attempt, bind.peer.address)) co_return too_many_binds();
     digest = provider_.passwords.digest(name, bind.request.password, node_.ports.entropy);
     if (provider_.passwords.contains(name, digest, loop_.now())) {
       accept_user(bind, {std::move(name), {}});
@@ -161,7 +172,7 @@ runtime::Task<Result<void>> Service::bind_at_connector(Bind& bind, std::string n
   Result<identity::Identity> identity = co_await std::move(verifying);
   // A busy connector counts no attempt, and would otherwise tell wrong guesses from the cached password.
   if (!identity && is_cached && identity.error().code() == Code::unavailable)
-    (void)attempts_.take(connector_->name() + '\0' + name, bind.peer.address, loop_.wall_now());
+    (void)attempts_.take(attempt, bind.peer.address, loop_.wall_now());
   if (!identity) co_return identity.error();
   if (is_cached) provider_.passwords.add(name, digest, loop_.now(), config().password_cache_ttl);
   accept_user(bind, {std::move(identity->subject), std::move(identity->claims)});

@@ -85,6 +85,7 @@ class Service final : public gateway::Mode {
 
   // bind.cpp. Failures: unauthenticated, limit (too many attempts), and others where nobody can decide.
   runtime::Task<Result<void>> authenticate(Bind& bind);
+  bool may_attempt(const std::string& account, const IpAddress& client);
   Result<void> bind_service_account(Bind& bind, const Provider::Account& account);
   runtime::Task<Result<void>> bind_one_time(Bind& bind, std::string name);
   runtime::Task<Result<void>> bind_by_hook(Bind& bind);
@@ -99,6 +100,7 @@ class Service final : public gateway::Mode {
   identity::Connector* connector_ = nullptr;  // null: there is none
   gateway::OneTimeCredentials credentials_;
   identity::AttemptLimiter attempts_;
+  MonoTime takes_attempts_until_{};
   const Log log_;
   metrics::Gauge& open_connections_;
   std::map<std::pair<protocol::Operation, protocol::ResultCode>, metrics::Counter*> counters_;
