@@ -54,7 +54,14 @@ WHOLE = {
     **SERVER,
     "tls": {"models": {"minVersion": "1.3"}},
     "connectors": [{"name": "local", "type": "local", "enabled": True, "users": local_users(["alice"])}],
-    "caches": [{"name": "responses", "type": "redis", "redis": {"addresses": ["127.0.0.1:6379"]}}],
+    "caches": [
+        {
+            "name": "responses",
+            "type": "redis",
+            "redis": {"addresses": ["127.0.0.1:6379"]},
+            "encryption": {"disabled": True},
+        }
+    ],
     "providers": {"NAME": PROVIDER},
     "resilience": RESILIENCE,
     "llm": LLM,

@@ -38,7 +38,7 @@ class Rows(GatewayTest):
         name = self.provider(self.west, "anthropic")
         for _ in self.nodes:
             self.assert_served(self.chat("claude-opus-4-6"), name)
-        self.assertIn(f"{name}/claude-opus-4-6", [model["id"] for model in self.admin.get("/models/catalog")])
+        self.assertIn(f"{name}/claude-opus-4-6", [model["id"] for model in self.admin.get("/models/catalog")["models"]])
         self.write("PUT", f"/providers/{name}", self.west.config("anthropic", enabled=False))
         self.assertEqual({self.chat(f"{name}/claude-opus-4-6").status for _ in self.nodes}, {404})
 
@@ -212,7 +212,7 @@ class Rows(GatewayTest):
         return self.provider(self.east, resilience={"circuit_breaker": settings})
 
     def circuits(self, name):
-        statuses = [node.api.get("/providers/status") for node in self.nodes]
+        statuses = [node.api.get("/providers/status")["providers"] for node in self.nodes]
         return {one["circuit"] for status in statuses for one in status if one["name"] == name}
 
     def test_failures_on_any_node_open_the_breaker_of_all_and_refusals_do_not(self):
