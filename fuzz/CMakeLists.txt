@@ -5,6 +5,7 @@ if(NOT KITH_FUZZ)
 endif()
 
 kith_fuzzer(jwt ROOMS identity)
+kith_fuzzer(saml_xml ROOMS identity)
 kith_fuzzer(config_yaml ROOMS modes app)
 kith_fuzzer(mesh_link ROOMS mesh)
 kith_fuzzer(replication_messages ROOMS store)

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "identity/connector_type.h"
+#include "identity/connectors/oidc/habits.h"
 
 namespace kith::identity {
 
@@ -28,6 +29,19 @@ std::vector<ConnectorType> all_types() {
   return types;
 }
 
+// `type: azure, authType: saml` is how the product family writes `type: saml`.
+std::optional<config::Node> as_saml_connector(const config::Node& node) {
+  const config::Entry *protocol = node.find("authType"), *type = node.find("type");
+  if (protocol == nullptr || type == nullptr || !iequals(protocol->value.text, "saml")) return std::nullopt;
+  const auto is_named = [type](const oidc::Habits& habits) { return iequals(habits.type, type->value.text); };
+  if (iequals(type->value.text, "oidc") || std::ranges::none_of(oidc::named_providers(), is_named))
+    return std::nullopt;
+  config::Node saml = node;
+  std::erase_if(saml.entries, [](const config::Entry& entry) { return entry.key == "authType"; });
+  std::ranges::find(saml.entries, "type", &config::Entry::key)->value.text = "saml";
+  return saml;
+}
+
 }  // namespace
 
 config::Codec<std::vector<ConnectorConfig>> connectors_codec() {
@@ -39,6 +53,11 @@ config::Codec<std::vector<ConnectorConfig>> connectors_codec() {
     return static_cast<size_t>(std::find(names.begin(), names.end(), value->type) - names.begin());
   };
   auto connector = config::by_type<ConnectorConfig>(std::move(types), {}, index_of);
+  connector.read = [read = connector.read](config::Reader& reader, const config::Node& node,
+                                           ConnectorConfig& out) {
+    const std::optional<config::Node> saml = as_saml_connector(node);
+    read(reader, saml ? *saml : node, out);
+  };
   // The name of a provider is a spelling of its protocol, which is the first word of its table.
   connector.show = [show = connector.show, tables = connector.shape.inner,
                     index_of](const ConnectorConfig& value) {

@@ -1,6 +1,8 @@
 """The SAML connector, with the test as its identity provider. Each request goes to another node."""
 
+import base64
 import re
+import subprocess
 import urllib.parse
 
 from harness import saml
@@ -23,6 +25,8 @@ class Connector(SamlTest):
         cls.key, cls.own_key = saml.KeyPair(cls.run_, "idp"), saml.KeyPair(cls.run_, "kith")
         cls.other_key = saml.KeyPair(cls.run_, "other")
         cls.idp, cls.changing = cls.make_idp(cls.key), cls.make_idp(cls.key)
+        cls.expired = cls.make_idp(cls.key)
+        cls.expired.valid_until = saml.instant(-60)
         cls.second_key = saml.KeyPair(cls.run_, "second", "ec")
         cls.idp.published.insert(0, cls.second_key)
         cls.metadata_file = cls.idp.metadata_file(cls.run_)
@@ -44,12 +48,18 @@ class Connector(SamlTest):
                 **keys,
             ),
             saml_connector("changing", cls.changing),
+            saml_connector("expired", cls.expired),
         ]
-        config["apps"] = [proxy_app(name, cls.upstream.url) for name in ("open", "changing")]
+        config["apps"] = [proxy_app(name, cls.upstream.url) for name in ("open", "changing", "expired")]
         corp = proxy_app("corp", cls.upstream.url, **{"X-Groups": "groups", "X-Note": "note"})
         rule = {"rules": [{"and": [{"contains": ["{{ corp.groups }}", "admin"]}]}]}
-        corp["policies"].append({"location": "/echo/corp/admin", "authentication": {"idps": ["corp"]}, "authorization": rule})
+        corp["policies"].append(
+            {"location": "/echo/corp/admin", "authentication": {"idps": ["corp"]}, "authorization": rule}
+        )
         config["apps"] += [corp, service_provider("wiki", "corp", logoutServiceURL="https://wiki.test/slo")]
+        config["http"]["trustedProxies"] = ["127.0.0.1"]
+        front = {"name": "front", "type": "forwardAuth", "routePatterns": ["localhost/front"]}
+        config["apps"].append({**front, "policies": corp["policies"][:1]})
         config["samlProvider"] = provider_block(cls.own_key)
 
     def begin(self, target="/echo/corp"):
@@ -124,6 +134,17 @@ class Connector(SamlTest):
         self.assertEqual((seen["x-groups"], seen["x-email"]), ("staff,admin", ANN))
         self.assertEqual(browser.get("/echo/corp/admin").status, 200)
 
+    def test_thousands_of_groups_fit(self):
+        groups = [f"team-{number}" for number in range(3000)]
+        browser, request = self.begin("/echo/open")
+        page = self.post(browser, self.idp.accept(request, claims={"groups": groups}), f"{ORIGIN}/open/acs")
+        self.assertEqual(seen_headers(page)["x-user"], ANN)
+
+    def test_forward_auth_gets_the_posting_page_as_a_refusal(self):
+        asked = {"X-Forwarded-Host": "localhost:8080", "X-Forwarded-Uri": "/front", "X-Forwarded-Method": "GET"}
+        page = self.visitor().get("/.kith/auth", headers={**asked, "X-Forwarded-Proto": "http"})
+        self.assertEqual((page.status, Message(page).name), (401, "AuthnRequest"))
+
     def test_either_signature_or_both_will_do_by_any_listed_key(self):
         self.assert_accepted(lambda i: self.key.sign(self.idp.response(self.assertion(i)[0], ACS, i), "_r"))
         self.assert_accepted(lambda i: self.key.sign(self.idp.response(self.signed(i), ACS, i), "_r"))
@@ -139,11 +160,54 @@ class Connector(SamlTest):
             return xml.replace(key, "").replace("</saml:EncryptedAssertion>", declared + "</saml:EncryptedAssertion>")
 
         self.assert_accepted(self.around(lambda i: encrypted(self.signed(i))))
-        self.assert_accepted(self.around(lambda i: with_key_beside_data(encrypted(self.signed(i), cipher="aes256-cbc"))))
+        self.assert_accepted(
+            self.around(lambda i: with_key_beside_data(encrypted(self.signed(i), cipher="aes256-cbc")))
+        )
         self.assert_accepted(lambda i: self.key.sign(self.idp.response(encrypted(self.assertion(i)[0]), ACS, i), "_r"))
         self.assert_refused(self.around(lambda i: encrypted(self.assertion(i)[0])), "neither the response nor")
         self.assert_refused(self.around(lambda i: encrypted(self.signed(i), self.other_key)), "cannot be decrypted")
         self.assert_refused(self.around(lambda i: encrypted(self.signed(i), transport="rsa-1_5")), "use RSA-OAEP")
+
+    def test_an_encrypted_name_and_key_transport_with_sha256(self):
+        def transform(operation, data, *options):
+            options = [word for option in ("rsa_padding_mode:oaep", *options) for word in ("-pkeyopt", option)]
+            command = ["openssl", "pkeyutl", operation, "-inkey", self.own_key.key_file, *options]
+            return subprocess.run(command, input=data, capture_output=True, check=True).stdout
+
+        def body(request_id):
+            xml, own_id = self.assertion(request_id)
+            name = re.search("<saml:NameID.*</saml:NameID>", xml)[0]
+            data = self.own_key.encrypt(name)
+            wrapped = re.search("<xenc:CipherValue>(.*?)<", data, re.S)[1]
+            key = transform("-decrypt", base64.b64decode(wrapped))
+            data = data.replace(wrapped, saml.b64(transform("-encrypt", key, "rsa_oaep_md:sha256")))
+            space = "http://www.w3.org/2009/xmlenc11#"
+            method = (
+                f'{space}rsa-oaep"><ds:DigestMethod Algorithm="{NS["xenc"]}sha256"/>'
+                f'<MGF xmlns="{space}" Algorithm="{space}mgf1sha256"/></xenc:EncryptionMethod>'
+            )
+            data = data.replace(f'{NS["xenc"]}rsa-oaep-mgf1p"/>', method)
+            return self.key.sign(xml.replace(name, f"<saml:EncryptedID>{data}</saml:EncryptedID>"), own_id)
+
+        self.assert_accepted(self.around(body))
+
+    def test_times_may_have_fractions_and_a_zone(self):
+        def with_end(text):
+            def body(request_id):
+                xml, own_id = self.assertion(request_id)
+                return self.key.sign(re.sub('NotOnOrAfter=".*?"', f'NotOnOrAfter="{text}"', xml), own_id)
+
+            return self.around(body)
+
+        self.assert_accepted(with_end(saml.instant(60)[:-1] + ".1234567Z"))
+        self.assert_accepted(with_end(saml.instant(60 - 5400)[:-1] + "-01:30"))
+        self.assert_refused(with_end(saml.instant(60)[:-1] + "+01:00"), "valid until")
+        self.assert_refused(with_end("2999-02-30T00:00:00Z"), "NotOnOrAfter is malformed")
+
+    def test_metadata_that_has_expired_is_not_used(self):
+        page = self.visitor().get("/echo/expired")
+        self.assertEqual(page.status, 503)
+        self.assert_logged(page, "the metadata was valid until")
 
     def test_wrapped_and_doubled_assertions_are_refused(self):
         def forged(request_id, inside="", own_id=None):
@@ -185,7 +249,10 @@ class Connector(SamlTest):
             (lambda i: self.assertion(i)[0], "neither the response nor"),
             (lambda i: self.signed(i, self.other_key), "does not verify"),
             (lambda i: self.key.sign(*self.assertion(i), digest="sha1"), "allowSHA1"),
-            (lambda i: self.signed(i).replace(saml.EXCLUSIVE, "http://www.w3.org/TR/1999/REC-xslt-19991116"), "transform"),
+            (
+                lambda i: self.signed(i).replace(saml.EXCLUSIVE, "http://www.w3.org/TR/1999/REC-xslt-19991116"),
+                "transform",
+            ),
             (lambda i: self.signed(i, audience="urn:other"), "Audience"),
             (lambda i: self.signed(i, recipient="https://other.test/acs"), "Recipient"),
             (lambda i: self.signed(i, issuer="urn:other"), "Issuer"),
@@ -195,6 +262,8 @@ class Connector(SamlTest):
             (lambda i: self.signed(None), "not for this browser"),
         ):
             self.assert_refused(self.around(body), logged)
+        self.assert_accepted(lambda i: '<?xml version="1.0" encoding="utf-8"?>\r\n' + self.around(self.signed)(i))
+        self.assert_refused(lambda i: "<?xml-a <![CDATA[ ?>" + self.around(self.signed)(i), "processing instruction")
         self.assert_refused(lambda i: "<!DOCTYPE r []>" + self.idp.response(self.signed(i), ACS, i), "DTD")
         self.assert_refused(lambda i: self.idp.response(self.signed(i), "https://other.test/", i), "Destination")
         self.assert_refused(lambda i: self.idp.response("", ACS, i, "Responder"), "responded with Responder", 403)
@@ -278,7 +347,9 @@ class Connector(SamlTest):
         self.assertFalse(Message.is_in(other.get("/echo/corp")))
         self.assert_logged(frame.get(url), "replay")
         of_all = saml.logout_request(self.idp.entity_id, LOGOUT, "eve@example.test", None, ID="_all")
-        self.assertEqual(Message(self.post(frame, saml.post_form(self.key.sign(of_all, "_all")), LOGOUT)).name, "LogoutResponse")
+        self.assertEqual(
+            Message(self.post(frame, saml.post_form(self.key.sign(of_all, "_all")), LOGOUT)).name, "LogoutResponse"
+        )
         self.assert_ended(other.copy())
 
     def test_the_providers_logout_reaches_the_apps_behind_kith(self):

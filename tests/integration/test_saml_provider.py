@@ -6,7 +6,7 @@ import zlib
 from xml.etree import ElementTree
 
 from harness import saml
-from harness.cluster import local_users
+from harness.cluster import PASSWORD, local_users
 from harness.mock_provider import MockProvider
 from harness.process import wait_until
 from harness.saml import NS, URN, Message
@@ -111,14 +111,16 @@ class Logins(ProviderTest):
         self.assertEqual(services, [(saml.REDIRECT, SSO), (saml.POST, SSO)])
 
     def test_a_request_is_finished_at_another_node_with_its_relay_state(self):
-        browser, state = self.visitor(), "https://plain.test/?q=" + "ä&=+ \"<" * 150
+        browser, state = self.visitor(), "https://plain.test/?q=" + 'ä&=+ "<' * 150
         page = self.sign_in(browser, self.ask(browser, "plain", relay_state=state, ID="_mine"))
         response = self.received(page)
         self.assertEqual((response.url, response.relay_state), ("https://plain.test/acs", state))
         self.assertEqual((response.root.get("InResponseTo"), response.statuses()), ("_mine", ["Success"]))
         confirmation = response.find("saml:SubjectConfirmationData")
         self.assertEqual((confirmation.get("InResponseTo"), confirmation.get("Recipient")), ("_mine", response.url))
-        self.assertEqual((response.find("saml:Audience").text, response.find("saml:NameID").text), ("urn:plain", "alice"))
+        self.assertEqual(
+            (response.find("saml:Audience").text, response.find("saml:NameID").text), ("urn:plain", "alice")
+        )
         self.assertIsNone(response.find("saml:AttributeStatement"), "an empty one breaks the schema")
         self.assert_logged(page, "assertion issued", "alice")
 
@@ -130,15 +132,21 @@ class Logins(ProviderTest):
     def test_only_registered_consumer_urls_get_a_response(self):
         browser, _ = self.logged_in()
         with_query = "https://plain.test/other?tenant=a&b=1"
-        self.assertEqual(self.received(self.ask(browser, "plain", AssertionConsumerServiceURL=with_query)).url, with_query)
+        self.assertEqual(
+            self.received(self.ask(browser, "plain", AssertionConsumerServiceURL=with_query)).url, with_query
+        )
         inner = "http://plain.test:8080/acs"
-        self.assert_refused(self.ask(browser, "plain", AssertionConsumerServiceURL=inner), 400, inner, "https://plain.test/acs")
+        self.assert_refused(
+            self.ask(browser, "plain", AssertionConsumerServiceURL=inner), 400, inner, "https://plain.test/acs"
+        )
         self.assert_refused(self.ask(browser, "stranger"), 400, "no app has the audience")
         self.assert_refused(self.ask(browser, "plain", Destination="https://other.test/sso"), 400, "Destination")
 
     def test_an_app_is_given_by_its_metadata(self):
         browser, response = self.logged_in("described")
-        self.assertEqual((response.url, response.find("saml:NameID").text), ("https://described.test/usual", "alice@example.test"))
+        self.assertEqual(
+            (response.url, response.find("saml:NameID").text), ("https://described.test/usual", "alice@example.test")
+        )
         by_index = self.ask(browser, "described", AssertionConsumerServiceIndex="3", key=self.sp_key)
         self.assertEqual(Message(by_index).url, "https://described.test/first")
         self.assert_refused(self.ask(browser, "described", AssertionConsumerServiceIndex="0"), 400, "registered are")
@@ -150,7 +158,9 @@ class Logins(ProviderTest):
         self.assertEqual(response.claims(), {"name": [ODD_TEXT], "groups": ["a,b", "c"], MAIL_OID: ["odd@corp.test"]})
         name = response.find("saml:NameID")
         self.assertEqual((name.text, name.get("Format")), (ODD_TEXT, saml.EMAIL))
-        formats = {one.get("Name"): one.get("NameFormat").split(":")[-1] for one in response.find("saml:AttributeStatement")}
+        formats = {
+            one.get("Name"): one.get("NameFormat").split(":")[-1] for one in response.find("saml:AttributeStatement")
+        }
         self.assertEqual(formats, {"name": "basic", "groups": "basic", MAIL_OID: "uri"})
         self.assertEqual(response.find("saml:Attribute[@FriendlyName='mail']").get("Name"), MAIL_OID)
         self.assertLessEqual(response.find("saml:Conditions").get("NotOnOrAfter"), saml.instant(90))
@@ -180,6 +190,14 @@ class Logins(ProviderTest):
         self.assertEqual((response.url, response.relay_state), ("https://mapped.test/acs", JSON_STATE))
         self.assertNotIn("InResponseTo", response.xml)
         self.assertEqual(Message(browser.get("/go/mapped?RelayState=%2Fdeep")).relay_state, "/deep")
+
+    def test_a_login_that_begins_here_can_be_tried_again(self):
+        browser = self.visitor()
+        action, _, fields = browser.go(browser.get("/go/mapped")).form()
+        signed_in = browser.request("POST", action, {**fields, "username": "bob", "password": PASSWORD})
+        other = self.visitor()
+        page = self.sign_in(other, other.go(other.get(signed_in.header("Location"))))
+        self.assertEqual(Message(page).find("saml:NameID").text, "Alice")
 
     def test_force_authn_logs_in_again_and_upstream_too(self):
         browser, _ = self.logged_in()
@@ -235,6 +253,9 @@ class Logins(ProviderTest):
             (authn_request("plain", "<a>" * 32 + "</a>" * 32), 413, "32 deep"),
             (authn_request("plain", f"<a {many}/>"), 413, "64 attributes"),
             (authn_request("plain", " " * 3_000_000), 413, "larger than 64 KiB"),
+            (authn_request("plain", '<a xmlns:b="urn:b">' * 23 + "</a>" * 23), 413, "24 namespaces"),
+            (authn_request("plain", f'<a xmlns="urn:{"a" * 200}"/>'), 413, "128 bytes"),
+            (authn_request("plain", "<a/>" * 2000), 413, "2000 tags"),
             (authn_request("plain", "<a>"), 400, "malformed"),
         ):
             self.assert_refused(browser.get(saml.redirect_url(SSO, xml)), status, logged)

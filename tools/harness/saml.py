@@ -158,7 +158,7 @@ def field_of(xml: str) -> str:
 
 def message(name: str, issuer: str, body: str = "", **more: Optional[str]) -> str:
     """A request or a response of the protocol's namespace."""
-    values = {"ID": new_id(), "Version": "2.0", "IssueInstant": instant(), **more}
+    values: dict[str, Optional[str]] = {"ID": new_id(), "Version": "2.0", "IssueInstant": instant(), **more}
     head = f"<samlp:{name} {DECLARATIONS}{attributes(**values)}><saml:Issuer>{escape(issuer)}</saml:Issuer>"
     return f"{head}{body}</samlp:{name}>"
 
@@ -248,6 +248,7 @@ class IdentityProvider:
 
     def __init__(self, run: Run, key: KeyPair) -> None:
         self.key, self.published, self.is_up = key, [key], True
+        self.valid_until: Optional[str] = None
         self.url = f"http://127.0.0.1:{run.ports.next()}"
         self.entity_id = f"{self.url}/idp"
         provider = self
@@ -278,7 +279,8 @@ class IdentityProvider:
         )
         keys = "".join(key.descriptor("signing") for key in self.published)
         role = f'<md:IDPSSODescriptor protocolSupportEnumeration="{NS["samlp"]}">{keys}{services}</md:IDPSSODescriptor>'
-        return f'<md:EntityDescriptor xmlns:md="{NS["md"]}" entityID="{self.entity_id}">{role}</md:EntityDescriptor>'
+        head = attributes(entityID=self.entity_id, validUntil=self.valid_until)
+        return f'<md:EntityDescriptor xmlns:md="{NS["md"]}"{head}>{role}</md:EntityDescriptor>'
 
     def metadata_file(self, run: Run) -> pathlib.Path:
         return run.path(f"{new_id()}.xml", self.metadata())

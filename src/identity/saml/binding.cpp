@@ -86,9 +86,9 @@ Result<Received> Received::decode(const Callback& callback, const XmlLimits& lim
   std::optional<Bytes> bytes = decode_base64(parameter(name));
   if (!bytes) return refusal(std::string("the ") + name + " is not base64");
   std::string xml = to_string(*bytes);
-  // Some senders, node-saml among them, compress what they post as well.
+  // Some senders, node-saml among them, compress a request that they post as well.
   const bool is_post = callback.method == "POST";
-  if (!is_post || !xml.starts_with('<')) {
+  if (!is_post || (is_request && !xml.starts_with('<'))) {
     Result<std::string> inflated = inflate_message(*bytes, limits.max_bytes);
     if (!inflated && (!is_post || inflated.error().code() == Code::limit)) return std::move(inflated).error();
     if (inflated) xml = std::move(*inflated);

@@ -38,7 +38,7 @@ constexpr std::string_view kCanonicalizations[] = {"http://www.w3.org/2001/10/xm
                                                    "http://www.w3.org/2001/10/xml-exc-c14n#WithComments",
                                                    "http://www.w3.org/TR/2001/REC-xml-c14n-20010315"};
 // Canonicalization looks at each of them for each element.
-constexpr size_t kMaxPrefixListBytes = 512;
+constexpr size_t kMaxPrefixListBytes = 100;
 
 using SignatureContext = crypto::Owned<xmlSecDSigCtx, xmlSecDSigCtxDestroy>;
 
@@ -180,9 +180,8 @@ Result<Document> verify_signature(Element element, const Trust& trust) {
     xmlSecBuffer* digested = xmlSecDSigReferenceCtxGetPreDigestBuffer(reference);
     if (context->status != xmlSecDSigStatusSucceeded || digested == nullptr) continue;
     ERR_clear_error();
-    // The canonical form repeats namespace declarations, so it may be larger than the message.
     const std::string_view bytes = as_text({xmlSecBufferGetData(digested), xmlSecBufferGetSize(digested)});
-    KITH_TRY(Document verified, Document::parse(bytes, {kMetadataLimits.max_bytes, false}));
+    KITH_TRY(Document verified, Document::parse(bytes, kCanonicalLimits));
     if (verified.root().attribute("ID") != id) break;
     return verified;
   }

@@ -2,11 +2,13 @@
 
 #include <libxml/parser.h>
 #include <libxml/tree.h>
+#include <xmlsec/xmlsec.h>
+// These need xmlsec.h before them.
 #include <xmlsec/errors.h>
 #include <xmlsec/openssl/crypto.h>
-#include <xmlsec/xmlsec.h>
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include "base/text.h"
@@ -23,34 +25,46 @@ Error bad_xml(std::string message, Code code = Code::invalid) {
   return {code, std::move(message), Side::client};
 }
 
-// Moves `rest`, which follows a '<', to the tag's '>'.
-Result<void> skip_tag(std::string_view& rest) {
+// Moves `rest`, which follows a '<', to the tag's '>'. The result is the number of namespaces that it
+// declares.
+Result<size_t> skip_tag(std::string_view& rest) {
+  const auto is_mark = [](char c) { return c == '>' || c == '<' || c == '"' || c == '\''; };
+  size_t namespaces = 0;
   for (size_t attributes = 0;;) {
-    const auto is_mark = [](char c) { return c == '>' || c == '"' || c == '\''; };
     const size_t at = std::ranges::find_if(rest, is_mark) - rest.begin();
-    if (at == rest.size()) return bad_xml("the XML ends within a tag");
+    if (at == rest.size() || rest[at] == '<') return bad_xml("the XML is malformed: a tag does not end");
     if (rest[at] == '>') {
       rest.remove_prefix(at);
-      return {};
+      return namespaces;
     }
     const size_t end = rest.find(rest[at], at + 1);
-    if (end == std::string_view::npos) return bad_xml("the XML ends within a tag");
+    if (end == std::string_view::npos || rest.substr(at, end - at).find('<') != std::string_view::npos)
+      return bad_xml("the XML is malformed: an attribute does not end");
     if (++attributes > kMaxXmlAttributes)
       return bad_xml("an XML element has more than 64 attributes", Code::limit);
+    if (rest.substr(0, at).find("xmlns") != std::string_view::npos) {
+      if (end - at - 1 > kMaxNamespaceBytes)
+        return bad_xml("an XML namespace is longer than 128 bytes", Code::limit);
+      ++namespaces;
+    }
     rest.remove_prefix(end + 1);
   }
 }
 
-// One pass without allocation. It only has to be right about text that libxml2 goes on to accept.
+// One pass without allocation. libxml2 goes on parsing after an error, so what would make the two disagree on
+// where a tag begins is refused here too.
 Result<void> check_markup(std::string_view rest, const XmlLimits& limits) {
   const auto skip_to = [&rest](std::string_view end) {
     rest.remove_prefix(std::min(rest.find(end), rest.size()));
   };
-  if (rest.starts_with("<?xml ")) skip_to("?>");
+  if (rest.find("<!DOCTYPE") != std::string_view::npos) return bad_xml("the XML has a DTD");
+  if (rest.starts_with("<?xml") && rest.find("?>") < rest.find('<', 1)) skip_to("?>");
+  std::array<size_t, kMaxXmlDepth + 1> in_scope{};  // namespaces, by depth
   size_t depth = 0, tags = 0;
   for (skip_to("<"); !rest.empty(); skip_to("<")) {
     rest.remove_prefix(1);
-    if (++tags > kMaxXmlTags) return bad_xml("the XML has more than 50,000 tags", Code::limit);
+    if (++tags > limits.max_tags)
+      return bad_xml("the XML has more than " + std::to_string(limits.max_tags) + " tags", Code::limit);
     if (rest.starts_with("![CDATA[")) {
       skip_to("]]>");
     } else if (rest.starts_with("!--") || rest.starts_with('?')) {
@@ -64,8 +78,13 @@ Result<void> check_markup(std::string_view rest, const XmlLimits& limits) {
       depth -= std::min<size_t>(depth, 1);
     } else {
       const std::string_view tag = rest;
-      KITH_TRY_VOID(skip_tag(rest));
+      KITH_TRY(const size_t namespaces, skip_tag(rest));
       if (depth == kMaxXmlDepth) return bad_xml("the XML is nested more than 32 deep", Code::limit);
+      in_scope[depth + 1] = in_scope[depth] + namespaces;
+      if (in_scope[depth + 1] > limits.max_namespaces)
+        return bad_xml(
+            "the XML has more than " + std::to_string(limits.max_namespaces) + " namespaces in scope",
+            Code::limit);
       if (!tag.substr(0, tag.size() - rest.size()).ends_with('/')) ++depth;
     }
   }
@@ -151,7 +170,11 @@ Result<Document> Document::parse(std::string_view text, const XmlLimits& limits)
     return bad_xml("the XML is larger than " + std::to_string(limits.max_bytes >> 10) + " KiB", Code::limit);
   if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
   // With these two checks libxml2 cannot take the text for another encoding than check_markup does.
-  if (text.find('\0') != std::string_view::npos) return bad_xml("the XML is not UTF-8 (is it UTF-16?)");
+  if (!is_xml_text(text)) {
+    return bad_xml(text.find('\0') != std::string_view::npos
+                       ? "the XML is not UTF-8 (is it UTF-16?)"
+                       : "the XML is not UTF-8, or has control characters");
+  }
   text = config::trim_space(text);
   if (!text.starts_with('<')) return bad_xml("it is not XML");
   KITH_TRY_VOID(check_markup(text, limits));

@@ -17,14 +17,20 @@ namespace kith::identity::saml {
 
 struct XmlLimits {
   size_t max_bytes = 0;
+  size_t max_tags = 20'000;
+  size_t max_namespaces = 24;    // in scope; canonicalization may compare each with each, for each element
   bool allows_comments = false;  // and processing instructions; either can split a text that was signed
 };
-inline constexpr XmlLimits kRequestLimits = {64 << 10, true};
-inline constexpr XmlLimits kResponseLimits = {512 << 10, false};  // some thousand groups
-inline constexpr XmlLimits kMetadataLimits = {4 << 20, true};
+inline constexpr XmlLimits kRequestLimits = {
+    .max_bytes = 64 << 10, .max_tags = 2000, .allows_comments = true};
+inline constexpr XmlLimits kResponseLimits = {.max_bytes = 512 << 10};  // some thousand groups
+// The canonical form repeats namespace declarations, so it may be larger than its message.
+inline constexpr XmlLimits kCanonicalLimits = {
+    .max_bytes = 4 << 20, .max_tags = 40'000, .max_namespaces = 64};
+inline constexpr XmlLimits kMetadataLimits = {4 << 20, 200'000, 64, true};
 inline constexpr size_t kMaxXmlDepth = 32;
-inline constexpr size_t kMaxXmlAttributes = 64;  // of an element; libxml2 compares each with each
-inline constexpr size_t kMaxXmlTags = 50'000;
+inline constexpr size_t kMaxXmlAttributes = 64;    // of an element; libxml2 compares each with each
+inline constexpr size_t kMaxNamespaceBytes = 128;  // the canonical form may repeat one in each element
 
 // A view into a Document. An absent element has no attributes, children or text, so lookups can be chained.
 class Element {

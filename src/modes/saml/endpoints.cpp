@@ -24,7 +24,9 @@ class Endpoints final : public gateway::Mode {
   // The login URLs belong to the apps, which have no routes of their own.
   bool intercepts() const override { return !services_.provider.apps_by_login.empty(); }
   std::optional<Task<void>> intercept(RequestContext& context) override {
-    if (initiated_app(context) == nullptr) return std::nullopt;
+    // A request that forward auth has put here is only asked about.
+    const bool is_asked_about = context.app != nullptr && !context.app->config.mode->relays();
+    if (is_asked_about || initiated_app(context) == nullptr) return std::nullopt;
     context.app = &own_app_;
     context.mode = this;
     context.decision = "allow";

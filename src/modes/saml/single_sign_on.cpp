@@ -81,7 +81,7 @@ class SignOn {
         KITH_CO_TRY(const bool has_responded, co_await run_login_hook());
         if (has_responded) co_return Result<void>();
         KITH_CO_TRY(is_known, co_await is_logged_in());
-      } else if (!login_.was_sent_to_login) {
+      } else if (!login_.was_sent_to_login || login_.request_id.empty()) {
         co_return co_await send_to_login();
       }
     }

@@ -8,7 +8,7 @@
 #include "identity/health.h"
 #include "identity/saml/logout_messages.h"
 #include "metrics/cells.h"
-#include "state/stores.h"
+#include "state/events_store.h"
 
 namespace kith::identity {
 namespace saml {
@@ -59,7 +59,7 @@ class SamlConnector final : public Connector {
         ports_(services.ports),
         client_(services.client),
         tls_(std::move(tls)),
-        seen_ids_(services.stores->main().seen_ids),
+        seen_ids_(state::events_store(*services.stores).seen_ids),
         metrics_(services.metrics),
         log_(services.log),
         publication_{config_.own_metadata_path(), std::string(kMetadataType), own_metadata(config_)},
@@ -129,8 +129,8 @@ class SamlConnector final : public Connector {
   }
 
   runtime::Task<Result<LogoutMessage>> read_logout(Callback callback) override {
-    KITH_CO_TRY(MetadataSource::Value idp, co_await metadata_.get());
     if (!callback.params.contains("SAMLRequest")) co_return co_await read_logout_response(callback);
+    KITH_CO_TRY(MetadataSource::Value idp, co_await metadata_.get());
     const WallTime now = ports_.loop.wall_now();
     const std::function<Result<LogoutRequest>(const Entity&)> read = [&](const Entity& entity) {
       return verified_logout_request(callback, entity, now);
