@@ -134,6 +134,10 @@ async function rows(dashboard) {
 async function identity(dashboard) {
   const { page } = dashboard;
   await dashboard.signIn(masterKey);
+  await dashboard.open("Federation");
+  await dashboard.row("wiki").waitFor();
+  await dashboard.row("local", "Healthy").waitFor();
+  await dashboard.check("federation");
   await dashboard.open("Clients and grants");
   await dashboard.row("alice", "web").waitFor();
   await dashboard.check("clients");

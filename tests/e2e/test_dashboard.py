@@ -10,7 +10,7 @@ import tempfile
 import threading
 import unittest
 
-from harness import ldap, oidc
+from harness import ldap, oidc, saml
 from harness.admin import MASTER_KEY, Api, EnvironmentNode, exported_key, start_nodes, wait_for_cluster
 from harness.cluster import PASSWORD
 from harness.model_provider import Answer, ModelProvider
@@ -123,6 +123,7 @@ class InChromium(DashboardTest):
     @heavy("many pages, each checked by axe")
     def test_sessions_grants_events_caches_and_a_viewer_behind_a_load_balancer(self):
         upstream, cache_ports = self.make_upstream(), {name: self.run_.ports.next() for name in "abc"}
+        key = saml.KeyPair(self.run_, "saml")
         ldap_ports = {name: self.run_.ports.next() for name in "abc"}
 
         def customize(config, node):
@@ -130,6 +131,11 @@ class InChromium(DashboardTest):
             config["server"] = {"master_key": MASTER_KEY}
             config["admin"] = {"connector": "local", "roleClaim": "groups", "roles": {"viewer": ["staff"]}}
             config["apps"][0]["upstream"] = upstream.url
+            signature = {"certificateFile": str(key.file), "privateKeyFile": str(key.key_file)}
+            config["samlProvider"] = {"issuer": "https://saml.test", "signature": signature}
+            wiki = {"name": "wiki", "type": "saml", "audience": "urn:wiki", "consumerServiceURLs": "https://wiki.test/"}
+            config["apps"].append({**wiki, "authentication": {"idps": ["local"]}})
+            config["connectors"][0]["healthCheck"] = {"enabled": True}
             endpoint = {"address": f"127.0.0.1:{cache_ports[node.name]}"}
             config["caches"] = [
                 {"name": "shared", "type": "cluster", "cluster": {"name": "main"}, "endpoint": endpoint}

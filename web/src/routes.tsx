@@ -5,6 +5,7 @@ import { Caches } from "./pages/Caches";
 import { Clients } from "./pages/Clients";
 import { Cluster } from "./pages/Cluster";
 import { Events } from "./pages/Events";
+import { Federation } from "./pages/Federation";
 import { Ldap } from "./pages/Ldap";
 import { Overview } from "./pages/Overview";
 import { Sessions } from "./pages/Sessions";
@@ -32,6 +33,7 @@ export const ROUTES: Route[] = [
   { path: "/caches", title: "Caches", group: "Monitor", page: <Caches /> },
   { path: "/sessions", title: "Sessions", group: "Identity", page: <Sessions /> },
   { path: "/clients", title: "Clients and grants", group: "Identity", page: <Clients /> },
+  { path: "/federation", title: "Federation", group: "Identity", page: <Federation /> },
   { path: "/ldap", title: "LDAP", group: "Identity", page: <Ldap /> },
   { path: "/usage", title: "Usage", group: "AI gateway", page: <Usage /> },
   { path: "/requests", title: "Requests", group: "AI gateway", page: <Requests /> },
