@@ -20,6 +20,8 @@ class Documentation(unittest.TestCase):
             env[variable] = "/tmp/none.key" if variable.endswith("KEY") else str(20000 + len(env))
         for secret in re.findall(r"<([\w.-]+)>", text):
             value = new_psk() if "psk" in secret else password_hash("x") if secret.startswith("demo.") else "secret"
+            if secret.startswith("saml."):
+                value = (ROOT / "tests" / "config" / "tls" / secret.replace("saml", "front")).read_text()
             env["KITH_SECRET_" + re.sub(r"\W", "_", secret).upper()] = value
         for cert, key in re.findall(r"certFile: ([\w.-]+), keyFile: ([\w.-]+)", text):  # relative to the file
             subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
