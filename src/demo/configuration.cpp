@@ -56,6 +56,9 @@ connectors:
       - { username: alice, passwordHash: <alice>, claims: { name: Alice Archer, email: alice@example.test } }
       - { username: bob, passwordHash: <bob>, claims: { name: Bob Baker, email: bob@example.test } }
 
+providers:                         # of the LLM gateway; add openai, anthropic or gemini with an api_key
+  demo: { type: stand-in }
+
 oidcProvider:
   discovery: { issuer: "@ORIGIN@" }
 

@@ -110,6 +110,7 @@ class Demo {
   runtime::Task<Result<void>> perform(Stage& stage) {
     KITH_CO_TRY_VOID(co_await show_sessions(stage));
     KITH_CO_TRY_VOID(co_await show_modes(stage));
+    KITH_CO_TRY_VOID(co_await show_models(stage));
     narrator_.say("\n " + narrator_.bold("All checks passed."));
     if (options_.once) co_return Result<void>();
     invite(stage);

@@ -38,6 +38,8 @@ struct Stage {
 runtime::Task<Result<void>> show_sessions(Stage& stage);
 // The dashboard and each mode, on the running nodes (tour.cpp).
 runtime::Task<Result<void>> show_modes(Stage& stage);
+// A key, a limit and the stand-in model of the LLM gateway (models.cpp).
+runtime::Task<Result<void>> show_models(Stage& stage);
 
 // Until the load balancer takes the node for healthy. Fails when its process ends.
 runtime::Task<Result<void>> until_healthy(Stage& stage, Node& node);
