@@ -41,6 +41,7 @@ void convert(const Bridge& bridge, std::string_view input) {
   std::string body(input);
   if (convert_response(bridge, body)) {
     check_json_object(body);
+    check_json_object(without_copies_of_texts(body));
     if (const auto stream = response_as_stream(bridge.client, body, true)) check_events(*stream);
     if (const auto texts = response_texts(bridge.client, body)) KITH_CHECK(with_texts(body, *texts) == body);
   }

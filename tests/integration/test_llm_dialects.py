@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 import struct
 
 from harness.model_gateway import CHAT, CLAUDE, GEMINI, OPENAI, ModelGatewayTest, events, simple_request
@@ -219,6 +220,21 @@ class Dialects(ModelGatewayTest):
         usage = body["usage"]
         self.assertEqual((usage["prompt_tokens"], usage["completion_tokens"], usage["total_tokens"]), (100, 30, 130))
         self.assertEqual(usage["completion_tokens_details"]["reasoning_tokens"], 25)
+
+    def test_a_guarded_response_is_replayed_as_a_stream_without_copies_of_what_was_removed(self):
+        rule = {"type": "pii_redact", "direction": "output", "user_path": "/guarded", "config": {"kinds": ["email"]}}
+        self.admin.call("PUT", "/guardrails/no-mail", rule)
+        payload = {"schema_version": 1, "features": {"guardrails": True}, "guardrails": [{"ref": "no-mail", "step": 0}]}
+        self.admin.call(
+            "POST", "/workflows", {"name": "guarded", "scope_user_path": "/guarded", "workflow_payload": payload}
+        )
+        self.provider.default = lambda seen: Answer(text="Ask a@example.test", reasoning="It is a@example.test")
+        for dialect, model in ROUTES:
+            with self.subTest(dialect=dialect, model=model):
+                stream = json.dumps(self.stream(dialect, simple_request(dialect, model), {"X-User-Path": "/guarded"}))
+                self.assertIn("Ask [EMAIL_REDACTED]", stream)
+                self.assertNotIn("a@example.test", stream)
+                self.assertLessEqual(set(re.findall(r"kith\.v1\.([\w-]*)", stream)), {"W10"}, "W10 is an empty list")
 
     def test_the_stand_in_says_what_it_is_in_every_dialect(self):
         for dialect in ("chat", "messages", "responses"):

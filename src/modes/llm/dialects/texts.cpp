@@ -172,6 +172,32 @@ std::string with_texts(std::string_view body, const std::vector<Text>& texts) {
   return out;
 }
 
+std::string without_copies_of_texts(std::string_view body) {
+  JsonIndex index;
+  if (!index.parse(body, 5)) return std::string(body);
+  std::string out;
+  size_t copied = 0;
+  const auto clear_copies = [&](Json holder) {
+    for (const Json member : holder.is_object() ? holder : Json()) {
+      const bool carrier = is_one_of(member.key(), {"signature", "encrypted_content"}) &&
+                           member.escaped().starts_with(kCarrierPrefix);
+      if ((!carrier && member.key() != "logprobs") || member.offset() < copied) continue;
+      out.append(body.substr(copied, member.offset() - copied));
+      out.append(carrier ? quote(pack_carrier("")) : member.is_array() ? "[]" : "null");
+      copied = member.offset() + member.raw().size();
+    }
+  };
+  // Choices, blocks or items, and the parts of an item.
+  for (const Json list : index.root()) {
+    for (const Json entry : list) {
+      for (const Json part : entry["content"]) clear_copies(part);
+      clear_copies(entry);
+    }
+  }
+  out.append(body.substr(copied));
+  return out;
+}
+
 Result<std::string> with_system_prompt(Dialect dialect, std::string_view body, SystemPrompt mode,
                                        std::string_view prompt) {
   JsonIndex index;

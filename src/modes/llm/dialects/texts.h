@@ -26,6 +26,10 @@ Result<std::vector<Text>> response_texts(Dialect dialect, std::string_view body)
 // The body that the texts came from, with those that were changed.
 std::string with_texts(std::string_view body, const std::vector<Text>& texts);
 
+// A response without the copies of its texts that cannot be rewritten: log probabilities, which spell out
+// each token, and reasoning that was packed for the next request. For a response whose texts were changed.
+std::string without_copies_of_texts(std::string_view body);
+
 enum class SystemPrompt : uint8_t {
   inject,    // only if the request has none
   override,  // in place of all that it has

@@ -141,6 +141,7 @@ struct Guard::Pass {
 
   void flush() {
     if (texts && has_changed) body = dialects::with_texts(body, *texts);
+    if (is_output && has_changed) body = dialects::without_copies_of_texts(body);
     texts.reset();
     has_changed = false;
   }

@@ -187,6 +187,16 @@ TEST(Texts, EveryTextIsFoundWithItsRoleAndOnlyChangedOnesAreRewritten) {
   EXPECT_EQ(with_texts(kBody, texts), std::string(R"({"system":"\"")").append(kBody.substr(13)));
 }
 
+TEST(Texts, CopiesThatCannotBeRewrittenAreRemoved) {
+  EXPECT_EQ(without_copies_of_texts(R"({"choices":[{"logprobs":{"content":[{"token":"a"}]},"index":0}]})"),
+            R"({"choices":[{"logprobs":null,"index":0}]})");
+  EXPECT_EQ(without_copies_of_texts(
+                R"({"output":[{"encrypted_content":"kith.v1.W3t9XQ"},{"content":[{"logprobs":[1]}]}]})"),
+            R"({"output":[{"encrypted_content":"kith.v1.W10"},{"content":[{"logprobs":[]}]}]})");
+  EXPECT_EQ(without_copies_of_texts(R"({"content":[{"signature":"own"}]})"),
+            R"({"content":[{"signature":"own"}]})");
+}
+
 TEST(Texts, ASystemPromptIsInjectedOverriddenOrPutInFront) {
   constexpr std::string_view kBody = R"({"instructions":"own","input":[{"role":"developer","content":"d"}]})";
   const auto with = [&](SystemPrompt mode) {
