@@ -106,7 +106,7 @@ std::string write_fraction(const Fraction& form, char mark, int64_t milliseconds
 
 std::optional<std::string_view> element_at(std::string_view rest) {
   for (std::string_view name : kElements) {
-    if (rest.starts_with(name)) return name;
+    if (name.front() == rest.front() && rest.starts_with(name)) return name;
   }
   return std::nullopt;
 }
