@@ -264,6 +264,14 @@ class Routes(GatewayTest):
         places = [sent.index(f'"{word}"') for word in ("one", "two", "three", "four", "five")]
         self.assertEqual((places, sent.count("Hello from the mock")), (sorted(places), 4))
 
+    def test_the_turns_that_a_provider_holds_count_against_a_limit_before_the_call(self):
+        key = self.key(rate_limits={"tokens_per_day": 10_000})
+        self.east.queue(Answer(output_tokens=6000))
+        first = self.respond(MODEL, "one", key, max_output_tokens=6000)
+        follow_up = {"model": MODEL, "input": "two", "max_output_tokens": 20, "previous_response_id": first["id"]}
+        self.assert_refused(self.send("POST", RESPONSES, follow_up, key), 429)
+        self.respond(MODEL, "two", key, max_output_tokens=20)
+
     def test_a_background_response_is_followed_at_its_provider_until_it_ends(self):
         queued = {"id": "resp_slow", "object": "response", "status": "queued", "output": [], "usage": None}
         self.east.queue(Answer(raw=json.dumps(queued).encode()))

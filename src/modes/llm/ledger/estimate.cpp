@@ -51,6 +51,11 @@ Estimate::Estimate(std::string_view body, std::optional<uint64_t> max_tokens, ui
   tokens_ = {bytes, std::ceil(bytes / kLikelyBytesPerToken), static_cast<double>(choices_)};
 }
 
+void Estimate::add_input(uint64_t tokens) {
+  tokens_.most_input += static_cast<double>(tokens);
+  tokens_.likely_input += static_cast<double>(tokens);
+}
+
 void Estimate::add_rates(const metering::Rates& rates) {
   // Dollars for a million tokens are billionths for a thousandth of one.
   const auto per_token = [](const std::optional<metering::Rate>& rate, double input_tokens) {

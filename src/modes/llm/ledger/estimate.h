@@ -14,6 +14,7 @@ class Estimate {
   // max_tokens: as the client states it. reserved_tokens: Config::reserved_output_tokens.
   Estimate(std::string_view body, std::optional<uint64_t> max_tokens, uint64_t choices,
            uint64_t reserved_tokens);
+  void add_input(uint64_t tokens);  // that are not in the body; before add_rates()
   // Makes the estimate cover a model with these rates too.
   void add_rates(const metering::Rates& rates);
 

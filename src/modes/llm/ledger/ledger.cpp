@@ -187,6 +187,7 @@ runtime::Task<std::optional<Refusal>> Ledger::admit(const Call& call, const Dema
   Parts& parts = *parts_;
   if (parts.meter == nullptr) co_return std::nullopt;
   Estimate estimate(demand.body, demand.max_tokens, demand.choices, parts.config.reserved_output_tokens);
+  estimate.add_input(demand.held_tokens);
   std::vector<metering::Share>& shares = ticket.hold.shares;
   std::optional<Refusal> refusal = parts.list_shares(call, demand, estimate, shares);
   if (!refusal && !shares.empty()) {

@@ -56,6 +56,7 @@ struct Demand {
   std::string_view body;
   std::optional<uint64_t> max_tokens;  // as the client states it; 0 for embeddings
   uint64_t choices = 1;
+  uint64_t held_tokens = 0;  // input that is not in the body: the earlier turns of a stored conversation
 };
 
 // What admit() has reserved. Destroying a ticket that was not settled releases it.

@@ -48,6 +48,14 @@ ApiError previous_response_error(const Error& error) {
           "previous_response_not_found", "previous_response_id"};
 }
 
+// The input of a turn includes all turns before it, so this is the size of the whole conversation.
+uint64_t total_tokens_of(std::string response) {
+  dialects::Bridge bridge;
+  bridge.client = bridge.provider = Dialect::responses;
+  const Result<dialects::Outcome> outcome = dialects::convert_response(bridge, response);
+  return outcome ? outcome->usage.total_tokens() : 0;
+}
+
 void release(std::string& text) { std::string().swap(text); }
 
 class Inference {
@@ -60,6 +68,7 @@ class Inference {
  private:
   runtime::Task<Refusal> prepare();
   runtime::Task<Refusal> guard_request();
+  runtime::Task<Refusal> find_previous();
   runtime::Task<Refusal> add_earlier_turns();
   runtime::Task<Refusal> admit(bool consumes_tokens);
   runtime::Task<void> serve_cached(CachedResponse cached);
@@ -82,6 +91,8 @@ class Inference {
   dialects::Request request_;
   std::string requested_model_, previous_id_, signer_;
   std::string continued_;  // the body with the earlier turns in it, for a provider that has not stored them
+  std::unique_ptr<StoredResponse> to_replay_;  // the last of those turns
+  uint64_t held_tokens_ = 0;                   // of those turns
   Plan plan_;
   std::optional<Guard> guard_;
   CacheSlot cache_;
@@ -122,8 +133,9 @@ runtime::Task<Refusal> Inference::prepare() {
   if (request_.background && guards_output())
     co_return ApiError{400, "A background response cannot pass the guardrails of the output.",
                        "guardrail_blocked", "background"};
-  if (guard_->has_input()) refusal = co_await guard_request();
-  if (!refusal && !previous_id_.empty()) refusal = co_await add_earlier_turns();
+  if (!previous_id_.empty()) refusal = co_await find_previous();
+  if (!refusal && guard_->has_input()) refusal = co_await guard_request();
+  if (!refusal && to_replay_) refusal = co_await add_earlier_turns();
   if (!refusal && plan_.workflow->cache && previous_id_.empty())
     cache_.open(request_, plan_, guard_->output_version());
   co_return refusal;
@@ -138,11 +150,12 @@ runtime::Task<Refusal> Inference::guard_request() {
   co_return refusal;
 }
 
-runtime::Task<Refusal> Inference::add_earlier_turns() {
+runtime::Task<Refusal> Inference::find_previous() {
   if (previous_id_.size() > kMaxPreviousIdBytes)
     co_return previous_response_error(Error(Code::not_found, ""));
   auto finding = services_.responses.find(previous_id_, *visit_.caller);
   Result<StoredResponse> previous = co_await std::move(finding);
+  if (previous) held_tokens_ = total_tokens_of(previous->response);
   // A provider that has the conversation continues it. It may keep responses for longer than the gateway
   // does.
   const bool is_unknown = !previous && previous.error().code() == Code::not_found &&
@@ -163,7 +176,12 @@ runtime::Task<Refusal> Inference::add_earlier_turns() {
     return !candidate.is_fallback && candidate.provider->name == signer_;
   });
   if (same != plan_.candidates.end()) std::rotate(plan_.candidates.begin(), same, same + 1);
-  auto reading = services_.responses.conversation(std::move(*previous), *visit_.caller,
+  to_replay_ = std::make_unique<StoredResponse>(std::move(*previous));
+  co_return std::nullopt;
+}
+
+runtime::Task<Refusal> Inference::add_earlier_turns() {
+  auto reading = services_.responses.conversation(std::move(*to_replay_), *visit_.caller,
                                                   services_.config.body_size_limit);
   const Result<std::string> items = co_await std::move(reading);
   if (!items) co_return previous_response_error(items.error());
@@ -178,6 +196,7 @@ runtime::Task<Refusal> Inference::admit(bool consumes_tokens) {
   ledger::Demand demand{
       .models = models, .body = body(), .max_tokens = request_.max_tokens, .choices = request_.choices};
   if (operation_ == Operation::embed) demand.max_tokens = 0;
+  if (continued_.empty()) demand.held_tokens = held_tokens_;
   co_return co_await visit_.admit(demand);
 }
 
