@@ -12,7 +12,7 @@ constexpr Duration kSlice = 1ms;
 // A callback of table.sort or gsub cannot be paused. The instruction budget ends it much sooner, unless each
 // instruction works on megabytes.
 constexpr Duration kLongestSlice = 1s;
-constexpr size_t kLargeAllocation = 64 << 10;
+constexpr size_t kMuchWorkBytes = 64 << 10;
 // Many greedy runs at a time must not add up to the node's memory. Modest ones are never refused for them.
 constexpr size_t kEngineBytes = 256 << 20;
 constexpr size_t kModestBytes = 512 << 10;
@@ -51,8 +51,7 @@ void* allocate(void* owner, void* block, size_t old_size, size_t size) {
     const size_t after = self.memory_bytes + (size - old_size);
     if (size > limit || after > limit) return nullptr;
     if (after > kModestBytes && total + (size - old_size) > std::max(kEngineBytes, 2 * limit)) return nullptr;
-    // Such an instruction takes long, so the clock is read right after it.
-    if (size >= kLargeAllocation) lua_sethook(self.thread, count_instructions, LUA_MASKCOUNT, 1);
+    self.expect_work(size);
   }
   void* moved = nullptr;
   if (size == 0) {
@@ -92,6 +91,10 @@ Interpreter::Interpreter(Resources& shared) : resources(shared), main(lua_newsta
 }
 
 Interpreter::~Interpreter() { lua_close(main); }
+
+void Interpreter::expect_work(size_t bytes) {
+  if (bytes >= kMuchWorkBytes) lua_sethook(thread, count_instructions, LUA_MASKCOUNT, 1);
+}
 
 void Interpreter::begin_slice() {
   slice_began = {};

@@ -37,6 +37,8 @@ struct Interpreter {
   [[noreturn]] void raise_fatal(std::string_view cause);
   // "NAME:LINE: " of the script's innermost function, or "".
   std::string position() const;
+  // For work of this size that counts as one instruction: if it is much, the clock is read right after it.
+  void expect_work(size_t bytes);
   // Just before lua_resume.
   void begin_slice();
 

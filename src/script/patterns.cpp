@@ -63,6 +63,7 @@ class Matcher {
     captures_ = pattern_->expression->NumberOfCapturingGroups();
     if (text.size() * static_cast<size_t>(pattern_->expression->ProgramSize()) > kMaxMatchSteps)
       luaL_error(lua, "the text is too long for this pattern");
+    Interpreter::of(lua).expect_work(text.size());
   }
 
   bool is_anchored() const { return is_anchored_; }

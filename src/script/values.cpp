@@ -46,7 +46,10 @@ class ValueReader {
 
  private:
   static Error too_large() { return unfit("a value of more than 4 MiB"); }
-  bool take(size_t bytes) { return (bytes_ += bytes) <= kMaxValueBytes; }
+  bool take(size_t bytes) {
+    Interpreter::of(lua_).expect_work(bytes_ += bytes);
+    return bytes_ <= kMaxValueBytes;
+  }
 
   Result<json::value> read_table(int table, int depth) {
     if (depth > kMaxValueDepth) return unfit("a table that holds itself, or is nested over 32 deep");

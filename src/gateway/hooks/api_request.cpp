@@ -320,9 +320,10 @@ Result<void> set_request_header(RequestContext& context, std::string_view name, 
   HookEffects& effects = context.hook_effects;
   if (effects.headers.wire_size() + joined.size() > kMaxHookHeaderBytes)
     return misuse("the headers are longer than 64 KiB");
-  // A copy leaves behind the text of what was replaced, which a script could otherwise pile up.
-  if (effects.headers.find(name)) effects.headers = http::Headers(std::as_const(effects.headers));
+  const size_t before = effects.headers.size();
   effects.headers.remove_folded(name);
+  // A copy leaves behind the text of what was removed, which a script could otherwise pile up.
+  if (effects.headers.size() != before) effects.headers = http::Headers(std::as_const(effects.headers));
   effects.headers.add(name, joined);
   return {};
 }
