@@ -84,6 +84,8 @@ kith_fuzzer(quota_message ROOMS metering)
 kith_fuzzer(ldap_message ROOMS mode_ldap)
 kith_fuzzer(ldap_text ROOMS identity)
 kith_fuzzer(login_form ROOMS mode_proxy)
+kith_fuzzer(rego ROOMS rego)
+kith_fuzzer(script ROOMS script)
 
 if(NOT KITH_FUZZ)
   return()

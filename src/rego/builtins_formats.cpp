@@ -112,13 +112,16 @@ Decoded decode_json(std::string_view text, Meter& meter) {
   constexpr JsonLimits kLimits{.max_bytes = 1 << 20, .max_depth = 64};
   const Result<json::value> value = parse_json(text, kLimits);
   if (value) return Value::from_json(*value);
-  const bool is_beyond_us =
-      value.error().code() == Code::limit ||
-      std::ranges::count_if(text, [](char c) { return c == '[' || c == '{'; }) > 64 ||
-      std::ranges::any_of(text, [](char c) { return static_cast<uint8_t>(c) >= 0x80; }) ||
-      text.find("\\u") != std::string_view::npos;
-  return is_beyond_us ? meter.fail(Code::limit, "a JSON text is malformed, too large or too deep")
-                      : std::nullopt;
+  // Go mends bytes that are not UTF-8, and halves of surrogate pairs.
+  std::string mended(text);
+  for (size_t at = 0; at < mended.size(); ++at) {
+    if (static_cast<uint8_t>(mended[at]) >= 0x80) mended[at] = '?';
+    if (mended[at] == '\\' && ++at < mended.size() && mended[at] == 'u') mended[at] = 'n';
+  }
+  const auto depth_at_most = std::ranges::count_if(text, [](char c) { return c == '[' || c == '{'; });
+  if (value.error().code() != Code::limit && depth_at_most <= 64 && !parse_json(mended, kLimits))
+    return std::nullopt;
+  return meter.fail(Code::limit, "a JSON text is too large, too deep or not UTF-8");
 }
 
 // The signature is not checked, as in OPA.
