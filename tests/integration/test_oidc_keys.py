@@ -10,10 +10,10 @@ from harness.testing import ProcessTest, program
 
 ISSUER = "https://id.example.test/realm"
 ENDPOINTS = "wellKnown jwks auth token userinfo introspect revoke endSession par deviceAuth deviceVerification".split()
-UNSUPPORTED = {
+HOOKS = {  # test_script_providers.py has them
     "oidcProvider.buildUserInfoClaimsSE",
     *(f"apps[].{key}" for key in ("loadAttrsSE", "buildIDTokenClaimsSE", "buildAccessTokenClaimsSE")),
-    *(f"apps[].authentication.{key}" for key in ("isAuthenticatedSE", "authenticateSE", "backchannel")),
+    *(f"apps[].authentication.{key}" for key in ("isAuthenticatedSE", "authenticateSE", "backchannel", "backchannel.authenticateSE")),
 }
 SHARED_WITH_PROXY_APPS = ("oidcProvider.rateLimits[]", "apps[].authorization.")
 KEY_MATERIAL = ("privateKey", "publicKey", "publicKeys", "secrets")
@@ -130,7 +130,7 @@ class Keys(ProcessTest):
         items = schema["apps"]["items"]
         (client,) = [kind for kind in items.get("oneOf") or items["anyOf"] if "clientID" in kind["properties"]]
         keys = {*schema_keys(schema["oidcProvider"], "oidcProvider"), *schema_keys(client, "apps[]")}
-        tested = {path_of(steps, "[]") for steps in self.all_steps} | UNSUPPORTED
+        tested = {path_of(steps, "[]") for steps in self.all_steps} | HOOKS
         self.assertGreater(len(keys), 50)
         self.assertEqual({key for key in keys - tested if not key.startswith(SHARED_WITH_PROXY_APPS)}, set())
 
@@ -163,7 +163,7 @@ class Keys(ProcessTest):
             ((*app, "claimsMapping"), {"email": "corp.email"}, '"corp"'),
             ((*app, "claimsMapping"), {"iss": "local.email"}, "sets this claim itself"),
             ((*app, "idToken", "signingAlgorithm"), "RS256", "no private key with this algorithm"),
-            ((*app, "loadAttrsSE"), {}, "not supported"),
+            ((*app, "loadAttrsSE"), {}, "expected either file or code"),
             (("apps",), [self.config["apps"][0], {**self.config["apps"][0], "name": "twin"}], "client ID is taken"),
         ):
             self.assertIn(words, self.problems((steps, value)))

@@ -14,7 +14,7 @@
   integration_packages=(python3=python3 openssl=openssl curl=curl dnsmasq-base bind9 bind9-dnsutils slapd ldap-utils
     redis-server=redis-server redis-cli=redis-tools python3-redis h2load=nghttp2-client python3-h2 haproxy=haproxy
     node=nodejs npm=npm nginx=nginx-light apache2=apache2-bin caddy=caddy gunicorn=gunicorn wrk=wrk
-    promtool=prometheus systemd-analyze=systemd "${saml_packages[@]}")
+    promtool=prometheus lua5.4=lua5.4 systemd-analyze=systemd "${saml_packages[@]}")
   package_packages=(python3=python3 dpkg-dev binutils xz-utils liblzma-dev)
   netns_packages=(python3=python3 ip=iproute2 nft=nftables)
   e2e_packages=(python3=python3 haproxy=haproxy nginx=nginx-light caddy=caddy node=nodejs npm=npm chromium=chromium
