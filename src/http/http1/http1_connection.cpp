@@ -22,6 +22,11 @@ static_assert(kBeginning.size() == Departure::kMostLetters);
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 constexpr std::string_view kHttp2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";  // RFC 9113 section 3.4
 
+runtime::Task<void> call_next_turn(runtime::Loop& loop, std::stop_token stop, std::function<void()> then) {
+  const bool has_slept = co_await runtime::sleep(loop, 1ms, std::move(stop));
+  if (has_slept) then();
+}
+
 }  // namespace
 
 // The stream given to the handler after 101: it ends the connection when it goes away.
@@ -415,8 +420,16 @@ runtime::Task<void> Http1Connection::send_ahead(std::string_view text) {
   if (!sent && turn_) turn_->departure.on_hang_up(true);
 }
 
+// A request that waits for its upstream reads and writes nothing, and would keep a stopping node for as long.
+// It is told in the next turn, since the abort may be its own.
 void Http1Connection::abort() {
-  if (!std::exchange(aborted_, true)) stream_.close();
+  if (std::exchange(aborted_, true)) return;
+  if (turn_ && !flushes_.stopping()) {
+    flushes_.spawn(call_next_turn(shared_.ports.loop, flushes_.stop_token(), [this] {
+      if (turn_) turn_->departure.on_hang_up(true);
+    }));
+  }
+  stream_.close();
 }
 
 void Http1Connection::drain() {
