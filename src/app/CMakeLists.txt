@@ -11,6 +11,7 @@ kith_mode_list(modes
   llm
   ldap
   saml
+  mcp
 )
 
 add_executable(kith main.cpp)

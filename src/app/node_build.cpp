@@ -6,6 +6,7 @@
 #include "admin/event_control.h"
 #include "admin/grant_control.h"
 #include "admin/metering/routes.h"
+#include "admin/mode_control.h"
 #include "admin/session_control.h"
 #include "admin/traffic_control.h"
 #include "app/left_sessions.h"
@@ -249,6 +250,7 @@ void Node::serve_state() {
                   .global = global_revocations_.get(),
                   .log = log_.named("sessions")});
   admin::serve_grants(*control_, {runtime_.control(), sessions(), session_cluster_, log_.named("sessions")});
+  admin::serve_mode_status(*control_, "GET /v1/mcp", "mcpProvider", [this] { return routes_; });
   std::vector<admin::CacheControl::Entry> caches;
   for (const redis::CacheConfig& entry : config_.caches) {
     const bool has_sessions = redis_.sessions && entry.name == session.redis_cache;

@@ -1401,6 +1401,16 @@ paths:
           description: OK
           content: {application/json: {schema: {type: object}}}
         default: {$ref: "#/components/responses/Error"}
+  /mcp:
+    get:
+      operationId: getMcpGateway
+      summary: The MCP gateway of this node, with its apps, its sessions and its latest calls.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
   /clients:
     get:
       operationId: listClients

@@ -1,0 +1,156 @@
+#include "modes/mcp/access/admission.h"
+
+#include "base/codec.h"
+#include "identity/jose/strict_json.h"
+
+namespace kith::modes::mcp {
+namespace {
+
+using CountLimit = store::Counters::Limit;
+
+constexpr Duration kStrictLimitPatience = 1s;
+constexpr size_t kMaxArgumentDepth = 64;
+
+Decision decided(Decision::Verdict verdict, std::string_view reason, std::string message = "") {
+  return {.verdict = verdict, .reason = reason, .message = std::move(message)};
+}
+
+// A list is filtered by asking about the call that each of its entries would lead to.
+std::string_view method_for_policy(const Call& call, const Target& target) {
+  if (!target.is_listing) return call.message.method;
+  if (target.kind == Target::Kind::tool) return "tools/call";
+  return target.kind == Target::Kind::prompt ? "prompts/get" : "resources/read";
+}
+
+json::value policy_input(const Call& call, const App& app, const Target& target, json::object arguments) {
+  json::value input;
+  json::object& request = input.emplace_object()["request"].emplace_object();
+  request.reserve(3);
+  request["http"] = call.context != nullptr ? gateway::opa_http_input(*call.context) : call.http_input;
+  json::object& mcp = request["mcp"].emplace_object();
+  mcp.reserve(5);
+  mcp["type"] = to_string(target.kind);
+  mcp["method"] = method_for_policy(call, target);
+  mcp["app"] = app.name;
+  mcp["listing"] = target.is_listing;
+  if (target.kind != Target::Kind::method) {
+    json::object& params = mcp[to_string(target.kind)].emplace_object()["params"].emplace_object();
+    params.reserve(2);
+    params[target.kind == Target::Kind::resource ? "uri" : "name"] = target.name;
+    if (!target.is_listing) params["arguments"] = std::move(arguments);
+  }
+  const Principal& who = *call.principal;
+  std::string scope;
+  for (const std::string& one : who.granted) scope.append(scope.empty() ? "" : " ").append(one);
+  json::object& oauth = request["oauth"].emplace_object();
+  oauth.reserve(3);
+  oauth["scope"] = scope;
+  oauth["client_id"] = who.client_id;
+  oauth["claims"] = who.claims;
+  return input;
+}
+
+CountLimit count_limit(const Call& call, const CallLimitConfig& config, std::string_view owner,
+                       WallTime now) {
+  using Per = CallLimitConfig::Per;
+  Bytes name;
+  Writer out(name);
+  out.string("mcp");
+  out.string(owner);
+  for (const std::string& tool : config.tools) out.string(tool);
+  out.u8(static_cast<uint8_t>(config.per));
+  const Principal& who = *call.principal;
+  if (config.per != Per::all && who.text.empty()) {
+    out.raw(call.address.network().bytes);
+  } else if (config.per == Per::user) {
+    out.id(who.user);
+  } else if (config.per == Per::client) {
+    out.string(who.issuer);
+    out.string(who.client_id);
+  }
+  const auto window = std::chrono::duration_cast<std::chrono::milliseconds>(config.window);
+  using WhenFull = store::Counters::WhenFull;
+  return {store::Counters::of(as_text(name), window, now), config.requests,
+          config.per == Per::all ? WhenFull::pass : WhenFull::pass_at_half};
+}
+
+int64_t seconds_until_end(const CountLimit& limit, WallTime now) {
+  return std::chrono::ceil<std::chrono::seconds>(from_unix_ms(limit.counter.ends_ms) - now).count();
+}
+
+struct CallLimits {
+  std::vector<CountLimit> lenient, strict;
+};
+
+void collect_limits(const Call& call, const std::vector<CallLimitConfig>& configs, std::string_view owner,
+                    const std::string& tool, CallLimits& out) {
+  for (const CallLimitConfig& config : configs) {
+    if (!config.tools.empty() && (tool.empty() || !matches_any(config.tools, tool))) continue;
+    const bool is_strict = config.strict && call.services.node.strict_limits != nullptr;
+    (is_strict ? out.strict : out.lenient)
+        .push_back(count_limit(call, config, owner, call.services.loop.wall_now()));
+  }
+}
+
+}  // namespace
+
+Task<Decision> judge(Call& call, const App& app, const Target& target) {
+  using Verdict = Decision::Verdict;
+  const gateway::OpaConfig& opa = app.settings.opa;
+  json::object arguments;
+  if (!target.arguments.empty() && (opa.is_set() || app.policies.reads_arguments())) {
+    JsonLimits limits;
+    limits.max_bytes = target.arguments.size();
+    limits.max_depth = kMaxArgumentDepth;
+    Result<json::object> parsed = identity::jose::parse_strict_object(target.arguments, limits);
+    if (!parsed || has_ambiguous_names(*parsed))
+      co_return decided(
+          Verdict::deny, "ambiguous arguments",
+          "The arguments have a name twice, have names that differ in case alone, or are too deep.");
+    arguments = *std::move(parsed);
+  }
+  if (!app.policies.empty()) {
+    const Policies::Input input{target, call.principal->claims, call.principal->granted, arguments};
+    Decision own = app.policies.judge(input);
+    if (!own.allows() || !opa.is_set()) co_return own;
+  }
+  if (!opa.is_set()) co_return decided(Verdict::allow, "no policy is set");
+  const json::value input = policy_input(call, app, target, std::move(arguments));
+  gateway::OpaDecision decision = co_await gateway::ask_opa(call.services.node, opa, input);
+  if (decision.allows()) co_return decided(Verdict::allow, "opa");
+  if (decision.outcome == gateway::OpaDecision::Outcome::failed)
+    co_return decided(Verdict::failed, "opa failed");
+  co_return decided(Verdict::deny, "opa", std::move(decision.external_message));
+}
+
+Task<std::optional<int64_t>> take_limits(Call& call, const App& app, const Target& target) {
+  Services& services = call.services;
+  std::optional<int64_t> wait;
+  if (app.settings.rate_limits.empty() && services.config.rate_limits.empty()) co_return wait;
+  const bool is_tool = target.kind == Target::Kind::tool;
+  CallLimits limits;
+  collect_limits(call, app.settings.rate_limits, app.name, is_tool ? target.name : "", limits);
+  collect_limits(call, services.config.rate_limits, "", is_tool ? app.prefix + target.name : "", limits);
+  const WallTime now = services.loop.wall_now();
+  store::Counters& counters = services.node.limits;
+  if (!limits.lenient.empty() && counters.take(limits.lenient, now) == 0) {
+    wait = 1;
+    for (const CountLimit& limit : limits.lenient)
+      if (counters.count(limit.counter) >= limit.most) wait = std::max(*wait, seconds_until_end(limit, now));
+    co_return wait;
+  }
+  cluster::SharedCounters* shared = services.node.strict_limits;
+  for (size_t i = 0; i < limits.strict.size(); ++i) {
+    const CountLimit& limit = limits.strict[i];
+    const bool is_taken =
+        co_await shared->take(services.loop, limit, services.loop.now() + kStrictLimitPatience);
+    if (is_taken) continue;
+    for (const CountLimit& counted : limits.lenient) counters.give_back(std::span(&counted, 1));
+    for (size_t before = 0; before < i; ++before) shared->give_back(limits.strict[before]);
+    wait = shared->is_used_up(limit) ? std::max<int64_t>(1, seconds_until_end(limit, now)) : 1;
+    break;
+  }
+  co_return wait;
+}
+
+}  // namespace kith::modes::mcp

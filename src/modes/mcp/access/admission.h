@@ -1,0 +1,14 @@
+// Whether a call may go to its app: the app's own policies, its Rego, and the rate limits.
+#pragma once
+
+#include "modes/mcp/services.h"
+
+namespace kith::modes::mcp {
+
+// An app without any policy allows everything. Arguments outlive the tasks.
+Task<Decision> judge(Call& call, const App& app, const Target& target);
+
+// Counts the call. When it is over a limit: in how many seconds to try again.
+Task<std::optional<int64_t>> take_limits(Call& call, const App& app, const Target& target);
+
+}  // namespace kith::modes::mcp

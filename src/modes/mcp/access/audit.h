@@ -1,0 +1,63 @@
+// One record for each call: a line in the log, its metrics, and an entry among the node's latest calls for
+// the dashboard. Arguments and results are never recorded.
+#pragma once
+
+#include <mutex>
+
+#include "modes/mcp/provider.h"
+
+namespace kith::modes::mcp {
+
+class Call;
+
+// Views of constants.
+struct CallOutcome {
+  std::string_view decision;  // allow, deny or limited
+  std::string_view reason;
+  std::string_view result;  // of an allowed call: ok, tool_error, error, failed or cancelled
+};
+
+class RecentCalls {
+ public:
+  static constexpr size_t kKept = 200;
+
+  void add(const Call& call, const App& app, const Target& target, const CallOutcome& outcome,
+           Duration duration);
+  json::array list() const;  // the latest first
+
+ private:
+  struct Entry {
+    WallTime time;
+    Duration duration{};
+    std::string app, name, user, client;
+    Target::Kind kind = Target::Kind::tool;
+    CallOutcome outcome;
+  };
+  mutable std::mutex mutex_;
+  std::vector<Entry> ring_;  // entries are overwritten, so their strings rarely allocate
+  size_t count_ = 0;
+};
+
+// Of one loop.
+class Auditor {
+ public:
+  Auditor(const gateway::Services& node, const Provider& provider, RecentCalls& recent);
+  void record(const Call& call, const App& app, const Target& target, const CallOutcome& outcome);
+  // Of a name that no app has. It goes to the log alone.
+  void record_unknown(const Call& call, const Target& target) const;
+
+ private:
+  void write_line(const Call& call, std::string_view app, const Target& target,
+                  const CallOutcome& outcome) const;
+
+  struct Cells {
+    metrics::Histogram* duration = nullptr;
+    std::map<std::string_view, metrics::Counter*> calls{};  // by result or decision
+  };
+  const gateway::Services& node_;
+  RecentCalls& recent_;
+  Log log_;
+  std::vector<Cells> cells_;  // by app
+};
+
+}  // namespace kith::modes::mcp

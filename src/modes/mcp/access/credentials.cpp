@@ -1,0 +1,165 @@
+#include "modes/mcp/access/credentials.h"
+
+#include "identity/connectors/oidc/oidc_connector.h"
+
+namespace kith::modes::mcp {
+namespace {
+
+constexpr std::string_view kAccessTokenType = "urn:ietf:params:oauth:token-type:access_token";
+constexpr size_t kMaxCachedTokens = 100'000, kFirstPurge = 1024;
+constexpr Duration kAssumedLifetime = 1min;  // of a token without expires_in
+constexpr Duration kLongestCached = 1h;
+constexpr Duration kNoActorFor = 10min;
+
+HashKey cache_key(const Principal& principal, const ExchangeTerms& terms) {
+  HashKey key = principal.token_hash;
+  for (size_t i = 0; i < key.bytes.size(); ++i) key.bytes[i] ^= terms.hash.bytes[i];
+  return key;
+}
+
+// A token must not expire on its way, and providers count in whole seconds.
+Duration usable_time(const identity::oidc::Tokens& tokens, Duration ttl) {
+  const Duration lifetime = tokens.expires_in ? Duration(*tokens.expires_in) : kAssumedLifetime;
+  const Duration usable = lifetime - std::clamp<Duration>(lifetime / 10, 1500ms, 30s);
+  return std::min(usable, ttl > 0s ? ttl : kLongestCached);
+}
+
+void add_form_field(std::string& form, std::string_view name, std::string_view value) {
+  form.append(form.empty() ? "" : "&").append(name).append("=").append(http::encode_component(value));
+}
+
+identity::oidc::Grant exchange_grant(const Principal& principal, const App& app, const ExchangeTerms& terms,
+                                     const crypto::Secret& actor) {
+  identity::oidc::Grant grant;
+  grant.wants_access_token = true;
+  add_form_field(grant.form, "grant_type", "urn:ietf:params:oauth:grant-type:token-exchange");
+  add_form_field(grant.form, "subject_token", principal.text);
+  add_form_field(grant.form, "subject_token_type", kAccessTokenType);
+  add_form_field(grant.form, "requested_token_type", kAccessTokenType);
+  add_form_field(grant.form, "audience", app.settings.outbound.audience);
+  std::string scope;
+  for (const std::string& one : terms.scopes) scope.append(scope.empty() ? "" : " ").append(one);
+  // Without the parameter, Kith's provider grants all that the subject token has. A blank asks it for none.
+  if (scope.empty() && (principal.local || principal.claims.contains("kith_grants"))) scope = " ";
+  if (!scope.empty()) add_form_field(grant.form, "scope", scope);
+  if (terms.ttl > 0s)
+    add_form_field(grant.form, "requested_expires_in",
+                   std::to_string(std::max<Duration>(terms.ttl, 2s) / 1s));
+  if (!actor.empty()) {
+    add_form_field(grant.form, "actor_token", actor.reveal_text());
+    add_form_field(grant.form, "actor_token_type", kAccessTokenType);
+  }
+  return grant;
+}
+
+identity::oidc::Provider* find_exchanger(const gateway::Services& node, const std::string& name) {
+  for (const auto& connector : node.connectors) {
+    auto* oidc = dynamic_cast<identity::oidc::OidcConnector*>(connector.get());
+    if (oidc != nullptr && oidc->name() == name) return &oidc->provider();
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+CredentialPtr ExchangeCache::find(const HashKey& key, MonoTime now) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = entries_.find(key);
+  return found != entries_.end() && now < found->second.expires ? found->second.credential : nullptr;
+}
+
+void ExchangeCache::put(const HashKey& key, CredentialPtr credential, MonoTime expires, MonoTime now) {
+  const std::lock_guard lock(mutex_);
+  if (entries_.size() >= next_purge_) {
+    std::erase_if(entries_, [now](const auto& entry) { return entry.second.expires <= now; });
+    while (entries_.size() > kMaxCachedTokens / 2) entries_.erase(entries_.begin());
+    next_purge_ = std::max(kFirstPurge, 2 * entries_.size());
+  }
+  entries_[key] = {std::move(credential), expires};
+}
+
+void ExchangeCache::erase(const HashKey& key) {
+  const std::lock_guard lock(mutex_);
+  entries_.erase(key);
+}
+
+bool is_scope_refusal(const Error& error) {
+  return error.code() == Code::denied && error.message().find("'invalid_scope'") != std::string::npos;
+}
+
+Task<Result<CredentialPtr>> Credentials::get(const Principal& principal, const App& app,
+                                             const ExchangeTerms& terms) {
+  if (app.settings.outbound.type != OutboundConfig::Type::token_exchange) co_return app.fixed_credential;
+  runtime::Loop& loop = node_.ports.loop;
+  const HashKey key = cache_key(principal, terms);
+  if (CredentialPtr cached = cache_.find(key, loop.now())) co_return cached;
+  if (const auto under_way = flights_.find(key); under_way != flights_.end()) {
+    const std::shared_ptr<Flight> other = under_way->second;
+    co_await other->landed.wait_until(loop, kNever);
+    co_return *other->result;
+  }
+  const auto flight = std::make_shared<Flight>();
+  flights_.emplace(key, flight);
+  Result<CredentialPtr> result = co_await exchange(principal, app, terms);
+  flights_.erase(key);
+  const char* outcome = result ? "ok" : result.error().code() == Code::denied ? "denied" : "failed";
+  node_.metrics
+      ->counter("mcp_token_exchanges_total", "Token exchanges of the MCP gateway.",
+                {{"app", app.name}, {"result", outcome}})
+      .add();
+  if (!result) result = std::move(result).error().within("token exchange");
+  flight->result.emplace(result);
+  flight->landed.notify_all();
+  co_return result;
+}
+
+void Credentials::forget(const Principal& principal, const ExchangeTerms& terms) {
+  cache_.erase(cache_key(principal, terms));
+}
+
+Task<Result<CredentialPtr>> Credentials::exchange(const Principal& principal, const App& app,
+                                                  const ExchangeTerms& terms) {
+  const OutboundConfig& outbound = app.settings.outbound;
+  identity::oidc::Provider* provider = find_exchanger(node_, outbound.idp);
+  if (provider == nullptr) co_return Error(Code::internal, "no connector " + outbound.idp, Side::config);
+  KITH_CO_TRY(identity::oidc::Provider::MetadataPtr metadata, co_await provider->metadata());
+  crypto::Secret actor;
+  if (outbound.is_delegation) {
+    KITH_CO_TRY(actor, co_await actor_token(*provider));
+  }
+  identity::oidc::Grant grant = exchange_grant(principal, app, terms, actor);
+  const MonoTime began = node_.ports.loop.now();
+  Result<identity::oidc::Tokens> tokens =
+      co_await provider->request_tokens(std::move(metadata), std::move(grant));
+  // It may have been our own token that was refused.
+  if (!tokens && !actor.empty() && !is_scope_refusal(tokens.error())) actors_.erase(outbound.idp);
+  if (!tokens) co_return std::move(tokens).error();
+  if (tokens->access_token.empty() || tokens->access_token == principal.text)
+    co_return Error(Code::protocol, "the provider sent no new access token", Side::upstream);
+  auto credential = std::make_shared<Credential>();
+  credential->header = "Authorization";
+  credential->value = crypto::Secret(to_bytes("Bearer " + tokens->access_token));
+  cache_.put(cache_key(principal, terms), credential, began + usable_time(*tokens, terms.ttl), began);
+  co_return CredentialPtr(std::move(credential));
+}
+
+// Some providers, ours among them, name the client as the actor without such a token.
+Task<Result<crypto::Secret>> Credentials::actor_token(identity::oidc::Provider& provider) {
+  const std::string& name = provider.config().name;
+  const MonoTime began = node_.ports.loop.now();
+  if (began < actors_[name].expires) co_return actors_[name].token;
+  KITH_CO_TRY(identity::oidc::Provider::MetadataPtr metadata, co_await provider.metadata());
+  identity::oidc::Grant grant;
+  grant.wants_access_token = true;
+  grant.form = "grant_type=client_credentials";
+  const Result<identity::oidc::Tokens> tokens =
+      co_await provider.request_tokens(std::move(metadata), std::move(grant));
+  if (!tokens && tokens.error().code() != Code::denied && tokens.error().side() != Side::config)
+    co_return tokens.error();
+  ActorToken& actor = actors_[name];
+  actor.token = tokens ? crypto::Secret(to_bytes(tokens->access_token)) : crypto::Secret();
+  actor.expires = began + (tokens ? usable_time(*tokens, 0s) : kNoActorFor);
+  co_return actor.token;
+}
+
+}  // namespace kith::modes::mcp

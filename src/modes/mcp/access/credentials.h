@@ -1,0 +1,70 @@
+// What a server gets in place of the client's token: a fixed credential, or a token from an exchange
+// (RFC 8693). An exchanged token is cached for the very token that it was exchanged for, so it serves no
+// other user, and no other token of the same user that may have fewer scopes.
+#pragma once
+
+#include <mutex>
+#include <unordered_map>
+
+#include "modes/mcp/provider.h"
+#include "runtime/sync.h"
+
+namespace kith::identity::oidc {
+class Provider;
+}
+
+namespace kith::modes::mcp {
+
+using runtime::Task;
+
+// One for the node.
+class ExchangeCache {
+ public:
+  CredentialPtr find(const HashKey& key, MonoTime now) const;
+  void put(const HashKey& key, CredentialPtr credential, MonoTime expires, MonoTime now);
+  void erase(const HashKey& key);
+
+ private:
+  struct Entry {
+    CredentialPtr credential;
+    MonoTime expires;
+  };
+  mutable std::mutex mutex_;
+  std::unordered_map<HashKey, Entry, IdHash> entries_;
+  size_t next_purge_ = 0;  // at this size
+};
+
+// Whether an exchange failed because the client's token lacks a scope that the tool's terms ask for.
+bool is_scope_refusal(const Error& error);
+
+// Of one loop. Arguments outlive the tasks.
+class Credentials {
+ public:
+  Credentials(const gateway::Services& node, ExchangeCache& cache) : node_(node), cache_(cache) {}
+
+  // Null for an unprotected app. denied when the identity provider refuses this user.
+  Task<Result<CredentialPtr>> get(const Principal& principal, const App& app, const ExchangeTerms& terms);
+  // After the server has refused it.
+  void forget(const Principal& principal, const ExchangeTerms& terms);
+
+ private:
+  struct Flight {
+    runtime::Event landed;
+    std::optional<Result<CredentialPtr>> result;
+  };
+  struct ActorToken {
+    crypto::Secret token;  // empty: the provider gives us none
+    MonoTime expires = MonoTime::min();
+  };
+
+  Task<Result<CredentialPtr>> exchange(const Principal& principal, const App& app,
+                                       const ExchangeTerms& terms);
+  Task<Result<crypto::Secret>> actor_token(identity::oidc::Provider& provider);
+
+  const gateway::Services& node_;
+  ExchangeCache& cache_;
+  std::map<HashKey, std::shared_ptr<Flight>> flights_;
+  std::map<std::string, ActorToken> actors_;  // by connector
+};
+
+}  // namespace kith::modes::mcp

@@ -1,0 +1,32 @@
+// Who makes a request, as a verified bearer token says. Immutable, so any loop may read it.
+#pragma once
+
+#include <optional>
+
+#include "crypto/hash.h"
+#include "gateway/local_issuer.h"
+#include "gateway/tokens/token_memo.h"
+#include "modes/mcp/config.h"
+
+namespace kith::modes::mcp {
+
+using HashKey = Id<32, struct HashKeyTag>;
+
+// Of the parts, each with its length, so that no two lists share one.
+HashKey hash_of(std::initializer_list<std::string_view> parts);
+
+// Without a token, where none is required, all texts are empty.
+struct Principal : gateway::VerifiedToken {
+  std::string issuer, subject;
+  std::string user_id;  // the name that administrators know: the subject, or that at our provider's connector
+  std::string client_id;  // of the agent
+  std::string actor;      // who acts for the subject, if the token was exchanged before
+  Strings granted;        // scopes
+  json::object claims;
+  HashKey user;  // of issuer and subject
+  HashKey token_hash;
+  std::optional<gateway::IssuedToken> local;  // of a token of this node's provider
+};
+using PrincipalPtr = std::shared_ptr<const Principal>;
+
+}  // namespace kith::modes::mcp

@@ -1,0 +1,214 @@
+#include "modes/mcp/access/rules.h"
+
+#include <algorithm>
+#include <array>
+#include <boost/json/serialize.hpp>
+#include <charconv>
+
+#include "base/text.h"
+#include "gateway/policy/policy.h"
+#include "modes/mcp/protocol/message.h"
+
+namespace kith::modes::mcp {
+namespace {
+
+constexpr std::string_view kValuesName = "v";  // of the identity that holds a condition's values
+
+bool matches_pattern(std::string_view pattern, std::string_view name) {
+  const size_t first = pattern.find('*'), last = pattern.rfind('*');
+  if (first == std::string_view::npos) return pattern == name;
+  const std::string_view head = pattern.substr(0, first), tail = pattern.substr(last + 1);
+  if (name.size() < head.size() + tail.size() || !name.starts_with(head) || !name.ends_with(tail))
+    return false;
+  name = name.substr(head.size(), name.size() - head.size() - tail.size());
+  if (first == last) return true;
+  for (const std::string_view piece : split(pattern.substr(first + 1, last - first - 1), '*')) {
+    const size_t at = name.find(piece);
+    if (at == std::string_view::npos) return false;
+    name.remove_prefix(at + piece.size());
+  }
+  return true;
+}
+
+// "file:///public/../secret" must not pass for what is below file:///public/.
+bool climbs_upward(std::string_view uri) {
+  std::string text = http::decode_component(uri).value_or(std::string(uri));
+  std::erase_if(text,
+                [](char c) { return static_cast<uint8_t>(c) <= ' '; });  // URL parsers drop some of these
+  std::ranges::replace(text, '\\', '/');
+  return (text + "/").find("/../") != std::string::npos || lower(text).find("%2e") != std::string::npos;
+}
+
+// Names may hold dots themselves, and the longest that exists is taken.
+const json::value* value_at_path(const json::object& top, std::string_view path, bool is_from_caller) {
+  for (const json::object* object = &top; object != nullptr;) {
+    if (is_from_caller && object != &top && has_ambiguous_names(*object)) return nullptr;
+    size_t end = path.size();
+    const json::value* found = find(*object, path);
+    while (found == nullptr && end > 0 && (end = path.rfind('.', end - 1)) != std::string_view::npos)
+      found = find(*object, path.substr(0, end));
+    if (found == nullptr || end == path.size()) return found;
+    path.remove_prefix(end + 1);
+    object = found->if_object();
+  }
+  return nullptr;
+}
+
+std::string operand_text(const json::value& value) {
+  if (value.is_string()) return std::string(value.get_string());
+  if (!value.is_double()) return json::serialize(value);
+  std::array<char, 400> digits;  // the largest double has 309
+  return {digits.begin(),
+          std::to_chars(digits.begin(), digits.end(), value.get_double(), std::chars_format::fixed).ptr};
+}
+
+identity::Claim claim_of(const json::value& value) {
+  identity::Claim claim;
+  claim.list = value.is_array();
+  if (!claim.list) claim.values.push_back(operand_text(value));
+  if (!claim.list) return claim;
+  claim.values.reserve(value.get_array().size());
+  for (const json::value& item : value.get_array()) claim.values.push_back(operand_text(item));
+  return claim;
+}
+
+bool is_plain_value(const json::value& value) { return value.is_primitive() && !value.is_null(); }
+
+const Strings& patterns_for(const PolicyConfig& policy, Target::Kind kind) {
+  switch (kind) {
+    case Target::Kind::tool: return policy.tools;
+    case Target::Kind::prompt: return policy.prompts;
+    case Target::Kind::resource: return policy.resources;
+    case Target::Kind::method: break;
+  }
+  return policy.methods;
+}
+
+template <class List, class Test>
+bool all_or_any(gateway::Rule::Join join, const List& list, Test test) {
+  if (list.empty()) return false;
+  return join == gateway::Rule::Join::all ? std::ranges::all_of(list, test) : std::ranges::any_of(list, test);
+}
+
+}  // namespace
+
+std::string_view to_string(Target::Kind kind) {
+  constexpr std::string_view kNames[] = {"tool", "prompt", "resource", "method"};
+  return kNames[static_cast<size_t>(kind)];
+}
+
+bool matches_any(const Strings& patterns, std::string_view name) {
+  return std::ranges::any_of(patterns, [name](const std::string& one) { return matches_pattern(one, name); });
+}
+
+bool has_ambiguous_names(const json::object& object) {
+  if (object.size() < 2) return false;
+  Strings names;
+  names.reserve(object.size());
+  for (const auto& entry : object) names.push_back(fold_member_name(entry.key()));
+  std::ranges::sort(names);
+  return std::ranges::adjacent_find(names) != names.end();
+}
+
+Result<void> Policies::number_references(gateway::Template& operand, std::vector<Reference>& references) {
+  for (gateway::Template::Part& part : operand.parts) {
+    if (!part.is_claim) continue;
+    Reference reference{.path = part.text.substr(part.text.find('.') + 1)};
+    if (part.text.starts_with("arguments.")) {
+      reference.source = Reference::Source::arguments;
+      reads_arguments_ = true;
+    } else if (part.text == "mcp.name") {
+      reference.source = Reference::Source::name;
+    } else if (!part.text.starts_with("token.")) {
+      return Error(Code::invalid,
+                   printable(part.text, 80).append(" is none of token.CLAIM, arguments.NAME and mcp.name"),
+                   Side::config);
+    }
+    const auto known = std::ranges::find(references, reference);
+    part.text = std::string(kValuesName).append(".").append(std::to_string(known - references.begin()));
+    if (known == references.end()) references.push_back(std::move(reference));
+  }
+  return {};
+}
+
+Result<Policies> Policies::compile(const std::vector<PolicyConfig>& policies) {
+  Policies compiled;
+  for (const PolicyConfig& config : policies) {
+    Policy& policy = compiled.policies_.emplace_back();
+    policy.config = config;
+    for (const gateway::Rule& given : config.rules) {
+      Rule& rule = policy.rules.emplace_back();
+      rule.join = given.join;
+      for (const gateway::Condition& test : given.conditions) {
+        Condition& condition = rule.conditions.emplace_back();
+        condition.test = test;
+        KITH_TRY_VOID(compiled.number_references(condition.test.left, condition.references));
+        KITH_TRY_VOID(compiled.number_references(condition.test.right, condition.references));
+      }
+    }
+  }
+  return compiled;
+}
+
+bool Policies::holds(const Condition& condition, const Input& input) {
+  std::vector<identity::Identity> holder(1);
+  holder.front().connector = kValuesName;
+  const json::array* items = nullptr;  // of the one argument that may be a list ...
+  identity::Claim* item = nullptr;     // ... and where each goes in turn
+  bool awaits_arguments = false;
+  for (size_t i = 0; i < condition.references.size(); ++i) {
+    const Reference& reference = condition.references[i];
+    identity::Claim& claim = holder.front().claims[std::to_string(i)];
+    const bool is_argument = reference.source == Reference::Source::arguments;
+    if (reference.source == Reference::Source::name) {
+      claim.values.push_back(input.target.name);
+    } else if (!is_argument && reference.path == "scope") {
+      claim = {input.scopes, true};  // so that "read" is not found in "unread"
+    } else if (is_argument && input.target.is_listing) {
+      awaits_arguments = true;
+    } else {
+      const json::value* value =
+          value_at_path(is_argument ? input.arguments : input.claims, reference.path, is_argument);
+      if (value == nullptr || value->is_null()) return false;
+      if (!is_argument || is_plain_value(*value)) {
+        claim = claim_of(*value);
+        continue;
+      }
+      if (!value->is_array() || items != nullptr) return false;
+      items = &value->get_array();
+      item = &claim;
+    }
+  }
+  if (awaits_arguments) return true;
+  const gateway::Claims values(holder);
+  if (items == nullptr) return gateway::holds(condition.test, values);
+  return all_or_any(gateway::Rule::Join::all, *items, [&](const json::value& one) {
+    *item = claim_of(one);
+    return is_plain_value(one) && gateway::holds(condition.test, values);
+  });
+}
+
+Decision Policies::judge(const Input& input) const {
+  const Target& target = input.target;
+  const auto policy = std::ranges::find_if(policies_, [&target](const Policy& one) {
+    return matches_any(patterns_for(one.config, target.kind), target.name);
+  });
+  if (policy == policies_.end()) return {.reason = "no policy"};
+  if (target.kind == Target::Kind::resource && climbs_upward(target.name)) return {.reason = "ambiguous uri"};
+  const PolicyConfig& config = policy->config;
+  const auto is_true = [&input](const Rule& rule) {
+    return all_or_any(rule.join, rule.conditions,
+                      [&input](const Condition& one) { return holds(one, input); });
+  };
+  const bool passes = config.rules.empty() ? config.allow_all || !config.scopes.empty()
+                                           : all_or_any(config.aggregation, policy->rules, is_true);
+  // The rules come first: a challenge would send the user to log in again for nothing.
+  if (!passes) return {.reason = "rules", .message = config.message};
+  for (const std::string& scope : config.scopes) {
+    if (std::ranges::count(input.scopes, scope) == 0)
+      return {Decision::Verdict::insufficient_scope, "scope", config.message, config.scopes};
+  }
+  return {.verdict = Decision::Verdict::allow, .reason = "policy"};
+}
+
+}  // namespace kith::modes::mcp

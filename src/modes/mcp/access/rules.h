@@ -1,0 +1,84 @@
+// An app's own policies: conditions on the token's claims, the tool and its arguments, with the operators of
+// the proxy's policies (gateway/policy/policy.h).
+//
+// A claim comes from the issuer, and it is enough that one value of a list meets a condition. An argument
+// comes from the caller, so there every item must: ["mine", "yours"] does not pass for "mine".
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/json.h"
+#include "modes/mcp/config.h"
+
+namespace kith::modes::mcp {
+
+// What a request is about.
+struct Target {
+  enum class Kind : uint8_t { tool, prompt, resource, method };
+  Kind kind = Kind::tool;
+  std::string name;            // without the app's prefix; a resource's URI; an extension's method
+  std::string_view arguments;  // a JSON object, or empty
+  bool is_listing = false;     // whether it may be shown, while its arguments are not known
+};
+std::string_view to_string(Target::Kind kind);
+
+struct Decision {
+  enum class Verdict : uint8_t { deny, failed, insufficient_scope, allow };
+  Verdict verdict = Verdict::deny;
+  std::string_view reason;  // a constant, for the audit record
+  std::string message;      // for the client, or ""
+  Strings scopes;           // that are needed
+
+  bool allows() const { return verdict == Verdict::allow; }
+};
+
+// In a pattern, * stands for any text.
+bool matches_any(const Strings& patterns, std::string_view name);
+// Whether two members differ in case alone, so that a server might read the one that no policy looked at.
+bool has_ambiguous_names(const json::object& object);
+
+class Policies {
+ public:
+  // invalid (side config) for a template that names anything but the token, the arguments or mcp.name.
+  static Result<Policies> compile(const std::vector<PolicyConfig>& policies);
+
+  bool empty() const { return policies_.empty(); }
+  bool reads_arguments() const { return reads_arguments_; }
+
+  struct Input {
+    const Target& target;
+    const json::object& claims;
+    const Strings& scopes;
+    const json::object& arguments;
+  };
+  Decision judge(const Input& input) const;
+
+ private:
+  struct Reference {
+    enum class Source : uint8_t { token, arguments, name };
+    Source source = Source::token;
+    std::string path;
+    bool operator==(const Reference&) const = default;
+  };
+  struct Condition {
+    gateway::Condition test;  // its templates name the references by their numbers
+    std::vector<Reference> references;
+  };
+  struct Rule {
+    gateway::Rule::Join join = gateway::Rule::Join::all;
+    std::vector<Condition> conditions;
+  };
+  struct Policy {
+    PolicyConfig config;
+    std::vector<Rule> rules;
+  };
+
+  Result<void> number_references(gateway::Template& operand, std::vector<Reference>& references);
+  static bool holds(const Condition& condition, const Input& input);
+
+  std::vector<Policy> policies_;
+  bool reads_arguments_ = false;
+};
+
+}  // namespace kith::modes::mcp

@@ -1,0 +1,61 @@
+// Verifies the bearer tokens of clients, on one loop. A token's signature is checked once a minute, and its
+// revocation with every request.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "identity/cached.h"
+#include "identity/jose/key_set.h"
+#include "identity/oidc/metadata.h"
+#include "modes/mcp/access/principal.h"
+
+namespace kith::modes::mcp {
+
+using runtime::Task;
+
+// Null: the system's CAs.
+Result<std::shared_ptr<const crypto::TlsContext>> tls_profile(const gateway::Services& node,
+                                                              const std::string& name);
+
+class TokenVerifier {
+ public:
+  // The configuration outlives it.
+  TokenVerifier(const gateway::ModeServices& services, const ProviderConfig& config);
+
+  // Fails with unauthenticated when the token is not valid here, and otherwise when that cannot be told now.
+  // Arguments outlive the tasks.
+  Task<Result<PrincipalPtr>> verify(std::string_view token);
+  Task<Result<bool>> is_revoked(const Principal& principal);
+  // As the servers spell them, where that is known.
+  Task<Strings> issuers();
+
+ private:
+  struct Server {
+    const AuthorizationServerConfig& config;
+    std::string issuer;  // without a closing slash
+    bool is_local = false;
+    Strings connectors{};  // whose revocations apply to its tokens
+    std::unique_ptr<identity::Cached<identity::oidc::Metadata>> metadata{};
+    std::unique_ptr<identity::Cached<identity::jose::KeySet>> keys{};
+  };
+  using Made = Task<Result<std::shared_ptr<Principal>>>;
+
+  void add_server(const gateway::ModeServices& services, const AuthorizationServerConfig& config);
+  Task<Result<std::string>> fetch(const Server& server, http::Url url);
+  Task<Result<identity::oidc::Metadata>> fetch_metadata(const Server& server);
+  Task<Result<identity::jose::KeySet>> fetch_keys(const Server& server);
+  Made verify_anew(std::string_view token);
+  Made verify_local(const Server& server, std::string_view token);
+  Made verify_foreign(const Server& server, std::string_view token);
+
+  const gateway::Services& node_;
+  runtime::Loop& loop_;
+  Log log_;
+  std::vector<std::unique_ptr<Server>> servers_;
+  std::unique_ptr<gateway::LocalTokens> local_;
+  std::string local_issuer_;
+  gateway::TokenMemo memo_;
+};
+
+}  // namespace kith::modes::mcp

@@ -1,0 +1,223 @@
+#include "modes/mcp/bridge/document.h"
+
+#include <yaml-cpp/yaml.h>
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "http/message.h"
+#include "modes/mcp/protocol/json_text.h"
+
+namespace kith::modes::mcp {
+namespace {
+
+constexpr size_t kMaxDocumentNodes = 2'000'000;  // with what aliases copy
+constexpr size_t kMaxDocumentDepth = 100;
+constexpr size_t kMaxReferenceHops = 16;
+// Past so many schemas or levels, references of an operation stay references.
+constexpr size_t kInlinedSchemas = 500, kInlinedDepth = 12;
+constexpr size_t kMaxOperationSchemas = 20'000;
+
+Error bad_spec(std::string message) { return {Code::invalid, std::move(message), Side::config}; }
+
+bool is_among(std::initializer_list<std::string_view> words, std::string_view word) {
+  return std::ranges::find(words, word) != words.end();
+}
+
+json::value yaml_scalar(const YAML::Node& node) {
+  const std::string& text = node.Scalar();
+  if (node.Tag() != "?") return json::value(text);  // it was quoted
+  if (iequals(text, "true") || iequals(text, "false")) return json::value(iequals(text, "true"));
+  return is_number(text) ? parse_json(text).value_or(json::value(text)) : json::value(text);
+}
+
+Result<json::value> from_yaml(const YAML::Node& node, size_t depth, size_t& nodes, size_t& bytes) {
+  if (node.IsScalar()) bytes += node.Scalar().size();
+  if (++nodes > kMaxDocumentNodes || bytes > 4 * kMaxDocumentBytes || depth > kMaxDocumentDepth)
+    return bad_spec("it is too large or nested too deeply");
+  if (node.IsScalar()) return yaml_scalar(node);
+  if (node.IsSequence()) {
+    json::array items;
+    for (const YAML::Node& item : node) {
+      KITH_TRY(json::value converted, from_yaml(item, depth + 1, nodes, bytes));
+      items.push_back(std::move(converted));
+    }
+    return json::value(std::move(items));
+  }
+  if (!node.IsMap()) return json::value();
+  json::object members;
+  for (const auto& entry : node) {
+    KITH_TRY(json::value converted, from_yaml(entry.second, depth + 1, nodes, bytes));
+    const std::string& name = entry.first.Scalar();
+    bytes += name.size();
+    if (name == "<<" && converted.is_object()) {
+      members.insert(converted.get_object().begin(), converted.get_object().end());
+    } else {
+      members[name] = std::move(converted);
+    }
+  }
+  return json::value(std::move(members));
+}
+
+bool is_flag_set(const json::object& schema, std::string_view keyword) {
+  const json::value* value = find(schema, keyword);
+  return value != nullptr && *value == true;
+}
+
+void translate_nullable(json::object& schema) {
+  if (is_flag_set(schema, "nullable")) {
+    if (const std::string type(find_string(schema, "type")); !type.empty())
+      schema["type"] = json::array{json::value(type), json::value("null")};
+    if (json::value* choices = schema.if_contains("enum"); choices != nullptr && choices->is_array())
+      choices->get_array().emplace_back(nullptr);
+  }
+  schema.erase("nullable");
+}
+
+void translate_exclusive(json::object& schema, std::string_view exclusive, std::string_view bound) {
+  const json::value* flag = find(schema, exclusive);
+  if (flag == nullptr || !flag->is_bool()) return;
+  const bool applies = flag->get_bool() && schema.contains(bound);
+  schema.erase(exclusive);
+  if (!applies) return;
+  json::value limit = schema.at(bound);
+  schema.erase(bound);
+  schema[exclusive] = std::move(limit);
+}
+
+// What only responses have is not required of a request.
+void drop_read_only(json::object& schema) {
+  json::value* properties = schema.if_contains("properties");
+  if (properties == nullptr || !properties->is_object()) return;
+  json::value* required = schema.if_contains("required");
+  json::object writable;
+  for (auto& property : properties->get_object()) {
+    if (!property.value().is_object() || !is_flag_set(property.value().get_object(), "readOnly")) {
+      writable[property.key()] = std::move(property.value());
+    } else if (required != nullptr && required->is_array()) {
+      json::array& names = required->get_array();
+      names.erase(std::remove(names.begin(), names.end(), json::value(property.key())), names.end());
+    }
+  }
+  *properties = std::move(writable);
+}
+
+}  // namespace
+
+Result<json::value> parse_document(std::string_view text) {
+  if (text.size() > kMaxDocumentBytes) return bad_spec("it is larger than 16 MiB");
+  const std::string_view trimmed = trim_json(text);
+  if (is_json(trimmed)) return parse_json(trimmed, {kMaxDocumentBytes, kMaxDocumentDepth});
+  try {
+    size_t nodes = 0, bytes = 0;
+    return from_yaml(YAML::Load(std::string(text)), 0, nodes, bytes);
+  } catch (const YAML::Exception& problem) {
+    return bad_spec("line " + std::to_string(problem.mark.line + 1) + ": " + printable(problem.msg));
+  }
+}
+
+const json::value* dereference(const json::value& document, const json::value& value) {
+  const json::value* at = &value;
+  for (size_t hops = 0; at != nullptr && hops < kMaxReferenceHops; ++hops) {
+    const std::string_view reference = at->is_object() ? find_string(at->get_object(), "$ref") : "";
+    if (reference.empty()) return at;
+    if (!reference.starts_with("#/")) return nullptr;
+    json::error_code failure;
+    at = document.find_pointer(http::decode_component(reference.substr(1)).value_or("/"), failure);
+  }
+  return nullptr;
+}
+
+Result<json::value> SchemaConverter::convert(const json::value& schema) {
+  if (schema.is_bool()) return schema;
+  if (!schema.is_object()) return bad_spec("a schema is not a map");
+  if (++count_ > kMaxOperationSchemas) return bad_spec("its schemas are too large");
+  const json::object& from = schema.get_object();
+  json::object converted;
+  ++depth_;
+  for (const auto& entry : from) {
+    const std::string_view keyword = entry.key();
+    if (keyword.starts_with("x-") || keyword.starts_with('$') ||
+        is_among({"xml", "externalDocs", "discriminator", "example"}, keyword))
+      continue;
+    KITH_TRY(json::value value, convert_keyword(keyword, entry.value()));
+    converted[keyword] = std::move(value);
+  }
+  --depth_;
+  compile_pattern(find_string(from, "pattern"));
+  translate_nullable(converted);
+  translate_exclusive(converted, "exclusiveMinimum", "minimum");
+  translate_exclusive(converted, "exclusiveMaximum", "maximum");
+  drop_read_only(converted);
+  if (!from.contains("$ref")) return json::value(std::move(converted));
+  KITH_TRY(json::value target, convert_reference(from));
+  if (!target.is_object()) return target;
+  // Keywords beside a reference are mostly a description.
+  for (auto& entry : converted) target.get_object()[entry.key()] = std::move(entry.value());
+  return target;
+}
+
+Result<json::value> SchemaConverter::convert_reference(const json::object& schema) {
+  const json::value reference = schema;
+  const json::value* target = dereference(document_, reference);
+  if (target == nullptr || target == &reference)
+    return bad_spec("the reference \"" + printable(find_string(schema, "$ref")) +
+                    "\" leads to nothing in the document");
+  if (std::ranges::count(open_, target) > 0 || count_ > kInlinedSchemas || depth_ > kInlinedDepth) {
+    const auto known = std::ranges::find(recursive_, target);
+    const std::string number = std::to_string(known - recursive_.begin());
+    if (known == recursive_.end()) recursive_.push_back(target);
+    json::object kept;
+    kept["$ref"] = "#/$defs/schema" + number;
+    return json::value(std::move(kept));
+  }
+  open_.push_back(target);
+  Result<json::value> converted = convert(*target);
+  open_.pop_back();
+  return converted;
+}
+
+Result<json::value> SchemaConverter::convert_keyword(std::string_view keyword, const json::value& value) {
+  if (is_among({"items", "additionalProperties", "not", "if", "then", "else", "contains", "propertyNames"},
+               keyword))
+    return convert(value);
+  json::value converted = value;
+  if (value.is_array() && is_among({"allOf", "anyOf", "oneOf", "prefixItems"}, keyword)) {
+    for (json::value& item : converted.get_array()) {
+      KITH_TRY(item, convert(item));
+    }
+  } else if (value.is_object() &&
+             is_among({"properties", "patternProperties", "dependentSchemas"}, keyword)) {
+    for (auto& entry : converted.get_object()) {
+      KITH_TRY(entry.value(), convert(entry.value()));
+    }
+  }
+  return converted;
+}
+
+void SchemaConverter::compile_pattern(std::string_view pattern) {
+  if (pattern.empty() || patterns_.contains(pattern)) return;
+  // A schema's pattern may match anywhere in the text.
+  Result<gateway::Pattern> compiled =
+      gateway::Pattern::compile_for_text("(?s:.*)(?:" + std::string(pattern) + ")(?s:.*)");
+  if (compiled) {
+    patterns_.emplace(pattern, *std::move(compiled));
+    return;
+  }
+  std::string warning = "the pattern \"" + printable(pattern, 80) + "\" is beyond RE2 and is not checked";
+  if (std::ranges::count(warnings_, warning) == 0) warnings_.push_back(std::move(warning));
+}
+
+Result<json::object> SchemaConverter::definitions() {
+  json::object all;
+  // Converting one may add more.
+  while (all.size() < recursive_.size()) {
+    const std::string name = "schema" + std::to_string(all.size());
+    open_.assign(1, recursive_[all.size()]);
+    KITH_TRY(json::value converted, convert(*open_.front()));
+    all[name] = std::move(converted);
+  }
+  return all;
+}
+
+}  // namespace kith::modes::mcp

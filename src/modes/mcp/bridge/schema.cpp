@@ -1,0 +1,206 @@
+#include "modes/mcp/bridge/schema.h"
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <cmath>
+#include <set>
+
+namespace kith::modes::mcp {
+namespace {
+
+constexpr size_t kMaxSchemaSteps = 1'000'000;  // alternatives within alternatives multiply
+constexpr size_t kMaxSchemaDepth = 160;
+constexpr size_t kMaxShownChoices = 300;  // bytes
+
+using Violation = std::optional<std::string>;
+
+double as_double(const json::value& number) {
+  if (number.is_int64()) return static_cast<double>(number.get_int64());
+  return number.is_uint64() ? static_cast<double>(number.get_uint64()) : number.get_double();
+}
+
+std::optional<double> number_at(const json::object& schema, std::string_view keyword) {
+  const json::value* value = find(schema, keyword);
+  if (value == nullptr || !value->is_number()) return std::nullopt;
+  return as_double(*value);
+}
+
+const json::array* array_at(const json::object& schema, std::string_view keyword) {
+  const json::value* value = find(schema, keyword);
+  return value != nullptr ? value->if_array() : nullptr;
+}
+
+bool is_same_value(const json::value& a, const json::value& b) {
+  if (a.is_number() && b.is_number() && (a.is_double() || b.is_double())) return as_double(a) == as_double(b);
+  return a == b;
+}
+
+bool has_type(const json::value& value, const json::value& type) {
+  const std::string_view name = type.is_string() ? std::string_view(type.get_string()) : "null";
+  if (name == "integer") return value.is_number() && std::trunc(as_double(value)) == as_double(value);
+  return (name == "string" && value.is_string()) || (name == "number" && value.is_number()) ||
+         (name == "boolean" && value.is_bool()) || (name == "object" && value.is_object()) ||
+         (name == "array" && value.is_array()) || (name == "null" && value.is_null());
+}
+
+Violation broken(const json::object& schema, std::string_view keyword) {
+  return "does not meet " + std::string(keyword) + ": " + json::serialize(schema.at(keyword));
+}
+
+Violation check_size(const json::object& schema, size_t size, std::string_view least, std::string_view most) {
+  const auto count = static_cast<double>(size);
+  if (count < number_at(schema, least).value_or(count)) return broken(schema, least);
+  if (count > number_at(schema, most).value_or(count)) return broken(schema, most);
+  return std::nullopt;
+}
+
+Violation check_number(const json::object& schema, double value) {
+  if (!std::isfinite(value)) return "is too large";
+  if (value < number_at(schema, "minimum").value_or(value)) return broken(schema, "minimum");
+  if (value > number_at(schema, "maximum").value_or(value)) return broken(schema, "maximum");
+  if (value <= number_at(schema, "exclusiveMinimum").value_or(-HUGE_VAL))
+    return broken(schema, "exclusiveMinimum");
+  if (value >= number_at(schema, "exclusiveMaximum").value_or(HUGE_VAL))
+    return broken(schema, "exclusiveMaximum");
+  const double step = number_at(schema, "multipleOf").value_or(0);
+  // 0.07 is no multiple of 0.01 in binary.
+  if (step > 0 && std::abs(value / step - std::round(value / step)) > 1e-9 + std::abs(value / step) * 1e-15)
+    return broken(schema, "multipleOf");
+  return std::nullopt;
+}
+
+Violation check_type_and_choices(const json::object& schema, const json::value& value) {
+  if (const json::value* type = find(schema, "type")) {
+    const auto fits = [&value](const json::value& one) { return has_type(value, one); };
+    if (type->is_array() ? std::ranges::none_of(type->get_array(), fits) : !fits(*type))
+      return "must be of the type " + json::serialize(*type);
+  }
+  const auto is_it = [&value](const json::value& one) { return is_same_value(one, value); };
+  if (const json::value* only = find(schema, "const"); only != nullptr && !is_it(*only))
+    return broken(schema, "const");
+  const json::array* choices = array_at(schema, "enum");
+  if (choices == nullptr || std::ranges::any_of(*choices, is_it)) return std::nullopt;
+  const std::string shown = json::serialize(*choices);
+  return "must be one of " + (shown.size() <= kMaxShownChoices ? shown : "the listed values");
+}
+
+class SchemaChecker {
+ public:
+  SchemaChecker(const json::object& root, const SchemaPatterns& patterns)
+      : root_(root), patterns_(patterns) {}
+
+  bool is_exhausted() const { return steps_ > kMaxSchemaSteps; }
+
+  Violation check(const json::object& schema, const json::value& value) {
+    if (depth_ == kMaxSchemaDepth) steps_ = kMaxSchemaSteps;
+    if (++steps_ > kMaxSchemaSteps) return "is too complex";
+    ++depth_;
+    Violation found = check_type_and_choices(schema, value);
+    if (!found && value.is_number()) found = check_number(schema, as_double(value));
+    if (!found && value.is_string()) found = check_string(schema, value.get_string());
+    if (!found && value.is_array()) found = check_array(schema, value.get_array());
+    if (!found && value.is_object()) found = check_object(schema, value.get_object());
+    if (!found) found = check_combinations(schema, value);
+    --depth_;
+    return found;
+  }
+
+ private:
+  // A schema may also be true or false.
+  Violation apply(const json::value* schema, const json::value& value) {
+    if (schema != nullptr && schema->is_object()) return check(schema->get_object(), value);
+    if (schema != nullptr && *schema == false) return "is not allowed";
+    return std::nullopt;
+  }
+
+  Violation check_string(const json::object& schema, std::string_view text) const {
+    const auto characters = static_cast<size_t>(
+        std::ranges::count_if(text, [](char c) { return (static_cast<uint8_t>(c) & 0xc0) != 0x80; }));
+    if (Violation found = check_size(schema, characters, "minLength", "maxLength")) return found;
+    const auto pattern = patterns_.find(find_string(schema, "pattern"));
+    if (pattern != patterns_.end() && !pattern->second.matches(text)) return broken(schema, "pattern");
+    return std::nullopt;
+  }
+
+  Violation check_array(const json::object& schema, const json::array& items) {
+    if (Violation found = check_size(schema, items.size(), "minItems", "maxItems")) return found;
+    const json::array* first = array_at(schema, "prefixItems");
+    const json::value* unique = find(schema, "uniqueItems");
+    std::set<std::string> seen;
+    for (size_t i = 0; i < items.size(); ++i) {
+      const json::value* wanted =
+          first != nullptr && i < first->size() ? &(*first)[i] : find(schema, "items");
+      if (Violation found = apply(wanted, items[i]))
+        return "item " + std::to_string(i).append(" ").append(*found);
+      if (unique != nullptr && *unique == true && !seen.insert(json::serialize(items[i])).second)
+        return broken(schema, "uniqueItems");
+    }
+    return std::nullopt;
+  }
+
+  Violation check_object(const json::object& schema, const json::object& object) {
+    if (Violation found = check_size(schema, object.size(), "minProperties", "maxProperties")) return found;
+    if (const json::array* required = array_at(schema, "required")) {
+      for (const json::value& name : *required)
+        if (name.is_string() && !object.contains(name.get_string()))
+          return json::serialize(name) + " is required";
+    }
+    const json::value* properties = find(schema, "properties");
+    const json::value* others =
+        schema.contains("patternProperties") ? nullptr : find(schema, "additionalProperties");
+    for (const auto& entry : object) {
+      const json::value* own = properties != nullptr && properties->is_object()
+                                   ? find(properties->get_object(), entry.key())
+                                   : nullptr;
+      if (Violation found = apply(own != nullptr ? own : others, entry.value()))
+        return json::serialize(entry.key()).append(" ").append(*found);
+    }
+    return std::nullopt;
+  }
+
+  size_t count_matches(const json::array& schemas, const json::value& value) {
+    return static_cast<size_t>(
+        std::ranges::count_if(schemas, [&](const json::value& one) { return !apply(&one, value); }));
+  }
+
+  Violation check_combinations(const json::object& schema, const json::value& value) {
+    constexpr std::string_view kDefinitions = "#/$defs/";
+    if (const std::string_view reference = find_string(schema, "$ref"); reference.starts_with(kDefinitions)) {
+      const json::value* all = find(root_, "$defs");
+      const json::value* target = all != nullptr && all->is_object()
+                                      ? find(all->get_object(), reference.substr(kDefinitions.size()))
+                                      : nullptr;
+      if (Violation found = apply(target, value)) return found;
+    }
+    if (const json::array* all = array_at(schema, "allOf")) {
+      for (const json::value& one : *all)
+        if (Violation found = apply(&one, value)) return found;
+    }
+    if (const json::array* any = array_at(schema, "anyOf"); any != nullptr && count_matches(*any, value) == 0)
+      return "matches none of its schemas";
+    if (const json::array* one = array_at(schema, "oneOf"); one != nullptr && count_matches(*one, value) != 1)
+      return "must match exactly one of its schemas";
+    if (const json::value* other = find(schema, "not"); other != nullptr && !apply(other, value))
+      return "matches a schema that it must not";
+    const json::value* condition = find(schema, "if");
+    if (condition == nullptr) return std::nullopt;
+    return apply(find(schema, apply(condition, value) ? "else" : "then"), value);
+  }
+
+  const json::object& root_;
+  const SchemaPatterns& patterns_;
+  size_t steps_ = 0, depth_ = 0;
+};
+
+}  // namespace
+
+std::optional<std::string> find_schema_violation(const json::object& schema, const SchemaPatterns& patterns,
+                                                 const json::value& value) {
+  SchemaChecker checker(schema, patterns);
+  Violation found = checker.check(schema, value);
+  // Under `not`, running out of steps would pass for success.
+  if (checker.is_exhausted()) return "they are too complex to check";
+  return found;
+}
+
+}  // namespace kith::modes::mcp

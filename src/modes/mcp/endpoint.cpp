@@ -1,0 +1,366 @@
+#include "modes/mcp/endpoint.h"
+
+#include "base/text.h"
+#include "gateway/answers.h"
+#include "http/read_body.h"
+#include "identity/oidc/token_response.h"
+#include "modes/mcp/methods/dispatch.h"
+#include "modes/mcp/methods/streams.h"
+#include "modes/mcp/resource.h"
+#include "modes/mcp/session/forward.h"
+#include "modes/mcp/upkeep.h"
+#include "modes/mcp/upstream/link.h"
+
+namespace kith::modes::mcp {
+namespace {
+
+constexpr size_t kMaxBatchMessages = 64;
+constexpr size_t kMaxDetachedCalls =
+    128;  // of a session on the SSE transport, where a call holds no connection
+
+enum class Place : uint8_t { stream, sse, sse_message };
+
+// Why a request goes no further.
+struct Rejection {
+  std::string_view reason;  // a constant, for the access log and a metric
+  Refusal refused;
+  std::string id;  // of the request, where it is known
+};
+using Outcome = Task<std::optional<Rejection>>;
+
+Rejection rejection(std::string_view reason, int status, int code, std::string message) {
+  return {reason, refusal(status, code, std::move(message)), ""};
+}
+
+Rejection unknown_session() {
+  return rejection("unknown session", 404, kSessionNotFound,
+                   "Session not found. Begin again with initialize.");
+}
+
+Rejection try_again(std::string_view reason, std::string message) {
+  Rejection rejected = rejection(reason, 503, kServerError, std::move(message));
+  rejected.refused.retry_after_seconds = 1;
+  return rejected;
+}
+
+// Nothing when the request has no bearer token, or another Authorization field beside it.
+std::string_view bearer_token_of(const http::Headers& headers) {
+  const std::string_view value = headers.get("Authorization");
+  const bool is_bearer = iequals(value.substr(0, 7), "Bearer ") && headers.count("Authorization") == 1;
+  return is_bearer ? trim(value.substr(7)) : std::string_view();
+}
+
+// On the SSE transport the POST is answered at once: its connection may be needed for what the call asks
+// back.
+Task<void> serve_detached(std::unique_ptr<Call> call, std::shared_ptr<Outbox> outbox) {
+  Reply reply(call->services, std::move(outbox));
+  co_await serve_request(*call, reply);
+}
+
+// One HTTP request.
+class Visit {
+ public:
+  Visit(Services& services, gateway::RequestContext& context, Place place, PrincipalPtr anonymous)
+      : services_(services),
+        context_(context),
+        place_(place),
+        principal_(std::move(anonymous)),
+        reply_(services, context) {}
+
+  Task<void> run() {
+    std::optional<Rejection> rejected = check_origin_and_method();
+    if (!rejected && method() == "OPTIONS") co_return co_await serve_preflight();
+    if (!rejected && services_.config.oauth_enabled) rejected = co_await authenticate();
+    if (!rejected) rejected = co_await find_session();
+    if (!rejected && !is_forwarded_) {
+      Outcome serving = method() == "POST" ? serve_post() : serve_without_body();
+      rejected = co_await std::move(serving);
+    }
+    if (!rejected) co_return;
+    context_.decision = "deny";
+    context_.reason = rejected->reason;
+    services_.node.metrics
+        ->counter("mcp_rejections_total",
+                  "HTTP requests that the MCP gateway refused before any app saw them.",
+                  {{"reason", std::string(rejected->reason)}})
+        .add();
+    co_await reply_.refuse(rejected->id, rejected->refused);
+  }
+
+ private:
+  const std::string& method() const { return context_.request().method; }
+  const http::Headers& headers() const { return context_.request().headers; }
+
+  std::string_view allowed_methods() const {
+    if (place_ != Place::stream) return place_ == Place::sse ? "GET" : "POST";
+    if (!services_.config.sessions_enabled || headers().get(kVersionHeader) == kModernVersion) return "POST";
+    return services_.config.allow_client_termination ? "GET, POST, DELETE" : "GET, POST";
+  }
+
+  Rejection wrong_method(std::string_view allowed) {
+    context_.exchange.response_headers().add("Allow", allowed);
+    return rejection("wrong method", 405, kServerError, "Method not allowed.");
+  }
+
+  std::optional<Rejection> check_origin_and_method() {
+    if (const std::optional<std::string_view> origin = headers().find("Origin")) {
+      if (headers().count("Origin") > 1 || !is_allowed_origin(services_.provider, context_, *origin))
+        return rejection("foreign origin", 403, kServerError, "This Origin is not allowed.");
+      http::Headers& ours = context_.exchange.response_headers();
+      ours.add("Access-Control-Allow-Origin", *origin);
+      ours.add("Access-Control-Expose-Headers",
+               "WWW-Authenticate, Retry-After, " + services_.config.session_header);
+      ours.add("Vary", "Origin");
+    }
+    const bool is_known = method() == "GET" || method() == "POST" || method() == "DELETE";
+    if (method() == "OPTIONS" || (is_known && allowed_methods().find(method()) != std::string_view::npos))
+      return std::nullopt;
+    return wrong_method(allowed_methods());
+  }
+
+  Task<void> serve_preflight() {
+    http::ResponseHead head;
+    head.status = 204;
+    head.headers.add("Access-Control-Allow-Methods", allowed_methods());
+    // No cookie counts here, so no header of a script can do harm.
+    head.headers.add("Access-Control-Allow-Headers", headers().get("Access-Control-Request-Headers"));
+    head.headers.add("Access-Control-Max-Age", "600");
+    std::string nothing;
+    (void)co_await context_.exchange.respond(std::move(head), std::move(nothing));
+  }
+
+  Rejection unauthorized(bool has_token) const {
+    const ProviderConfig& config = services_.config;
+    Rejection rejected =
+        has_token ? rejection("invalid token", 401, kAccessDenied, "The bearer token is not valid here.")
+                  : rejection("no token", 401, kAccessDenied, "A bearer token is required.");
+    std::string& challenge = rejected.refused.challenge;
+    if (has_token) challenge = R"(error="invalid_token")";
+    Strings scopes = config.required_scopes;
+    scopes.insert(scopes.end(), config.supported_scopes.begin(), config.supported_scopes.end());
+    if (!scopes.empty()) challenge.append(has_token ? ", " : "").append(scope_parameter(scopes));
+    return rejected;
+  }
+
+  Outcome authenticate() {
+    const std::string_view token = bearer_token_of(headers());
+    if (token.empty()) co_return unauthorized(false);
+    Result<PrincipalPtr> verified = co_await services_.tokens.verify(token);
+    if (!verified) {
+      services_.log.info("bearer token refused",
+                         {{"request_id", context_.request_id}, {"error", verified.error().message()}});
+      if (verified.error().code() == Code::unauthenticated) co_return unauthorized(true);
+      co_return try_again("token not verified", "The token cannot be verified now. Try again in a moment.");
+    }
+    principal_ = *std::move(verified);
+    const Strings& required = services_.config.required_scopes;
+    const auto is_granted = [this](const std::string& scope) {
+      return std::ranges::count(principal_->granted, scope) > 0;
+    };
+    if (std::ranges::all_of(required, is_granted)) co_return std::nullopt;
+    Rejection rejected;
+    rejected.reason = "insufficient scope";
+    rejected.refused = insufficient_scope(*principal_, required, "");
+    co_return rejected;
+  }
+
+  std::string named_session() const {
+    if (place_ == Place::stream) {
+      const bool has_none =
+          !services_.config.sessions_enabled || headers().get(kVersionHeader) == kModernVersion;
+      return has_none ? "" : std::string(headers().get(services_.config.session_header));
+    }
+    const auto query = http::parse_form(context_.request().target.query);
+    if (place_ == Place::sse || !query) return "";
+    const auto found =
+        std::ranges::find_if(*query, [](const auto& pair) { return pair.first == "sessionId"; });
+    return found != query->end() ? found->second : "";
+  }
+
+  // Another user's session looks like one that is not there.
+  Outcome find_session() {
+    const std::string text = named_session();
+    if (text.empty()) co_return std::nullopt;
+    const std::optional<SessionId> id = SessionId::parse(text);
+    if (!id) co_return unknown_session();
+    if (id->owner != services_.node.routing_id) {
+      const Forwarded forwarded = co_await forward_to_owner(services_.node, context_, id->owner);
+      is_forwarded_ = forwarded == Forwarded::answered;
+      if (is_forwarded_) co_return std::nullopt;
+      if (forwarded == Forwarded::owner_gone) co_return unknown_session();
+      co_return try_again("session out of reach", "The session is not available now. Try again in a moment.");
+    }
+    session_ = services_.state.sessions.find(id->key);
+    const Session::Kind kind = place_ == Place::stream ? Session::Kind::stream : Session::Kind::sse;
+    if (!session_ || session_->kind != kind || session_->user != principal_->user ||
+        session_->is_idle_since(services_.loop.now() - services_.config.session_timeout))
+      co_return unknown_session();
+    co_return std::nullopt;
+  }
+
+  Rejection missing_session() const {
+    const std::string name = place_ == Place::stream ? services_.config.session_header : "sessionId";
+    return rejection("no session", 400, kServerError,
+                     "The request needs " + name + ". Begin with initialize.");
+  }
+
+  Outcome serve_without_body() {
+    const std::string_view version = headers().get(kVersionHeader);
+    if (place_ == Place::stream && !session_)
+      co_return version.empty() ? wrong_method("POST") : missing_session();
+    if (session_ && !version.empty() && find_legacy_version(version).empty())
+      co_return rejection("wrong version", 400, kUnsupportedVersion, "Unsupported protocol version");
+    if (method() == "DELETE") {
+      co_await end_session(services_, session_);
+      std::string nothing;
+      http::ResponseHead head;
+      (void)co_await context_.exchange.respond(std::move(head), std::move(nothing));
+      co_return std::nullopt;
+    }
+    Call call(services_, principal_, &context_);
+    if (session_ && !call.join(session_)) co_return unknown_session();
+    Task<void> streaming = session_ ? serve_session_stream(call) : serve_sse_stream(call, reply_);
+    co_await std::move(streaming);
+    co_return std::nullopt;
+  }
+
+  Outcome serve_post() {
+    if (!identity::oidc::is_media_type(headers().get("Content-Type"), "application/json"))
+      co_return rejection("wrong content type", 415, kServerError,
+                          "The Content-Type must be application/json.");
+    const size_t limit = services_.config.max_request_bytes;
+    const Result<std::string> body = co_await http::read_body(context_.exchange, limit);
+    if (!body && body.error().code() == Code::limit)
+      co_return rejection("too large", 413, kInvalidRequest,
+                          "The message is larger than " + std::to_string(limit) + " bytes.");
+    const std::string_view text = body ? trim_json(*body) : std::string_view();
+    if (!is_json(text))
+      co_return rejection("malformed", 400, kParseError, "Parse error: the body is not JSON.");
+    if (is_array(text)) co_return co_await serve_batch(text);
+    std::optional<Rejection> rejected = co_await serve_message(text);
+    if (!rejected && !context_.exchange.started()) co_await reply_.close();
+    co_return rejected;
+  }
+
+  // All of it is checked before any of it is served. Its messages are served one after the other.
+  Outcome serve_batch(std::string_view text) {
+    const std::string_view version = session_ ? session_->version() : headers().get(kVersionHeader);
+    if (version > kLastVersionWithBatches)
+      co_return rejection("malformed", 400, kInvalidRequest, "This protocol version has no batches.");
+    size_t count = 0;
+    for (Elements each(text); count <= kMaxBatchMessages && each.next(); ++count) {
+      Call call(services_, principal_, nullptr);
+      if (std::optional<Rejection> rejected = read_message(call, each.value())) co_return rejected;
+      if (call.is_modern || call.message.method == "initialize") count = kMaxBatchMessages;
+    }
+    if (count == 0 || count > kMaxBatchMessages)
+      co_return rejection("malformed", 400, kInvalidRequest,
+                          "A batch has 1 to 64 messages, and initialize is none of them.");
+    reply_.begin_batch();
+    for (Elements each(text); each.next() && !was_halted_;) (void)co_await serve_message(each.value());
+    co_await reply_.close();
+    co_return std::nullopt;
+  }
+
+  std::optional<Rejection> read_message(Call& call, std::string_view text) const {
+    Result<Message> parsed = parse_client_message(text);
+    if (!parsed) {
+      Rejection rejected =
+          rejection("malformed", 400, kInvalidRequest, "Invalid request. " + parsed.error().message());
+      const std::string_view id = member(text, "id");
+      if (is_string(id) || is_number(id)) rejected.id = id;
+      return rejected;
+    }
+    const Message& message = call.message = *std::move(parsed);
+    const std::string_view id = message.kind == Message::Kind::request ? message.id : "";
+    call.is_modern = is_modern_request(headers(), message);
+    if (std::optional<Refusal> refused = check_request_headers(headers(), message, call.is_modern))
+      return Rejection{refused->code == kUnsupportedVersion ? "wrong version" : "header mismatch", *refused,
+                       std::string(id)};
+    if (call.is_modern && (place_ != Place::stream || session_ || message.kind == Message::Kind::response))
+      return rejection("malformed", 400, kInvalidRequest,
+                       "This message is not of the protocol version that it names.");
+    const bool needs_none =
+        call.is_modern || message.method == "initialize" || !services_.config.sessions_enabled;
+    if (session_ || (place_ == Place::stream && needs_none)) return std::nullopt;
+    Rejection rejected = missing_session();
+    rejected.id = id;
+    return rejected;
+  }
+
+  Outcome serve_message(std::string_view text) {
+    auto call = std::make_unique<Call>(services_, principal_, &context_);
+    if (place_ == Place::sse_message) text = call->text = text;
+    if (std::optional<Rejection> rejected = read_message(*call, text)) co_return rejected;
+    if (session_ && !call->join(session_)) co_return unknown_session();
+    if (call->message.kind != Message::Kind::request) {
+      co_await pass_on(*call);
+    } else if (place_ == Place::stream) {
+      co_await serve_request(*call, reply_);
+      was_halted_ = call->halted != Call::Halt::none;
+    } else {
+      std::shared_ptr<Outbox> outbox = session_->outbox();
+      if (!outbox) co_return unknown_session();
+      if (session_->in_flight_count() > kMaxDetachedCalls)
+        co_return rejection("too many calls", 429, kServerError,
+                            "The session has too many requests in flight.");
+      call->detach();
+      services_.scope.spawn(serve_detached(std::move(call), std::move(outbox)));
+    }
+    co_return std::nullopt;
+  }
+
+  Services& services_;
+  gateway::RequestContext& context_;
+  const Place place_;
+  PrincipalPtr principal_;
+  SessionPtr session_;
+  Reply reply_;
+  bool is_forwarded_ = false, was_halted_ = false;
+};
+
+class McpEndpoint final : public gateway::Mode {
+ public:
+  McpEndpoint(const gateway::ModeServices& services, const Provider& provider, NodeState& state)
+      : services_(services, provider, state) {}
+
+  void start() override {
+    if (std::exchange(has_started_, true)) return;
+    services_.scope.spawn(watch_revocations(services_));
+    services_.scope.spawn(sweep_sessions(services_));
+  }
+  gateway::Access access(const gateway::RequestContext& /*context*/) const override {
+    return gateway::Access::open;
+  }
+
+  Task<void> serve(gateway::RequestContext& context) override {
+    const Provider& provider = services_.provider;
+    std::string_view path = context.request().target.path;
+    if (is_metadata_path(provider, path)) return serve_metadata(services_, context);
+    if (path == provider.sse_path) return visit(context, Place::sse);
+    if (path == provider.message_path) return visit(context, Place::sse_message);
+    if (path != provider.config.stream_path && path.ends_with('/')) path.remove_suffix(1);
+    if (path == provider.config.stream_path && provider.config.stream_enabled)
+      return visit(context, Place::stream);
+    return gateway::answer_error(context, 404, "There is nothing here.");
+  }
+
+ private:
+  Task<void> visit(gateway::RequestContext& context, Place place) {
+    Visit one(services_, context, place, anonymous_);
+    co_await one.run();
+  }
+
+  Services services_;
+  const PrincipalPtr anonymous_ = std::make_shared<const Principal>();
+  bool has_started_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<gateway::Mode> make_endpoint(const gateway::ModeServices& services, const Provider& provider,
+                                             NodeState& state) {
+  return std::make_unique<McpEndpoint>(services, provider, state);
+}
+
+}  // namespace kith::modes::mcp

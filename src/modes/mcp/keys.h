@@ -1,0 +1,15 @@
+// What the tables of keys of this mode share.
+#pragma once
+
+#include "gateway/keys.h"
+#include "modes/mcp/config.h"
+
+namespace kith::modes::mcp {
+
+config::Codec<std::string> scope_text();
+config::Codec<Strings> name_patterns();
+config::Codec<std::vector<CallLimitConfig>> call_limits();
+config::Keys<gateway::AppConfig> proxy_app_keys();
+config::Keys<gateway::AppConfig> bridge_app_keys();
+
+}  // namespace kith::modes::mcp

@@ -1,0 +1,27 @@
+// The lists of all apps as one, and which app a name belongs to.
+//
+// Tools and prompts get their app's prefix. Resources keep their URIs, since results refer to them. Where
+// several apps could have a name, the one that lists it to this user does.
+#pragma once
+
+#include "modes/mcp/reply.h"
+
+namespace kith::modes::mcp {
+
+struct ListKind {
+  std::string_view method, member, key;
+  Target::Kind target;
+  bool has_prefix() const { return target != Target::Kind::resource; }
+};
+// Null for a method that is no list.
+const ListKind* find_list_kind(std::string_view method);
+
+Task<void> serve_list(Call& call, Reply& reply, const ListKind& kind);
+
+// Null when no app has it. name: as the client knows it. Arguments outlive the tasks.
+Task<const App*> find_app(Call& call, Target::Kind kind, std::string_view name);
+// Null when the tool mirrors none, or the app's tools cannot be listed.
+Task<std::shared_ptr<const std::vector<MirroredArgument>>> mirrored_arguments(Call& call, const App& app,
+                                                                              std::string_view tool);
+
+}  // namespace kith::modes::mcp

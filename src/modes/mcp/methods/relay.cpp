@@ -1,0 +1,215 @@
+#include "modes/mcp/methods/relay.h"
+
+#include "modes/mcp/bridge/rest.h"
+#include "modes/mcp/protocol/tags.h"
+
+namespace kith::modes::mcp {
+namespace {
+
+// For a modern client. Empty when the result is right as it is.
+std::string modern_result(const Call& call, std::string_view result, bool is_from_modern) {
+  const bool is_cacheable = call.message.method == "resources/read";
+  std::string changed;
+  if (!is_from_modern) changed = with_member(result, "resultType", R"("complete")");
+  if (!is_from_modern && is_cacheable) changed = with_member(changed, "ttlMs", "0");
+  // What a policy has allowed to one user is not for a shared cache.
+  if (is_cacheable &&
+      (!is_from_modern || (call.services.config.oauth_enabled && !member(result, "cacheScope").empty())))
+    changed = with_member(changed.empty() ? result : changed, "cacheScope", R"("private")");
+  return changed;
+}
+
+// To a legacy client any other status than 200 speaks of its session with us.
+int status_of_error(const Call& call, int code, int upstream_status) {
+  if (!call.is_modern) return 200;
+  if (code == kMethodNotFound) return 404;
+  return upstream_status == 400 || (code <= kHeaderMismatch && code >= kUnsupportedVersion) ? 400 : 200;
+}
+
+// The end of a call without a response of its app.
+Task<std::string_view> give_up(Call& call, Reply& reply, const App& app, const ExchangeTerms& terms,
+                               const Error& error) {
+  const bool has_lost_session = call.session && call.session->has_ended();
+  if (call.is_stopped() && call.halted != Call::Halt::revoked && !has_lost_session) {
+    co_await reply.abandon(call.message.id);
+    co_return "cancelled";
+  }
+  note_failure(call, app, error);
+  Refusal refused = refusal_for(call, app, terms, error);
+  if (has_lost_session)
+    refused = refusal(call.has_own_session() ? 404 : 200, kSessionNotFound, "The session has ended.");
+  if (call.halted == Call::Halt::revoked) {
+    refused = refusal(401, kAccessDenied, "The token has been revoked.");
+    refused.challenge = R"(error="invalid_token")";
+  }
+  co_await reply.refuse(call.message.id, refused);
+  co_return call.is_stopped() ? "cancelled" : "failed";
+}
+
+class Relay {
+ public:
+  Relay(Call& call, Reply& reply, const App& app, Outgoing& request)
+      : call_(call), reply_(reply), app_(app), request_(request) {}
+
+  Task<Result<std::string_view>> run() {
+    KITH_CO_TRY(incoming_, co_await send_request(call_, app_, request_));
+    const int status = incoming_->status();
+    if (status == 401 || status == 403) co_return missing_response(*incoming_);
+    is_in_session_ = call_.has_own_session() && !request_.link->is_modern;
+    if (incoming_->is_stream() && (is_in_session_ || (call_.is_modern && request_.link->is_modern)))
+      co_await reply_.open();
+    for (;;) {
+      const Result<bool> has_more = co_await incoming_->next();
+      // The server may end a stream early, and the client then resumes it with a GET.
+      if (has_more && !*has_more && has_event_id_) {
+        co_await reply_.close();
+        co_return std::string_view("ok");
+      }
+      if (!has_more) co_return has_more.error();
+      if (!*has_more) co_return missing_response(*incoming_);
+      const Message* message = incoming_->message();
+      if (message != nullptr && message->kind == Message::Kind::response)
+        co_return co_await respond(*message);
+      if (message != nullptr && message->kind == Message::Kind::request &&
+          !(is_in_session_ && reply_.can_stream())) {
+        co_await decline(call_, app_, request_.link, *message);
+        continue;
+      }
+      std::string frame = next_frame();
+      if (frame.empty()) continue;
+      const bool is_there = co_await reply_.send(std::move(frame));
+      if (!is_there) call_.halt(Call::Halt::client_gone);
+      if (call_.is_stopped()) co_return Error(Code::cancelled, "the call was stopped");
+    }
+  }
+
+ private:
+  std::string event_id() const {
+    if (!is_in_session_ || !reply_.can_resume()) return "";
+    return tag_event_id(StreamKind::request, app_.tag, incoming_->event_id());
+  }
+
+  // A modern client gets log messages only when its request has asked for them.
+  bool is_unwanted(const Message& message) const {
+    return call_.is_modern && !request_.link->is_modern && message.method != "notifications/progress" &&
+           (message.method != "notifications/message" ||
+            member(member(call_.message.params, "_meta"), kMetaLogLevel).empty());
+  }
+
+  std::string next_frame() {
+    const Message* message = incoming_->message();
+    const std::string id = event_id();
+    has_event_id_ = has_event_id_ || !id.empty();
+    std::string frame;
+    if (incoming_->retry_ms() && has_event_id_)
+      frame = "retry: " + std::to_string(*incoming_->retry_ms()) + "\n";
+    if (message != nullptr && !is_unwanted(*message)) {
+      frame +=
+          event_frame(is_in_session_ ? tag_message(app_.tag, *message) : std::string(incoming_->text()), id);
+    } else if (!id.empty()) {
+      http::append_event(frame, "", "", id);
+    } else if (message == nullptr && incoming_->event_id().empty()) {
+      http::append_comment(frame, "keep-alive");
+    }
+    return frame;
+  }
+
+  Task<std::string_view> respond(const Message& message) {
+    const std::string_view id = call_.message.id;
+    const bool is_from_modern = request_.link->is_modern;
+    std::string_view result = member(message.result, "isError") == "true" ? "tool_error" : "ok";
+    std::string response;
+    int status = 200;
+    if (!message.error.empty()) {
+      result = "error";
+      const int code = code_of(message.error);
+      status = status_of_error(call_, code, is_from_modern ? incoming_->status() : 200);
+      const bool is_renumbered = call_.is_modern && !is_from_modern && code == kResourceNotFound;
+      response =
+          format_error(id, is_renumbered ? with_member(message.error, "code", std::to_string(kInvalidParams))
+                                         : std::string(message.error));
+    } else if (call_.is_modern) {
+      const std::string changed = modern_result(call_, message.result, is_from_modern);
+      response = format_result(id, changed.empty() ? message.result : changed);
+    } else if (is_from_modern && member(message.result, "resultType") == R"("input_required")") {
+      result = "error";
+      response =
+          format_refusal(id, refusal(200, kInternalError, "This call needs a client of MCP 2026-07-28."));
+    } else {
+      response = format_result(id, message.result);
+    }
+    const std::string last_id = event_id();
+    Incoming::release(call_.services, std::move(incoming_));
+    co_await reply_.finish(std::move(response), status, last_id);
+    co_return result;
+  }
+
+  Call& call_;
+  Reply& reply_;
+  const App& app_;
+  Outgoing& request_;
+  IncomingPtr incoming_;
+  bool is_in_session_ = false;  // client and server are both legacy, and each has a session
+  bool has_event_id_ = false;
+};
+
+Task<Result<std::string>> call_operation(Call& call, const App& app, const RestRequest& rest,
+                                         const ExchangeTerms& terms) {
+  HttpCall request;
+  request.method = rest.method;
+  request.target = &rest.target;
+  request.headers = rest.headers;
+  request.headers.add_named("Accept", "application/json, */*;q=0.8");
+  request.headers.add_named("User-Agent", "kith");
+  request.body = rest.body;
+  request.terms = &terms;
+  KITH_CO_TRY(const IncomingPtr response, co_await send_http(call, app, request));
+  KITH_CO_TRY_VOID(co_await response->read_whole());
+  app.state->note_success();
+  co_return make_tool_result(response->status(), response->head().headers.get("Content-Type"),
+                             response->body());
+}
+
+}  // namespace
+
+Task<std::string_view> relay_to_server(Call& call, Reply& reply, const App& app, Outgoing& request) {
+  std::optional<Relay> relay;
+  relay.emplace(call, reply, app, request);
+  const Result<std::string_view> result = co_await relay->run();
+  if (result) co_return *result;
+  relay.reset();
+  // A legacy server works on when the connection ends. It is told unless the client has done so, or may
+  // resume.
+  const bool is_abandoned =
+      call.halted == Call::Halt::revoked || !call.is_stopped() || !call.has_own_session();
+  const ExchangeTerms& terms = request.http.terms != nullptr ? *request.http.terms : app.usual_terms;
+  const bool may_run = call.is_stopped() || result.error().code() == Code::timeout;
+  const std::string_view outcome = co_await give_up(call, reply, app, terms, result.error());
+  if (is_abandoned && may_run) {
+    const std::string params =
+        with_member("{}", "requestId", request.own_id.empty() ? request.id : request.own_id);
+    std::string cancellation = format_request({}, "notifications/cancelled", params);
+    co_await tell(call, app, request.link, std::move(cancellation));
+  }
+  co_return outcome;
+}
+
+Task<std::string_view> relay_to_api(Call& call, Reply& reply, const App& app, const Target& tool) {
+  const Operation& operation = app.api->operations.at(tool.name);
+  const ExchangeTerms& terms = app.terms_for(tool.name);
+  const Result<RestRequest> rest =
+      make_rest_request(*app.api, operation, app.url.target, tool.arguments.empty() ? "{}" : tool.arguments);
+  // As an error of the tool, so that the model can correct its call.
+  Result<std::string> result = rest ? "" : text_result("Invalid arguments: " + rest.error().message(), true);
+  if (rest) result = co_await call_operation(call, app, *rest, terms);
+  if (!result) co_return co_await give_up(call, reply, app, terms, result.error());
+  co_await finish_with_result(call, reply, *result);
+  co_return member(*result, "isError") == "true" ? "tool_error" : "ok";
+}
+
+Task<void> finish_with_result(Call& call, Reply& reply, std::string_view result) {
+  if (!call.is_modern) return reply.finish(format_result(call.message.id, result));
+  return reply.finish(format_result(call.message.id, modern_result(call, result, false)));
+}
+
+}  // namespace kith::modes::mcp

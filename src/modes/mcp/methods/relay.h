@@ -1,0 +1,16 @@
+// Takes an admitted request to its app, and the app's messages back to the client. Both return the result for
+// the audit record. Arguments outlive the tasks.
+#pragma once
+
+#include "modes/mcp/reply.h"
+#include "modes/mcp/upstream/link.h"
+
+namespace kith::modes::mcp {
+
+Task<std::string_view> relay_to_server(Call& call, Reply& reply, const App& app, Outgoing& request);
+Task<std::string_view> relay_to_api(Call& call, Reply& reply, const App& app, const Target& tool);
+
+// For a result that the gateway, a bridge or a legacy server has made.
+Task<void> finish_with_result(Call& call, Reply& reply, std::string_view result);
+
+}  // namespace kith::modes::mcp

@@ -1,0 +1,339 @@
+#include "modes/mcp/methods/streams.h"
+
+#include "identity/jose/strict_json.h"
+#include "modes/mcp/access/admission.h"
+#include "modes/mcp/methods/catalog.h"
+#include "modes/mcp/protocol/tags.h"
+#include "modes/mcp/upstream/link.h"
+
+namespace kith::modes::mcp {
+namespace {
+
+constexpr Duration kFirstReconnect = 250ms, kLongestReconnect = 30s;
+// The client's stream begins when the servers' have, so that it misses nothing that its next request causes.
+constexpr Duration kOpeningPatience = 2s;
+constexpr size_t kMaxSubscribedResources = 256;
+
+constexpr std::pair<std::string_view, std::string_view> kListChanges[] = {
+    {"toolsListChanged", "notifications/tools/list_changed"},
+    {"promptsListChanged", "notifications/prompts/list_changed"},
+    {"resourcesListChanged", "notifications/resources/list_changed"}};
+
+// One stream to a client.
+struct Feed {
+  explicit Feed(Call& call_in) : call(call_in), outbox(std::make_shared<Outbox>(call.services.loop)) {}
+
+  Call& call;
+  const std::shared_ptr<Outbox> outbox;
+  runtime::Scope followers;
+  size_t opening_count = 0;
+};
+
+// The list changes that were asked for, or all of them, and the resources.
+std::string subscription_filter(const Call& call, const Strings& uris) {
+  std::string filter = "{}", list;
+  for (const auto& [flag, method] : kListChanges)
+    if (!call.is_modern || member(member(call.message.params, "notifications"), flag) == "true")
+      filter = with_member(filter, flag, "true");
+  for (const std::string& uri : uris) list.append(list.empty() ? "[" : ",").append(quote(uri));
+  return list.empty() ? filter : with_member(filter, "resourceSubscriptions", list + "]");
+}
+
+std::string with_subscription_id(const Call& call, std::string_view object) {
+  return with_member(object, "_meta",
+                     with_member(member(object, "_meta"), kMetaSubscription, call.message.id));
+}
+
+// Brings what one server sends unasked into the feed.
+class Follower {
+ public:
+  Follower(Feed& feed, const App& app) : feed_(feed), call_(feed.call), app_(app) { ++feed_.opening_count; }
+
+  StreamKind kind = StreamKind::session;
+  std::string last_event_id;
+  Strings uris;  // that a modern client has subscribed to
+
+  static Task<void> run(std::unique_ptr<Follower> self) {
+    Call& call = self->call_;
+    runtime::Loop& loop = call.services.loop;
+    for (Duration pause = kFirstReconnect;; pause = std::min(pause * 2, kLongestReconnect)) {
+      Result<IncomingPtr> incoming = co_await self->connect();
+      const MonoTime opened = loop.now();
+      const bool is_stream = incoming && (*incoming)->is_stream();
+      if (is_stream) co_await self->pump(**incoming);
+      self->note_opened();
+      if (!incoming && incoming.error().code() == Code::denied) co_return self->give_up_for_token();
+      const int status = incoming ? (*incoming)->status() : 503;
+      const bool has_no_stream = !is_stream && status < 500 && status != 409 && status != 429;
+      incoming = IncomingPtr();
+      if (self->kind == StreamKind::request) co_return self->feed_.outbox->close();
+      // An event id that the server no longer knows is given up first.
+      if (has_no_stream && std::exchange(self->last_event_id, "").empty()) co_return;
+      if (loop.now() - opened > kLongestReconnect) pause = kFirstReconnect;
+      std::stop_token stop = call.stop.get_token();
+      const bool has_slept = co_await runtime::sleep(loop, pause, std::move(stop));
+      if (!has_slept) co_return;
+    }
+  }
+
+ private:
+  // A token that has expired meanwhile can no longer be exchanged. The client has a newer one for its next
+  // stream.
+  void give_up_for_token() {
+    const WallTime expires = identity::jose::optional_date(call_.principal->claims, "exp")
+                                 .value_or(std::nullopt)
+                                 .value_or(WallTime::max());
+    const bool can_reopen = call_.session->kind != Session::Kind::sse;
+    if (kind == StreamKind::request || (can_reopen && expires <= call_.services.loop.wall_now()))
+      feed_.outbox->close();
+  }
+
+  void note_opened() {
+    if (!std::exchange(has_opened_, true) && --feed_.opening_count == 0) feed_.outbox->wake();
+  }
+
+  Task<Result<IncomingPtr>> connect() {
+    KITH_CO_TRY(link_, co_await open_link(call_, app_, kNever));
+    Outgoing request;
+    request.http.is_endless = request.http.is_repeatable = true;
+    request.last_event_id = last_event_id;
+    const std::string params = with_member("{}", "notifications", subscription_filter(call_, uris));
+    if (link_->is_modern) {
+      request.method = "subscriptions/listen";
+      request.params = params;
+    }
+    for (size_t i = 0; i < uris.size() && !link_->is_modern; ++i) {
+      const std::string subscription = with_member("{}", "uri", quote(uris[i]));
+      const MonoTime deadline = call_.services.loop.now() + call_.services.config.list_timeout;
+      KITH_CO_TRY_VOID(co_await ask(call_, app_, "resources/subscribe", subscription, deadline));
+    }
+    KITH_CO_TRY(IncomingPtr incoming, co_await send_request(call_, app_, request));
+    link_ = request.link;
+    co_return incoming;
+  }
+
+  Task<void> pump(Incoming& incoming) {
+    if (!link_->is_modern) note_opened();
+    for (;;) {
+      const Result<bool> has_more = co_await incoming.next();
+      if (!has_more || !*has_more) co_return;
+      note_opened();
+      if (!incoming.event_id().empty()) last_event_id = incoming.event_id();
+      const Message* message = incoming.message();
+      if (message == nullptr) continue;
+      if (message->kind == Message::Kind::request && (call_.is_modern || link_->is_modern)) {
+        co_await decline(call_, app_, link_, *message);
+        continue;
+      }
+      const bool is_response = message->kind == Message::Kind::response;
+      std::string frame = frame_of(incoming);
+      if (frame.empty()) continue;
+      std::stop_token stop = call_.stop.get_token();
+      const bool is_sent =
+          co_await feed_.outbox->send(call_.services.loop, std::move(frame), std::move(stop));
+      if (!is_sent || (is_response && kind == StreamKind::request)) co_return;
+    }
+  }
+
+  bool is_subscribed(const Message& message) const {
+    const std::string filter = subscription_filter(call_, {});
+    for (const auto& [flag, method] : kListChanges)
+      if (message.method == method) return !member(filter, flag).empty();
+    const std::string uri = text_of(member(message.params, "uri"));
+    return message.method == "notifications/resources/updated" &&
+           std::ranges::any_of(uris, [&uri](const std::string& one) { return uri.starts_with(one); });
+  }
+
+  // Empty for what is not for the client.
+  std::string frame_of(const Incoming& incoming) const {
+    const Message& message = *incoming.message();
+    if (call_.is_modern || link_->is_modern) {
+      if (!is_subscribed(message)) return "";
+      if (!call_.is_modern) return event_frame(format_request({}, message.method, {}));
+      return event_frame(format_request({}, message.method, with_subscription_id(call_, message.params)));
+    }
+    const bool can_resume = call_.session->kind == Session::Kind::stream;
+    const std::string id = can_resume ? tag_event_id(kind, app_.tag, incoming.event_id()) : "";
+    if (message.kind != Message::Kind::response) return event_frame(tag_message(app_.tag, message), id);
+    // A replay could hold a list as it was before the policy filtered it.
+    return Services::is_own_request_id(message.id) ? "" : event_frame(incoming.text(), id);
+  }
+
+  Feed& feed_;
+  Call& call_;
+  const App& app_;
+  LinkPtr link_;
+  bool has_opened_ = false;
+};
+
+Task<void> await_followers(Feed& feed) {
+  const MonoTime deadline = feed.call.services.loop.now() + kOpeningPatience;
+  for (bool may_wait = true; may_wait && feed.opening_count > 0;) {
+    std::stop_token stop = feed.call.stop.get_token();
+    may_wait = co_await feed.outbox->wait_until(deadline, std::move(stop));
+  }
+}
+
+Task<Result<void>> write_events(Feed& feed, std::string text) {
+  Call& call = feed.call;
+  const ProviderConfig& config = call.services.config;
+  while (!call.is_stopped()) {
+    const bool is_last = feed.outbox->is_closed();
+    if (text.empty()) text = feed.outbox->take();
+    if (!text.empty()) {
+      KITH_CO_TRY_VOID(co_await call.context->exchange.write(as_bytes(text)));
+      std::string().swap(text);
+      continue;
+    }
+    if (is_last) break;
+    const MonoTime deadline =
+        config.keep_alive ? call.services.loop.now() + config.keep_alive_interval : kNever;
+    std::stop_token stop = call.stop.get_token();
+    const bool has_news = co_await feed.outbox->wait_until(deadline, std::move(stop));
+    if (!has_news) http::append_comment(text, "keep-alive");
+  }
+  // Tells a modern client that its subscription has ended in order.
+  if (call.is_modern && call.halted == Call::Halt::restart) {
+    text = event_frame(
+        format_result(call.message.id, with_subscription_id(call, R"({"resultType":"complete"})")));
+    KITH_CO_TRY_VOID(co_await call.context->exchange.write(as_bytes(text)));
+  }
+  co_return co_await call.context->exchange.finish();
+}
+
+// Until the client leaves, the session or the token ends, or the node stops.
+Task<void> hold_stream(Feed& feed, std::string first_event) {
+  Call& call = feed.call;
+  gateway::RequestContext& context = *call.context;
+  context.place.unlink();
+  const std::function<void()> restart = [&call] { call.halt(Call::Halt::restart); };
+  std::optional<std::stop_callback<std::function<void()>>> on_shutdown;
+  std::optional<gateway::OpenStreams::Entry> on_reload;
+  if (gateway::UnderWay* under_way = call.services.node.under_way) {
+    on_shutdown.emplace(under_way->streams_end(), restart);
+    on_reload.emplace(under_way->streams(), context, restart);
+  }
+  http::ResponseHead head = event_stream_head();
+  Result<void> written = co_await context.exchange.start(std::move(head));
+  if (written) written = co_await write_events(feed, std::move(first_event));
+  if (!written) context.exchange.abort();
+  if (call.halted == Call::Halt::revoked) context.reason = "token revoked";
+  feed.outbox->close();
+  call.halt(Call::Halt::client_gone);
+  co_await feed.followers.close();
+}
+
+Task<void> follow_once_initialized(Feed& feed) {
+  while (feed.call.session->version().empty()) {
+    std::stop_token stop = feed.call.stop.get_token();
+    const bool has_news = co_await feed.outbox->wait_until(kNever, std::move(stop));
+    if (!has_news) co_return;
+  }
+  if (feed.followers.stopping()) co_return;
+  for (const App* app : feed.call.services.provider.proxies)
+    feed.followers.spawn(Follower::run(std::make_unique<Follower>(feed, *app)));
+}
+
+// By the index of the app. What the policy denies, or no app has, is left out.
+Task<std::vector<Strings>> subscribed_resources(Call& call) {
+  std::vector<Strings> uris(call.services.provider.apps.size());
+  Elements each(member(member(call.message.params, "notifications"), "resourceSubscriptions"));
+  Target target;
+  target.kind = Target::Kind::resource;
+  for (size_t count = 0; count < kMaxSubscribedResources && !call.is_stopped() && each.next(); ++count) {
+    target.name = text_of(each.value());
+    const App* app = co_await find_app(call, target.kind, target.name);
+    if (app == nullptr || target.name.empty()) continue;
+    const Decision decision = co_await judge(call, *app, target);
+    if (decision.allows()) uris[app->index].push_back(target.name);
+    CallOutcome outcome;
+    outcome.decision = decision.allows() ? "allow" : "deny";
+    outcome.reason = decision.reason;
+    outcome.result = decision.allows() ? "ok" : "";
+    call.services.auditor.record(call, *app, target, outcome);
+  }
+  co_return uris;
+}
+
+}  // namespace
+
+Refusal too_many_sessions() {
+  Refusal refused = refusal(429, kServerError, "There are too many sessions. End those that are not in use.");
+  refused.retry_after_seconds = 10;
+  return refused;
+}
+
+Task<void> serve_session_stream(Call& call) {
+  Feed feed(call);
+  const std::string_view last = call.context->request().headers.get("Last-Event-ID");
+  const StreamKind kind =
+      untag_event_id(StreamKind::request, last) ? StreamKind::request : StreamKind::session;
+  const std::optional<Untagged> resumed = untag_event_id(kind, last);
+  if (kind == StreamKind::session) call.session->attach(feed.outbox);
+  bool has_follower = false;
+  for (const App* app : call.services.provider.proxies) {
+    const bool is_resumed = resumed && resumed->app_tag == app->tag;
+    if (kind == StreamKind::request && !is_resumed) continue;
+    auto follower = std::make_unique<Follower>(feed, *app);
+    follower->kind = kind;
+    if (is_resumed) follower->last_event_id = resumed->value;
+    feed.followers.spawn(Follower::run(std::move(follower)));
+    has_follower = true;
+  }
+  if (kind == StreamKind::request && !has_follower) feed.outbox->close();
+  co_await await_followers(feed);
+  // Some proxies hold back a head until a byte of the body comes.
+  std::string first;
+  http::append_comment(first, "open");
+  co_await hold_stream(feed, std::move(first));
+}
+
+Task<void> serve_sse_stream(Call& call, Reply& reply) {
+  Services& services = call.services;
+  SessionPtr session = services.add_session(services.random_key(), Session::Kind::sse, call.principal);
+  if (!session || !call.join(session)) {
+    const Refusal full = too_many_sessions();
+    co_return co_await reply.refuse("", full);
+  }
+  Feed feed(call);
+  session->attach(feed.outbox);
+  feed.followers.spawn(follow_once_initialized(feed));
+  SessionId id;
+  id.owner = services.node.routing_id;
+  id.key = session->key;
+  const std::string& base = services.config.sse_base_url;
+  std::string url = base.substr(0, base.find_last_not_of('/') + 1), first;
+  url.append(services.provider.message_path).append("?sessionId=").append(id.text());
+  http::append_event(first, "endpoint", url);
+  co_await hold_stream(feed, std::move(first));
+  co_await end_session(services, std::move(session));
+}
+
+Task<void> serve_listen(Call& call, Reply& reply) {
+  Services& services = call.services;
+  if (!is_object(member(call.message.params, "notifications"))) {
+    const Refusal invalid = refusal(400, kInvalidParams, "The params need notifications.");
+    co_return co_await reply.refuse(call.message.id, invalid);
+  }
+  // A legacy server allows one stream in a session, so this one cannot share its user's.
+  SessionPtr session =
+      std::make_shared<Session>(HashKey(), Session::Kind::hidden, call.principal, services.loop.now());
+  call.join(session);
+  std::vector<Strings> uris = co_await subscribed_resources(call);
+  Feed feed(call);
+  Strings all;
+  for (const App* app : services.provider.proxies) {
+    auto follower = std::make_unique<Follower>(feed, *app);
+    follower->uris = std::move(uris[app->index]);
+    all.insert(all.end(), follower->uris.begin(), follower->uris.end());
+    feed.followers.spawn(Follower::run(std::move(follower)));
+  }
+  co_await await_followers(feed);
+  const std::string honoured = with_member("{}", "notifications", subscription_filter(call, all));
+  std::string first = event_frame(
+      format_request({}, "notifications/subscriptions/acknowledged", with_subscription_id(call, honoured)));
+  co_await hold_stream(feed, std::move(first));
+  co_await end_session(services, std::move(session));
+}
+
+}  // namespace kith::modes::mcp

@@ -1,0 +1,170 @@
+#include "modes/mcp/protocol/message.h"
+
+#include <charconv>
+#include <iterator>
+
+#include "base/text.h"
+
+namespace kith::modes::mcp {
+namespace {
+
+constexpr size_t kMaxIdBytes = 1024, kMaxMethodBytes = 256;
+
+// What routing and policies read.
+constexpr std::string_view kDecisiveNames[] = {
+    "jsonrpc",   "id",  "method", "params", "result", "error",         "name",
+    "arguments", "uri", "ref",    "type",   "_meta",  "notifications", "resourceSubscriptions"};
+
+Error malformed(std::string message) { return {Code::invalid, std::move(message), Side::client}; }
+
+bool is_ascii(std::string_view text) {
+  for (const char c : text)
+    if (static_cast<uint8_t>(c) >= 0x80) return false;
+  return true;
+}
+
+bool is_unambiguous(std::string_view object) {
+  uint32_t seen = 0;
+  for (Elements each(object); each.next();) {
+    const std::string folded = is_ascii(each.name()) ? std::string() : fold_member_name(each.name());
+    const std::string_view name = folded.empty() ? each.name() : folded;
+    for (size_t i = 0; i < std::size(kDecisiveNames); ++i) {
+      if (name.size() != kDecisiveNames[i].size() || !iequals(name, kDecisiveNames[i])) continue;
+      if (each.name() != kDecisiveNames[i] || (seen >> i & 1) != 0) return false;
+      seen |= 1u << i;
+    }
+  }
+  return true;
+}
+
+std::string begin_message(std::string_view id, size_t more_bytes) {
+  std::string out;
+  out.reserve(id.size() + more_bytes + 56);
+  out += R"({"jsonrpc":"2.0")";
+  if (!id.empty()) out.append(R"(,"id":)").append(id);
+  return out;
+}
+
+}  // namespace
+
+std::string_view find_legacy_version(std::string_view version) {
+  for (const std::string_view known : kLegacyVersions)
+    if (known == version) return known;
+  return {};
+}
+
+std::string supported_versions() {
+  std::string list = "[" + quote(kModernVersion);
+  for (const std::string_view version : kLegacyVersions) list.append(",").append(quote(version));
+  return list + "]";
+}
+
+Result<Message> parse_message(std::string_view text) {
+  if (!is_object(text)) return malformed("A JSON-RPC message is an object.");
+  Message message;
+  std::string_view version, method;
+  for (Elements each(text); each.next();) {
+    const std::string_view name = each.name();
+    if (name == "jsonrpc") version = each.value();
+    if (name == "id") message.id = each.value();
+    if (name == "method") method = each.value();
+    if (name == "params") message.params = each.value();
+    if (name == "result") message.result = each.value();
+    if (name == "error") message.error = each.value();
+  }
+  if (version != R"("2.0")") return malformed("The member jsonrpc must be \"2.0\".");
+  // Some libraries write every member that they know, with null for those that are absent.
+  if (message.params == "null") message.params = {};
+  if (message.error == "null") message.error = {};
+  if (message.result == "null" && !message.error.empty()) message.result = {};
+  const bool has_id = (is_string(message.id) || is_number(message.id)) && message.id.size() <= kMaxIdBytes;
+  if (method.empty()) {
+    message.kind = Message::Kind::response;
+    if (message.result.empty() == message.error.empty())
+      return malformed("A message has a method, a result or an error.");
+    if (message.error.empty() ? !has_id : !is_object(message.error))
+      return malformed("A result needs an id, and an error is an object.");
+    return message;
+  }
+  message.method = text_of(method);
+  if (message.method.empty() || message.method.size() > kMaxMethodBytes)
+    return malformed("The method must be a string of 1 to 256 bytes.");
+  if (!message.result.empty() || !message.error.empty())
+    return malformed("A message with a method has no result and no error.");
+  if (!message.params.empty() && !is_object(message.params))
+    return malformed("The params must be an object.");
+  if (message.id.empty()) return message;
+  if (!has_id) return malformed("The id must be a string or a number, of at most 1024 bytes.");
+  message.kind = Message::Kind::request;
+  return message;
+}
+
+Result<Message> parse_client_message(std::string_view text) {
+  KITH_TRY(Message message, parse_message(text));
+  bool is_clear = is_unambiguous(text) && is_unambiguous(message.params);
+  if (message.method == "completion/complete")
+    is_clear = is_clear && is_unambiguous(member(message.params, "ref"));
+  if (!is_clear) return malformed("A member of the message occurs twice, or is spelt in another case.");
+  if (message.kind == Message::Kind::notification && !message.method.starts_with("notifications/"))
+    return malformed("A request needs an id.");
+  return message;
+}
+
+std::string fold_member_name(std::string_view name) {
+  constexpr std::string_view kKelvin = "\xe2\x84\xaa", kLongS = "\xc5\xbf";
+  std::string folded;
+  while (!name.empty()) {
+    const size_t size = name.starts_with(kKelvin) ? 3 : name.starts_with(kLongS) ? 2 : 1;
+    folded += size == 3 ? 'k' : size == 2 ? 's' : lower(name.front());
+    name.remove_prefix(size);
+  }
+  return folded;
+}
+
+int code_of(std::string_view error) {
+  const std::string_view text = member(error, "code");
+  int code = 0;
+  if (!text.empty()) std::from_chars(text.begin(), text.end(), code);
+  return code;
+}
+
+Refusal refusal(int status, int code, std::string message) {
+  return {.status = status, .code = code, .message = std::move(message)};
+}
+
+std::string format_request(std::string_view id, std::string_view method, std::string_view params) {
+  std::string out = begin_message(id, method.size() + params.size());
+  out += R"(,"method":)";
+  append_quoted(out, method);
+  if (!params.empty()) out.append(R"(,"params":)").append(params);
+  out += '}';
+  return out;
+}
+
+std::string format_result(std::string_view id, std::string_view result) {
+  std::string out = begin_message(id, result.size());
+  out.append(R"(,"result":)").append(result).append(1, '}');
+  return out;
+}
+
+std::string format_error(std::string_view id, std::string_view error) {
+  std::string out = begin_message(id.empty() ? "null" : id, error.size());
+  out.append(R"(,"error":)").append(error).append(1, '}');
+  return out;
+}
+
+std::string format_refusal(std::string_view id, const Refusal& refusal) {
+  std::string error =
+      R"({"code":)" + std::to_string(refusal.code) + R"(,"message":)" + quote(refusal.message);
+  if (!refusal.data.empty()) error.append(R"(,"data":)").append(refusal.data);
+  return format_error(id, error + "}");
+}
+
+std::string text_result(std::string_view text, bool is_error) {
+  std::string out = R"({"content":[{"type":"text","text":)";
+  append_quoted(out, text);
+  out += is_error ? R"(}],"isError":true})" : "}]}";
+  return out;
+}
+
+}  // namespace kith::modes::mcp

@@ -1,0 +1,105 @@
+#include "modes/mcp/services.h"
+
+#include <algorithm>
+
+namespace kith::modes::mcp {
+namespace {
+
+// Labels of a metric must not come from requests.
+constexpr std::string_view kCountedMethods[] = {"tools/call",           "tools/list",
+                                                "initialize",           "ping",
+                                                "server/discover",      "prompts/get",
+                                                "prompts/list",         "resources/read",
+                                                "resources/list",       "resources/templates/list",
+                                                "resources/subscribe",  "resources/unsubscribe",
+                                                "subscriptions/listen", "completion/complete",
+                                                "logging/setLevel"};
+
+}  // namespace
+
+Call::Call(Services& services_in, PrincipalPtr principal_in, gateway::RequestContext* context_in)
+    : services(services_in),
+      principal(std::move(principal_in)),
+      context(context_in),
+      started(services.loop.now()) {
+  if (context == nullptr) return;
+  request_id = context->request_id;
+  address = context->client.address;
+  for (const http::Header& header : context->request().headers)
+    if (header.is("traceparent") || header.is("tracestate")) trace_headers.add(header);
+  context->trace.replace_in(trace_headers);
+  services.calls.push_back(*this);
+  context->exchange.when_gone([this] { halt(Halt::client_gone); });
+}
+
+Call::~Call() {
+  if (context != nullptr) context->exchange.when_gone(nullptr);
+  if (session) session->leave(in_flight, services.loop.now());
+}
+
+bool Call::join(SessionPtr joined) {
+  const bool may_be_cancelled =
+      message.kind == Message::Kind::request && joined->kind != Session::Kind::hidden;
+  in_flight.id = may_be_cancelled ? message.id : std::string_view();
+  in_flight.loop = &services.loop;
+  in_flight.stop = stop;
+  if (!joined->enter(in_flight, principal)) return false;
+  session = std::move(joined);
+  return true;
+}
+
+void Call::detach() {
+  const auto has_opa = [](const App& app) { return app.settings.opa.is_set(); };
+  if (std::ranges::any_of(services.provider.apps, has_opa)) http_input = gateway::opa_http_input(*context);
+  std::exchange(context, nullptr)->exchange.when_gone(nullptr);
+}
+
+void Call::halt(Halt why) {
+  if (is_stopped()) return;
+  halted = why;
+  std::stop_source(stop).request_stop();
+}
+
+Services::Services(const gateway::ModeServices& services, const Provider& provider_in, NodeState& state_in)
+    : provider(provider_in),
+      config(provider.config),
+      state(state_in),
+      node(services.node),
+      loop(node.ports.loop),
+      scope(services.scope),
+      log(node.log.named("mcp")),
+      tokens(services, config),
+      credentials(node, state.exchanged),
+      auditor(node, provider, state.recent),
+      session_gauge(node.metrics->gauge("mcp_sessions", "MCP sessions that this node owns.")),
+      request_id_prefix_("\"kith-" + random_key().hex().substr(0, 16) + "-") {}
+
+std::string Services::next_request_id() {
+  return request_id_prefix_ + std::to_string(++request_count_) + "\"";
+}
+
+void Services::count_request(std::string_view method, std::string_view version) {
+  const auto* known = std::ranges::find(kCountedMethods, method);
+  const std::string_view label = known != std::end(kCountedMethods) ? *known : "other";
+  metrics::Counter*& counter = request_counters_[{label, version}];
+  if (counter == nullptr) {
+    counter = &node.metrics->counter("mcp_requests_total", "JSON-RPC requests of MCP clients.",
+                                     {{"method", std::string(label)}, {"version", std::string(version)}});
+  }
+  counter->add();
+}
+
+HashKey Services::random_key() const {
+  HashKey key;
+  node.ports.entropy.fill(key.bytes);
+  return key;
+}
+
+SessionPtr Services::add_session(const HashKey& key, Session::Kind kind, const PrincipalPtr& principal) {
+  const auto made = std::make_shared<Session>(key, kind, principal, loop.now());
+  SessionPtr session = state.sessions.add(made, config.max_sessions);
+  if (session == made) session_gauge.add(1);
+  return session;
+}
+
+}  // namespace kith::modes::mcp

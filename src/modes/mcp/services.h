@@ -1,0 +1,101 @@
+// What the requests of one loop work with, and one message of a client while it is served.
+#pragma once
+
+#include <boost/intrusive/list.hpp>
+
+#include "gateway/mode.h"
+#include "modes/mcp/access/audit.h"
+#include "modes/mcp/access/credentials.h"
+#include "modes/mcp/access/tokens.h"
+#include "modes/mcp/session/session.h"
+
+namespace kith::modes::mcp {
+
+// What a node has once. It outlives reloads.
+struct NodeState {
+  SessionTable sessions;
+  ExchangeCache exchanged;
+  RecentCalls recent;
+  std::atomic<MonoTime> next_sweep{MonoTime::min()};
+};
+
+struct Services;
+
+class Call
+    : public boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
+ public:
+  // Why `stop` was requested. Without any of these, the client cancelled it or its session ended.
+  enum class Halt : uint8_t { none, client_gone, revoked, restart };
+
+  // context: null for work that no request has asked for.
+  Call(Services& services_in, PrincipalPtr principal_in, gateway::RequestContext* context_in);
+  ~Call();
+  Call(const Call&) = delete;
+  Call& operator=(const Call&) = delete;
+
+  // False when the session has ended.
+  bool join(SessionPtr joined);
+  // For a call that goes on after its HTTP request was answered.
+  void detach();
+  // The call may end, and be destroyed, within this.
+  void halt(Halt why);
+  bool is_stopped() const { return stop.stop_requested(); }
+  // Whether a client holds the session, and so can answer a server's requests.
+  bool has_own_session() const { return session && session->kind != Session::Kind::hidden; }
+
+  Services& services;
+  const PrincipalPtr principal;
+  gateway::RequestContext* context;
+  SessionPtr session;
+  Session::InFlight in_flight;
+  bool is_modern = false;
+  Message message;  // views into the request's body, or into `text`
+  std::string text;
+  std::string request_id;
+  IpAddress address;
+  http::Headers trace_headers;
+  json::object http_input;  // for policies, once there is no context
+  const MonoTime started;
+  std::stop_source stop;
+  Halt halted = Halt::none;
+};
+
+struct Services {
+  // The provider and the state outlive it.
+  Services(const gateway::ModeServices& services, const Provider& provider_in, NodeState& state_in);
+
+  // An id for a request of our own, as JSON. No client's and no other loop's is like it.
+  std::string next_request_id();
+  static bool is_own_request_id(std::string_view id) { return id.starts_with("\"kith-"); }
+  void count_request(std::string_view method, std::string_view version);
+  HashKey random_key() const;
+  // Null when the node, or this user, has too many.
+  SessionPtr add_session(const HashKey& key, Session::Kind kind, const PrincipalPtr& principal);
+
+  const Provider& provider;
+  const ProviderConfig& config;
+  NodeState& state;
+  const gateway::Services& node;
+  runtime::Loop& loop;
+  runtime::Scope& scope;
+  Log log;
+  TokenVerifier tokens;
+  Credentials credentials;
+  Auditor auditor;
+  metrics::Gauge& session_gauge;
+  boost::intrusive::list<Call, boost::intrusive::constant_time_size<false>> calls;
+
+  // Which app has a name that several could have, for a user (methods/catalog.h).
+  struct Owner {
+    const App* app = nullptr;
+    MonoTime expires;
+  };
+  std::unordered_map<HashKey, Owner, IdHash> owners;
+
+ private:
+  const std::string request_id_prefix_;
+  uint64_t request_count_ = 0;
+  std::map<std::pair<std::string_view, std::string_view>, metrics::Counter*> request_counters_;
+};
+
+}  // namespace kith::modes::mcp

@@ -1,0 +1,167 @@
+#include "modes/mcp/session/session.h"
+
+#include <algorithm>
+
+namespace kith::modes::mcp {
+namespace {
+
+constexpr size_t kFairShareOfSessions = 100;
+
+void post_stop(const Session::InFlight& entry) {
+  entry.loop->post([stop = entry.stop]() mutable { stop.request_stop(); });
+}
+
+}  // namespace
+
+std::string SessionId::text() const {
+  Bytes bytes(owner.bytes.begin(), owner.bytes.end());
+  append(bytes, key.view());
+  return base64url(bytes);
+}
+
+std::optional<SessionId> SessionId::parse(std::string_view text) {
+  constexpr size_t kBytes = NodeId::kSize + HashKey::kSize;
+  const std::optional<Bytes> bytes = text.size() == kBytes / 3 * 4 ? unbase64url(text) : std::nullopt;
+  if (!bytes) return std::nullopt;
+  return SessionId{*NodeId::from(ByteView(*bytes).first(NodeId::kSize)),
+                   *HashKey::from(ByteView(*bytes).last(HashKey::kSize))};
+}
+
+void Session::initialize(std::string_view version, std::string params) {
+  const std::lock_guard lock(mutex_);
+  version_ = version;
+  initialize_params_ = std::move(params);
+}
+
+std::string_view Session::version() const {
+  const std::lock_guard lock(mutex_);
+  return version_;
+}
+
+std::string Session::initialize_params() const {
+  const std::lock_guard lock(mutex_);
+  return initialize_params_;
+}
+
+LinkPtr Session::link(std::string_view app_tag) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = std::ranges::find(links_, app_tag, &Link::app_tag);
+  return found != links_.end() ? *found : nullptr;
+}
+
+std::vector<LinkPtr> Session::links() const {
+  const std::lock_guard lock(mutex_);
+  return links_;
+}
+
+LinkPtr Session::add_link(LinkPtr link) {
+  const std::lock_guard lock(mutex_);
+  if (has_ended_) return nullptr;
+  const auto found = std::ranges::find(links_, link->app_tag, &Link::app_tag);
+  return found != links_.end() ? *found : links_.emplace_back(std::move(link));
+}
+
+void Session::drop_link(const LinkPtr& link) {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(links_, [&link](const LinkPtr& one) {
+    return one->app_tag == link->app_tag && one->session_id == link->session_id;
+  });
+}
+
+void Session::attach(std::shared_ptr<Outbox> outbox) {
+  const std::lock_guard lock(mutex_);
+  if (const std::shared_ptr<Outbox> former = outbox_.lock()) former->close();
+  if (has_ended_) outbox->close();
+  outbox_ = outbox;
+}
+
+std::shared_ptr<Outbox> Session::outbox() const {
+  const std::lock_guard lock(mutex_);
+  return outbox_.lock();
+}
+
+bool Session::enter(InFlight& entry, const PrincipalPtr& principal) {
+  const std::lock_guard lock(mutex_);
+  if (has_ended_) return false;
+  if (principal_ != principal) principal_ = principal;
+  in_flight_.push_back(&entry);
+  ++busy_count_;
+  return true;
+}
+
+void Session::leave(InFlight& entry, MonoTime now) {
+  const std::lock_guard lock(mutex_);
+  last_used_ = now;
+  busy_count_ -= static_cast<uint32_t>(std::erase(in_flight_, &entry));
+}
+
+void Session::note_target(InFlight& entry, std::string_view app_tag) {
+  const std::lock_guard lock(mutex_);
+  entry.app_tag = app_tag;
+}
+
+std::string Session::cancel(std::string_view id) {
+  const std::lock_guard lock(mutex_);
+  const auto found = std::ranges::find(in_flight_, id, &InFlight::id);
+  if (id.empty() || found == in_flight_.end()) return "";
+  post_stop(**found);
+  return std::string((*found)->app_tag);
+}
+
+std::vector<LinkPtr> Session::end() {
+  const std::lock_guard lock(mutex_);
+  has_ended_ = true;
+  for (const InFlight* entry : in_flight_) post_stop(*entry);
+  return std::exchange(links_, {});
+}
+
+bool Session::has_ended() const {
+  const std::lock_guard lock(mutex_);
+  return has_ended_;
+}
+
+PrincipalPtr Session::principal() const {
+  const std::lock_guard lock(mutex_);
+  return principal_;
+}
+
+SessionPtr SessionTable::add(const SessionPtr& session, size_t capacity) {
+  const std::lock_guard lock(mutex_);
+  if (const auto present = sessions_.find(session->key); present != sessions_.end()) return present->second;
+  const auto own = counts_.find(session->user);
+  const bool has_many = own != counts_.end() && own->second >= kFairShareOfSessions;
+  if (sessions_.size() >= (has_many ? capacity / 2 : capacity)) return nullptr;
+  ++counts_[session->user];
+  sessions_.emplace(session->key, session);
+  return session;
+}
+
+SessionPtr SessionTable::find(const HashKey& key) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = sessions_.find(key);
+  return found != sessions_.end() ? found->second : nullptr;
+}
+
+bool SessionTable::remove(const SessionPtr& session) {
+  const std::lock_guard lock(mutex_);
+  const auto found = sessions_.find(session->key);
+  if (found == sessions_.end() || found->second != session) return false;
+  sessions_.erase(found);
+  if (--counts_[session->user] == 0) counts_.erase(session->user);
+  return true;
+}
+
+std::vector<SessionPtr> SessionTable::idle_since(MonoTime time) const {
+  std::vector<SessionPtr> idle;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [key, session] : sessions_)
+    if (session->is_idle_since(time)) idle.push_back(session);
+  return idle;
+}
+
+size_t SessionTable::size() const {
+  const std::lock_guard lock(mutex_);
+  return sessions_.size();
+}
+
+}  // namespace kith::modes::mcp

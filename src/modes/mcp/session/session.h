@@ -1,0 +1,126 @@
+// Sessions of the legacy revisions. One lives in the memory of the node that began it, and owns a session at
+// each server. Its requests may come in on any loop, and are served there: all that they share is behind a
+// short lock.
+#pragma once
+
+#include <atomic>
+#include <mutex>
+#include <unordered_map>
+
+#include "base/node.h"
+#include "modes/mcp/access/principal.h"
+#include "modes/mcp/session/outbox.h"
+
+namespace kith::modes::mcp {
+
+// What a server says of itself. Both are JSON, or empty.
+struct Description {
+  std::string capabilities, instructions;
+};
+
+// How a server is spoken to.
+struct Link {
+  std::string app_tag;
+  bool is_modern = false;
+  std::string version;
+  std::string session_id;  // "" when the server keeps none
+  Description description;
+};
+using LinkPtr = std::shared_ptr<const Link>;
+
+// What a client holds. It names the node, so that any other knows where to send a request.
+struct SessionId {
+  NodeId owner;
+  HashKey key;
+
+  std::string text() const;
+  static std::optional<SessionId> parse(std::string_view text);
+};
+
+class Session {
+ public:
+  enum class Kind : uint8_t {
+    stream,
+    sse,
+    // No client knows of it: it holds sessions at legacy servers for requests that have none.
+    hidden,
+  };
+  Session(const HashKey& key_in, Kind kind_in, PrincipalPtr principal, MonoTime now)
+      : key(key_in),
+        user(principal->user),
+        kind(kind_in),
+        principal_(std::move(principal)),
+        last_used_(now) {}
+
+  const HashKey key, user;
+  const Kind kind;
+
+  // version: an entry of kLegacyVersions. params: for `initialize` at each server.
+  void initialize(std::string_view version, std::string params);
+  std::string_view version() const;  // "" before that
+  std::string initialize_params() const;
+
+  LinkPtr link(std::string_view app_tag) const;
+  std::vector<LinkPtr> links() const;
+  // Returns the link that counts: another request may have been first. Null when the session has ended.
+  LinkPtr add_link(LinkPtr link);
+  void drop_link(const LinkPtr& link);
+
+  // The stream for what servers send unasked. A new one ends the last.
+  void attach(std::shared_ptr<Outbox> outbox);
+  std::shared_ptr<Outbox> outbox() const;
+
+  // A request or a stream, which keeps the session from expiring and is stopped when the session ends.
+  struct InFlight {
+    std::string_view id;  // of a request that the client may cancel
+    std::string_view app_tag;
+    runtime::Loop* loop = nullptr;
+    std::stop_source stop{std::nostopstate};
+  };
+  // False when the session has ended. The entry stays where it is until leave().
+  bool enter(InFlight& entry, const PrincipalPtr& principal);
+  void leave(InFlight& entry, MonoTime now);
+  void note_target(InFlight& entry, std::string_view app_tag);
+  // Stops the request, and returns the tag of its app, or "".
+  std::string cancel(std::string_view id);
+
+  size_t in_flight_count() const { return busy_count_.load(); }
+  bool is_idle_since(MonoTime time) const { return busy_count_.load() == 0 && last_used_.load() <= time; }
+  // Hands over the links, for their sessions to be ended with the token of the last request.
+  std::vector<LinkPtr> end();
+  bool has_ended() const;
+  PrincipalPtr principal() const;
+
+ private:
+  mutable std::mutex mutex_;
+  PrincipalPtr principal_;
+  std::string_view version_;
+  std::string initialize_params_;
+  std::vector<LinkPtr> links_;
+  std::vector<InFlight*> in_flight_;
+  std::weak_ptr<Outbox> outbox_;
+  bool has_ended_ = false;
+  std::atomic<uint32_t> busy_count_{0};
+  std::atomic<MonoTime> last_used_;
+};
+using SessionPtr = std::shared_ptr<Session>;
+
+// One for the node. It outlives reloads.
+class SessionTable {
+ public:
+  // Returns the session that has its key now. Null when there is no room, or none for this user: once half of
+  // the capacity is taken, the rest is kept for those who have few.
+  SessionPtr add(const SessionPtr& session, size_t capacity);
+  SessionPtr find(const HashKey& key) const;
+  // False when it was not there.
+  bool remove(const SessionPtr& session);
+  std::vector<SessionPtr> idle_since(MonoTime time) const;
+  size_t size() const;
+
+ private:
+  mutable std::mutex mutex_;
+  std::unordered_map<HashKey, SessionPtr, IdHash> sessions_;
+  std::unordered_map<HashKey, size_t, IdHash> counts_;  // by user
+};
+
+}  // namespace kith::modes::mcp

@@ -1,0 +1,68 @@
+#include "modes/mcp/upkeep.h"
+
+#include <set>
+
+#include "modes/mcp/upstream/link.h"
+
+namespace kith::modes::mcp {
+namespace {
+
+constexpr Duration kRevocationPoll = 1s, kRevocationPollElsewhere = 5s;
+constexpr size_t kChecksPerTurn = 200;  // about a millisecond
+constexpr size_t kSessionsEndedAtOnce = 16;
+
+Task<bool> pause_for(Services& services, Duration time) {
+  return runtime::sleep(services.loop, time, services.scope.stop_token());
+}
+
+// A call that is stopped may take others along, so the list is not walked meanwhile.
+void halt_calls_of(Services& services, const std::set<PrincipalPtr>& revoked) {
+  std::vector<std::stop_source> stops;
+  for (Call& call : services.calls) {
+    if (call.is_stopped() || !revoked.contains(call.principal)) continue;
+    call.halted = Call::Halt::revoked;
+    stops.push_back(call.stop);
+  }
+  for (std::stop_source& stop : stops) stop.request_stop();
+}
+
+}  // namespace
+
+Task<void> watch_revocations(Services& services) {
+  const Duration interval = services.node.store.is_elsewhere() ? kRevocationPollElsewhere : kRevocationPoll;
+  for (;;) {
+    const bool has_slept = co_await pause_for(services, interval);
+    if (!has_slept) co_return;
+    std::set<PrincipalPtr> present, revoked;
+    for (const Call& call : services.calls) present.insert(call.principal);
+    size_t count = 0;
+    for (const PrincipalPtr& principal : present) {
+      const Result<bool> has_ended = co_await services.tokens.is_revoked(*principal);
+      if (has_ended && *has_ended) revoked.insert(principal);
+      if (++count % kChecksPerTurn == 0) co_await pause_for(services, 1ms);
+      if (services.scope.stopping()) co_return;
+    }
+    if (!revoked.empty()) halt_calls_of(services, revoked);
+  }
+}
+
+Task<void> sweep_sessions(Services& services) {
+  const Duration timeout = services.config.session_timeout;
+  const Duration interval = std::min<Duration>(timeout / 4, 10s);
+  for (;;) {
+    const bool has_slept = co_await pause_for(services, interval);
+    if (!has_slept) co_return;
+    const MonoTime now = services.loop.now();
+    MonoTime due = services.state.next_sweep.load();
+    if (now < due || !services.state.next_sweep.compare_exchange_strong(due, now + interval / 2)) continue;
+    std::vector<SessionPtr> idle = services.state.sessions.idle_since(now - timeout);
+    while (!idle.empty() && !services.scope.stopping()) {
+      runtime::Scope ending;
+      for (; !idle.empty() && ending.running() < kSessionsEndedAtOnce; idle.pop_back())
+        if (idle.back()->is_idle_since(now - timeout)) ending.spawn(end_session(services, idle.back()));
+      co_await ending.close();
+    }
+  }
+}
+
+}  // namespace kith::modes::mcp

@@ -1,0 +1,283 @@
+#include "modes/mcp/upstream/link.h"
+
+#include "base/text.h"
+#include "http/chars.h"
+
+namespace kith::modes::mcp {
+namespace {
+
+constexpr Duration kTellTimeout = 5s;
+constexpr size_t kMaxUpstreamSessionId = 4096;
+
+Error broken_protocol(std::string what) { return {Code::protocol, std::move(what), Side::upstream}; }
+
+LinkPtr modern_link() {
+  static const Link link{.is_modern = true, .version = std::string(kModernVersion)};
+  return {std::shared_ptr<void>(), &link};
+}
+
+std::string with_modern_meta(std::string_view params) {
+  std::string meta = with_member(member(params, "_meta"), kMetaVersion, quote(kModernVersion));
+  meta = with_member(meta, kMetaCapabilities, "{}");
+  return with_member(params, "_meta", with_member(meta, kMetaClientInfo, own_implementation()));
+}
+
+void add_link_headers(http::Headers& headers, const Link& link) {
+  headers.add_named("Accept", "application/json, text/event-stream");
+  if (!link.version.empty()) headers.add_named("MCP-Protocol-Version", link.version);
+  if (!link.session_id.empty()) headers.add_named("Mcp-Session-Id", link.session_id);
+}
+
+std::string prepare_body(Call& call, Outgoing& request, http::Headers& headers) {
+  const bool is_modern = request.link->is_modern;
+  if (request.id.empty() || (!is_modern && !call.has_own_session()))
+    request.own_id = call.services.next_request_id();
+  const std::string_view id = request.own_id.empty() ? request.id : request.own_id;
+  headers.add_named("Content-Type", "application/json");
+  if (!is_modern) return format_request(id, request.method, request.params);
+  headers.add_named("Mcp-Method", request.method);
+  const std::string_view named_by =
+      request.method.starts_with("tasks/") ? "taskId" : name_member_of(request.method);
+  if (const std::string_view name = member(request.params, named_by); !named_by.empty() && is_string(name))
+    headers.add_named("Mcp-Name", encode_header_value(text_of(name)));
+  if (call.is_modern && !request.id.empty()) return format_request(id, request.method, request.params);
+  return format_request(id, request.method, with_modern_meta(request.params));
+}
+
+Task<Result<IncomingPtr>> send_on_link(Call& call, const App& app, Outgoing& request) {
+  HttpCall http = request.http;
+  add_link_headers(http.headers, *request.link);
+  std::string body;
+  if (request.method.empty()) {
+    http.method = "GET";
+    if (!request.last_event_id.empty()) http.headers.add_named("Last-Event-ID", request.last_event_id);
+  } else {
+    body = prepare_body(call, request, http.headers);
+  }
+  http.body = body;
+  KITH_CO_TRY(IncomingPtr incoming, co_await send_http(call, app, http));
+  if (!incoming->is_stream()) KITH_CO_TRY_VOID(co_await incoming->read_whole());
+  if (incoming->status() < 500) app.state->note_success();
+  co_return incoming;
+}
+
+// The specification has 404 for it. Many servers follow an example that has 400.
+bool has_forgotten_session(const Link& link, const Incoming& incoming) {
+  if (link.session_id.empty() || (incoming.status() != 404 && incoming.status() != 400)) return false;
+  return incoming.status() == 404 || lower(incoming.body()).find("session") != std::string::npos;
+}
+
+Task<Result<Answer>> collect_answer(Call& call, const App& app, const LinkPtr& link, IncomingPtr incoming) {
+  for (;;) {
+    KITH_CO_TRY(const bool has_more, co_await incoming->next());
+    const int status = incoming->status();
+    if (!has_more || status == 401 || status == 403) co_return missing_response(*incoming);
+    const Message* message = incoming->message();
+    if (message == nullptr || message->kind == Message::Kind::notification) continue;
+    if (message->kind == Message::Kind::request) {
+      co_await decline(call, app, link, *message);
+      continue;
+    }
+    Answer answer;
+    answer.result = message->result;
+    answer.error = message->error;
+    Incoming::release(call.services, std::move(incoming));
+    co_return answer;
+  }
+}
+
+// A request that tells which era a server speaks. The result is empty when it does not know the request.
+Task<Result<std::string>> probe(Call& call, const App& app, Outgoing& request, Link& link,
+                                MonoTime deadline) {
+  request.http.deadline = deadline;
+  request.http.is_repeatable = true;
+  KITH_CO_TRY(IncomingPtr incoming, co_await send_on_link(call, app, request));
+  const int status = incoming->status();
+  if (status == 401 || status == 403 || status == 429 || status > 501) co_return missing_response(*incoming);
+  if (status != 200) co_return std::string();
+  link.session_id = incoming->head().headers.get(kSessionHeader);
+  KITH_CO_TRY(Answer answer, co_await collect_answer(call, app, request.link, std::move(incoming)));
+  link.description.capabilities = member(answer.result, "capabilities");
+  link.description.instructions = member(answer.result, "instructions");
+  co_return std::move(answer.result);
+}
+
+// Null for a server that is not modern.
+Task<Result<LinkPtr>> discover(Call& call, const App& app, MonoTime deadline) {
+  Outgoing request;
+  request.method = "server/discover";
+  request.link = modern_link();
+  const auto link = std::make_shared<Link>(*request.link);
+  KITH_CO_TRY(const std::string result, co_await probe(call, app, request, *link, deadline));
+  const bool is_modern = member(result, "supportedVersions").find(kModernVersion) != std::string_view::npos;
+  app.state->set_era(is_modern ? ServerState::Era::modern : ServerState::Era::legacy,
+                     call.services.loop.now());
+  link->app_tag = app.tag;
+  link->session_id.clear();
+  co_return is_modern ? LinkPtr(link) : LinkPtr();
+}
+
+Task<Result<LinkPtr>> initialize_at(Call& call, const App& app, MonoTime deadline) {
+  std::string params = call.session->initialize_params();
+  if (params.empty()) {
+    params = R"({"capabilities":{},"protocolVersion":)" + quote(kLegacyVersions[0]);
+    params.append(R"(,"clientInfo":)").append(own_implementation()).append("}");
+  }
+  Outgoing request;
+  request.method = "initialize";
+  request.params = params;
+  request.link = std::make_shared<const Link>();
+  const auto link = std::make_shared<Link>();
+  KITH_CO_TRY(const std::string result, co_await probe(call, app, request, *link, deadline));
+  if (result.empty()) {
+    KITH_CO_TRY(LinkPtr modern, co_await discover(call, app, deadline));
+    if (!modern) co_return broken_protocol("it knows neither initialize nor server/discover");
+    app.state->refuses_initialize = true;
+    co_return modern;
+  }
+  link->app_tag = app.tag;
+  link->version = text_of(member(result, "protocolVersion"));
+  if (!http::chars::is_token(link->version) || link->session_id.size() > kMaxUpstreamSessionId)
+    co_return broken_protocol("its response to initialize has no usable version or session ID");
+  std::string initialized = format_request({}, "notifications/initialized", {});
+  LinkPtr made = link;
+  co_await tell(call, app, made, std::move(initialized));
+  co_return made;
+}
+
+Task<void> close_link(Call& call, const App& app, LinkPtr link) {
+  if (link->session_id.empty() || app.state->is_resting(call.services.loop.now())) co_return;
+  HttpCall request;
+  request.method = "DELETE";
+  request.deadline = call.services.loop.now() + kTellTimeout;
+  request.outlives_call = true;
+  add_link_headers(request.headers, *link);
+  Result<IncomingPtr> response = co_await send_http(call, app, request);
+  if (response) {
+    Incoming::release(call.services, *std::move(response));
+  } else if (response.error().code() == Code::timeout) {
+    note_failure(call, app, response.error(), true);
+  }
+}
+
+Result<void> join_hidden_session(Call& call) {
+  const Principal& who = *call.principal;
+  const HashKey key = hash_of({"hidden", who.issuer, who.subject, who.client_id});
+  SessionPtr session = call.services.state.sessions.find(key);
+  if (!session) session = call.services.add_session(key, Session::Kind::hidden, call.principal);
+  if (!session || !call.join(std::move(session))) return Error(Code::limit, "there is no room for a session");
+  return {};
+}
+
+}  // namespace
+
+std::string_view own_implementation() { return R"({"name":"kith","version":")" KITH_VERSION R"("})"; }
+
+Task<Result<LinkPtr>> open_link(Call& call, const App& app, MonoTime deadline) {
+  Services& services = call.services;
+  deadline = std::min(deadline, services.loop.now() + services.config.list_timeout);
+  const ServerState::Era era =
+      call.is_modern ? app.state->era(services.loop.now()) : ServerState::Era::legacy;
+  if (era == ServerState::Era::modern) co_return modern_link();
+  if (era == ServerState::Era::unknown) {
+    KITH_CO_TRY(LinkPtr modern, co_await discover(call, app, deadline));
+    if (modern) co_return modern;
+  }
+  if (!call.session) KITH_CO_TRY_VOID(join_hidden_session(call));
+  if (LinkPtr known = call.session->link(app.tag)) co_return known;
+  KITH_CO_TRY(LinkPtr made, co_await initialize_at(call, app, deadline));
+  const auto kept = std::make_shared<Link>(*made);
+  if (call.has_own_session()) {
+    Description dropped;  // it may be kilobytes, for each of many thousand sessions
+    std::swap(kept->description, dropped);
+  }
+  LinkPtr winner = call.session->add_link(kept);
+  if (winner == kept) co_return made;
+  co_await close_link(call, app, std::move(made));
+  if (!winner) co_return Error(Code::cancelled, "the session has ended");
+  co_return winner;
+}
+
+Task<Result<Description>> describe(Call& call, const App& app, MonoTime deadline) {
+  LinkPtr link;
+  if (call.is_modern) {
+    KITH_CO_TRY(link, co_await discover(call, app, deadline));
+  }
+  if (!link) {
+    KITH_CO_TRY(link, co_await open_link(call, app, deadline));
+  }
+  Description description = link->description;
+  if (link->is_modern != call.is_modern) {
+    // What does not cross the eras is not offered.
+    std::string kept = "{}";
+    for (const std::string_view name : {"tools", "prompts", "resources", "completions"})
+      if (const std::string_view value = member(description.capabilities, name); !value.empty())
+        kept = with_member(kept, name, name == "resources" && link->is_modern ? "{}" : value);
+    description.capabilities = std::move(kept);
+  }
+  co_return description;
+}
+
+Task<Result<IncomingPtr>> send_request(Call& call, const App& app, Outgoing& request) {
+  for (bool is_first = true;; is_first = false) {
+    KITH_CO_TRY(request.link, co_await open_link(call, app, request.http.deadline));
+    KITH_CO_TRY(IncomingPtr incoming, co_await send_on_link(call, app, request));
+    // Some servers have no route for GET at all, which must not cost the session.
+    const bool is_lost = has_forgotten_session(*request.link, *incoming) &&
+                         (!request.method.empty() || incoming->message() != nullptr);
+    if (!is_first || !is_lost) co_return incoming;
+    call.session->drop_link(request.link);
+    request.last_event_id = {};
+  }
+}
+
+Error missing_response(const Incoming& incoming) {
+  const int status = incoming.status();
+  if (status == 200) return broken_protocol("its response has no JSON-RPC response");
+  return {status == 403 ? Code::denied : Code::protocol, "it responded with status " + std::to_string(status),
+          Side::upstream};
+}
+
+Task<Result<Answer>> ask(Call& call, const App& app, std::string_view method, std::string_view params,
+                         MonoTime deadline) {
+  Outgoing request;
+  request.method = method;
+  request.params = params;
+  request.http.deadline = deadline;
+  request.http.is_repeatable = true;
+  KITH_CO_TRY(IncomingPtr incoming, co_await send_request(call, app, request));
+  co_return co_await collect_answer(call, app, request.link, std::move(incoming));
+}
+
+Task<void> tell(Call& call, const App& app, LinkPtr link, std::string message) {
+  if (!link || link->is_modern) co_return;
+  HttpCall request;
+  request.body = message;
+  request.deadline = call.services.loop.now() + kTellTimeout;
+  request.is_repeatable = request.outlives_call = true;
+  add_link_headers(request.headers, *link);
+  request.headers.add_named("Content-Type", "application/json");
+  Result<IncomingPtr> response = co_await send_http(call, app, request);
+  if (!response) co_return note_failure(call, app, response.error());
+  Incoming::release(call.services, *std::move(response));
+}
+
+Task<void> decline(Call& call, const App& app, LinkPtr link, const Message& request) {
+  const Refusal refused = refusal(200, kMethodNotFound, "The client cannot be asked.");
+  return tell(
+      call, app, std::move(link),
+      request.method == "ping" ? format_result(request.id, "{}") : format_refusal(request.id, refused));
+}
+
+Task<void> end_session(Services& services, SessionPtr session) {
+  if (services.state.sessions.remove(session)) services.session_gauge.add(-1);
+  const std::vector<LinkPtr> links = session->end();
+  Call call(services, session->principal(), nullptr);
+  runtime::Scope closing;
+  for (const LinkPtr& link : links)
+    if (const App* app = services.provider.find_by_tag(link->app_tag))
+      closing.spawn(close_link(call, *app, link));
+  co_await closing.close();
+}
+
+}  // namespace kith::modes::mcp

@@ -1,0 +1,76 @@
+// HTTP towards a server: a request with the app's credential, and the JSON-RPC messages of its response. No
+// header of the client goes along but the trace context and Mcp-Param-*.
+#pragma once
+
+#include "http/event_stream.h"
+#include "http/relay_buffer.h"
+#include "modes/mcp/services.h"
+
+namespace kith::modes::mcp {
+
+// Views outlive the call that takes it.
+struct HttpCall {
+  std::string_view method = "POST";
+  const http::Target* target = nullptr;  // null: the app's URL
+  http::Headers headers;
+  std::string_view body;
+  const ExchangeTerms* terms = nullptr;  // null: the usual ones
+  MonoTime deadline = kNever;            // for all of it
+  bool is_repeatable = false;            // when a kept connection turns out to be closed
+  bool is_endless = false;               // its response may be silent for any time
+  bool outlives_call = false;            // it is made although the call was stopped
+};
+
+class Incoming {
+ public:
+  Incoming(std::unique_ptr<http::ClientResponse> response, const std::stop_token& stop, size_t max_bytes);
+
+  const http::ResponseHead& head() const { return response_->head(); }
+  int status() const { return head().status; }
+  bool is_stream() const { return is_stream_; }
+
+  // Unless it is a stream: reads all of it, for body(), and for message() if it is one.
+  Task<Result<void>> read_whole();
+  const std::string& body() const { return body_; }
+
+  // Moves on to the next event of a stream, or to the message of a body that was read. False at the end.
+  Task<Result<bool>> next();
+  // Null for an event without one, and for a body that is none. Views last until next().
+  const Message* message() const { return message_ ? &*message_ : nullptr; }
+  std::string_view text() const { return text_; }
+  std::string_view event_id() const;
+  std::optional<uint64_t> retry_ms() const { return is_stream_ ? parser_.event().retry_ms : std::nullopt; }
+
+  // Reads the end of a stream whose last message has come, so that its connection can be used again.
+  static void release(Services& services, std::unique_ptr<Incoming> incoming);
+
+ private:
+  struct Abort {
+    http::ClientResponse* response;
+    void operator()() const { response->abort(); }
+  };
+  Result<void> parse(std::string_view text);
+  static Task<void> drain(runtime::Loop& loop, std::unique_ptr<Incoming> incoming);
+
+  std::unique_ptr<http::ClientResponse> response_;
+  std::optional<std::stop_callback<Abort>> on_stop_;
+  const size_t max_bytes_;
+  bool is_stream_ = false, was_taken_ = false;
+  http::RelayBuffer buffer_;
+  http::EventStreamParser parser_;
+  std::string body_;
+  std::string_view text_;
+  std::optional<Message> message_;
+};
+using IncomingPtr = std::unique_ptr<Incoming>;
+
+// An exchanged token that the server refuses is exchanged anew, once. Fails as Credentials::get and
+// http::Client do.
+Task<Result<IncomingPtr>> send_http(Call& call, const App& app, const HttpCall& request);
+
+// Logs and counts it, unless the call was stopped.
+void note_failure(Call& call, const App& app, const Error& error, bool was_listing = false);
+// What the client is told, which has nothing of the server's address.
+Refusal refusal_for(const Call& call, const App& app, const ExchangeTerms& terms, const Error& error);
+
+}  // namespace kith::modes::mcp

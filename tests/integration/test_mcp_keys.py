@@ -1,0 +1,145 @@
+"""Every key of the MCP gateway and of client registration, and what `kith validate` says of mistakes."""
+
+import itertools
+import json
+import subprocess
+
+from harness import mcp
+from harness.cluster import local_users
+from harness.testing import ProcessTest, program
+
+DOCUMENT = '{"openapi": "3.1.0", "paths": {"/a": {"get": {"operationId": "a"}, "put": {}}}}'
+WELL_KNOWN = "https://id.example.test/.well-known/openid-configuration"
+LIMITS = [{"requests": 5, "window": "10s", "per": "client", "tools": ["a*"], "strict": True}]
+SESSION = {"enabled": False, "headerName": "X-S", "allowClientTermination": False, "timeout": "5s", "capacity": 7}
+SSE = {"enabled": True, "baseURL": "https://a.test", "basePath": "/b", "path": "/s", "messagePath": "/m"}
+VALIDATION = {"method": "jwt", "expectedAudiences": ["a"], "jwt": {"clockSkew": "15s", "maxAge": "50s"}}
+SERVER = {"wellKnownEndpoint": WELL_KNOWN, "issuer": "i", "tls": "own", "allowPlainHTTP": True, "refreshInterval": "9s"}
+OAUTH = {"enabled": True, "metadataPath": "/meta", "requiredScopes": ["a"], "scopesSupported": ["b"]}
+PROVIDER = {
+    "enabled": True,
+    "hosts": ["mcp.example.test"],
+    "allowedOrigins": ["https://a.test"],
+    "transports": {
+        "stream": {"enabled": True, "path": "/rpc", "session": SESSION},
+        "sse": {**SSE, "keepAlive": {"enabled": False, "interval": "3s"}},
+    },
+    "authorization": {"oauth": {**OAUTH, "servers": [{**SERVER, "tokenValidation": VALIDATION}]}},
+    "maxRequestBytes": 2048,
+    "maxResponseBytes": 4096,
+    "listTimeout": "3s",
+    "rateLimits": LIMITS,
+}
+POLICY = {"tools": ["a"], "prompts": ["b"], "resources": ["c"], "methods": ["d"], "scopes": ["e"], "allowAll": True}
+EXCHANGE = {"type": "impersonation", "idp": "corp", "audience": "a", "ttl": "9s", "scopes": ["a"]}
+COMMON = {
+    "toolNamespace": {"disabled": True, "name": "x_"},
+    "timeout": "7s",
+    "rateLimits": LIMITS,
+    "authorization": {
+        "inbound": {"policies": [{**POLICY, "rulesAggregationMethod": "or", "message": "No."}]},
+        "outbound": {
+            "type": "tokenExchange",
+            "tokenExchange": {**EXCHANGE, "tools": [{"name": "a", "ttl": "5s", "scopes": ["b"]}]},
+            "credential": {"bearerToken": "s3cret", "header": "X-Key", "value": "s3cret"},
+        },
+    },
+}
+POOL = {"maxIdleConns": 1, "maxIdleConnsPerHost": 2}
+STREAM = {"url": "https://a.test/mcp", "tls": "own"}
+STREAM["connection"] = {"dialTimeout": "1s", "keepAlive": {"interval": "2s"}, "pool": POOL}
+PROXY = {"name": "p", "type": "mcpProxy", "upstream": {"transport": "stream", "stream": STREAM}, **COMMON}
+OPENAPI = {"spec": {"data": DOCUMENT}, "baseURL": "https://a.test/", "tls": "own"}
+BRIDGE = {"name": "b", "type": "mcpBridge", "mode": "openapi", "openapi": OPENAPI, **COMMON}
+REGISTRATION = {"dynamic": True, "metadataDocuments": True, "allowPrivateAddresses": True, "perMinute": 3}
+REGISTRATION.update(documentHosts=["*.a.test"], redirectHosts=["localhost"])
+AGENTS = {"name": "c", "type": "oidc", "clientID": "c", "public": True, "authentication": {"idps": ["local"]}}
+# test_mcp_access.py and test_mcp_bridge.py use these, and endpointPath is another spelling of path.
+TESTED_ELSEWHERE = (".opa.", ".rules.", ".spec.uri", ".endpointPath")
+
+
+def leaves(value, path=""):
+    if isinstance(value, list) and isinstance(value[0], dict):
+        return leaves(value[0], path)
+    if not isinstance(value, dict):
+        return {path: value}
+    return {where: leaf for key, inner in value.items() for where, leaf in leaves(inner, f"{path}.{key}").items()}
+
+
+def schema_leaves(schema, path=""):
+    inner = schema.get("items", schema).get("properties", {})
+    return {leaf for key, one in inner.items() for leaf in schema_leaves(one, f"{path}.{key}")} or {path}
+
+
+def find_app_schema(schema, kind):
+    if isinstance(schema, dict) and kind in json.dumps(schema.get("properties", {}).get("type", "")):
+        return schema
+    inner = schema.values() if isinstance(schema, dict) else schema if isinstance(schema, list) else []
+    return next(filter(None, (find_app_schema(one, kind) for one in inner)), None)
+
+
+class KeysTest(ProcessTest):
+    def kith(self, command, provider, *apps):
+        corp = {"name": "corp", "type": "oidc", "oidcWellKnownURL": WELL_KNOWN, "oauthClientID": "kith"}
+        local = {"name": "local", "type": "local", "enabled": True, "users": local_users(["alice"])}
+        config = {"version": "1", "tls": {"own": {"minVersion": "1.3"}}, "mcpProvider": provider, "apps": apps}
+        config["connectors"] = [{**corp, "oauthRedirectURL": "https://a.test/cb"}, local]
+        config["oidcProvider"] = {"discovery": {"issuer": "https://a.test"}}
+        path = self.run_.path("kith.yaml", json.dumps(config, indent=1), 0o600)
+        done = subprocess.run([program(), *command.split(), "-c", path], capture_output=True, text=True, timeout=60)
+        self.assertNotIn("s3cret", done.stdout + done.stderr)
+        return done
+
+    def test_every_key_is_read_and_shown_as_it_was_given_but_for_secrets(self):
+        done = self.kith("config show -o json", PROVIDER, PROXY, BRIDGE, {**AGENTS, "registration": REGISTRATION})
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        shown = json.loads(done.stdout.replace("***", "s3cret"))
+        found = [shown["mcpProvider"], *shown["apps"][:2], shown["apps"][2]["registration"]]
+        for given, one in zip((PROVIDER, PROXY, BRIDGE, REGISTRATION), found):
+            self.assertEqual({path: leaves(one).get(path) for path in leaves(given)}, leaves(given))
+
+    def test_no_key_of_the_schema_is_missing_here(self):
+        schema = json.loads(subprocess.check_output([program(), "config", "schema"]))["properties"]
+        apps = [find_app_schema(schema["apps"], kind) for kind in ("mcpProxy", "mcpBridge", '"oidc"')]
+        parts = [schema["mcpProvider"], *apps[:2], apps[2]["properties"]["registration"]]
+        for given, part in zip((PROVIDER, PROXY, BRIDGE, REGISTRATION), parts):
+            keys = {key for key in schema_leaves(part) if not any(words in key + "." for words in TESTED_ELSEWHERE)}
+            self.assertEqual(keys, set(leaves(given)))
+
+    def test_an_app_without_a_policy_is_valid_with_a_warning(self):
+        done = self.kith("validate", PROVIDER, mcp.proxy_app("a", "http://127.0.0.1:9/mcp"))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("every valid token may call all its tools", done.stdout + done.stderr)
+
+    def test_mistakes_are_named(self):
+        def proxy(inbound=None, outbound=None):
+            return mcp.proxy_app(f"app{next(numbers)}", "http://127.0.0.1:9/mcp", inbound, outbound)
+
+        def bridge(**spec):
+            return {"name": proxy()["name"], "type": "mcpBridge", "openapi": {"spec": spec}}
+
+        def exchange(idp):
+            return {"type": "tokenExchange", "tokenExchange": {"idp": idp, "audience": "a"}}
+
+        numbers = itertools.count()
+        rule = {"and": [{"equals": ["{{ corp.sub }}", "x"]}]}
+        mistakes = {
+            "needs tools, prompts, resources or methods": proxy({"policies": [{"allowAll": True}]}),
+            "needs at least one policy": proxy({"policies": []}),
+            "corp.sub is none of token.CLAIM": proxy({"policies": [{"tools": "*", "rules": [rule]}]}),
+            "needs the key tokenExchange": proxy(outbound={"type": "tokenExchange"}),
+            "nowhere": proxy(outbound=exchange("nowhere")),
+            "only an OpenID Connect connector": proxy(outbound=exchange("local")),
+            "needs either bearerToken": proxy(outbound={"type": "credential", "credential": {"header": "X-Key"}}),
+            "save it as a file": bridge(uri="https://api.example.test/openapi.json"),
+            "Swagger 2": bridge(data='{"swagger": "2.0"}'),
+            "line 2": bridge(data="openapi: 3.1.0\npaths: ]"),
+            "needs baseURL": bridge(data=DOCUMENT),
+            "PUT /a is no tool: it has no operationId": bridge(data=DOCUMENT),
+            "needs documentHosts": {**AGENTS, "registration": {**REGISTRATION, "documentHosts": []}},
+            "only one app can have it": {**AGENTS, "name": "d", "clientID": "d", "registration": REGISTRATION},
+        }
+        done = self.kith("validate", {}, *mistakes.values())
+        self.assertNotEqual(done.returncode, 0)
+        for words in [*mistakes, "needs authorization.oauth.servers"]:
+            self.assertIn(words, done.stdout + done.stderr)
