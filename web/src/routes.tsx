@@ -7,6 +7,7 @@ import { Cluster } from "./pages/Cluster";
 import { Events } from "./pages/Events";
 import { Federation } from "./pages/Federation";
 import { Ldap } from "./pages/Ldap";
+import { Mcp } from "./pages/Mcp";
 import { Overview } from "./pages/Overview";
 import { Sessions } from "./pages/Sessions";
 import { RoutingSettings, Settings } from "./pages/Settings";
@@ -39,6 +40,7 @@ export const ROUTES: Route[] = [
   { path: "/requests", title: "Requests", group: "AI gateway", page: <Requests /> },
   { path: "/playground", title: "Playground", group: "AI gateway", page: <Playground /> },
   ...KINDS.map((kind) => ({ path: kind.path, title: kind.title, group: "AI gateway", page: <Rows kind={kind} /> })),
+  { path: "/mcp", title: "MCP gateway", group: "AI gateway", page: <Mcp /> },
   { path: "/audit", title: "Audit log", group: "Manage", page: <Audit /> },
   { path: "/settings", title: "Settings", group: "Manage", page: <Settings /> },
   { path: "/settings/routing", title: "Routing settings", page: <RoutingSettings /> },
