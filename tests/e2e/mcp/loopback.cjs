@@ -1,0 +1,7 @@
+// node -r ./loopback.cjs SERVER.js: a server that has no option for its address listens on 127.0.0.1 alone.
+const { Server } = require("node:net");
+
+const listen = Server.prototype.listen;
+Server.prototype.listen = function (port, ...rest) {
+  return listen.call(this, Number(port), "127.0.0.1", ...rest.filter((one) => typeof one === "function"));
+};
