@@ -244,7 +244,10 @@ def measure(bench: Any) -> list[Json]:
     realm = idp.realm("corp")
     token = realm.token(aud=mcp.AUDIENCE, scope="openid ledger:read", role="clerk", client_id="agent")
     peer, legacy, modern, rules = measure_calls(bench, realm, token)
-    request: Json = {"http": {"headers": {"Authorization": f"Bearer {token}"}}, "oauth": {"scope": "openid ledger:read"}}
+    request: Json = {
+        "http": {"headers": {"Authorization": f"Bearer {token}"}},
+        "oauth": {"scope": "openid ledger:read"},
+    }
     document = {"request": {**request, "mcp": {"tool": {"params": {"name": "list", "arguments": ARGUMENTS}}}}}
     policy, opa = policy_cpu_us(bench.program("kith"), bench.run.path("ledger.rego", REGO), document, bench.small)
     count = 300 if bench.small else 10_000
