@@ -9,9 +9,10 @@ namespace kith::modes::llm::dialects {
 
 namespace {
 
-uint32_t escaped_code_unit(std::string_view digits) {
+uint32_t escaped_code_unit(std::string_view text) {
+  const std::string_view digits = text.substr(0, 4);
   uint32_t unit = 0;
-  std::from_chars(digits.data(), digits.data() + 4, unit, 16);
+  std::from_chars(digits.data(), digits.data() + digits.size(), unit, 16);
   return unit;
 }
 

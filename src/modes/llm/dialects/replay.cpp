@@ -180,7 +180,7 @@ class ResponsesReplay {
 
 Result<std::string> response_as_stream(Dialect dialect, std::string_view body, bool wants_usage) {
   constexpr size_t kLevels = 6;
-  const Error malformed(Code::protocol, "the response cannot be sent as a stream", Side::upstream);
+  Error malformed(Code::protocol, "the response cannot be sent as a stream", Side::upstream);
   JsonIndex index;
   if (!index.parse(body, 0)) return malformed;
   const std::string one_line = compact(index.root().raw());

@@ -88,7 +88,8 @@ std::string translate_step(std::string body, std::string (*step)(Json, Translati
   JsonIndex index;
   body = without_fields(std::move(body), translation);
   if (index.parse(body)) return step(index.root(), translation);
-  translation.error = {.message = "The request body " + index.problem() + ".", .code = "invalid_json"};
+  translation.error =
+      ApiError{.message = "The request body " + index.problem() + ".", .code = "invalid_json"};
   return {};
 }
 

@@ -58,7 +58,7 @@ std::string embeddings_to_gemini(Json body, Translation& translation) {
 }
 
 Result<std::string> embeddings_from_gemini(Json body, const Bridge& bridge, uint64_t input_tokens) {
-  const Error malformed(Code::protocol, "the provider's response holds no embeddings", Side::upstream);
+  Error malformed(Code::protocol, "the provider's response holds no embeddings", Side::upstream);
   if (!body["embeddings"].is_array()) return malformed;
   std::string out;
   JsonWriter json(out);

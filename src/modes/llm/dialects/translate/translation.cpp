@@ -36,7 +36,8 @@ void Translation::refuse(std::string_view field, std::string_view problem) {
   if (error) return;
   std::string message = "The field ";
   message.append(field).append(" ").append(problem).append(".");
-  error = {.message = std::move(message), .code = "unsupported_parameter", .param = std::string(field)};
+  error =
+      ApiError{.message = std::move(message), .code = "unsupported_parameter", .param = std::string(field)};
 }
 
 void Translation::refuse_unsupported(std::string_view field, Json value) {
