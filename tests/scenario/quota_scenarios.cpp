@@ -223,6 +223,26 @@ TEST(QuotaScenarios, WhatWasSpentOutlivesACrashOfAllAndTheReplacementOfEveryNode
   });
 }
 
+TEST(QuotaScenarios, AnOrderlyStopLeavesTheOthersAQuorum) {
+  sim::for_each_seed([](uint64_t seed) {
+    QuotaWorld quota(seed, 3);
+    const Window window = quota.window(24h);
+    const auto leave = [&quota](size_t index) {
+      quota.leave(index);
+      quota.world.run_for(2s);
+    };
+    leave(0);
+    quota.crash(1);
+    quota.start(0);
+    EXPECT_EQ(quota.burst({0, 2}, 10, window, 25), 10U);
+    leave(2);
+    EXPECT_EQ(quota.burst({0}, 10, window, 25), 10U);
+    quota.start(1);
+    quota.start(2);
+    EXPECT_EQ(quota.burst({0, 1, 2}, 10, window, 25), 5U);
+  });
+}
+
 void disturb(QuotaWorld& quota, bool wipes) {
   sim::Random& random = quota.world.random();
   const size_t index = random.below(quota.nodes.size());

@@ -7,7 +7,7 @@ namespace {
 
 constexpr cluster::Service kQuotaService{11};
 constexpr Duration kQuotaCallTimeout = 3s;
-constexpr Duration kLongestLeave = 1s;  // a hung voter should not hold up a stop
+constexpr Duration kLongestLeave = 2s;  // a hung voter should not hold up a stop
 
 }  // namespace
 

@@ -31,20 +31,28 @@ void Quotas::start() {
   scope_.spawn(claim_loop());
 }
 
+// A node keeps its seat, so that it counts again as soon as it is back, unless the others would have no
+// quorum without it. Then it unseats the silent voters first, and if that is not enough, itself.
 runtime::Task<void> Quotas::leave(MonoTime deadline) {
+  using Role = Roster::Role;
   is_leaving_ = true;
   table_.release_all();
   const Roster& roster = sync_.roster();
-  const bool is_seated = roster.role_of(sync_.voter()) != Roster::Role::out;
-  const auto stays = [&](VoterId voter) {
-    return voter != sync_.voter() && roster.role_of(voter) == Roster::Role::voting;
-  };
-  if (is_seated && has_quorum() && std::ranges::any_of(sync_.live_voters(), stays)) {
-    advance(sync_.voter(), Roster::Role::leaving);
+  for (int step = 0;; ++step) {
+    runtime::Task<bool> telling = sync_.round(deadline);
+    const bool has_votes = co_await std::move(telling);
+    std::set<VoterId> others = sync_.live_voters();
+    others.erase(sync_.voter());
+    const auto is_voting = [&roster](VoterId voter) { return roster.role_of(voter) == Role::voting; };
+    if (step == 2 || !has_votes || roster.is_quorum(others) || std::ranges::none_of(others, is_voting))
+      co_return;
+    std::vector<VoterId> unseated;
+    for (const auto& [voter, seat] : roster.seats())
+      if (voter != sync_.voter() && is_voting(voter) && !others.contains(voter)) unseated.push_back(voter);
+    if (unseated.empty() && is_voting(sync_.voter())) unseated.push_back(sync_.voter());
+    for (const VoterId voter : unseated) advance(voter, Role::leaving);
     co_await commit_changes(deadline);
   }
-  runtime::Task<bool> telling = sync_.round(deadline);
-  (void)co_await std::move(telling);
 }
 
 runtime::Task<void> Quotas::stop() {

@@ -25,7 +25,7 @@ class Quotas {
   Quotas(runtime::Loop& loop, QuotaPorts& ports, std::string name, Life life, const SavedQuotas& saved);
 
   void start();
-  // When no call is in flight any more: hands back this life's claims and its seat among the voters.
+  // When no call is in flight any more: hands back this life's claims, and leaves the others a quorum.
   runtime::Task<void> leave(MonoTime deadline);
   runtime::Task<void> stop();
 
