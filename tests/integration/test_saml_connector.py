@@ -3,13 +3,12 @@
 import base64
 import re
 import subprocess
-import urllib.parse
 
 from harness import saml
 from harness.process import wait_until
 from harness.saml import NS, Message
 from harness.testing import seen_headers
-from saml_scene import ORIGIN, SSO, SamlTest, provider_block, proxy_app, saml_connector, service_provider
+from saml_scene import ORIGIN, SLO, SSO, SamlTest, provider_block, proxy_app, saml_connector, service_provider
 
 ACS, LOGOUT, AUDIENCE = f"{ORIGIN}/corp/acs", f"{ORIGIN}/corp/slo", "urn:kith:corp"
 ANN, ADMIN = "ann@example.test", "admin@example.test"
@@ -359,5 +358,16 @@ class Connector(SamlTest):
         request = Message(browser.get(saml.redirect_url(LOGOUT, xml, key=self.key)))
         self.assertEqual(request.url, "https://wiki.test/slo")
         done = saml.message("LogoutResponse", "urn:wiki", saml.status(), InResponseTo=request.id)
-        response = Message(browser.get(saml.redirect_url(urllib.parse.urljoin(SSO, "slo"), done)))
+        response = Message(browser.get(saml.redirect_url(SLO, done)))
         self.assertEqual((response.name, response.url), ("LogoutResponse", f"{self.idp.url}/slo"))
+
+    def test_an_apps_logout_passes_the_provider_and_returns_to_the_app(self):
+        browser, _ = self.log_in()
+        login = Message(browser.get(saml.redirect_url(SSO, saml.message("AuthnRequest", "urn:wiki"))))
+        xml = saml.logout_request("urn:wiki", SLO, ANN, login.find("saml:AuthnStatement").get("SessionIndex"), ID="_w")
+        request = Message(browser.get(saml.redirect_url(SLO, xml, "r" * 800)))
+        self.assertEqual((request.name, request.url), ("LogoutRequest", f"{self.idp.url}/slo"))
+        done = saml.message("LogoutResponse", self.idp.entity_id, saml.status(), InResponseTo=request.id)
+        response = Message(browser.go(browser.get(saml.redirect_url(LOGOUT, done, request.relay_state))))
+        self.assertEqual((response.url, response.root.get("InResponseTo")), ("https://wiki.test/slo", "_w"))
+        self.assertEqual(response.relay_state, "r" * 800)

@@ -94,6 +94,12 @@ class Logins(ProviderTest):
             service_provider("inner", signature={"disableSignedResponse": True}),
             service_provider("bobs", authorization={"rules": [{"and": [{"equals": ["{{ local.sub }}", "bob"]}]}]}),
             service_provider("brokered", "corp"),
+            service_provider(
+                "enriched",
+                "corp",
+                attrProviders=[{"connector": "local", "usernameMapping": "corp.sub"}],
+                claimsMapping={"name": "local.name"},
+            ),
             {
                 "name": "described",
                 "type": "saml",
@@ -164,6 +170,10 @@ class Logins(ProviderTest):
         self.assertEqual(formats, {"name": "basic", "groups": "basic", MAIL_OID: "uri"})
         self.assertEqual(response.find("saml:Attribute[@FriendlyName='mail']").get("Name"), MAIL_OID)
         self.assertLessEqual(response.find("saml:Conditions").get("NotOnOrAfter"), saml.instant(90))
+
+    def test_a_user_of_an_openid_provider_gets_a_directorys_attributes(self):
+        browser = self.visitor()
+        self.assertEqual(self.received(browser.follow(self.ask(browser, "enriched"))).claims(), {"name": ["Alice"]})
 
     def test_name_id_formats(self):
         browser, _ = self.logged_in()
