@@ -138,6 +138,7 @@ class Dialects(ModelGatewayTest):
         for model, path, expected in (
             (CLAUDE, ["thinking"], {"type": "enabled", "budget_tokens": 8192}),
             ("claude/claude-opus-4-6", ["thinking"], {"type": "adaptive"}),
+            ("claude/claude-opus-4-7", ["thinking"], {"type": "adaptive", "display": "summarized"}),
             ("claude/claude-opus-4-6", ["output_config"], {"effort": "medium"}),
             ("google/gemini-2.5-flash", ["generationConfig", "thinkingConfig", "thinkingBudget"], 8192),
             (GEMINI, ["generationConfig", "thinkingConfig", "thinkingLevel"], "medium"),
@@ -147,6 +148,16 @@ class Dialects(ModelGatewayTest):
             for key in path:
                 found = found[key]
             self.assertEqual(found, expected, model)
+
+    def test_sampling_fields_that_a_claude_refuses_are_dropped_and_reported(self):
+        for model, dropped in (
+            ("claude-opus-4-20250514", None),
+            ("claude-haiku-4-5", "top_p"),
+            ("claude-opus-5", "temperature, top_p"),
+        ):
+            reply = self.post("chat", simple_request("chat", f"claude/{model}", temperature=0.2, top_p=0.9))
+            self.assertEqual(reply.headers["X-Kith-Dropped"], dropped)
+            self.assertEqual(", ".join(sorted({"temperature", "top_p"} - self.sent.keys())), dropped or "")
 
     def test_what_has_no_equivalent_is_a_400_that_names_the_field(self):
         audio = [{"role": "user", "content": [text("Hear"), {"type": "input_audio", "input_audio": {"data": "AA=="}}]}]

@@ -244,7 +244,10 @@ class ChatToMessages {
       return false;
     }
     if (adaptive) {
-      json_.raw("thinking", R"({"type":"adaptive"})");
+      json_.object("thinking").escaped("type", "adaptive");
+      // Claude 4.7 hides its thoughts unless it is asked for them.
+      if (version_ >= 47) json_.escaped("display", "summarized");
+      json_.end_object();
       effort_ = is_one_of(effort, {"minimal", "low"}) ? "low" : effort == "medium" ? "medium" : "high";
     } else {
       json_.object("thinking").escaped("type", "enabled").number("budget_tokens", budget).end_object();
@@ -252,12 +255,12 @@ class ChatToMessages {
     return true;
   }
 
-  // Thinking excludes these settings, and Claude since 4.1 takes only one of temperature and top_p.
+  // Thinking excludes these settings. Claude 4.1 takes only one of temperature and top_p, and 4.7 none.
   void write_sampling(Json body, bool thinks) {
     const Json temperature = body["temperature"];
     for (const std::string_view key : {"temperature", "top_p", "top_k"}) {
       if (!body[key]) continue;
-      if (thinks || (key == "top_p" && temperature && version_ >= 41)) {
+      if (thinks || version_ >= 47 || (key == "top_p" && temperature && version_ >= 41)) {
         translation_.drop(key);
       } else {
         // OpenAI's scale goes up to 2, Anthropic's to 1.
