@@ -1,8 +1,10 @@
 """The routes of the LLM gateway on three nodes: callers, bodies, streams, stored responses and /p/."""
 
 import datetime
+import http.client
 import json
 import socket
+import struct
 
 from harness.admin import MASTER_KEY, wait_for_cluster
 from harness.mock_provider import MockProvider
@@ -12,6 +14,7 @@ from llm_nodes import CHAT, MESSAGES, RESPONSES, GatewayTest, chat_body, events_
 
 MODEL = "east/gpt-4o-mini"
 LIMIT = 256 << 10
+RESET_ON_CLOSE = struct.pack("ii", 1, 0)
 
 
 class Routes(GatewayTest):
@@ -209,7 +212,7 @@ class Routes(GatewayTest):
         path = f"/left/{next(self.numbers)}"
         self.east.queue(Answer(fault="hold", input_tokens=777))
         connection, response = self.open_stream(chat_body(model, stream=True), self.key(user_path=path))
-        connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, b"\1\0\0\0\0\0\0\0")
+        connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET_ON_CLOSE)
         response.close()
         connection.close()
         then()
@@ -227,6 +230,32 @@ class Routes(GatewayTest):
         name = self.provider(self.east, drain_timeout="30s")
         entry = self.usage_after_hanging_up(f"{name}/gpt-4o-mini", self.east.release)
         self.assertEqual((entry["estimated"], entry["input_tokens"]), (False, 777))
+
+    def test_a_client_may_leave_at_each_stage_before_the_response(self):
+        slow = Answer(delay=10)
+        backing_off = self.provider(self.east, resilience={"retry": {"max_retries": 1, "initial_backoff": "20s"}})
+        rewriting = {"type": "llm_based_altering", "config": {"model": MODEL}, "user_path": "/gone/rewriting"}
+        self.put("guardrails", "editor", rewriting)
+        three_texts = {"model": MODEL, "messages": chat_body(MODEL)["messages"] * 3}
+        for stage, path, body, answers in (
+            ("waiting", CHAT, chat_body(MODEL), [slow]),
+            ("backoff", CHAT, chat_body(f"{backing_off}/m"), [Answer(status=503)]),
+            ("rewriting", CHAT, three_texts, [slow] * 3),
+            ("passing", "//p/east/x/chat/completions", chat_body("m"), [slow]),
+        ):
+            self.east.reset()
+            self.east.queue(*answers)
+            connection = http.client.HTTPConnection("127.0.0.1", self.admin.port, timeout=60)
+            headers = {"x-api-key": MASTER_KEY, "X-User-Path": f"/gone/{stage}"}
+            connection.request("POST", path[1:], json.dumps(body), headers)
+            wait_until(lambda: not self.east.queued, 20, "the provider has the calls")
+            connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET_ON_CLOSE)
+            connection.close()
+            log = f"/audit/log?kind=request&user_path=/gone/{stage}"
+            entries = wait_until(lambda: self.admin.get(log)["entries"], 15, f"a record of {stage}")
+            self.assertEqual({entry["status_code"] for entry in entries}, {499}, stage)
+            self.assertEqual(any(entry.get("input_tokens") for entry in entries), stage != "backoff", stage)
+        self.assertEqual({one["active_requests"] for one in self.admin.get("/providers/status")["providers"]}, {0})
 
     def respond(self, model, text, key=MASTER_KEY, **more):
         reply = self.send("POST", RESPONSES, {"model": model, "input": text, **more}, key)

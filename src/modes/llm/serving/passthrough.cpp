@@ -76,8 +76,10 @@ class Passthrough {
     return std::nullopt;
   }
 
+  // By the body and not by its type, which many providers ignore.
   bool is_json_request() const {
-    return visit_.context.request().headers.get("Content-Type").starts_with(kJsonType);
+    const size_t first = visit_.body.find_first_not_of(" \t\r\n");
+    return first != std::string::npos && visit_.body[first] == '{';
   }
 
   runtime::Task<Refusal> send() {
