@@ -196,7 +196,8 @@ class Keys(ProcessTest):
                 (("connectors", 3, "samlSPKey"), None, "needed together"),
             ],
             [
-                ((*APP, "nameID", "attrMapping"), "everybody", "nameID.attrMapping"),
+                ((*APP, "nameID", "attrMapping"), "everybody", "write connector.claim"),
+                (("connectors", 3, "samlSPCert"), "saml.crt", "the key that ends in File or Path"),
                 ((*APP, "idpInitiatedLogin", "loginURL"), f"{ORIGIN}/metadata", "is taken by samlProvider"),
                 (("apps", 1, "audience"), "urn:c", "is taken by apps[1]"),
                 ((*SP, "samlIDPEntityID"), "urn:other", "with the entity ID urn:other"),

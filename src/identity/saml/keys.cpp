@@ -34,6 +34,7 @@ config::Codec<Loaded<T>> from_file(const std::string& expected, Result<T> (*pars
 // A private key that is pasted in the place of a certificate must not show in a message, hence `secret`.
 template <class T>
 config::Codec<Loaded<T>> from_text(std::string expected, Result<T> (*parse)(std::string_view)) {
+  expected += " (for a file, use the key that ends in File or Path)";
   config::Shape shape{config::Shape::Kind::text, std::move(expected)};
   shape.secret = true;
   return config::leaf<Loaded<T>>(

@@ -96,7 +96,7 @@ void check_user_mappings(const gateway::Checks& checks, const std::string& path,
   if (config::is_good(reader, name_path)) {
     gateway::check_template(checks, name_path, app.name_id);
     if (std::ranges::none_of(app.name_id.parts, &gateway::Template::Part::is_claim))
-      reader.error_at(name_path, "names no claim, so all users would be one");
+      reader.error_at(name_path, "names no claim: write connector.claim, such as corp.email");
   }
   for (const auto& [name, value] : app.claims) {
     const std::string here = (path + ".claimsMapping.").append(name);
