@@ -62,6 +62,22 @@ providers:                         # of the LLM gateway; add openai, anthropic o
 oidcProvider:
   discovery: { issuer: "@ORIGIN@" }
 
+samlProvider:
+  issuer: "@ORIGIN@"
+  signature: { certificateFile: saml.crt, privateKeyFile: saml.key }
+
+ldapProvider:
+  uri: ldap://127.0.0.1:@LDAP_PORT@
+  baseDN: dc=example,dc=test
+  connector: people
+
+mcpProvider:                       # at /mcp, for agents with a token of the OpenID provider above
+  authorization:
+    oauth:
+      servers:
+        - wellKnownEndpoint: "@ORIGIN@/.well-known/openid-configuration"
+          tokenValidation: { expectedAudiences: ["@ORIGIN@/mcp"] }
+
 apps:
   - name: demo
     type: proxy
@@ -87,6 +103,32 @@ apps:
     clientID: reports
     credentials: { secrets: [<client-secret>] }
     grantTypes: [client_credentials]
+    allowedAudiences: ["@ORIGIN@/mcp"]
+
+  - name: payroll                  # a SAML service provider, which the demo does not run
+    type: saml
+    audience: urn:example:payroll
+    consumerServiceURLs: https://payroll.example.test/saml/acs
+    authentication: { idps: [people] }
+    idpInitiatedLogin: { loginURL: "@ORIGIN@/go/payroll" }
+
+  - name: api                      # the application's REST API as MCP tools
+    type: mcpBridge
+    openapi:
+      baseURL: http://127.0.0.1:@APP_PORT@
+      spec:
+        data: |
+          openapi: 3.0.3
+          info: { title: Demo, version: "1" }
+          paths:
+            /whoami:
+              get:
+                operationId: whoami
+                summary: Says what the application knows of its caller.
+                responses: { "200": { description: The caller. } }
+    authorization:
+      inbound:
+        policies: [ { tools: [whoami], allowAll: true } ]
 )yaml";
 
 }  // namespace

@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "crypto/password.h"
+#include "demo/certificate.h"
 #include "platform/handover.h"
 #include "platform/system.h"
 
@@ -52,6 +53,9 @@ Result<void> write_secrets(runtime::Ports& ports, Site& site) {
   add("mesh-key", hex(random(32)));
   for (const User& user : {kAlice, kBob})
     add(user.name, crypto::hash_password(crypto::Secret(user.password), random(16)));
+  KITH_TRY(const Certificate saml, make_certificate());
+  KITH_TRY_VOID(ports.files.create(site.folder + "/saml.crt", saml.certificate_pem, 0600));
+  KITH_TRY_VOID(ports.files.create(site.folder + "/saml.key", saml.private_key_pem, 0600));
   return ports.files.create(site.folder + "/secrets.yaml", text, 0600);
 }
 

@@ -69,11 +69,13 @@ runtime::Task<Result<void>> show_forward_auth(Stage& stage, Browser& alice) {
   co_return Result<void>();
 }
 
-runtime::Task<Result<void>> show_openid_provider(Stage& stage) {
+// Returns an access token for the MCP gateway.
+runtime::Task<Result<std::string>> show_openid_provider(Stage& stage) {
   Browser client(stage.client, stage.site);
   const std::string credentials = "reports:" + stage.site.client_secret;
-  Request request = post_request("/oauth2/token", "Basic " + base64(as_bytes(credentials)),
-                                 "application/x-www-form-urlencoded", "grant_type=client_credentials");
+  Request request = post_request(
+      "/oauth2/token", "Basic " + base64(as_bytes(credentials)), "application/x-www-form-urlencoded",
+      "grant_type=client_credentials&resource=" + http::encode_component(stage.site.origin() + "/mcp"));
   KITH_CO_TRY(const Response issued, co_await client.send(stage.site.nodes[0].http_port, request));
   KITH_CO_TRY_VOID(issued.expect(200, "the token request"));
   request.target = "/oauth2/introspect";
@@ -81,6 +83,67 @@ runtime::Task<Result<void>> show_openid_provider(Stage& stage) {
   KITH_CO_TRY(const Response judged, co_await client.send(stage.site.nodes[2].http_port, request));
   if (judged.field("/active") != "true") co_return unexpected("an active token", judged.body);
   stage.narrator.passed("OpenID provider: node a issues an access token, and node c finds it active");
+  co_return issued.field("/access_token");
+}
+
+runtime::Task<Result<void>> show_mcp_gateway(Stage& stage, std::string_view token) {
+  Browser agent(stage.client, stage.site);
+  Request request = post_request("/mcp", "Bearer " + std::string(token), "application/json",
+                                 R"({"jsonrpc": "2.0", "id": 1, "method": "initialize", "params": {
+      "protocolVersion": "2025-11-25", "capabilities": {}, "clientInfo": {"name": "demo", "version": "1"}}})");
+  request.headers.emplace_back("Accept", "application/json, text/event-stream");
+  KITH_CO_TRY(const Response opened, co_await agent.send(stage.site.nodes[0].http_port, request));
+  KITH_CO_TRY_VOID(opened.expect(200, "MCP's initialize"));
+  request.headers.emplace_back("Mcp-Session-Id", opened.headers.get("Mcp-Session-Id"));
+  request.headers.emplace_back("MCP-Protocol-Version", "2025-11-25");
+  request.body = R"({"jsonrpc": "2.0", "method": "notifications/initialized"})";
+  KITH_CO_TRY(const Response accepted, co_await agent.send(stage.site.nodes[2].http_port, request));
+  KITH_CO_TRY_VOID(accepted.expect(202, "MCP's notification"));
+  request.body = R"({"jsonrpc": "2.0", "id": 2, "method": "tools/call", "params": {"name": "api_whoami"}})";
+  KITH_CO_TRY(const Response called, co_await agent.send(stage.site.nodes[1].http_port, request));
+  if (called.body.find("clicks") == std::string::npos) co_return unexpected("the tool's result", called.body);
+  stage.narrator.passed(
+      "MCP gateway: with that token an agent opens a session on node a, and calls a tool on b");
+  co_return Result<void>();
+}
+
+runtime::Task<Result<void>> show_saml_provider(Stage& stage, Browser& alice) {
+  KITH_CO_TRY(const Response page, co_await alice.open(stage.site.nodes[2].http_port, "/go/payroll"));
+  const auto decoded = unbase64(text_between(page.body, "name=\"SAMLResponse\" value=\"", "\""));
+  const std::string response = decoded ? to_string(*decoded) : "";
+  if (response.find("SignatureValue") == std::string::npos || response.find(">alice") == std::string::npos)
+    co_return unexpected("a signed SAML response about Alice", response.empty() ? page.body : response);
+  stage.narrator.passed("SAML provider: node c signs an assertion from her session, with no second login");
+  co_return Result<void>();
+}
+
+// The result code of a simple bind as Alice (RFC 4511 section 4.2). All lengths fit BER's short form.
+runtime::Task<Result<int>> ldap_bind(Stage& stage, std::string_view password) {
+  const auto element = [](char tag, std::string_view content) {
+    return std::string{tag, static_cast<char>(content.size())}.append(content);
+  };
+  const std::string bind = element('\x02', "\x03") +
+                           element('\x04', "uid=alice,ou=users,dc=example,dc=test") +
+                           element('\x80', password);
+  const std::string request = element('\x30', element('\x02', "\x01") + element('\x60', bind));
+  // The encoder may use long lengths, so the code is found by its own header: ENUMERATED, one byte.
+  constexpr size_t kShortestResponse = 14;
+  KITH_CO_TRY(const std::string response,
+              co_await talk(stage, stage.site.nodes[1].ldap_port, request, kShortestResponse));
+  const size_t at = response.find("\x0a\x01");
+  if (at == std::string::npos || at + 2 >= response.size())
+    co_return unexpected("an LDAP response", response);
+  co_return static_cast<int>(static_cast<uint8_t>(response[at + 2]));
+}
+
+runtime::Task<Result<void>> show_ldap_provider(Stage& stage) {
+  constexpr int kSuccess = 0, kInvalidCredentials = 49;
+  KITH_CO_TRY(const int right, co_await ldap_bind(stage, kAlice.password));
+  KITH_CO_TRY(const int wrong, co_await ldap_bind(stage, "a guess"));
+  if (right != kSuccess || wrong != kInvalidCredentials)
+    co_return unexpected("the LDAP results 0 and 49",
+                         std::to_string(right) + " and " + std::to_string(wrong));
+  stage.narrator.passed("LDAP provider: node b accepts a bind with her password, and refuses a wrong one");
   co_return Result<void>();
 }
 
@@ -108,7 +171,10 @@ runtime::Task<Result<void>> show_modes(Stage& stage) {
   KITH_CO_TRY_VOID(co_await show_dashboard(stage, alice));
   stage.narrator.step("The same three processes are more than a proxy");
   KITH_CO_TRY_VOID(co_await show_forward_auth(stage, alice));
-  KITH_CO_TRY_VOID(co_await show_openid_provider(stage));
+  KITH_CO_TRY_VOID(co_await show_saml_provider(stage, alice));
+  KITH_CO_TRY_VOID(co_await show_ldap_provider(stage));
+  KITH_CO_TRY(const std::string token, co_await show_openid_provider(stage));
+  KITH_CO_TRY_VOID(co_await show_mcp_gateway(stage, token));
   co_return co_await show_redis_endpoint(stage);
 }
 

@@ -47,6 +47,10 @@ class Demo(ProcessTest):
             "node c refuses",
             "dashboard",
             "OpenID provider",
+            "SAML provider",
+            "LDAP provider",
+            "MCP gateway",
+            "LLM gateway",
             "All checks passed",
         ):
             self.assertIn(words, text)
