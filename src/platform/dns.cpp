@@ -5,6 +5,8 @@
 // Source: RFC 1035, RFC 2782; docs/decisions/0008-dns.md.
 #include "runtime/dns.h"
 
+// c-ares 1.28 deprecates the calls that 1.18, in Debian 12, has no replacement for.
+#define CARES_NO_DEPRECATED
 #include <ares.h>
 #include <ares_nameser.h>
 #include <sys/epoll.h>
