@@ -144,3 +144,24 @@ groups:
         annotations:
           summary: More logins fail than succeed.
           description: Check the identity provider. The log gives the reason for each failure.
+      - alert: KithConnectorUnhealthy
+        expr: kith_connector_healthy == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} finds the connector {{ $labels.connector }} unhealthy."
+          description: Its identity provider fails the health check, so new logins there may fail.
+      - alert: KithLimitsWithoutQuorum
+        expr: kith_llm_limits_quorum == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} reaches no majority for the strict limits of the LLM gateway."
+          description: It cannot get more of a budget or a limit. Bring the other nodes back.
+      - alert: KithUsageNotRecorded
+        expr: kith_llm_usage_database_failing == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot record the usage of models."
+          description: Check the disk. Records are lost when its buffer is full.

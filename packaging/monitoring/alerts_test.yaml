@@ -240,3 +240,42 @@ tests:
             exp_annotations:
               summary: "More logins fail than succeed."
               description: "Check the identity provider. The log gives the reason for each failure."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_connector_healthy{job="kith", instance="a", connector="corp"}', values: 1+0x19 0+0x30 }
+      - { series: 'kith_connector_healthy{job="kith", instance="b", connector="corp"}', values: 1+0x50 }
+    alert_rule_test:
+      - { alertname: KithConnectorUnhealthy, eval_time: 21m, exp_alerts: [] }
+      - alertname: KithConnectorUnhealthy
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, connector: corp, severity: warning }
+            exp_annotations:
+              summary: "a finds the connector corp unhealthy."
+              description: "Its identity provider fails the health check, so new logins there may fail."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_llm_limits_quorum{job="kith", instance="a"}', values: 1+0x19 0+0x30 }
+      - { series: 'kith_llm_limits_quorum{job="kith", instance="b"}', values: 1+0x50 }
+    alert_rule_test:
+      - { alertname: KithLimitsWithoutQuorum, eval_time: 21m, exp_alerts: [] }
+      - alertname: KithLimitsWithoutQuorum
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, severity: critical }
+            exp_annotations:
+              summary: "a reaches no majority for the strict limits of the LLM gateway."
+              description: "It cannot get more of a budget or a limit. Bring the other nodes back."
+  - interval: 1m
+    input_series:
+      - { series: 'kith_llm_usage_database_failing{job="kith", instance="a"}', values: 0+0x19 1+0x30 }
+      - { series: 'kith_llm_usage_database_failing{job="kith", instance="b"}', values: 0+0x50 }
+    alert_rule_test:
+      - { alertname: KithUsageNotRecorded, eval_time: 21m, exp_alerts: [] }
+      - alertname: KithUsageNotRecorded
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job: kith, instance: a, severity: warning }
+            exp_annotations:
+              summary: "a cannot record the usage of models."
+              description: "Check the disk. Records are lost when its buffer is full."
