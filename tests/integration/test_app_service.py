@@ -9,6 +9,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import time
 
 from harness.process import run_tool, wait_until
@@ -16,6 +17,19 @@ from harness.testing import ProcessTest, program
 
 PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging"
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT, WAIT_ALL = 17, 0x4206, 0x4207, 0x40000000
+
+# Runs its arguments under a seccomp filter that fails socket(AF_INET6, ...) with EAFNOSUPPORT.
+WITHOUT_IPV6 = """
+import ctypes, errno, os, platform, socket, struct, sys
+LOAD, JUMP_IF_EQUAL, RETURN = 0x20, 0x15, 0x06
+call = {"x86_64": 41, "aarch64": 198}[platform.machine()]
+steps = [(LOAD, 0, 0, 0), (JUMP_IF_EQUAL, 0, 3, call), (LOAD, 0, 0, 16), (JUMP_IF_EQUAL, 0, 1, socket.AF_INET6),
+         (RETURN, 0, 0, 0x50000 | errno.EAFNOSUPPORT), (RETURN, 0, 0, 0x7FFF0000)]
+code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
+prctl = ctypes.CDLL(None).prctl
+assert prctl(38, 1, 0, 0, 0) == 0 and prctl(22, 2, struct.pack("HP", len(steps), ctypes.addressof(code)), 0, 0) == 0
+os.execv(sys.argv[1], sys.argv[1:])
+"""
 
 
 class NotifySocket:
@@ -130,6 +144,27 @@ class Service(ProcessTest):
         self.assertEqual(json.loads(self.node.wait_log('"msg":"serving"')[0])["workers"], 3)
         self.node.config_file.write_text(self.node.config_file.read_text().replace('"workers": 3', '"workers": 4'))
         self.assertIn("waits for a restart: workers", self.kith("reload").stdout)
+
+    def start_within(self, wrapper, customize=None):
+        node = self.make_cluster(names=["a"], customize=customize).a
+        node.process.argv[:0] = wrapper
+        return node.start()
+
+    def test_a_cpu_quota_limits_the_workers(self):
+        if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode != 0:
+            self.skipTest("needs a mount namespace")
+        # Plain files in place of the cgroups, for whichever version this machine has.
+        quota = "mount -t tmpfs none /sys/fs/cgroup; (cd /sys/fs/cgroup; echo 50000 100000 > cpu.max; mkdir cpu"
+        quota += '; echo 50000 > cpu/cpu.cfs_quota_us; echo 100000 > cpu/cpu.cfs_period_us); exec "$@"'
+        node = self.start_within(["unshare", "--mount", "sh", "-ec", quota, "sh"])
+        self.assertEqual(json.loads(node.wait_log('"msg":"serving"')[0])["workers"], 1)
+
+    def test_every_address_is_every_ipv4_address_on_a_kernel_without_ipv6(self):
+        def everywhere(config, node):
+            config["http"]["address"] = f":{node.http_port}"
+
+        node = self.start_within([sys.executable, "-c", WITHOUT_IPV6], everywhere)
+        self.assertIn(f"00000000:{node.http_port:04X} ", pathlib.Path("/proc/net/tcp").read_text())
 
 
 class InstalledFiles(ProcessTest):

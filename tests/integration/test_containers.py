@@ -7,13 +7,13 @@ import shutil
 import subprocess
 
 from harness import dns
+from harness.browser import Browser
 from harness.cluster import new_psk
 from harness.kubernetes import ApiServer
 from harness.peers import conda_package
 from harness.process import Run, run_tool, wait_until
 from harness.testing import ProcessTest, program
 from harness.tiers import heavy
-from harness.browser import Browser
 
 PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging"
 # It stands in for the Prometheus Operator's definition, and checks no field.
@@ -76,6 +76,11 @@ class Chart(ProcessTest):
         self.api.call("/api/v1/namespaces/edge/pods?dryRun=All&fieldValidation=Strict", pod)
 
         keys = self.get("v1", "secrets", "one-kith")["data"]
+        for name, value in keys.items():
+            self.run_.path(name, base64.b64decode(value).decode())
+        config = self.get("v1", "configmaps", "one-kith")["data"]["kith.yaml"]
+        env = {"POD_IP": "10.1.2.3", "KITH_SECRET_PROVIDER": f"credentials://{self.run_.dir}"}
+        self.assertEqual(run_tool([program(), "validate", "-c", "-"], config, env=env), "configuration is valid\n")
         self.assertEqual(len(set(keys.values())), 3)
         self.install("one", {"replicaCount": 5, "secrets": {"extra": {"corp": "x"}}})
         self.assertEqual(self.get("v1", "secrets", "one-kith")["data"], {**keys, "corp": "eA=="})

@@ -22,6 +22,14 @@ class Tls(ProcessTest):
             context.load_verify_locations(self.run_.dir / f"{name}.crt")
         return context
 
+    def test_a_client_may_offer_p_521_alone(self):
+        node = self.make_cluster(names=["a"], secure=True).a.start()
+        context = self.trusting("front")
+        context.set_ecdh_curve("secp521r1")
+        with socket.create_connection(("127.0.0.1", node.http_port), 30) as plain:
+            with context.wrap_socket(plain, server_hostname="localhost") as secured:
+                self.assertEqual(secured.version(), "TLSv1.3")
+
     def listening(self, cluster):
         for node in cluster.nodes:
             node.start(ready=False)
