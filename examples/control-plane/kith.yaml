@@ -4,6 +4,7 @@
 #   export KITH_MASTER_KEY=$(kith keygen psk)  # it wins over the secret that is named below
 #   for n in 1 2 3; do N=$n kith run -c kith.yaml & done
 #   curl -H "Authorization: Bearer $KITH_MASTER_KEY" http://127.0.0.1:8081/admin/api/v1/cluster/nodes
+#   N=2 kith admin -c kith.yaml auth-keys list
 
 cluster:
   enabled: true
@@ -18,6 +19,10 @@ cluster:
   advertise_url: http://127.0.0.1:808${N:-1}
   failover_mode: active_active
   quorum: 2
+
+# The default is named after this file, and only one of the three nodes could have it.
+control:
+  socket: "node-{{ env.N }}.sock"
 
 server:
   port: 808${N:-1}
