@@ -13,9 +13,13 @@ ENDPOINTS = "wellKnown jwks auth token userinfo introspect revoke endSession par
 HOOKS = {  # test_script_providers.py has them
     "oidcProvider.buildUserInfoClaimsSE",
     *(f"apps[].{key}" for key in ("loadAttrsSE", "buildIDTokenClaimsSE", "buildAccessTokenClaimsSE")),
-    *(f"apps[].authentication.{key}" for key in ("isAuthenticatedSE", "authenticateSE", "backchannel", "backchannel.authenticateSE")),
+    *(
+        f"apps[].authentication.{key}"
+        for key in ("isAuthenticatedSE", "authenticateSE", "backchannel", "backchannel.authenticateSE")
+    ),
 }
 SHARED_WITH_PROXY_APPS = ("oidcProvider.rateLimits[]", "apps[].authorization.")
+TESTED_ELSEWHERE = ("apps[].attrProviders", "apps[].registration", "oidcProvider.discovery.endpoints.register")
 KEY_MATERIAL = ("privateKey", "publicKey", "publicKeys", "secrets")
 
 
@@ -132,7 +136,8 @@ class Keys(ProcessTest):
         keys = {*schema_keys(schema["oidcProvider"], "oidcProvider"), *schema_keys(client, "apps[]")}
         tested = {path_of(steps, "[]") for steps in self.all_steps} | HOOKS
         self.assertGreater(len(keys), 50)
-        self.assertEqual({key for key in keys - tested if not key.startswith(SHARED_WITH_PROXY_APPS)}, set())
+        untested = {key for key in keys - tested if not key.startswith(SHARED_WITH_PROXY_APPS + TESTED_ELSEWHERE)}
+        self.assertEqual(untested, set())
 
     def test_a_value_of_the_wrong_form_is_refused_by_its_path(self):
         leaves = [

@@ -57,7 +57,7 @@ class Validation(ScriptTest):
         for source, words in (
             ("\nfunction f()\n  return +\nend", "hook.lua:3: unexpected symbol"),
             ("local function f() end", "defines no global function f"),
-            ("function f() end\nos.exit()", "hook.lua:2: attempt to index a nil value (global 'os')"),
+            ("function f() end\nos.exit()", "hook.lua:2: attempt to index a nil value (global 'os'): hooks have no os"),
             ("function f() end\nwhile true do end", "hook.lua:2: the script runs more instructions"),
             ('package main\n\nimport "net/http"\n\nfunc f() {}', '"Porting from Go" in docs/guides/hooks.md'),
             ("function f() end".encode("utf-16"), "save it as UTF-8"),

@@ -33,7 +33,9 @@ Result<void> read_document(Shell& shell, std::string_view option, const std::str
   if (argument.empty()) return {};
   KITH_TRY(const std::string text, document_text(shell, argument));
   Result<json::value> value = parse_json(text);
-  if (!value) return std::move(value).error().within(option);
+  if (!value)
+    return Error(Code::invalid, std::string(option) + ": " + value.error().message() +
+                                    " (names and texts need double quotes)");
   if (value->kind() != json::value(T()).kind())
     return Error(Code::invalid,
                  std::string(option) + " takes a JSON " + std::string(to_string(json::value(T()).kind())));

@@ -40,7 +40,15 @@ script::Reply reply_of(Result<script::Reply> result) {
   return std::move(*result);
 }
 
+// What users of Lua elsewhere reach for first.
+constexpr std::pair<std::string_view, std::string_view> kMissingLibraryHints[] = {
+    {"(global 'os')", ": hooks have no os; for the time there are api.now and api.date"},
+    {"(global 'io')", ": hooks have no files; pass values by metadata or hooks.secrets"},
+    {"(global 'require')", ": hooks load no modules; there are api.json, api.jwt and api.http"}};
+
 std::string with_place(const HookDefinition& hook, std::string cause) {
+  for (const auto& [ending, hint] : kMissingLibraryHints)
+    if (cause.ends_with(ending)) cause += hint;
   if (cause.starts_with(hook.program.name + ":")) return cause;
   return hook.program.name + ":" + (hook.line > 0 ? std::to_string(hook.line) + ": " : " ") + cause;
 }
