@@ -101,6 +101,12 @@ class Strict(LimitsTest):
         refused = self.assert_refused(self.chat(MODEL, key=key, max_tokens=20), 429, "budget_exceeded")
         self.assertEqual(refused.headers["x-should-retry"], "false")
 
+    def test_what_a_call_consumed_beyond_its_reservation_counts_for_the_next(self):
+        key = self.key(rate_limits={"tokens_per_day": 10_000})
+        self.east.default = lambda seen: Answer(input_tokens=2000)
+        statuses = [self.chat(MODEL, key=key, max_tokens=20).status for _ in range(7)]
+        self.assertEqual(statuses, [200] * 4 + [429] * 3)
+
     def test_a_budget_covers_the_paths_below_it_and_a_reset_begins_a_new_count(self):
         self.budgeted_key("/team", 0.02)
         self.put("budgets", "/team/alpha/monthly", {"amount": 1})

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -36,6 +37,7 @@ struct Share {
   Amount limit = 0;
   Amount most = 1, usual = 1, least = 1;
   // Set by the table.
+  std::optional<Amount> margin{};  // added to the three above: by how much the last call exceeded its `most`
   Amount taken = 0;
   Amount left = 0;  // afterwards, as far as this node knows
 };

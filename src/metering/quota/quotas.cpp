@@ -23,7 +23,9 @@ Quotas::Quotas(runtime::Loop& loop, QuotaPorts& ports, std::string name, Life li
       ports_(ports),
       name_(std::move(name)),
       table_(life),
-      sync_(loop, ports, filled(table_, saved), saved.voter, saved.roster) {}
+      sync_(loop, ports, filled(table_, saved), saved.voter, saved.roster) {
+  table_.on_overrun([this] { loop_.post([this] { sync_.push(); }); });
+}
 
 void Quotas::start() {
   scope_.spawn(tend_loop());

@@ -47,6 +47,12 @@ void QuotaSync::tend() {
   if (is_unsaved && !is_saving_ && now >= next_save_) scope_.spawn(save_unawaited());
 }
 
+void QuotaSync::push() {
+  if (scope_.stopping()) return;
+  for (auto& [id, peer] : peers_)
+    if (peer.is_live() && may_vote(peer)) request(id, peer, ++rounds_);
+}
+
 std::set<Life> QuotaSync::live_lives() const {
   std::set<Life> lives;
   for (const auto& [id, peer] : peers_)

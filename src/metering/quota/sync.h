@@ -41,6 +41,7 @@ class QuotaSync {
 
   // Several times a second: saves, greets new peers and sends the voters what they lack.
   void tend();
+  void push();  // sends the voters what they lack now, also those with which an exchange is running
   runtime::Task<Result<Bytes>> respond(Bytes request);
   // Whether a quorum has saved all that this node knew at the call, and this node has all that it knew.
   // With reclaims every linked node is asked, and waited for a moment; `answered` gets their lives.

@@ -8,6 +8,10 @@ namespace {
 // All nodes together claim ahead at most this fraction of what is left, since a crash strands it.
 constexpr Amount kAheadDivisor = 16;
 
+// A caller whose calls consume more than they show tends to go on so. One such call must not block the rest
+// of a period, though.
+constexpr uint64_t kMarginSeconds = 60;
+
 // 0: the share does not fit.
 Amount amount_for(const Share& share, Amount room) {
   if (share.most <= room) return share.most;
@@ -49,6 +53,10 @@ Verdict QuotaTable::take(Hold& hold, bool is_strict) {
     Share& share = hold.shares[i];
     const Account* account = open(share);
     if (account == nullptr) return {Kind::unavailable, i};
+    if (!share.margin) {
+      share.margin = seconds_ - account->excess_second < kMarginSeconds ? account->excess : 0;
+      for (Amount* amount : {&share.most, &share.usual, &share.least}) *amount = plus(*amount, *share.margin);
+    }
     share.left = minus(share.limit, plus(account->others_used, account->used));
     if (share.left < share.least) return {Kind::spent, i};
     share.taken = amount_for(share, account->room());
@@ -71,15 +79,25 @@ Verdict QuotaTable::take(Hold& hold, bool is_strict) {
 }
 
 void QuotaTable::settle(const Hold& hold, Amount tokens, Amount money) {
-  const std::lock_guard lock(mutex_);
+  bool is_overrun = false;
+  std::unique_lock lock(mutex_);
   for (const Share& share : hold.shares) {
     const auto found = share.unit == Unit::requests ? accounts_.end() : accounts_.find(share.window);
     if (found == accounts_.end()) continue;
     Account& account = found->second;
+    const Amount spent = std::min(kMaxAmount, share.unit == Unit::tokens ? tokens : money);
     account.reserved = minus(account.reserved, share.taken);
-    account.used = plus(account.used, std::min(kMaxAmount, share.unit == Unit::tokens ? tokens : money));
+    account.used = plus(account.used, spent);
     activate(share.window, account);
+    if (spent == 0) continue;
+    account.excess = minus(spent, minus(share.most, share.margin.value_or(0)));
+    account.excess_second = seconds_;
+    if (spent <= share.taken || account.is_lenient || account.held() <= account.confirmed) continue;
+    publish(share.window, account);
+    is_overrun = true;
   }
+  lock.unlock();
+  if (is_overrun && on_overrun_) on_overrun_();
 }
 
 QuotaTable::Totals QuotaTable::totals(const Window& window) const {
@@ -197,6 +215,7 @@ bool QuotaTable::tend(MonoTime now, WallTime wall_now, size_t nodes) {
   expire(unix_ms(wall_now) - kKeptMs);
   const bool is_new_second = now >= next_second_;
   if (is_new_second) next_second_ = now + 1s;
+  if (is_new_second) ++seconds_;
   bool runs_low = false;
   for (auto at = active_.begin(); at != active_.end();) {
     const Window window = *at++;

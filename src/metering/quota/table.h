@@ -4,6 +4,7 @@
 // says when a claim is confirmed. A lenient call spends whatever the known claims leave. Thread-safe.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <mutex>
 #include <set>
@@ -33,6 +34,9 @@ class QuotaTable {
 
   explicit QuotaTable(Life life) : life_(life) {}
   Life life() const { return life_; }
+
+  // Called on the settling thread when a strict call has spent beyond this life's claim. Set before any call.
+  void on_overrun(std::function<void()> tell) { on_overrun_ = std::move(tell); }
 
   // All of the hold's shares or none.
   Verdict take(Hold& hold, bool is_strict);
@@ -91,6 +95,8 @@ class QuotaTable {
     Amount confirmed = 0, asked = 0;
     Amount taken_now = 0, taken_before = 0;  // in this second and the one before
     Amount taken_last = 0;
+    Amount excess = 0;  // of the last call that was settled
+    uint64_t excess_second = 0;
     bool is_active = false, is_lenient = false;
 
     Amount held() const { return plus(used, reserved); }
@@ -109,6 +115,7 @@ class QuotaTable {
   void expire(int64_t before_ms);
 
   const Life life_;
+  std::function<void()> on_overrun_;
   mutable std::mutex mutex_;
   std::map<Window, Account> accounts_;
   std::set<Window> active_;  // this life's slot may have to change
@@ -117,6 +124,7 @@ class QuotaTable {
   uint64_t sequence_ = 0;
   int64_t expired_before_ms_ = 0;
   MonoTime next_second_{};
+  uint64_t seconds_ = 0;
 };
 
 }  // namespace kith::metering

@@ -83,5 +83,20 @@ TEST(QuotaTable, ACallTakesAllOfItsSharesOrNoneAndAnUnsettledHoldIsReleased) {
   EXPECT_EQ(table.totals(money).claimed, 7U);
 }
 
+TEST(QuotaTable, TheExcessOfACallIsReservedForTheNextOnesDuringAMinute) {
+  QuotaTable table(1);
+  const auto call = [&table](Amount spent) {
+    Hold hold;
+    hold.shares = {{{1000, {}}, Unit::tokens, 100, 10, 10, 10}};
+    const Verdict::Kind kind = table.take(hold, false).kind;
+    hold.settle(spent, 0);
+    return kind;
+  };
+  EXPECT_EQ(call(60), Verdict::Kind::taken);
+  EXPECT_EQ(call(60), Verdict::Kind::spent);
+  for (int second = 1; second <= 60; ++second) table.tend(MonoTime() + second * 1s, WallTime(), 1);
+  EXPECT_EQ(call(5), Verdict::Kind::taken);
+}
+
 }  // namespace
 }  // namespace kith::metering

@@ -93,8 +93,9 @@ uint64_t Estimate::covered_output(const metering::Share& share) const {
   const Weights& weight = weights(share.unit);
   if (share.unit == metering::Unit::requests || share.taken >= share.most || weight.output_token <= 0)
     return 0;
-  const Amount covered =
-      whole(std::floor((static_cast<double>(share.taken) + 0.5 - weight.likely_input) / weight.output_token));
+  const Amount covered = whole(
+      std::floor((static_cast<double>(share.taken - share.margin.value_or(0)) + 0.5 - weight.likely_input) /
+                 weight.output_token));
   return covered >= most_output_ ? 0 : std::max<uint64_t>(covered, 1);
 }
 

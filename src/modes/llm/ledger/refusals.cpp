@@ -22,7 +22,7 @@ std::string amount_text(metering::Amount amount, metering::Unit unit) {
 std::string shortage_text(Verdict::Kind kind, const metering::Share& share) {
   if (kind == Verdict::Kind::reserved) return "the rest is reserved for other calls";
   const std::string needed = amount_text(share.least, share.unit);
-  if (share.least > share.limit && share.limit > 0)
+  if (share.least - share.margin.value_or(0) > share.limit && share.limit > 0)
     return "this call alone may take " + needed + "; shorten it or lower max_tokens";
   const std::string until = " until " + format_rfc3339(from_unix_ms(share.window.ends_ms));
   if (share.left == 0) return "nothing is left" + until;
@@ -62,8 +62,13 @@ Refusal refusal_of(Verdict::Kind kind, const metering::Share& share, std::string
 
 Refusal unpriced_refusal(const Model& model, std::string_view budget_id) {
   std::string message = "the budget ";
-  message.append(budget_id).append(" applies to this call, and ").append(model.provider_name).append("/");
-  message.append(model.id).append(" has no price to charge to it; an operator can set one");
+  message.append(budget_id).append(" applies to this call, and ");
+  if (model.id.empty()) {
+    message += "the call names no model whose price could be charged to it";
+  } else {
+    message.append(model.provider_name).append("/").append(model.id);
+    message += " has no price to charge to it; an operator can set one";
+  }
   return {{403, std::move(message), "model_has_no_price", "model"}, {}};
 }
 
