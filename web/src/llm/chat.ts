@@ -14,7 +14,7 @@ export interface Progress {
 
 async function failureOf(response: Response): Promise<Error> {
   const message = (await response.json().catch(() => null))?.error?.message;
-  const hint = response.status === 404 ? " Models are served on the main listener, not on admin.address." : "";
+  const hint = response.status === 404 ? " The playground needs /v1 at the address of this page." : "";
   return new Error(message ?? `The response has status ${response.status}.${hint}`);
 }
 

@@ -115,6 +115,7 @@ export function Rows({ kind }: { kind: Kind }) {
     const cell = (row: Row) => <Actions kind={kind} row={row} onEdit={() => edit(row)} onChange={refresh} />;
     columns.push({ name: "Actions", style: "actions", cell });
   }
+  const none = kind.empty ?? `There are no ${kind.title.toLowerCase()} yet.`;
   const isFiltered = query.search !== "" || query.active !== "all";
   return (
     <>
@@ -141,7 +142,7 @@ export function Rows({ kind }: { kind: Kind }) {
           columns={columns}
           rows={data?.rows ?? (error && [])}
           rowKey={(row) => row.id}
-          empty={isFiltered || error ? "Nothing to show." : `There are no ${kind.title.toLowerCase()} yet.`}
+          empty={isFiltered || error ? "Nothing to show." : none}
         />
         <Pager offset={query.offset} total={total} onMove={(offset) => setQuery({ ...query, offset })} />
       </Card>

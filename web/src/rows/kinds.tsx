@@ -28,6 +28,8 @@ export interface Kind {
   deactivates?: boolean;
   /** A change is a new row, and none is deleted. */
   immutable?: boolean;
+  /** Said when there are no rows, where that does not mean that there are none of the things. */
+  empty?: string;
   /** What the rows do at the moment: below their table, and in the details of one. */
   live?: ReactNode;
   details?: (row: Row) => ReactNode;
@@ -88,6 +90,7 @@ export const KINDS: Kind[] = [
     about: "The services that run models. Their API keys are stored sealed.",
     schema: "Provider",
     stored: "provider",
+    empty: "No provider has been added here. Those of the configuration are listed below.",
     live: <ProviderHealth />,
     role: "admin",
     columns: [
@@ -118,6 +121,7 @@ export const KINDS: Kind[] = [
     about: "Metadata of models. A model needs no row here to be served.",
     schema: "Model",
     stored: "model",
+    empty: "No model has metadata yet.",
     live: <ServedModels />,
     id: SELECTOR,
     columns: [

@@ -15,8 +15,8 @@ const fractions = new Intl.NumberFormat("en", { style: "currency", currency: "US
 /** One call often costs a fraction of a cent, which must not show as zero. */
 export function dollars(value: Maybe): string {
   if (value == null) return NONE;
-  const isWholeCents = Math.abs(value * 100 - Math.round(value * 100)) < 1e-9;
-  return (value >= 0.1 || isWholeCents ? cents : fractions).format(value);
+  const precise = fractions.format(value);
+  return value < 1 && /\.\d{3}/.test(precise) ? precise : cents.format(value);
 }
 
 export function milliseconds(value: Maybe): string {
