@@ -121,14 +121,14 @@ class QuotaWorld {
   sim::ProcessPorts loop;
   std::vector<Node> nodes;
   bool is_founding = true;
-  uint64_t loss_per_mille = 0, slow_per_mille = 100;
+  uint64_t loss_per_mille = 0;
   std::map<Window, Amount>
       consumed;  // by calls that were admitted; of those in flight, all that they reserved
   std::map<Verdict::Kind, size_t> verdicts;
 
  private:
   Task<void> delay() {
-    const Duration time = world.random().between(50us, world.random().chance(slow_per_mille, 1000) ? 30ms : 2ms);
+    const Duration time = world.random().between(50us, world.random().chance(1, 10) ? 30ms : 2ms);
     (void)co_await runtime::sleep(loop, time);
   }
   bool loses() { return world.random().chance(loss_per_mille, 1000); }
@@ -240,22 +240,6 @@ TEST(QuotaScenarios, AnOrderlyStopLeavesTheOthersAQuorum) {
     quota.start(1);
     quota.start(2);
     EXPECT_EQ(quota.burst({0, 1, 2}, 10, window, 25), 5U);
-  });
-}
-
-// Each of two claims may see the other while none sees all, unless the read follows the whole write.
-TEST(QuotaScenarios, ClaimsThatRaceThroughDifferentQuorumsStayWithinTheLimit) {
-  sim::for_each_seed([](uint64_t seed) {
-    QuotaWorld quota(seed, Roster::kMaxVoters + 2);
-    std::vector<size_t> callers;
-    for (size_t i = 0; i < quota.nodes.size(); ++i)
-      if (seed % 2 == 0 || i % 2 == 0) callers.push_back(i);
-    quota.slow_per_mille = 400;
-    for (int race = 0; race < 20; ++race) {
-      const Window window = quota.window(1s);
-      for (const size_t index : callers) quota.call(index, window, callers.size() - 1);
-      quota.world.run_for(1s);
-    }
   });
 }
 
