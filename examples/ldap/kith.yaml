@@ -1,5 +1,8 @@
 # LDAP in both directions, on one node. Guides: docs/guides/ldap-connector.md and docs/guides/ldap-provider.md.
-# The secrets are directory-password, corp-secret and wiki-password.
+# Give the three secrets in the environment, or as docs/guides/secrets.md says:
+#   KITH_SECRET_PROVIDER=env:// KITH_SECRET_DIRECTORY_PASSWORD=... KITH_SECRET_CORP_SECRET=... \
+#     KITH_SECRET_WIKI_PASSWORD=... kith run -c kith.yaml
+# local.yaml needs no other server.
 version: "1"
 
 http:

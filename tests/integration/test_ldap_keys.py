@@ -162,6 +162,13 @@ class Keys(ProcessTest):
             ((*LOGIN, "loginSE"), HOOK, "both isLoggedInSE and loginSE"),
         )
 
+    def test_habits_and_omissions_that_would_let_nobody_in_are_named(self):
+        for text in ("(uid=%s)", "(&(objectClass=person)(mail={0}))"):
+            self.assert_problems(((*CONNECTOR, "userFilter"), text, "name its attribute in usernameSearchKey"))
+        done = self.kith("validate", changes=[(PROVIDER, None), ((*LOGIN, "cache"), None)])
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("no LDAP provider can check these credentials", done.stdout + done.stderr)
+
     def test_a_wrong_file_of_users_is_refused_by_its_line(self):
         good = json.dumps({"username": "carol", "passwordHash": password_hash("x")})
         for content, words in (

@@ -81,6 +81,12 @@ void check_upstream_login(const gateway::Checks& checks, const std::string& path
   if (!gateway::facade_store_name(login.cache).empty() &&
       std::ranges::find(checks.caches, login.cache) == checks.caches.end())
     unknown_name(reader, path + ".cache", "cache", login.cache, checks.caches);
+  if (gateway::facade_store_name(login.cache).empty() && !checks.gateway.blocks.contains("ldapProvider") &&
+      checks.gateway.session.store == gateway::SessionConfig::Store::local) {
+    reader.warn_at(path,
+                   "no LDAP provider can check these credentials: add ldapProvider here, or name a cache "
+                   "that its node shares");
+  }
   if ((login.method == Method::form) == login.form.path.empty())
     reader.error_at(path + ".form", "the type form needs the key form, and no other type takes it");
   const auto is_authorization = [](const gateway::HeaderConfig& header) {

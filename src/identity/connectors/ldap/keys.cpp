@@ -29,7 +29,17 @@ void fill_in_defaults(LdapConnectorConfig& config) {
 Codec<Filter> filter_codec() {
   return leaf<Filter>(
       {Shape::Kind::text, "an LDAP filter such as \"(objectClass=person)\""},
-      [](const std::string& text) { return parse_filter(text); },
+      [](const std::string& text) -> Result<Filter> {
+        // Other products put the user's name there. Taken as text it would match nobody.
+        for (const char* placeholder : {"%s", "%u", "%[1]s", "{0}", "{{", "{user", "{input}"}) {
+          if (text.find(placeholder) == std::string::npos) continue;
+          return Error(Code::invalid,
+                       "Kith fills in no placeholder: leave that term out, and name its attribute in "
+                       "usernameSearchKey",
+                       Side::config);
+        }
+        return parse_filter(text);
+      },
       [](const Filter& filter) { return json::value(filter_text(filter)); });
 }
 

@@ -102,10 +102,13 @@ void ServerPool::note(Server& server, const Error* failure) {
       log_.info("directory server recovered", {{"connector", config_.name}, {"server", url}});
     server.ejection = {};
     server.ejected_until = {};
+    server.failure.clear();
     return;
   }
-  log_.warn("directory server failed",
-            {{"connector", config_.name}, {"server", url}, {"error", failure->message()}});
+  if (std::exchange(server.failure, failure->message()) != failure->message()) {
+    log_.warn("directory server failed",
+              {{"connector", config_.name}, {"server", url}, {"error", failure->message()}});
+  }
   server.idle.clear();
   server.ejection = std::clamp<Duration>(2 * server.ejection, kFirstEjection, kLongestEjection);
   server.ejected_until = ports_.loop.now() + server.ejection;

@@ -39,6 +39,7 @@ class ServerPool {
     std::vector<Idle> idle{};
     Duration ejection{};  // zero: it is healthy
     MonoTime ejected_until{};
+    std::string failure{};  // the last one that was logged, while it is ejected
   };
 
   std::vector<Server*> next_order();
