@@ -181,9 +181,6 @@ Keys<Config> make_top_keys() {
                  of(&GatewayConfig::hooks, gateway::hooks_keys()));
   for (const gateway::ModeType& mode : modes) keys = std::move(keys) + in_gateway(mode.blocks);
   Keys<Config> missing = {
-      unsupported<Config>("samlProvider", "the SAML provider"),
-      unsupported<Config>("ldapProvider", "the LDAP provider"),
-      unsupported<Config>("mcpProvider", "the AI gateway"),
       unsupported<Config>("serviceExtensions", "a list of scripts; each hook names its own file"),
       unsupported<Config>("orchestratorGroups", "the old spelling of clusters"),
       unsupported<Config>("appgateways", "the old form of apps with the type proxy"),
@@ -191,10 +188,6 @@ Keys<Config> make_top_keys() {
       unsupported<Config>("attrproviders", "attribute providers"),
       unsupported<Config>("include", "including other files"),
   };
-  std::erase_if(missing, [&keys](const Key<Config>& one) {
-    auto same_name = [&one](const Key<Config>& other) { return other.property.name == one.property.name; };
-    return std::any_of(keys.begin(), keys.end(), same_name);
-  });
   return std::move(keys) + std::move(missing);
 }
 

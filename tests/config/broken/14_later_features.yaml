@@ -1,13 +1,10 @@
 caches: [ { name: c, type: cluster, cluster: { name: eu } } ]
-ldapProvider: {}
-samlProvider: {}
-telemetry: {}
+serviceExtensions: {}
+appgateways: []
+include: other.yaml
 http: {}
 connectors:
-  - { name: s, type: saml }
-  - { name: d, type: ldap, url: ldap://d.test }
   - { name: q, type: openid }
   - { name: n }
 apps:
-  - { name: o, type: saml, audience: x }
-  - { name: m, type: mcpBridge }
+  - { name: m, type: reverse }

@@ -491,22 +491,22 @@ std::vector<Row> session_rows() {
        "",
        {},
        session("lifetime: {evalMaxLifetimeSE: {}}"),
-       "session.lifetime.evalMaxLifetimeSE: not supported by this version"},
+       "session.lifetime.evalMaxLifetimeSE: expected either file or code"},
       {"session.lifetime.evalIdleTimeoutSE",
        "",
        {},
        session("lifetime: {evalIdleTimeoutSE: {}}"),
-       "not supported by this version"},
+       "expected either file or code"},
       {"singleLogout.postLogout.postLogoutSE",
        "",
        {},
        "singleLogout: {postLogout: {postLogoutSE: {}}}",
-       "not supported by this version"},
+       "expected either file or code"},
       {"singleLogout.postLogoutSE",
        "",
        {},
        "singleLogout: {postLogoutSE: {}}",
-       "not supported by this version"},
+       "expected either file or code"},
   };
 }
 
@@ -698,8 +698,7 @@ std::vector<Row> connector_rows() {
        [](const Config& c) { return first_oidc(c).name == "corp"; }, connector("name: a.b, type: local"),
        "connectors[0].name: expected a name for the connector"},
       {"connectors[].type", user(kUser), [](const Config& c) { return first_local(c).name == "people"; },
-       connector("name: a, type: ldap"),
-       "connectors[0].type: not supported by this version of kith: the type \"ldap\""},
+       connector("name: a, type: openid"), "connectors[0].type: expected oidc, "},
       {"connectors[].oidcWellKnownURL", oidc("scopes: openid"),
        [](const Config& c) {
          return first_oidc(c).well_known_url == "https://idp.test/.well-known/openid-configuration";
@@ -917,8 +916,7 @@ std::vector<Row> app_rows() {
       {"apps[].name", app("preserveHost: false"), [](const Config& c) { return first_app(c).name == "hr"; },
        app_with("routePatterns: [/], upstream: 'http://u.test'"), "apps[0]: the key \"name\" is missing"},
       {"apps[].type", app("preserveHost: false"), [](const Config& c) { return c.gateway.apps.size() == 1; },
-       "apps: [{name: a, type: mcpProxy}]",
-       "apps[0].type: not supported by this version of kith: the type \"mcpProxy\""},
+       "apps: [{name: a, type: reverse}]", "apps[0].type: expected proxy, "},
       {"apps[].routePatterns",
        app_with("name: hr, routePatterns: [HR.test/x, 'b.test:8443', /y], upstream: 'http://u.test'"),
        [](const Config& c) {
@@ -1050,7 +1048,7 @@ std::vector<Row> app_rows() {
        "",
        {},
        header("createHeaderSE: {}"),
-       "not supported by this version"},
+       "expected either file or code"},
       {"apps[].policies", app("policies: []"), [](const Config& c) { return first_app(c).policies.empty(); },
        app("policies: {location: /}"), "apps[0].policies: expected a list of policies"},
       {"apps[].policies[].location", app("policies: [{location: '~ [.](css|js)$'}]"),
@@ -1081,12 +1079,12 @@ std::vector<Row> app_rows() {
        "",
        {},
        authentication("isAuthenticatedSE: {}"),
-       "not supported by this version"},
+       "expected either file or code"},
       {"apps[].policies[].authentication.authenticateSE",
        "",
        {},
        authentication("authenticateSE: {}"),
-       "not supported by this version"},
+       "expected either file or code"},
       {"apps[].policies[].authorization", authorization("allowAll: false"),
        [](const Config& c) { return !first_policy(c).allow_all; }, policy("authorization: allow"),
        "apps[0].policies[0].authorization: expected a map"},
@@ -1154,7 +1152,7 @@ std::vector<Row> app_rows() {
        "",
        {},
        authorization("isAuthorizedSE: {}"),
-       "not supported by this version"},
+       "expected either file or code"},
       {"apps[].allowPreflight", app("allowPreflight: true"),
        [](const Config& c) { return c.gateway.apps.at(0).allow_preflight; }, app("allowPreflight: cors"),
        "apps[0].allowPreflight: expected true or false"},
@@ -1164,13 +1162,13 @@ std::vector<Row> app_rows() {
       {"apps[].logoutPath", app("logoutPath: /logout"),
        [](const Config& c) { return first_app(c).logout_path == "/logout"; }, app("logoutPath: logout"),
        "apps[0].logoutPath: expected a path"},
-      {"apps[].attrProviders", "", {}, app("attrProviders: []"), "not supported by this version"},
-      {"apps[].loadAttrsSE", "", {}, app("loadAttrsSE: {}"), "not supported by this version"},
+      {"apps[].attrProviders", "", {}, app("attrProviders: corp"), "apps[0].attrProviders: expected"},
+      {"apps[].loadAttrsSE", "", {}, app("loadAttrsSE: {}"), "expected either file or code"},
       {"apps[].handleUnauthorizedSE",
        "",
        {},
        app("handleUnauthorizedSE: {}"),
-       "not supported by this version"},
+       "expected either file or code"},
   };
 }
 
@@ -1279,9 +1277,8 @@ std::vector<Row> cache_rows() {
 
 std::vector<Row> later_rows() {
   std::vector<Row> out;
-  for (const char* key :
-       {"telemetry", "apis", "samlProvider", "ldapProvider", "mcpProvider", "serviceExtensions",
-        "orchestratorGroups", "appgateways", "authProviders", "attrproviders", "include"}) {
+  for (const char* key : {"serviceExtensions", "orchestratorGroups", "appgateways", "authProviders",
+                          "attrproviders", "include"}) {
     out.push_back({key,
                    "",
                    {},
@@ -1699,17 +1696,40 @@ TEST(Keys, a_key_file_that_others_may_read_is_refused) {
   EXPECT_NE(problems_of("/etc/kith/eu.key", node).find(kExposed), std::string::npos);
 }
 
+// The types of apps and connectors, and the parts of keys, that tests/integration covers: in test_*_keys.py,
+// test_script_sandbox.py, test_telemetry.py and test_app_service.py.
+const std::set<std::string> kTypesTestedElsewhere = {
+    "oidc app",       "saml app",       "mcpProxy app",        "mcpBridge app",
+    "saml connector", "ldap connector", "continuity connector"};
+const std::vector<std::string> kPartsTestedElsewhere = {
+    "oidcProvider", "samlProvider", "ldapProvider",  "mcpProvider", "llm",
+    "providers",    "resilience",   "hooks",         "apis[]",      "apis",
+    "telemetry",    "workers",      "upstreamLogin", "usersFile",   "attrProviders[]"};
+
+bool is_tested_elsewhere(const std::string& key) {
+  const std::vector<std::string_view> parts = split(key, '.');
+  return key.starts_with("connectors[].healthCheck") ||
+         std::any_of(parts.begin(), parts.end(), [](auto part) {
+           return part.ends_with("SE") ||
+                  std::count(kPartsTestedElsewhere.begin(), kPartsTestedElsewhere.end(), part);
+         });
+}
+
 TEST(Keys, no_key_of_the_schema_is_without_a_row_here) {
   std::set<std::string> tested;
   for (const Row& row : all_rows()) tested.insert(row.key);
-  // The OpenID provider's have theirs in tests/integration/test_oidc_keys.py.
-  for (const gateway::ModeType& mode : mode_types()) {
-    if (mode.apps.empty() || mode.apps.front().first != "oidc") continue;
-    for (const std::string& key : all_keys(mode.apps.front().second.shape)) tested.insert("apps[]." + key);
+  Shape shape = config_codec().shape;
+  for (Property& list : shape.properties) {
+    if (list.name != "apps" && list.name != "connectors") continue;
+    const std::string of = list.name == "apps" ? " app" : " connector";
+    std::erase_if(list.shape.inner.at(0).inner, [&of](const Shape& type) {
+      return std::any_of(type.properties.begin(), type.properties.end(), [&of](const Property& key) {
+        return key.name == "type" && kTypesTestedElsewhere.contains(key.shape.choices.at(0) + of);
+      });
+    });
   }
-  for (const std::string& key : all_keys(config_codec().shape)) {
-    EXPECT_TRUE(tested.contains(key) || key.starts_with("oidcProvider")) << key;
-  }
+  for (const std::string& key : all_keys(shape))
+    EXPECT_TRUE(tested.contains(key) || is_tested_elsewhere(key)) << key;
 }
 
 }  // namespace
