@@ -7,6 +7,8 @@
 namespace kith::telemetry {
 namespace {
 
+constexpr uint16_t kGrpcPort = 4317;
+
 // path_of_signal: for a URL without a path.
 Result<void> complete_exporter(OtlpConfig& otlp, const std::string& path_of_signal, config::Reader& reader) {
   if (otlp.endpoint.find("://") == std::string::npos)
@@ -98,6 +100,8 @@ class Variables {
     if (iequals(get(name_for(signal, "INSECURE")), "true")) entry.otlp.insecure = true;
     if (const auto done = complete_exporter(entry.otlp, "/", reader_); !done)
       return warn(name_for(signal, "ENDPOINT"), done.error().message() + "; ignored");
+    if (http::parse_url(entry.otlp.endpoint)->port == kGrpcPort)
+      warn(name_for(signal, "ENDPOINT"), "4317 is the port of OTLP over gRPC; over HTTP it is usually 4318");
     (entries.empty() ? entries.emplace_back() : entries.front()) = std::move(entry);
   }
 

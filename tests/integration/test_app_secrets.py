@@ -73,6 +73,7 @@ class StandIns(Secrets):
             (vault.url("role_id=role&secret_id=hunter2"), "the login at auth/approle: invalid role or secret ID"),
             (vault.url(path="secret/kith"), "Invalid path for a versioned K/V"),
             (vault.url(path="secret/data/other"), "there is no secret at this path"),
+            (vault.url(path="v1/secret/data/kith"), "Kith adds /v1 itself"),
             (vault.url("tokn=hunter2"), 'unknown parameter "tokn"'),
             (vault.url("token=hunter2%0A"), "characters that no header may have"),
             (vault.url("token=hunter2&refresh=1"), "refresh: expected a duration"),

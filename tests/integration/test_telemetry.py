@@ -170,6 +170,11 @@ class Telemetry(ProcessTest):
             self.assertEqual(done.returncode, 1, telemetry)
             self.assertIn(words, done.stderr)
 
+    def test_the_port_of_grpc_gets_a_warning(self):
+        done = self.load({}, OTEL_EXPORTER_OTLP_ENDPOINT="http://127.0.0.1:4317")
+        self.assertEqual(done.returncode, 0)
+        self.assertIn("over HTTP it is usually 4318", done.stderr)
+
     def test_variables_for_other_programs_stop_no_node(self):
         endpoint = {"OTEL_EXPORTER_OTLP_ENDPOINT": "http://127.0.0.1:9"}
         for env, words in [

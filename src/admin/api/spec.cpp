@@ -140,7 +140,10 @@ FieldError unknown_field(const json::object& properties, std::string_view name, 
   std::vector<std::string_view> known;
   for (const auto& property : properties) known.push_back(property.key());
   const auto near = nearest(name.substr(0, 64), known);
-  return {std::move(path), "unknown field" + (near ? ", did you mean " + std::string(*near) + "?" : "")};
+  if (near) return {std::move(path), "unknown field, did you mean " + std::string(*near) + "?"};
+  std::string message = "unknown field; the fields are";
+  for (const std::string_view one : known) message.append(one == known.front() ? " " : ", ").append(one);
+  return {std::move(path), std::move(message)};
 }
 
 }  // namespace

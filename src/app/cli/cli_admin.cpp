@@ -175,8 +175,8 @@ class AdminClient {
       const std::string_view error = find_string(answer->body, "error");
       shell_.err << error << '\n';
       if (error.starts_with("this version of kith has nothing at"))
-        shell_.err
-            << "kith: check the resource's name, and that the node has a master key or a cluster block\n";
+        shell_.err << "kith: check the resource's name in `kith admin --help`, and that the node has a "
+                      "master key or a cluster block\n";
     } else if (answer.error().code() == Code::not_found || answer.error().code() == Code::refused) {
       shell_.err << "no node is running there: nobody serves " << socket_ << '\n';
     } else {

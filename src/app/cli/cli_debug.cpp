@@ -88,7 +88,7 @@ int NodeCommands::debug() {
     return kFailed;
   }
   shell_.out << file << '\n';
-  shell_.err << "It holds no secrets, but host names, addresses and the names of local users. Look before "
+  shell_.err << "It holds no secrets, but host names, addresses and maybe user names. Look before "
                 "you share it.\n";
   return kDone;
 }

@@ -110,6 +110,7 @@ class Vault final : public SecretStore {
         if (line.is_string()) said.append(": ").append(printable(line.get_string(), 400));
     }
     if (said.empty() && response.status == 404) said = ": there is no secret at this path";
+    if (url_.path.starts_with("v1/")) said += " (Kith adds /v1 itself: begin the path with the mount)";
     return Error(Code::unavailable, "Vault at " + url_.authority + " responded with " +
                                         std::to_string(response.status) + " to " + doing + said);
   }
