@@ -115,6 +115,8 @@ class SdkTest(ProcessTest):
 
 @heavy("the suite needs Node 22, from conda-forge")
 class ConformanceTest(ProcessTest):
+    maxDiff = None
+
     def start_server(self):
         server = conformance_server(self.run_.ports.next())
         self.addCleanup(server.close)

@@ -26,6 +26,14 @@ def poll(call):
     call.write("id: 41\nretry: 50\ndata:\n\n")
 
 
+def in_lines(call):
+    first = {"jsonrpc": "2.0", "method": "notifications/progress", "params": {"progressToken": 1, "progress": 1}}
+    response = {"jsonrpc": "2.0", "id": call.message["id"], "result": text_result("lines")}
+    text = json.dumps(response, indent=1) if call.arguments else f"{json.dumps(first)}\r\n\n{json.dumps(response)}"
+    for start in range(0, len(text), 50):
+        call.write(text[start:][:50], "application/json")
+
+
 class ProtocolTest(GatewayTest):
     names = ("a", "b", "c")
 
@@ -39,6 +47,7 @@ class ProtocolTest(GatewayTest):
             server.tool("progress", with_progress)
             server.tool("sample", sample)
             server.tool("poll", poll)
+            server.tool("lines", in_lines)
             server.tool("cut", lambda call: call.write(": nothing follows\n\n"))
             server.tool("where", lambda call: text_result(call.headers.get("Mcp-Param-Region", "")), properties=REGION)
             server.prompt("greet", lambda _, name=name: {"messages": [], "description": name})
@@ -140,6 +149,12 @@ class ProtocolTest(GatewayTest):
         self.assertEqual(reply.all(), [])
         (response,) = client.http("GET", headers={"Last-Event-ID": reply.last_event_id}).all()
         self.assertEqual((response["id"], response["result"]), (client.last_id, text_result("resumed")))
+
+    def test_lines_of_json_become_events_and_one_indented_message_stays_one(self):
+        client = self.client(MODERN)
+        progress, response = client.send("tools/call", name="new_lines").all()
+        self.assertEqual((progress["method"], response["result"]), ("notifications/progress", text_result("lines")))
+        self.assertEqual(client.text("new_lines", indented=True), "lines")
 
     def test_notifications_of_all_servers_come_on_one_stream(self):
         legacy = self.opened(self.client().http("GET"))

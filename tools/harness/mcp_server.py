@@ -72,10 +72,10 @@ class Call(http.server.BaseHTTPRequestHandler):
             self.send_header(name, value)
         self.end_headers()
 
-    def write(self, text: str) -> None:
-        """A piece of the event stream. The empty text ends it."""
+    def write(self, text: str, content_type: str = "text/event-stream") -> None:
+        """A piece of the stream. The empty text ends it."""
         if not self.is_streaming:
-            self.start(200, {"Content-Type": "text/event-stream", "Transfer-Encoding": "chunked"})
+            self.start(200, {"Content-Type": content_type, "Transfer-Encoding": "chunked"})
             self.is_streaming = True
         self.wfile.write(b"%x\r\n%s\r\n" % (len(text.encode()), text.encode()))
 
@@ -157,7 +157,7 @@ class Call(http.server.BaseHTTPRequestHandler):
         if self.is_modern:
             if META + "clientCapabilities" not in self.params.get("_meta", {}):
                 raise RpcError(-32602, "No _meta", 400)
-            name = self.params.get("name", self.params.get("uri"))
+            name = self.params.get("name", self.params.get("uri", self.headers["Mcp-Name"]))
             if (self.headers["Mcp-Method"], self.headers["Mcp-Name"]) != (self.message["method"], name):
                 raise RpcError(-32020, "Header mismatch", 400)
         elif self.message.get("method") == "initialize":

@@ -30,6 +30,7 @@ struct Listing {
   State state = State::failed;
   std::vector<Entry> entries;
   uint64_t ttl_ms = kMaxListTtlMs;
+  bool was_streamed = false;
 };
 
 Task<Result<void>> fetch_pages(Call& call, const App& app, const ListKind& kind, Listing& listing) {
@@ -52,6 +53,7 @@ Task<Result<void>> fetch_pages(Call& call, const App& app, const ListKind& kind,
       if (!entry.name.empty()) listing.entries.push_back(std::move(entry));
     }
     bytes += answer.result.size();
+    listing.was_streamed = answer.was_streamed;
     listing.ttl_ms = std::min(listing.ttl_ms, parse_u64(member(answer.result, "ttlMs")).value_or(0));
     const std::string_view cursor = member(answer.result, "nextCursor");
     if (text_of(cursor).empty()) {
@@ -236,6 +238,8 @@ Task<void> serve_list(Call& call, Reply& reply, const ListKind& kind) {
     result.append(R"(,"resultType":"complete","cacheScope":"private","ttlMs":)")
         .append(std::to_string(ttl_ms));
   std::string response = format_result(call.message.id, result + "}");
+  // In the form that the servers chose, as with calls.
+  if (std::ranges::any_of(listings, &Listing::was_streamed)) co_await reply.open();
   co_await reply.finish(std::move(response));
 }
 

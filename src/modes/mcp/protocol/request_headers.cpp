@@ -87,6 +87,7 @@ std::optional<std::string> decode_header_value(std::string_view value) {
 
 std::string_view name_member_of(std::string_view method) {
   if (method == "tools/call" || method == "prompts/get") return "name";
+  if (method == "tasks/get" || method == "tasks/update" || method == "tasks/cancel") return "taskId";
   return method == "resources/read" ? "uri" : "";
 }
 

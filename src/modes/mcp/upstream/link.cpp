@@ -36,8 +36,7 @@ std::string prepare_body(Call& call, Outgoing& request, http::Headers& headers) 
   headers.add_named("Content-Type", "application/json");
   if (!is_modern) return format_request(id, request.method, request.params);
   headers.add_named("Mcp-Method", request.method);
-  const std::string_view named_by =
-      request.method.starts_with("tasks/") ? "taskId" : name_member_of(request.method);
+  const std::string_view named_by = name_member_of(request.method);
   if (const std::string_view name = member(request.params, named_by); !named_by.empty() && is_string(name))
     headers.add_named("Mcp-Name", encode_header_value(text_of(name)));
   if (call.is_modern && !request.id.empty()) return format_request(id, request.method, request.params);
@@ -56,7 +55,7 @@ Task<Result<IncomingPtr>> send_on_link(Call& call, const App& app, Outgoing& req
   }
   http.body = body;
   KITH_CO_TRY(IncomingPtr incoming, co_await send_http(call, app, http));
-  if (!incoming->is_stream()) KITH_CO_TRY_VOID(co_await incoming->read_whole());
+  if (!incoming->is_stream()) KITH_CO_TRY_VOID(co_await incoming->read_message());
   if (incoming->status() < 500) app.state->note_success();
   co_return incoming;
 }
@@ -81,6 +80,7 @@ Task<Result<Answer>> collect_answer(Call& call, const App& app, const LinkPtr& l
     Answer answer;
     answer.result = message->result;
     answer.error = message->error;
+    answer.was_streamed = incoming->is_stream();
     Incoming::release(call.services, std::move(incoming));
     co_return answer;
   }

@@ -38,6 +38,7 @@ Error missing_response(const Incoming& incoming);
 
 struct Answer {
   std::string result, error;  // JSON; one is empty
+  bool was_streamed = false;
 };
 // A request of our own that changes nothing, or may be made twice.
 Task<Result<Answer>> ask(Call& call, const App& app, std::string_view method, std::string_view params,

@@ -70,7 +70,7 @@ Result<void> Incoming::parse(std::string_view text) {
   return {};
 }
 
-Task<Result<void>> Incoming::read_whole() {
+Task<Result<void>> Incoming::read(bool may_have_lines) {
   http::BodyReader& source = response_->body();
   if (head().content_length.value_or(0) > max_bytes_) co_return too_large();
   while (!source.complete()) {
@@ -78,13 +78,41 @@ Task<Result<void>> Incoming::read_whole() {
     if (piece.empty()) break;
     if (piece.size() > max_bytes_ - body_.size()) co_return too_large();
     body_ += as_text(piece);
+    const size_t end = may_have_lines ? body_.find('\n', body_.size() - piece.size()) : std::string::npos;
+    if (end == std::string::npos) continue;
+    may_have_lines = false;
+    is_stream_ = has_lines_ =
+        parse(std::string_view(body_).substr(0, end)) && message_->kind != Message::Kind::response;
+    if (has_lines_) break;
   }
-  (void)parse(body_);  // what is no message is judged by its status
   co_return Result<void>();
+}
+
+Task<Result<void>> Incoming::read_message() {
+  KITH_CO_TRY_VOID(co_await read(status() == 200 && !head().content_length));
+  if (!has_lines_) (void)parse(body_);  // what is no message is judged by its status
+  co_return Result<void>();
+}
+
+Task<Result<bool>> Incoming::next_line() {
+  message_.reset();
+  body_.erase(0, line_end_);
+  for (line_end_ = body_.find('\n'); line_end_ == std::string::npos;) {
+    KITH_CO_TRY(const ByteView piece, co_await buffer_.fill(response_->body()));
+    if (piece.empty() && body_.empty()) co_return false;
+    if (body_.size() + piece.size() > max_bytes_) co_return too_large();
+    const size_t scanned = body_.size();
+    body_ += piece.empty() ? "\n" : as_text(piece);
+    line_end_ = body_.find('\n', scanned);
+  }
+  const std::string_view line = trim_json(std::string_view(body_).substr(0, ++line_end_));
+  if (!line.empty()) KITH_CO_TRY_VOID(parse(line));
+  co_return true;
 }
 
 Task<Result<bool>> Incoming::next() {
   if (!is_stream_) co_return message_ && !std::exchange(was_taken_, true);
+  if (has_lines_) co_return co_await next_line();
   while (!parser_.next()) {
     if (parser_.too_large()) co_return too_large();
     KITH_CO_TRY(const ByteView piece, co_await buffer_.fill(response_->body()));
@@ -98,7 +126,7 @@ Task<Result<bool>> Incoming::next() {
   co_return true;
 }
 
-std::string_view Incoming::event_id() const { return is_stream_ ? parser_.event().id.value_or("") : ""; }
+std::string_view Incoming::event_id() const { return parser_.event().id.value_or(""); }
 
 void Incoming::release(Services& services, std::unique_ptr<Incoming> incoming) {
   incoming->on_stop_.reset();

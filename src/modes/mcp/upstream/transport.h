@@ -29,8 +29,11 @@ class Incoming {
   int status() const { return head().status; }
   bool is_stream() const { return is_stream_; }
 
-  // Unless it is a stream: reads all of it, for body(), and for message() if it is one.
-  Task<Result<void>> read_whole();
+  // Reads all of it, for body().
+  Task<Result<void>> read_whole() { return read(false); }
+  // Likewise, and for message() if it is one. Some servers, the conformance suite's own among them, stream
+  // lines of JSON in place of events: a body whose first line is no response is a stream from here on.
+  Task<Result<void>> read_message();
   const std::string& body() const { return body_; }
 
   // Moves on to the next event of a stream, or to the message of a body that was read. False at the end.
@@ -39,7 +42,7 @@ class Incoming {
   const Message* message() const { return message_ ? &*message_ : nullptr; }
   std::string_view text() const { return text_; }
   std::string_view event_id() const;
-  std::optional<uint64_t> retry_ms() const { return is_stream_ ? parser_.event().retry_ms : std::nullopt; }
+  std::optional<uint64_t> retry_ms() const { return parser_.event().retry_ms; }
 
   // Reads the end of a stream whose last message has come, so that its connection can be used again.
   static void release(Services& services, std::unique_ptr<Incoming> incoming);
@@ -49,13 +52,16 @@ class Incoming {
     http::ClientResponse* response;
     void operator()() const { response->abort(); }
   };
+  Task<Result<void>> read(bool may_have_lines);
+  Task<Result<bool>> next_line();
   Result<void> parse(std::string_view text);
   static Task<void> drain(runtime::Loop& loop, std::unique_ptr<Incoming> incoming);
 
   std::unique_ptr<http::ClientResponse> response_;
   std::optional<std::stop_callback<Abort>> on_stop_;
   const size_t max_bytes_;
-  bool is_stream_ = false, was_taken_ = false;
+  bool is_stream_ = false, has_lines_ = false, was_taken_ = false;
+  size_t line_end_ = 0;  // in body_, of the line that was handed out
   http::RelayBuffer buffer_;
   http::EventStreamParser parser_;
   std::string body_;
