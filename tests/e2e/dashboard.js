@@ -138,6 +138,10 @@ async function identity(dashboard) {
   await dashboard.row("wiki").waitFor();
   await dashboard.row("local", "Healthy").waitFor();
   await dashboard.check("federation");
+  await dashboard.open("MCP gateway");
+  await dashboard.row("ledger", "Failing").waitFor();
+  await dashboard.row("balance", "Allowed", "failed").waitFor();
+  await dashboard.check("mcp");
   await dashboard.open("Clients and grants");
   await dashboard.row("alice", "web").waitFor();
   await dashboard.check("clients");

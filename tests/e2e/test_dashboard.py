@@ -10,7 +10,7 @@ import tempfile
 import threading
 import unittest
 
-from harness import ldap, oidc, saml
+from harness import ldap, mcp, oidc, saml
 from harness.admin import MASTER_KEY, Api, EnvironmentNode, exported_key, start_nodes, wait_for_cluster
 from harness.cluster import PASSWORD
 from harness.model_provider import Answer, ModelProvider
@@ -123,7 +123,7 @@ class InChromium(DashboardTest):
     @heavy("many pages, each checked by axe")
     def test_sessions_grants_events_caches_and_a_viewer_behind_a_load_balancer(self):
         upstream, cache_ports = self.make_upstream(), {name: self.run_.ports.next() for name in "abc"}
-        key = saml.KeyPair(self.run_, "saml")
+        key, unused_port = saml.KeyPair(self.run_, "saml"), self.run_.ports.next()
         ldap_ports = {name: self.run_.ports.next() for name in "abc"}
 
         def customize(config, node):
@@ -135,6 +135,8 @@ class InChromium(DashboardTest):
             config["samlProvider"] = {"issuer": "https://saml.test", "signature": signature}
             wiki = {"name": "wiki", "type": "saml", "audience": "urn:wiki", "consumerServiceURLs": "https://wiki.test/"}
             config["apps"].append({**wiki, "authentication": {"idps": ["local"]}})
+            config["mcpProvider"] = {"authorization": {"oauth": {"enabled": False}}}
+            config["apps"].append(mcp.proxy_app("ledger", f"http://127.0.0.1:{unused_port}/mcp"))
             config["connectors"][0]["healthCheck"] = {"enabled": True}
             endpoint = {"address": f"127.0.0.1:{cache_ports[node.name]}"}
             config["caches"] = [
@@ -155,6 +157,8 @@ class InChromium(DashboardTest):
         for client in map(ldap.Client, ldap_ports.values()):
             self.assertEqual(client.bind("cn=nobody", "wrong"), 49)
             client.close()
+        for node in provider.nodes:
+            mcp.Client([node], None, mcp.MODERN).send("tools/call", name="ledger_balance")
         self.keep_requesting([provider.port], "/public")
         self.browse("identity", provider.port, change=lambda: api.call("PUT", "/aliases/live", {"target_model": "m"}))
         self.assertEqual([web.userinfo(token).status for token in tokens], [401, 401])
