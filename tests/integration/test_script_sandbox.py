@@ -283,6 +283,10 @@ class Api(ScriptTest):
         self.assertEqual(changed["response"]["body"], "404!")
         self.assertIsNone(self.try_hook("api.session.logout()", session=session)["user"])
 
+    def test_values_of_hooks_do_not_pass_for_a_login(self):
+        body = 'return {api.session.get("se.sub"), api.session.get("se.authenticated"), api.session.user("se")}'
+        self.assertEqual(self.value_of(body, session={"corp.sub": "ann", "se.team": "red"}), {})
+
     def test_encodings_and_tokens(self):
         key = oidc.RsaKey(self.run_, "key")
         secrets = {"private": key.file.read_text(), "public": key.public_pem}

@@ -69,8 +69,8 @@ std::optional<ClaimValues> Claims::find(std::string_view name) const {
   if (claim == "id_token" && !identity->id_token.empty()) return one(identity->id_token);
   if (auto found = identity->claims.find(claim); found != identity->claims.end())
     return ClaimValues{.values = found->second.values, .list = found->second.list};
-  if (claim == "sub") return one(identity->subject);
-  if (claim == "iss") return one(identity->issuer);
+  if (claim == "sub" && !holds_only_attributes(*identity)) return one(identity->subject);
+  if (claim == "iss" && !holds_only_attributes(*identity)) return one(identity->issuer);
   auto inner = find_by_path(identity->claims, claim);
   if (!inner) return std::nullopt;
   auto owner = std::make_shared<const identity::Claim>(std::move(*inner));
