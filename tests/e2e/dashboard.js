@@ -108,7 +108,7 @@ async function rows(dashboard) {
     await dashboard.fill(edit);
     await dashboard.check(`edit-${noun}`);
     await dashboard.page.getByRole("dialog").locator(".primary").click();
-    await dashboard.row(shown).waitFor();
+    await dashboard.row(shown).first().waitFor();
   }
   await dashboard.button("New budget").click();
   await dashboard.fill({ "User path and period": "/a/monthly", Amount: "1" });

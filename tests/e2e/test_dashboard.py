@@ -34,9 +34,9 @@ class DashboardTest(ProcessTest):
             errors.seek(0)
             self.assertEqual(script.returncode, 0, errors.read())
 
-    def single_node(self):
+    def single_node(self, **env):
         node = EnvironmentNode(self.run_, program(), "a")
-        node.process.env["CLUSTER_ENABLED"] = "false"
+        node.process.env.update(env, CLUSTER_ENABLED="false")
         return node.start()
 
     def keep_requesting(self, ports, path):
@@ -111,7 +111,7 @@ class InChromium(DashboardTest):
 
     @heavy("a form of each kind, each checked by axe")
     def test_each_kind_of_row_is_made_and_edited_on_a_single_node(self):
-        api = self.single_node().api
+        api = self.single_node(LLM_ENABLED="false").api  # or it would ask the hosted providers for their models
         self.browse("rows", api.port)
         [key] = api.get("/auth-keys")
         self.assertEqual((key["description"], key["rate_limits"]["tokens_per_day"]), ("", 5))

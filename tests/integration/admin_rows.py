@@ -53,7 +53,7 @@ KINDS = [
     Kind("guardrails", "{}", {"type": "regex_block", "config": {"patterns": ["secret-[0-9]+"]}}, "description"),
     Kind("workflows", "", {"workflow_payload": {"schema_version": 1, "features": {"cache": True}}}, "name"),
     Kind("model-pricing", "openai/{}", {"currency": "USD"}, "input_per_mtok", (2.5, 0.15, 10)),
-    Kind("providers", "{}", {"type": "openai", "api_key": "sk-provider-canary"}, "description"),
+    Kind("providers", "{}", {"type": "openai", "api_key": "sk-provider-canary", "enabled": False}, "description"),
     Kind("pools", "{}", {"members": ["east", "west"], "weights": {"east": 3}}, "description"),
     Kind("budgets", "/team/{}/monthly", {}, "amount", (100, 250.5, 7)),
 ]

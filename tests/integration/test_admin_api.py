@@ -194,7 +194,7 @@ class SingleNode(unittest.TestCase):
 
     def test_the_master_key_can_change_once_credentials_have_a_key_of_their_own(self):
         node = self.another_node("resealed").start()
-        node.api.call("POST", "/providers", {"name": "p", "type": "openai", "api_key": "sk-1"})
+        node.api.call("POST", "/providers", {"name": "p", "type": "openai", "api_key": "sk-1", "enabled": False})
         file = self.run_.path("resealed.yaml", f"storage: {{keys: {{current: '{cluster.new_psk()}'}}}}")
         for master, credential in [("n" * 32, "unreadable"), (MASTER_KEY, "sealed"), ("n" * 32, "sealed")]:
             node.process.kill()
@@ -272,7 +272,7 @@ class Callers(ProcessTest):
         node = self.start(customize)
         self.assertEqual(Api(node.http_port).send("GET", "/cluster/status").status, 404)
         self.assertEqual([Api(port).send("GET", path).status for path in ("//echo", "//metrics")], [404, 200])
-        alias, provider = {"target_model": "m"}, {"type": "ollama"}
+        alias, provider = {"target_model": "m"}, {"type": "ollama", "enabled": False}
         for user, statuses in [
             ("ada", [200] * 3),
             ("otto", [200, 200, 403]),
