@@ -1,6 +1,8 @@
 #include "admin/route_table.h"
 
+#include <array>
 #include <boost/json/serialize.hpp>
+#include <charconv>
 
 #include "base/text.h"
 #include "http/read_body.h"
@@ -25,6 +27,31 @@ http::ResponseHead head_of(const ControlReply& reply) {
   head.headers.add("X-Content-Type-Options", "nosniff");
   for (const auto& [name, value] : reply.headers) head.headers.add(name, value);
   return head;
+}
+
+// Boost.JSON writes 0.2 as 2E-1, which is hard to read. The text begins outside a string.
+std::string with_plain_numbers(std::string text) {
+  std::string out;
+  size_t copied = 0;
+  bool is_in_string = false;
+  for (size_t at = 0; at < text.size(); ++at) {
+    if (text[at] == '"') is_in_string = !is_in_string;
+    if (is_in_string && text[at] == '\\') ++at;
+    if (is_in_string || text[at] != 'E') continue;
+    const size_t first = text.find_last_not_of("-.0123456789", at - 1) + 1;  // npos + 1 is 0
+    double value = 0;
+    const auto read = std::from_chars(text.data() + first, text.data() + text.size(), value);
+    std::array<char, 32> digits{};
+    const auto made = std::to_chars(digits.begin(), digits.end(), value, std::chars_format::fixed);
+    if (read.ec != std::errc() || made.ec != std::errc()) continue;
+    const std::string_view plain(digits.data(), made.ptr);
+    out.append(text, copied, first - copied).append(plain);
+    if (plain.find('.') == std::string_view::npos) out += ".0";
+    copied = static_cast<size_t>(read.ptr - text.data());
+  }
+  if (copied == 0) return text;
+  out.append(text, copied);
+  return out;
 }
 
 bool fits(const RouteTable::Route& route, std::string_view path) {
@@ -191,6 +218,7 @@ runtime::Task<void> RouteTable::serve(runtime::Loop& here, http::Exchange& excha
   }
   if (reply.type.empty()) reply.type = "application/json";
   if (reply.text.empty()) reply.text = json::serialize(reply.body) + "\n";
+  if (reply.type == "application/json") reply.text = with_plain_numbers(std::move(reply.text));
   (void)co_await exchange.respond(std::move(head), std::move(reply.text), std::move(reply.type));
 }
 

@@ -118,6 +118,7 @@ class Strict(LimitsTest):
             {one["id"]: one["spent"] for one in forecast}, {"/team/daily": 0.02, "/team/alpha/monthly": 0.02}
         )
         self.assertTrue(all(one["projected_spend"] > 0.02 for one in forecast))
+        self.assertIn(b'"spent":0.02,"reserved":0.0,', self.admin.send("GET", "/budgets/forecast/team").body)
 
         self.write("POST", "/budgets/reset-one", {"user_path": "/team", "period": "daily"})
         self.assertEqual(self.chat(MODEL, key=alpha, max_tokens=20).status, 200)
