@@ -6,6 +6,10 @@
 #   curl -H "Authorization: Bearer $KITH_MASTER_KEY" -d '{"name": "app"}' http://127.0.0.1:8081/admin/api/v1/auth-keys
 #   curl -H "Authorization: Bearer THE_VALUE_FROM_THAT_RESPONSE" http://127.0.0.1:8082/v1/chat/completions \
 #     -d '{"model": "demo/stand-in", "messages": [{"role": "user", "content": "Hello"}]}'
+#   N=1 kith admin aliases put fast target_model=demo/stand-in -c kith.yaml
+
+control:
+  socket: "kith{{ env.N }}.sock"
 
 cluster:
   enabled: true

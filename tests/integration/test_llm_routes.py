@@ -136,7 +136,7 @@ class Routes(GatewayTest):
         self.assertEqual(self.send("GET", "//v1/models/east%2Fgpt-5").json()["id"], "east/gpt-5")
         self.assertEqual(self.send("GET", "//v1/models/east/gpt-5").json()["owned_by"], "east")
         self.assert_refused(self.send("GET", "//v1/models/east/nothing"), 404, "model_not_found")
-        self.assert_refused(self.chat("keyless/llama"), 404, "model_not_found")
+        self.assertIn(b"it has no api_key", self.assert_refused(self.chat("keyless/llama"), 404).body)
         self.assertIn("is left out: it has no api_key", self.nodes[0].process.log_text())
 
     def test_embeddings_token_counts_and_the_stand_in(self):

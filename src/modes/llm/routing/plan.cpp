@@ -21,6 +21,15 @@ ApiError model_not_found(std::string_view model) {
           std::string(kModelNotFound), "model"};
 }
 
+// Says why, where the name is of a provider that was left out.
+ApiError model_not_found(const Catalog& catalog, std::string_view model) {
+  ApiError error = model_not_found(model);
+  const Provider* provider = catalog.providers.find(model.substr(0, model.find('/')));
+  if (provider != nullptr && !provider->problem.empty())
+    error.message = "The provider " + provider->name + " is not in use: " + provider->problem + ".";
+  return error;
+}
+
 ApiError denied_to_key(const std::string& what) {
   return {403, "This key may not use " + what + ".", "auth_key_model_access_denied", "model"};
 }
@@ -121,7 +130,7 @@ Planner::Refusal Planner::add(Selection selection, const Wish& wish, Plan& plan)
     if (selection.place.empty()) return add_bare(selection, plan);
   }
   const Provider* provider = catalog_.usable_provider(selection.place);
-  if (provider == nullptr) return model_not_found(qualified(selection.place, selection.model));
+  if (provider == nullptr) return model_not_found(catalog_, qualified(selection.place, selection.model));
   if (Refusal refusal = check(*provider, "", selection)) return refusal;
   add_candidate(plan, *provider, selection.model);
   return std::nullopt;
@@ -174,10 +183,10 @@ Planner::Refusal Planner::add_bare(const Selection& selection, Plan& plan) const
   // The only provider is asked when it will not tell what it has.
   const ByName<Provider>& all = *catalog_.providers.items;
   const auto is_usable = [](const auto& entry) { return entry.second.problem.empty(); };
-  if (std::ranges::count_if(all, is_usable) != 1) return model_not_found(selection.model);
+  if (std::ranges::count_if(all, is_usable) != 1) return model_not_found(catalog_, selection.model);
   const Provider& only = std::ranges::find_if(all, is_usable)->second;
   if (!only.state->discovered().finished || !models_of(catalog_, only).empty())
-    return model_not_found(selection.model);
+    return model_not_found(catalog_, selection.model);
   refusal = check(only, "", selection);
   if (!refusal) add_candidate(plan, only, selection.model);
   return refusal;

@@ -166,8 +166,8 @@ runtime::Task<Refusal> Inference::find_previous() {
     return is_unknown || (previous && previous->is_native && previous->provider == candidate.provider->name);
   });
   if (keeper != plan_.candidates.end()) {
-    const Candidate only = *keeper;
-    plan_.candidates.assign(1, only);
+    std::rotate(plan_.candidates.begin(), keeper, keeper + 1);
+    plan_.candidates.resize(1);
     co_return std::nullopt;
   }
   if (!previous) co_return previous_response_error(previous.error());

@@ -22,10 +22,8 @@ std::string_view error_type_of(const ApiError& error) {
 
 void Hangup::happen() {
   if (std::exchange(has_happened_, true)) return;
-  const auto cancel = [source = stop_] {
-    std::stop_source kept = source;  // whoever holds this function may be destroyed by the stop
-    kept.request_stop();
-  };
+  // With a copy, since the stop may destroy whoever holds this function.
+  const auto cancel = [source = stop_] { std::stop_source(source).request_stop(); };
   if (drain_ == Duration::zero()) return cancel();
   timer_ = loop_.call_after(drain_, cancel);
 }
