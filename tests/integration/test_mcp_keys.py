@@ -124,6 +124,7 @@ class KeysTest(ProcessTest):
         numbers = itertools.count()
         rule = {"and": [{"equals": ["{{ corp.sub }}", "x"]}]}
         mistakes = {
+            "policies see names without it": proxy({"policies": [{"tools": "app0_list", "allowAll": True}]}),
             "needs tools, prompts, resources or methods": proxy({"policies": [{"allowAll": True}]}),
             "needs at least one policy": proxy({"policies": []}),
             "corp.sub is none of token.CLAIM": proxy({"policies": [{"tools": "*", "rules": [rule]}]}),

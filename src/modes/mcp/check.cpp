@@ -47,10 +47,16 @@ void check_call_limits(config::Reader& reader, const std::string& path,
   }
 }
 
-void check_tool_policy(config::Reader& reader, const std::string& path, const PolicyConfig& policy) {
+void check_tool_policy(config::Reader& reader, const std::string& path, const PolicyConfig& policy,
+                       const std::string& prefix) {
   if (reader.failed(path)) return;
   if (policy.tools.empty() && policy.prompts.empty() && policy.resources.empty() && policy.methods.empty())
     reader.error_at(path, "needs tools, prompts, resources or methods; \"*\" names all");
+  const auto has_prefix = [&prefix](const std::string& name) { return name.starts_with(prefix); };
+  if (!prefix.empty() &&
+      (std::ranges::any_of(policy.tools, has_prefix) || std::ranges::any_of(policy.prompts, has_prefix)))
+    reader.warn_at(path,
+                   "a name begins with the app's prefix " + prefix + ", and policies see names without it");
   if (policy.allow_all && !policy.rules.empty())
     reader.error_at(path + ".allowAll", "does not go with rules");
   if (const Result<Policies> compiled = Policies::compile({policy}); !compiled)
@@ -142,7 +148,7 @@ void ProviderConfig::check(const gateway::Checks& checks, const std::string& pat
 }
 
 void ServerConfig::check(const gateway::Checks& checks, const std::string& path,
-                         const gateway::AppConfig& /*app*/) const {
+                         const gateway::AppConfig& app) const {
   config::Reader& reader = checks.reader;
   if (find_provider(checks.gateway) == nullptr)
     reader.error_at(path + ".type", "an app of this type needs the top-level key mcpProvider");
@@ -156,7 +162,8 @@ void ServerConfig::check(const gateway::Checks& checks, const std::string& path,
                    "has no policy in authorization.inbound, so every valid token may call all its tools");
   }
   for (size_t i = 0; i < settings.policies.size(); ++i)
-    check_tool_policy(reader, config::item(inbound + ".policies", i), settings.policies[i]);
+    check_tool_policy(reader, config::item(inbound + ".policies", i), settings.policies[i],
+                      settings.prefix_for(app.name));
   if (settings.opa.is_set()) gateway::check_opa(checks, inbound + ".opa", settings.opa);
   check_outbound(checks, path + ".authorization.outbound", settings.outbound);
   check_call_limits(reader, path + ".rateLimits", settings.rate_limits);

@@ -109,7 +109,7 @@ function Gateway({ status }: { status: Status }) {
           columns={APP_COLUMNS}
         />
       </Card>
-      <Card title="Latest calls" aside={<Search name="User, client, app or tool" onSearch={setWords} />}>
+      <Card title="Latest calls" aside={<Search name="User, app or tool" onSearch={setWords} />}>
         <PagedTable
           name="MCP calls"
           rows={calls}

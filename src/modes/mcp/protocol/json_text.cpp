@@ -148,7 +148,10 @@ size_t end_of_string(std::string_view text, size_t at) {
 
 size_t size_of_value(std::string_view text) {
   if (is_string(text)) return end_of_string(text, 0);
-  if (!is_object(text) && !is_array(text)) return std::min(text.size(), text.find_first_of(",]} \t\r\n"));
+  if (!is_object(text) && !is_array(text)) {
+    const auto ends_it = [](char c) { return c == ',' || c == ']' || c == '}' || is_blank(c); };
+    return static_cast<size_t>(std::ranges::find_if(text, ends_it) - text.begin());
+  }
   size_t depth = 0;
   for (size_t at = 0; at < text.size();) {
     const char c = text[at];

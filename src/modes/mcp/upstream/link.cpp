@@ -56,7 +56,8 @@ Task<Result<IncomingPtr>> send_on_link(Call& call, const App& app, Outgoing& req
   http.body = body;
   KITH_CO_TRY(IncomingPtr incoming, co_await send_http(call, app, http));
   if (!incoming->is_stream()) KITH_CO_TRY_VOID(co_await incoming->read_message());
-  if (incoming->status() < 500) app.state->note_success();
+  request.status = incoming->status();
+  if (request.status < 500) app.state->note_success();
   co_return incoming;
 }
 
@@ -131,7 +132,9 @@ Task<Result<LinkPtr>> initialize_at(Call& call, const App& app, MonoTime deadlin
   KITH_CO_TRY(const std::string result, co_await probe(call, app, request, *link, deadline));
   if (result.empty()) {
     KITH_CO_TRY(LinkPtr modern, co_await discover(call, app, deadline));
-    if (!modern) co_return broken_protocol("it knows neither initialize nor server/discover");
+    if (!modern)
+      co_return broken_protocol("it refused initialize (status " + std::to_string(request.status) +
+                                ") and server/discover: is the URL that of its MCP endpoint?");
     app.state->refuses_initialize = true;
     co_return modern;
   }

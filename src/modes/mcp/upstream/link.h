@@ -24,6 +24,7 @@ struct Outgoing {
   // What was used. The id is our own in a hidden session too, where the ids of several clients would collide.
   LinkPtr link;
   std::string own_id;
+  int status = 0;  // of the last response
 };
 
 // The session's link to the app, which is made when it is first needed. Only a link that was just made, or
