@@ -1,6 +1,7 @@
 """`kith init`: what it writes is valid, and runs with nothing but -c."""
 
 import json
+import os
 import re
 import subprocess
 
@@ -73,6 +74,8 @@ class Init(ProcessTest):
 
     def test_it_replaces_a_configuration_only_by_force_and_secrets_never(self):
         self.init()
+        if not os.path.exists("/etc/kith/kith.yaml"):
+            self.assertIn("give -c kith.yaml", self.kith("validate").stdout)
         path, secrets = self.run_.path("kith.yaml", "mine"), (self.run_.dir / "secrets.yaml").read_text()
         refused = self.kith("init")
         self.assertEqual((refused.returncode, path.read_text()), (1, "mine"))

@@ -16,9 +16,9 @@ namespace {
 constexpr const char* kSystemFolder = "/etc/kith";
 
 constexpr std::string_view kInitHead =
-    R"yaml(# A configuration of Kith. `kith validate` checks it, `kith reload` applies it to a running node, and
-# `kith config schema -o markdown` lists every key. A value in angle brackets is a secret: Kith looks it up
-# in systemd's credentials and in secrets.yaml beside this file.
+    R"yaml(# A configuration of Kith. `kith validate` checks it, and `kith reload` applies it to a running node. Give
+# them -c FILE unless this is /etc/kith/kith.yaml. `kith config schema -o markdown` lists every key.
+# A value in angle brackets is a secret, from systemd's credentials or from secrets.yaml beside this file.
 version: "1"
 @NODE@
 http:
