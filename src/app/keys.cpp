@@ -1,6 +1,7 @@
 #include "app/keys.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "admin/keys.h"
 #include "base/text.h"
@@ -103,14 +104,8 @@ Key<Config> admin_key() {
   return base;
 }
 
-const std::vector<gateway::ModeType>& all_modes() {
-  static const std::vector<gateway::ModeType> modes = mode_types();
-  return modes;
-}
-
-Keys<Config> make_top_keys() {
+Keys<Config> make_top_keys(const std::vector<gateway::ModeType>& modes) {
   using gateway::GatewayConfig;
-  const std::vector<gateway::ModeType>& modes = all_modes();
   auto in_gateway = [](Keys<GatewayConfig> keys) { return of(&Config::gateway, std::move(keys)); };
   auto section = [&](std::string name, std::string doc, Keys<GatewayConfig> keys) {
     return in_gateway({group<GatewayConfig>(std::move(name), std::move(doc), std::move(keys))});
@@ -191,26 +186,44 @@ Keys<Config> make_top_keys() {
   return std::move(keys) + std::move(missing);
 }
 
-const Keys<Config>& top_keys() {
-  static const Keys<Config> keys = make_top_keys();
-  return keys;
+// The tables stay in memory for reloads, and a shape holds all shapes below it. object() would keep five
+// copies of the whole tree, which is half a megabyte, so here the shapes move from the keys into the codec.
+struct Tables {
+  Tables() {
+    const std::vector<gateway::ModeType> modes = mode_types();
+    for (const gateway::ModeType& mode : modes)
+      if (mode.prepare != nullptr) preparations.push_back(mode.prepare);
+    keys = make_top_keys(modes);
+    codec.shape.properties.reserve(keys.size());
+    for (Key<Config>& one : keys)
+      codec.shape.properties.push_back(std::exchange(one.property, Property{one.property.name}));
+  }
+
+  std::vector<decltype(gateway::ModeType::prepare)> preparations;
+  Keys<Config> keys;  // of their properties only the names
+  Codec<Config> codec{Shape{Shape::Kind::object, "a map with the keys of the configuration"},
+                      [this](config::Reader& reader, const Node& node, Config& out) {
+                        read_keys(reader, node, keys, codec.shape.properties, out);
+                      },
+                      [this](const Config& value) { return json::value(show_keys(keys, value)); }};
+};
+
+const Tables& tables() {
+  static const Tables made;
+  return made;
 }
 
 }  // namespace
 
-const Codec<Config>& config_codec() {
-  static const Codec<Config> codec = object<Config>(top_keys(), "a map with the keys of the configuration");
-  return codec;
-}
+const Codec<Config>& config_codec() { return tables().codec; }
 
 void prepare_for_modes(config::Node& root, const std::string& file, const Surroundings& around,
                        Problems& problems) {
-  for (const gateway::ModeType& mode : all_modes())
-    if (mode.prepare != nullptr) mode.prepare(root, file, around, problems);
+  for (const auto prepare : tables().preparations) prepare(root, file, around, problems);
 }
 
 void hold_config(const Config& running, Config& next) {
-  hold_keys(top_keys(), running, next);
+  hold_keys(tables().keys, running, next);
   next.gateway.master_key = next.control_plane.server.master_key;
 }
 
