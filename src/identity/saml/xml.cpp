@@ -141,7 +141,7 @@ void append_escaped(std::string& out, std::string_view text) {
       case '\t': out += "&#9;"; break;
       case '\n': out += "&#10;"; break;
       case '\r': out += "&#13;"; break;
-      default: out.append(text.data(), length);
+      default: out.append(text.substr(0, length));
     }
     text.remove_prefix(std::max<size_t>(length, 1));
   }
