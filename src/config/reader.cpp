@@ -125,7 +125,8 @@ std::optional<Scalar> Reader::resolve(const Node& node, const std::string& name)
   };
   if (!secrets_) {
     return fail(
-        "no secret provider is set (KITH_SECRET_PROVIDER, MAVERICS_SECRET_PROVIDER or -secretProvider)");
+        "no secret provider is set (KITH_SECRET_PROVIDER, MAVERICS_SECRET_PROVIDER or -secretProvider), "
+        "and there is no secrets.yaml beside the configuration");
   }
   auto value = find_secret(*secrets_, name);
   if (!value) return fail(value.error().message());

@@ -45,6 +45,7 @@ struct Options {
 
 // The product family writes long options with one dash.
 std::vector<std::string> with_two_dashes(std::vector<std::string> arguments) {
+  if (arguments.size() == 1 && arguments.front() == "help") return {"--help"};
   for (std::string& one : arguments) {
     for (std::string_view name : {"-config", "-secretProvider", "-verbose", "-version", "-help"}) {
       if (one == name || (one.starts_with(name) && one[name.size()] == '=')) {
