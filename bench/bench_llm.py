@@ -174,6 +174,7 @@ def start_litellm(bench: Any, provider_port: int) -> Gateway:
         "LITELLM_MODE=PRODUCTION",
         "LITELLM_LOG=ERROR",
     ]
+    variables.append(f"HTTPS_PROXY=http://127.0.0.1:{provider_port}")  # the mock refuses, should it try all the same
     command = ["env", "-i", *variables, programs / "litellm", "--host", "127.0.0.1", "--port", port]
     command += ["--config", bench.run.path("litellm.yaml", json.dumps(config)), "--telemetry", "False"]
     process = bench.run.process("litellm", command, cwd=bench.run.dir).start()
