@@ -30,8 +30,8 @@ class Meter {
 
   // Each is false, or nullopt, once the evaluation has failed.
   bool spend(size_t steps) {
-    if ((steps_ += steps) > kMaxSteps && !failure)
-      fail(Code::limit, "the policy takes more than 1,000,000 steps");
+    steps_ += steps;
+    if (steps_ > kMaxSteps && !failure) fail(Code::limit, "the policy takes more than 1,000,000 steps");
     return !failure;
   }
   bool spend_on(size_t bytes) { return spend(bytes / kBytesPerStep); }
