@@ -80,7 +80,7 @@ void BerWriter::boolean(bool value, Tag tag) { KITH_CHECK(ber_put_boolean(ber_, 
 void BerWriter::append_to(Bytes& out) {
   berval whole{};
   KITH_CHECK(ber_flatten2(ber_, &whole, 0) == 0);
-  const MutableByteView bytes(static_cast<uint8_t*>(static_cast<void*>(whole.bv_val)), whole.bv_len);
+  const MutableByteView bytes(reinterpret_cast<uint8_t*>(whole.bv_val), whole.bv_len);
   append(out, bytes);
   crypto::wipe(bytes);
 }
