@@ -171,7 +171,7 @@ Result<std::string> move_aside(const std::string& path, Database::Connection& co
   // Closing would write the WAL into the damaged file and remove it.
   if (connection) sqlite3_db_config(connection.get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
   connection.reset();
-  const std::string aside = path + ".damaged-" + std::to_string(unix_ms(now));
+  std::string aside = path + ".damaged-" + std::to_string(unix_ms(now));
   for (const char* suffix : {"-wal", "-shm", ""})
     if (::rename((path + suffix).c_str(), (aside + suffix).c_str()) != 0 && errno != ENOENT)
       return errno_error(path + suffix);
