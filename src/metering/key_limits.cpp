@@ -26,7 +26,7 @@ KeyLimits KeyLimits::of(std::string_view key_id, const json::object& fields) {
     const json::value* value = find(stated->get_object(), kind.name);
     const double limit = value != nullptr && value->is_number() ? value->to_number<double>() : 0;
     if (limit < 1) continue;
-    kind.limit = static_cast<Amount>(std::min(limit, static_cast<double>(kMaxAmount / 2)));
+    kind.limit = static_cast<Amount>(std::min(limit, static_cast<double>(kMaxAmount) / 2));
     kind.id = limit_id(std::string(kind.name).append(" ").append(key_id));
     found.limits.push_back(kind);
   }

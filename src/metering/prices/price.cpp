@@ -46,7 +46,7 @@ std::optional<Rate> tiered_rate(const json::array& tiers, std::string_view field
 
 Amount to_amount(double dollars) {
   const double billionths = std::round(dollars * 1e9);
-  return billionths > 0 ? static_cast<Amount>(std::min(billionths, static_cast<double>(kMaxAmount / 2))) : 0;
+  return billionths > 0 ? static_cast<Amount>(std::min(billionths, static_cast<double>(kMaxAmount) / 2)) : 0;
 }
 
 double Rate::at(uint64_t input_tokens) const {
