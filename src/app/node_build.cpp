@@ -71,6 +71,7 @@ Result<void> Node::build_clusters() {
 Result<void> Node::add_stream_server(const net::StreamOptions& options,
                                      std::unique_ptr<net::StreamHandler> handler, const Log& log) {
   std::vector<runtime::Ports*> loops;
+  loops.reserve(runtime_.worker_count());
   for (size_t i = 0; i < runtime_.worker_count(); ++i) loops.push_back(&runtime_.worker_ports(i));
   KITH_TRY(auto server, net::StreamServer::bind(options, loops, std::move(handler), log));
   stream_servers_.push_back(std::move(server));
@@ -232,6 +233,7 @@ void Node::serve_state() {
   };
   auto connectors = [this] {
     std::vector<std::string> names;
+    names.reserve(config_.gateway.connectors.size());
     for (const identity::ConnectorConfig& entry : config_.gateway.connectors)
       names.push_back(identity::connector_name(entry));
     for (const auto& [key, block] : config_.gateway.blocks)
@@ -290,6 +292,7 @@ Result<void> Node::build() {
 
   if (session_cluster_ == nullptr && routing_cluster_ == nullptr) return {};
   std::vector<cluster::Worker> handlers;
+  handlers.reserve(workers_.size());
   for (size_t i = 0; i < workers_.size(); ++i)
     handlers.push_back({&runtime_.worker(i), &workers_[i]->handler(), &workers_[i]->scope()});
   // Requests are taken from the members of one cluster; a node that does not route itself still takes them.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "app/version.h"
+#include "identity/connectors.h"
 
 namespace kith::app {
 namespace {

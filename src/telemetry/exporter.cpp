@@ -57,8 +57,8 @@ void Exporter::start() {
 
 runtime::Task<void> Exporter::stop() {
   const runtime::Timer deadline = ports_.loop.call_after(kFlushTimeout, [source = give_up_] {
-    std::stop_source own = source;  // the timer, with this function, goes when the last export ends
-    own.request_stop();
+    // A copy, since the timer goes with this function when the last export ends.
+    std::stop_source(source).request_stop();
   });
   co_await scope_.close();
   co_await client_->close();
