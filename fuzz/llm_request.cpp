@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/json.h"
 #include "llm_json.h"
+#include "modes/llm/dialects/json_index.h"
 #include "modes/llm/dialects/request.h"
 #include "modes/llm/dialects/stand_in.h"
 #include "modes/llm/dialects/texts.h"
@@ -36,8 +37,8 @@ void rewrite_texts(Dialect dialect, std::string_view body, uint8_t choice) {
   for (const Text& text : changed) KITH_CHECK(text.text == "\"\n");
   if (const auto prompted =
           with_system_prompt(dialect, body, static_cast<SystemPrompt>(choice % 3), "be \"brief\""))
-    check_json_object(*prompted);
-  check_json_object(continue_conversation(body, conversation_items(body, body)));
+    check_json_object<JsonIndex>(*prompted);
+  check_json_object<JsonIndex>(continue_conversation(body, conversation_items(body, body)));
 }
 
 }  // namespace
@@ -53,7 +54,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const Dialect dialect = route == 4 ? Dialect::messages : static_cast<Dialect>(route % 3);
   Request request;
   if (const auto error = scan_request(dialect, operation, body, request)) {
-    check_json_object(error_body(dialect, *error));
+    check_json_object<JsonIndex>(error_body(dialect, *error));
     return 0;
   }
   rewrite_texts(dialect, body, data[1]);
@@ -70,7 +71,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     KITH_CHECK(error->status == 400);
     return 0;
   }
-  check_json_object(prepared.local_response.empty() ? prepared.body : prepared.local_response);
-  if (target.dialect == Dialect::chat && !prepared.stream) check_json_object(stand_in_response(prepared));
+  check_json_object<JsonIndex>(prepared.local_response.empty() ? prepared.body : prepared.local_response);
+  if (target.dialect == Dialect::chat && !prepared.stream)
+    check_json_object<JsonIndex>(stand_in_response(prepared));
   return 0;
 }

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "http/event_stream.h"
 #include "llm_json.h"
+#include "modes/llm/dialects/json_index.h"
 #include "modes/llm/dialects/stream.h"
 #include "modes/llm/dialects/texts.h"
 
@@ -18,7 +19,8 @@ void check_events(std::string_view stream) {
   http::EventStreamParser parser(kMaxEventBytes);
   parser.feed(stream);
   while (parser.next()) {
-    if (parser.event().has_data && parser.event().data != "[DONE]") check_json_object(parser.event().data);
+    if (parser.event().has_data && parser.event().data != "[DONE]")
+      check_json_object<JsonIndex>(parser.event().data);
   }
   KITH_CHECK(!parser.has_partial_event());
 }
@@ -40,8 +42,8 @@ Outcome relay(const Bridge& bridge, std::string_view body, size_t step) {
 void convert(const Bridge& bridge, std::string_view input) {
   std::string body(input);
   if (convert_response(bridge, body)) {
-    check_json_object(body);
-    check_json_object(without_copies_of_texts(body));
+    check_json_object<JsonIndex>(body);
+    check_json_object<JsonIndex>(without_copies_of_texts(body));
     if (const auto stream = response_as_stream(bridge.client, body, true)) check_events(*stream);
     if (const auto texts = response_texts(bridge.client, body)) KITH_CHECK(with_texts(body, *texts) == body);
   }
