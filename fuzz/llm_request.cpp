@@ -2,7 +2,7 @@
 // what Boost.JSON takes, and whatever is made of a body that it took is JSON again.
 #include "base/bytes.h"
 #include "base/json.h"
-#include "modes/llm/dialects/json_index.h"
+#include "llm_json.h"
 #include "modes/llm/dialects/json_index.h"
 #include "modes/llm/dialects/request.h"
 #include "modes/llm/dialects/stand_in.h"
@@ -12,12 +12,6 @@ using namespace kith;
 using namespace kith::modes::llm::dialects;
 
 namespace {
-
-// A translation may put a value a few levels deeper than it came, and so past the limit.
-void check_json_object(std::string_view text) {
-  JsonIndex index;
-  KITH_CHECK(index.parse(text) ? index.root().is_object() : index.problem().starts_with("is nested"));
-}
 
 void compare_with_boost(std::string_view text) {
   JsonIndex index;

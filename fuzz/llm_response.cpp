@@ -3,7 +3,7 @@
 // its whole.
 #include "base/bytes.h"
 #include "http/event_stream.h"
-#include "modes/llm/dialects/json_index.h"
+#include "llm_json.h"
 #include "modes/llm/dialects/json_index.h"
 #include "modes/llm/dialects/stream.h"
 #include "modes/llm/dialects/texts.h"
@@ -14,12 +14,6 @@ using namespace kith::modes::llm::dialects;
 namespace {
 
 constexpr std::string_view kCredential = "sk-secret";
-
-// A translation may put a value a few levels deeper than it came, and so past the limit.
-void check_json_object(std::string_view text) {
-  JsonIndex index;
-  KITH_CHECK(index.parse(text) ? index.root().is_object() : index.problem().starts_with("is nested"));
-}
 
 void check_events(std::string_view stream) {
   http::EventStreamParser parser(kMaxEventBytes);
