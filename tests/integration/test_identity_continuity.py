@@ -25,8 +25,13 @@ class Continuity(SamlTest):
         cls.oidc = MockProvider(cls.run_.ports.next())
         cls.addClassCleanup(cls.oidc.close)
         cls.realm = cls.oidc.realm("first")
+        cls.realm.replies["auth"] = cls.authorize
         cls.idp = cls.make_idp(saml.KeyPair(cls.run_, "idp"))
         cls.admin_ports = {name: cls.run_.ports.next() for name in "abc"}
+
+    @classmethod
+    def authorize(cls, request):
+        return cls.realm.on_auth(request) if "state" in request else (400, {}, {})
 
     @classmethod
     def customize(cls, config, node):
@@ -53,11 +58,7 @@ class Continuity(SamlTest):
         self.set_health(first=True, second=True)
 
     def set_health(self, first, second):
-        self.realm.replies = {
-            "auth": lambda request: self.realm.on_auth(request) if request.get("state") else (400, {}, {})
-        }
-        if not first:
-            self.realm.replies = {"auth": lambda _: DOWN}
+        self.realm.replies["auth"] = self.authorize if first else lambda _: DOWN
         self.idp.is_up = second
         for port in self.admin_ports.values():
             expected = {"first": str(int(first)), "second": str(int(second))}

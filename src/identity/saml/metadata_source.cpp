@@ -33,10 +33,23 @@ MetadataSource::MetadataSource(MetadataLocation location, Role role, runtime::Po
               [this] { return fetch(); }, {.refresh = location_.refresh, .keep = kKeepMetadata}) {}
 
 runtime::Task<Result<MetadataSource::Value>> MetadataSource::get() {
-  KITH_CO_TRY(Value entity, co_await cached_.get());
-  if (has_expired(*entity, ports_.loop.wall_now())) entity = co_await cached_.renewed(entity);
+  const Result<Value> own = co_await cached_.get();
+  Value entity = own ? *own : last_of_node();
+  if (!entity) co_return own.error();
+  if (has_expired(*entity, ports_.loop.wall_now())) entity = co_await renewed(entity);
   if (has_expired(*entity, ports_.loop.wall_now())) co_return expired_metadata(*entity);
   co_return entity;
+}
+
+runtime::Task<MetadataSource::Value> MetadataSource::renewed(Value seen) {
+  const Value newer = co_await cached_.renewed(seen);
+  co_return newer ? newer : seen;
+}
+
+MetadataSource::Value MetadataSource::last_of_node() const {
+  LastMetadata& last = *location_.last;
+  const std::lock_guard lock(last.mutex);
+  return ports_.loop.now() < last.read_at + kKeepMetadata ? last.entity : nullptr;
 }
 
 runtime::Task<Result<std::string>> MetadataSource::download() {
@@ -69,6 +82,12 @@ runtime::Task<Result<Entity>> MetadataSource::fetch() {
   });
   KITH_CO_TRY(Entity entity, co_await std::move(parsing));
   if (has_expired(entity, ports_.loop.wall_now())) co_return expired_metadata(entity);
+  LastMetadata& last = *location_.last;
+  {
+    const std::lock_guard lock(last.mutex);
+    last.entity = std::make_shared<const Entity>(entity);
+    last.read_at = ports_.loop.now();
+  }
   co_return entity;
 }
 

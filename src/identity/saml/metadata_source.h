@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <mutex>
 #include <string>
 
 #include "identity/cached.h"
@@ -10,11 +11,19 @@
 
 namespace kith::identity::saml {
 
+// The copy that any loop of the node read last, for a loop that has none while the URL is down.
+struct LastMetadata {
+  std::mutex mutex;
+  std::shared_ptr<const Entity> entity;
+  MonoTime read_at{};
+};
+
 struct MetadataLocation {
   std::string url;        // http(s); "" for a file
   std::string path;       // absolute
   std::string entity_id;  // "" = the only one
   Duration refresh = 1h;
+  std::shared_ptr<LastMetadata> last = std::make_shared<LastMetadata>();  // copies of this share it
 };
 
 class MetadataSource {
@@ -28,9 +37,10 @@ class MetadataSource {
   // Fails with unavailable, also when its validUntil has passed.
   runtime::Task<Result<Value>> get();
   // After a signature that `seen` could not verify: see Cached::renewed.
-  runtime::Task<Value> renewed(Value seen) { return cached_.renewed(std::move(seen)); }
+  runtime::Task<Value> renewed(Value seen);
 
  private:
+  Value last_of_node() const;
   runtime::Task<Result<std::string>> download();
   runtime::Task<Result<Entity>> fetch();
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 
+#include "identity/saml/metadata_source.h"
 #include "modes/saml/config.h"
 #include "state/stores.h"
 
@@ -31,6 +32,7 @@ struct App {
   gateway::AppConfig common;
   ServiceProviderConfig config;  // with allow_all where no authorization is given
   std::shared_ptr<const Registration> registration;
+  std::shared_ptr<LastMetadata> last_metadata = std::make_shared<LastMetadata>();  // of metadata.url
   std::string login_host, login_path;  // of idpInitiatedLogin.loginURL
 
   bool may_log_out() const { return registration->logout_service || !config.metadata_url.empty(); }

@@ -41,8 +41,8 @@ Services::Services(const gateway::ModeServices& services, const Provider& provid
     std::shared_ptr<const crypto::TlsSlot> tls;
     if (node.tls && node.tls->contains(config.metadata_tls)) tls = node.tls->at(config.metadata_tls);
     sources_[&app] = std::make_unique<MetadataSource>(
-        MetadataLocation{config.metadata_url, "", entity_id, config.metadata_refresh}, Role::service_provider,
-        node.ports, node.client, std::move(tls), worker, log);
+        MetadataLocation{config.metadata_url, "", entity_id, config.metadata_refresh, app.last_metadata},
+        Role::service_provider, node.ports, node.client, std::move(tls), worker, log);
   }
 }
 
