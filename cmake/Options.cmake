@@ -20,7 +20,12 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 # All of it goes into programs and nothing into a shared library, for which (-fPIC) functions would have to stay
 # replaceable at run time, and could not be inlined.
 add_compile_options(-fPIE)
-add_link_options(-pie)
+if(KITH_SANITIZE MATCHES address)
+  # Relocating the sanitizers' tables takes a tenth of a second, and tests start thousands of processes.
+  add_link_options(-no-pie)
+else()
+  add_link_options(-pie)
+endif()
 
 find_program(KITH_CCACHE ccache)
 if(KITH_CCACHE)
