@@ -183,7 +183,8 @@ class Restart(ProcessTest):
         node.wait_log("stopping, and not starting again")
 
     def test_leave_wins_too(self):
-        node = self.start(customize=lambda config, _: config["http"].update({"drain": {"delay": "1s"}}))
+        # The command has to start and ask while the node drains, and a sanitized one takes seconds among other tests.
+        node = self.start(customize=lambda config, _: config["http"].update({"drain": {"delay": "10s"}}))
         node.process.signal(signal.SIGUSR2)
         node.wait_log('"msg":"draining"')
         done = subprocess.run([program(), "leave", "-c", node.config_file], capture_output=True, text=True, timeout=60)
