@@ -77,28 +77,36 @@ Decoded match_glob(Arguments given, Meter& meter) {
   return search_expression(*glob_expression(given[0], given[1]), given[2].text(), meter);
 }
 
+// The value of each character, or -1.
+constexpr std::array<int8_t, 256> base64_digits(std::string_view last_two) {
+  constexpr std::string_view kShared = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+  std::array<int8_t, 256> digits{};
+  digits.fill(-1);
+  for (size_t i = 0; i < 64; ++i)
+    digits[static_cast<uint8_t>(i < 62 ? kShared[i] : last_two[i - 62])] = static_cast<int8_t>(i);
+  return digits;
+}
+
 // As Go reads it: line breaks are skipped, and the spare bits of the last character may be anything.
 std::optional<std::string> decode_base64(std::string text, bool is_url) {
+  static constexpr auto kStandard = base64_digits("+/"), kUrlSafe = base64_digits("-_");
   if (is_url && !text.ends_with('=') && text.size() % 4 > 1) text.append(4 - text.size() % 4, '=');
-  std::erase_if(text, [](char c) { return c == '\r' || c == '\n'; });
+  if (text.find('\n') != std::string::npos || text.find('\r') != std::string::npos)
+    std::erase_if(text, [](char c) { return c == '\r' || c == '\n'; });
   const size_t end = text.find_last_not_of('=') + 1;
   if (text.size() % 4 != 0 || text.size() - end > 2) return std::nullopt;
-  std::string out;
-  out.reserve(end);
+  const auto& digits = is_url ? kUrlSafe : kStandard;
+  char* const bytes = text.data();  // decoded in place, since the result is shorter
+  size_t size = 0;
   uint32_t bits = 0;
   for (size_t at = 0; at < end; ++at) {
-    const char c = text[at];
-    const int digit = c >= 'A' && c <= 'Z'        ? c - 'A'
-                      : c >= 'a' && c <= 'z'      ? c - 'a' + 26
-                      : is_digit(c)               ? c - '0' + 52
-                      : c == (is_url ? '-' : '+') ? 62
-                      : c == (is_url ? '_' : '/') ? 63
-                                                  : -1;
+    const int8_t digit = digits[static_cast<uint8_t>(bytes[at])];
     if (digit < 0) return std::nullopt;
-    bits = bits << 6 | static_cast<uint32_t>(digit);
-    if (at % 4 != 0) out += static_cast<char>(bits >> (6 - 2 * (at % 4)));
+    bits = bits << 6 | static_cast<uint8_t>(digit);
+    if (at % 4 != 0) bytes[size++] = static_cast<char>(bits >> (6 - 2 * (at % 4)));
   }
-  return out;
+  text.resize(size);
+  return text;
 }
 
 template <bool kIsUrl>

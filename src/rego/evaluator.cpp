@@ -2,6 +2,7 @@
 // ends everything: from then on each term is undefined and each search stops.
 
 #include <algorithm>
+#include <map>
 
 #include "base/text.h"
 #include "rego/syntax.h"
@@ -31,11 +32,8 @@ class Solutions {
 
 class Evaluator {
  public:
-  Evaluator(const Program& program, Value input, WallTime now)
-      : program_(program),
-        input_(std::move(input)),
-        meter_(program.expressions, now),
-        known_(program.groups.size()) {}
+  Evaluator(const Program& program, const json::value& input, WallTime now)
+      : program_(program), input_(input), meter_(program.expressions, now), known_(program.groups.size()) {}
 
   Meter& meter() { return meter_; }
 
@@ -208,10 +206,27 @@ class Evaluator {
     return value;
   }
 
+  // For `input` and a path of constant names below it: that part, or null when it is missing. Policies read
+  // little of their input, so only such parts become values.
+  std::optional<const json::value*> part_of_input(const Term& term) const {
+    if (term.kind == Term::Kind::input) return &input_;
+    if (term.kind != Term::Kind::index || !term.operands[1].value.is(Value::Kind::string))
+      return std::nullopt;
+    const std::optional<const json::value*> base = part_of_input(term.operands[0]);
+    if (!base) return std::nullopt;
+    const json::object* members = *base != nullptr ? (*base)->if_object() : nullptr;
+    return members != nullptr ? find(*members, term.operands[1].value.text()) : nullptr;
+  }
+
   Defined compute(const Term& term, Slots& slots) {
+    if (const std::optional<const json::value*> part = part_of_input(term)) {
+      if (*part == nullptr) return std::nullopt;
+      const auto [place, is_new] = converted_.try_emplace(*part);
+      if (is_new) place->second = Value::from_json(**part);
+      return place->second;
+    }
     switch (term.kind) {
       case Term::Kind::constant: return term.value;
-      case Term::Kind::input: return input_;
       case Term::Kind::slot: return slots[term.number];
       case Term::Kind::rule: return value_of(term.number);
       case Term::Kind::index: {
@@ -241,7 +256,8 @@ class Evaluator {
   }
 
   const Program& program_;
-  const Value input_;
+  const json::value& input_;
+  std::map<const json::value*, Value> converted_;  // the parts of the input that have been read
   Meter meter_;
   std::vector<std::optional<Defined>> known_;  // by group
   size_t depth_ = 0;
@@ -249,8 +265,9 @@ class Evaluator {
 
 }  // namespace
 
-Result<std::optional<Value>> evaluate_group(const Program& program, size_t group, Value input, WallTime now) {
-  Evaluator evaluator(program, std::move(input), now);
+Result<std::optional<Value>> evaluate_group(const Program& program, size_t group, const json::value& input,
+                                            WallTime now) {
+  Evaluator evaluator(program, input, now);
   Defined value = evaluator.value_of(group);
   if (evaluator.meter().failure) return *evaluator.meter().failure;
   return value;

@@ -44,7 +44,7 @@ Result<std::optional<json::value>> Policy::evaluate(std::string_view rule, const
   const Group* group = child_of(*program_, program_->groups.data(), rule);
   if (group == nullptr) return result;
   const auto index = static_cast<size_t>(group - program_->groups.data());
-  KITH_TRY(const std::optional<Value> value, evaluate_group(*program_, index, Value::from_json(input), now));
+  KITH_TRY(const std::optional<Value> value, evaluate_group(*program_, index, input, now));
   if (value) result.emplace(value->to_json());
   return result;
 }

@@ -100,6 +100,7 @@ struct Program {
 Result<Program> compile_module(Module module);
 
 // group: not a function.
-Result<std::optional<Value>> evaluate_group(const Program& program, size_t group, Value input, WallTime now);
+Result<std::optional<Value>> evaluate_group(const Program& program, size_t group, const json::value& input,
+                                            WallTime now);
 
 }  // namespace kith::rego

@@ -1,5 +1,6 @@
 #include "gateway/policy/opa.h"
 
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 
 #include "base/text.h"
@@ -88,7 +89,10 @@ json::object opa_http_input(const RequestContext& context) {
   for (const http::Header& header : request.headers) {
     if (header.is("Cookie")) continue;
     const auto [place, is_first] = headers.emplace(canonical_header_name(header.name), json::string());
-    place->value().get_string().append(is_first ? "" : ", ").append(config::as_utf8(header.value));
+    json::string& joined = place->value().get_string().append(is_first ? "" : ", ");
+    const bool is_ascii =
+        std::ranges::all_of(header.value, [](char c) { return static_cast<uint8_t>(c) < 0x80; });
+    joined.append(is_ascii ? header.value : std::string_view(config::as_utf8(header.value)));
   }
   json::object input;
   input["method"] = request.method;

@@ -26,7 +26,11 @@ json::value policy_input(const Call& call, const App& app, const Target& target,
   json::value input;
   json::object& request = input.emplace_object()["request"].emplace_object();
   request.reserve(3);
-  request["http"] = call.context != nullptr ? gateway::opa_http_input(*call.context) : call.http_input;
+  if (call.context != nullptr) {  // a conditional expression would be const, and so be copied once more
+    request["http"] = gateway::opa_http_input(*call.context);
+  } else {
+    request["http"] = call.http_input;
+  }
   json::object& mcp = request["mcp"].emplace_object();
   mcp.reserve(5);
   mcp["type"] = to_string(target.kind);
