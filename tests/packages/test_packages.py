@@ -85,6 +85,24 @@ class BareSystems(ProcessTest):
         run_tool(["tar", "-xf", made("*.tar.gz"), "-C", root.path / "usr/local", "--strip-components=1"])
         self.assertIn("All checks passed", root.sh("kith demo --once", NOBODY))
 
+    def test_the_images_commands_work_where_only_its_volumes_can_be_written(self):
+        dockerfile = (ROOT / "Dockerfile").read_text()
+
+        def instruction(name):
+            return re.findall(rf"(?m)^{name} (.*)", dockerfile)[-1]
+
+        user, volumes = instruction("USER"), " ".join(json.loads(instruction("VOLUME")))
+        root = Root(self.run_, 13)
+        run_tool(["tar", "-xf", made("*.tar.gz"), "-C", root.path / "usr/local", "--strip-components=1"])
+        root.sh(f"find / -xdev -type d -perm -o+w -exec chmod o-w {{}} +; mkdir -p {volumes}; chown {user} {volumes}")
+        before = f"cd {instruction('WORKDIR')}; export KITH_MASTER_KEY={os.urandom(32).hex()}; exec "
+        start = " ".join(json.loads(instruction("ENTRYPOINT")) + json.loads(instruction("CMD")))
+        check = " ".join(json.loads(instruction("HEALTHCHECK").partition("CMD")[2]))
+        node = self.run_.process("node", root.command(before + start, user)).start()
+        health = root.command(before + check, user)
+        wait_until(lambda: subprocess.run(health, capture_output=True).returncode == 0, 60, node.tail)
+        self.assertEqual(node.stop(), 0)
+
     def next_version(self, deb, folder):
         """The same package with a higher version."""
         run_tool(["dpkg-deb", "--raw-extract", deb, self.run_.dir / "next"])
