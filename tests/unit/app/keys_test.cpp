@@ -1398,11 +1398,17 @@ std::vector<Row> control_plane_rows() {
        [](const Config& c) { return c.control_plane.cluster.heartbeat_seconds == 5; },
        block("heartbeat_interval_seconds: 0"), "cluster.heartbeat_interval_seconds: expected a whole number"},
       {"cluster.failover_mode", block("failover_mode: active_passive"),
-       [](const Config& c) { return !first_cluster(c).failover.serves_in_minority(); },
+       [](const Config& c) {
+         const cluster::FailoverConfig& failover = first_cluster(c).failover;
+         return failover.mode == cluster::FailoverConfig::Mode::active_passive &&
+                failover.serves_in_minority();
+       },
        block("failover_mode: both"), "cluster.failover_mode: expected"},
-      {"cluster.quorum", block("quorum: 2"),
-       [](const Config& c) { return first_cluster(c).failover.quorum == 2; }, block("quorum: 0"),
-       "cluster.quorum: expected a whole number"},
+      {"cluster.quorum", block("quorum: 2, failover_mode: active_passive"),
+       [](const Config& c) {
+         return first_cluster(c).failover.quorum == 2 && !first_cluster(c).failover.serves_in_minority();
+       },
+       block("quorum: 0"), "cluster.quorum: expected a whole number"},
       {"cluster.psk", block("psk: " + kPskA),
        [](const Config& c) { return hex(first_cluster(c).psks.at(0).reveal()) == kPskA; }, block("psk: abc"),
        "cluster.psk: expected a random key"},
