@@ -1,6 +1,6 @@
 """MCP gateway: CPU for a tool call and a policy, and memory for idle sessions
 
-One node relays tool call over 32 keep-alive connections to a server that responds with 1 KiB. Each call has its
+One node relays tool calls over 32 keep-alive connections to a server that responds with 1 KiB. Each call has its
 bearer token checked for revocation, is decided by a policy, goes on with a cached exchanged token, and writes an audit
 record. NGINX proxies the same request to the same server, and parses nothing. Neither writes an access log. Both are
 pinned to one core, and the server and the load to the other. Figures are medians of the rounds, taken in turns.
