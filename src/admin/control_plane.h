@@ -24,7 +24,7 @@ class ControlPlane {
   void attach(cluster::Cluster* cluster, RouteTable& routes, std::function<uint64_t()> requests);
   void start();
   runtime::Task<void> leave(MonoTime deadline);  // after the last request, before the cluster leaves
-  runtime::Task<void> stop();  // after the cluster's and the listeners'
+  runtime::Task<void> stop();                    // after the cluster's and the listeners'
 
   // From any thread.
   bool is_ready() const { return !replicator_ || replicator_->is_ready(); }

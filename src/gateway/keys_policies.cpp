@@ -242,8 +242,7 @@ Keys<PolicyConfig> policy_keys() {
            key("rulesAggregationMethod", &PolicyConfig::aggregation,
                choice<Join>({{"and", Join::all}, {"or", Join::any}}),
                "Whether all rules must be true (and) or at least one (or)."),
-           key("rules", &PolicyConfig::rules, rules_codec(),
-               "Conditions on the user's claims."),
+           key("rules", &PolicyConfig::rules, rules_codec(), "Conditions on the user's claims."),
            hook_key("isAuthorizedSE", &PolicyConfig::is_authorized,
                     "Returns whether the request is allowed. With rules, both must allow it.")}),
   };

@@ -14,9 +14,9 @@
 namespace kith::gateway {
 
 struct IssuedToken {
-  json::object claims;       // of the token
-  json::object user_claims;  // what userinfo would release for its scopes
-  std::string user_id;       // the subject at the user's connector; "" for a client's own token
+  json::object claims;              // of the token
+  json::object user_claims;         // what userinfo would release for its scopes
+  std::string user_id;              // the subject at the user's connector; "" for a client's own token
   std::vector<std::string> grants;  // for is_revoked
 };
 

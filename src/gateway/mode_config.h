@@ -56,7 +56,7 @@ class ModeConfig {
   // False: somebody else sends the request to the application, with the path as the client spelt it.
   virtual bool relays() const { return true; }
   // Of a top-level block that verifies bearer tokens itself: for how long after its issue one is accepted. A
-  // revocation then lasts as long, and also marks the user under the block's key, as if that were a connector.
+  // revocation then lasts as long, and also marks the user under the block's key, as under a connector.
   virtual Duration bearer_max_age() const { return Duration(0); }
   // The requests that the app gets. A mode with endpoints of its own derives them from its keys.
   virtual std::vector<std::string> route_patterns(const AppConfig& app) const { return app.route_patterns; }

@@ -117,8 +117,8 @@ runtime::Task<void> Quotas::claim_loop() {
     if (waiters_.empty()) {
       table_.withdraw();
     } else if (!has_served) {
-      (void)co_await runtime::sleep(loop_, sync_.roster().size() == 0 ? kTickWhileJoining : kCyclePause,
-                                    stop);
+      const Duration pause = sync_.roster().size() == 0 ? kTickWhileJoining : kCyclePause;
+      (void)co_await runtime::sleep(loop_, pause, stop);
     }
   }
   serve_waiters([](const Waiter&) { return std::optional(Verdict()); });

@@ -89,7 +89,8 @@ Task<Result<void>> Incoming::read(bool may_have_lines) {
 }
 
 Task<Result<void>> Incoming::read_message() {
-  KITH_CO_TRY_VOID(co_await read(status() == 200 && !head().content_length));
+  const bool may_have_lines = status() == 200 && !head().content_length;
+  KITH_CO_TRY_VOID(co_await read(may_have_lines));
   if (!has_lines_) (void)parse(body_);  // what is no message is judged by its status
   co_return Result<void>();
 }
