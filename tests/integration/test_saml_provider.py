@@ -72,7 +72,9 @@ class Logins(ProviderTest):
     def configure(cls, config):
         (odd,) = local_users(["odd"])
         odd["claims"] = {"name": ODD_TEXT, "groups": ["a,b", "c"]}
-        config["connectors"] = [{**LOCAL, "users": [*LOCAL["users"], odd]}]
+        (vague,) = local_users(["vague"])
+        vague["claims"] = {"email": ["one@example.test", "two@example.test"], "name": " "}
+        config["connectors"] = [{**LOCAL, "users": [*LOCAL["users"], odd, vague]}]
         config["connectors"].append(cls.oidc.realm("corp").connector("corp", ORIGIN))
         config["samlProvider"] = provider_block(cls.key)
         certificate = {"certificateFile": str(cls.sp_key.file)}
@@ -87,6 +89,8 @@ class Logins(ProviderTest):
                 attributes=[{"name": MAIL_OID, "friendlyName": "mail", "value": "{{ local.sub }}@corp.test"}],
                 idpInitiatedLogin={"loginURL": f"{ORIGIN}/go/mapped", "relayStateURL": JSON_STATE},
             ),
+            service_provider("suffixed", nameID={"attrMapping": "x{{ local.name }}@corp.test"}),
+            service_provider("prefixed", nameID={"attrMapping": "corp:{{ local.email }}"}),
             service_provider("signing", requestVerification=certificate),
             service_provider("secret", encryption=certificate),
             service_provider("cbc", encryption={**certificate, "cipher": "aes128-cbc"}),
@@ -193,6 +197,13 @@ class Logins(ProviderTest):
         self.assert_refused(self.ask(browser, "plain", policy_for(saml.EMAIL)), 403, "NameID")
         self.assert_refused(self.ask(browser, "bobs"), 403, "authorization")
         self.assertEqual(self.logged_in("bobs", "bob")[1].statuses(), ["Success"])
+
+    def test_a_claim_that_is_blank_or_has_several_values_names_nobody(self):
+        browser, _ = self.logged_in(user="vague")
+        for app, body in (("plain", policy_for(saml.EMAIL)), ("suffixed", ""), ("prefixed", "")):
+            with self.subTest(app):
+                self.assert_refused(self.ask(browser, app, body), 403, "NameID")
+        self.assertEqual(self.logged_in("suffixed")[1].find("saml:NameID").text, "xAlice@corp.test")
 
     def test_a_login_that_begins_here_has_the_apps_relay_state(self):
         browser = self.visitor()
@@ -366,6 +377,24 @@ class Logouts(ProviderTest):
 
 class LogoutsWithRedis(Logouts):
     store = "redis"
+
+
+class LogoutsWithoutCache(ProviderTest):
+    @classmethod
+    def configure(cls, config):
+        config["caches"] = [{"name": "down", "type": "redis", "redis": {"addresses": [f"127.0.0.1:{cls.port}"]}}]
+        config["caches"][0]["encryption"] = {"keys": {"current": "<key>"}}
+        config["samlProvider"] = provider_block(cls.key, cache="down")
+        config["apps"] = [service_provider("plain", logoutServiceURL="https://plain.test/slo")]
+
+    @classmethod
+    def prepare(cls):
+        cls.key, cls.port = saml.KeyPair(cls.run_, "idp"), cls.run_.ports.next()
+
+    def test_a_request_whose_session_cannot_be_looked_up_is_no_success(self):
+        frame, xml = self.visitor(), saml.logout_request("urn:plain", SLO, "alice", "_index")
+        for page in (frame.get(saml.redirect_url(SLO, xml)), frame.post_from_elsewhere(SLO, saml.post_form(xml))):
+            self.assertEqual(Message(frame.go(page)).statuses(), ["Responder"])
 
 
 class KeyChange(ProviderTest):

@@ -28,6 +28,15 @@ std::string pairwise_name(const App& app, const identity::Identity& user) {
   return hex(crypto::sha256(text));
 }
 
+// "{{ corp.id }}@example.com" with an empty claim would be one name for many users.
+bool has_one_value_each(const gateway::Template& name, const gateway::Claims& claims) {
+  return std::ranges::all_of(name.parts, [&claims](const gateway::Template::Part& part) {
+    if (!part.is_claim) return true;
+    const std::optional<gateway::ClaimValues> claim = claims.find(part.text);
+    return claim && claim->values.size() == 1 && !config::trim_space(claim->values.front()).empty();
+  });
+}
+
 void add_mapped(std::vector<Attribute>& out, Attribute attribute, const gateway::Template& value,
                 const gateway::Claims& claims) {
   gateway::Rendered rendered = gateway::render(value, claims);
@@ -113,8 +122,8 @@ Result<NameId> name_user(const App& app, const std::string& format, const gatewa
                          const identity::Identity& user, std::string random) {
   NameId name{.value = "", .format = format};
   if (!app.config.name_id.parts.empty()) {
-    gateway::Rendered rendered = gateway::render(app.config.name_id, claims);
-    if (rendered.complete && rendered.list.size() <= 1) name.value = std::move(rendered.text);
+    if (has_one_value_each(app.config.name_id, claims))
+      name.value = gateway::render(app.config.name_id, claims).text;
   } else if (format == kTransientFormat) {
     name.value = std::move(random);
   } else if (format == kPersistentFormat) {
@@ -122,7 +131,7 @@ Result<NameId> name_user(const App& app, const std::string& format, const gatewa
   } else if (format != kEmailFormat) {
     name.value = user.subject;
   } else if (const auto email = user.claims.find("email");
-             email != user.claims.end() && !email->second.values.empty()) {
+             email != user.claims.end() && email->second.values.size() == 1) {
     name.value = email->second.values.front();
   }
   // Applications trim the name, and a changed name would be somebody else's.

@@ -23,13 +23,14 @@ struct SingleLogout::Pending {
   std::string name;           // the NameID of a request that is signed and new; else ""
   state::SessionKey session;  // that its SessionIndex names, or that was ended; zero = none
   bool is_finished = false;   // only the response is left to send
+  bool is_unsure = false;     // the cache could not say which session the SessionIndex names
 
   Bytes encode() const {
     Bytes bytes;
     Writer out(bytes);
     for (const std::string* text : {&entity_id, &request_id, &relay_state, &name}) out.string(*text);
     out.id(session);
-    out.u8(is_finished ? 1 : 0);
+    for (const bool flag : {is_finished, is_unsure}) out.u8(flag ? 1 : 0);
     return bytes;
   }
 
@@ -39,7 +40,7 @@ struct SingleLogout::Pending {
     for (std::string* text : {&pending.entity_id, &pending.request_id, &pending.relay_state, &pending.name})
       *text = in.string(bytes.size());
     pending.session = in.id<state::SessionKey>();
-    pending.is_finished = in.u8() == 1;
+    for (bool* flag : {&pending.is_finished, &pending.is_unsure}) *flag = in.u8() == 1;
     if (!in.ok()) return refusal("the request is of another version");
     return pending;
   }
@@ -95,6 +96,9 @@ Task<Result<void>> SingleLogout::accept_request(RequestContext& context, const I
     const Result<std::optional<state::SessionKey>> named =
         co_await participations_.find_session(pending.entity_id, index);
     if (named && *named) pending.session = **named;
+    if (named) continue;
+    pending.is_unsure = true;
+    break;
   }
   services_.count_logout(app, "requested");
   services_.log.info(
@@ -162,6 +166,8 @@ Task<Result<void>> SingleLogout::respond(RequestContext& context, const Pending&
   Navigation next;
   if (const std::optional<LogoutService>& service = registration->logout_service) {
     Status status;
+    // Without the browser's cookie nothing was ended, and the session may still be there.
+    if (pending.is_unsure && !pending.is_finished) status.code = "Responder";
     if (!pending.session.is_zero()) {
       const bool is_partial = co_await participations_.is_partial(pending.session);
       if (is_partial) status.detail = "PartialLogout";
