@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from harness import ldap, redis
 from harness.browser import Browser
-from harness.cluster import new_psk
+from harness.cluster import local_users, new_psk
 from harness.ldap import equal, present
 from harness.mock_provider import MockProvider
 from harness.process import wait_until
@@ -176,6 +176,7 @@ class Facade(FacadeTest):
                 {**cls.app("wiki", url["wiki"], type="form", form=wiki), "stripPrefix": "/wiki"},
                 cls.app("brief", cls.upstream.url, "/echo/brief", lifetime="1s"),
                 cls.app("nick", cls.upstream.url, "/echo/nick", username="corp.nickname"),
+                cls.app("staff", cls.upstream.url, "/echo/staff", username="staff-{{ corp.number }}"),
             ]
         )
 
@@ -241,6 +242,11 @@ class Facade(FacadeTest):
             browser = self.user("erin", **claims)
             self.assertEqual([browser.get(path).status for path in ("/echo/nick", "/echo/nick/open")], [403, 200])
 
+    def test_a_claim_that_is_empty_or_has_several_values_names_nobody(self):
+        for number in ("", [], ["1", "2"]):
+            self.assertEqual(self.user("fay", number=number).get("/echo/staff").status, 403, number)
+        self.assertEqual(self.credential(self.user("fay", number=["7"]), "/echo/staff")[0], "staff-7")
+
     def test_a_form_with_a_csrf_token_is_sent_once_for_a_session_on_any_node(self):
         frank, before = self.user("frank"), len(FormApp.passwords)
         self.assertEqual(frank.request("POST", "/wiki/edit", "a=1").text, "frank posts a=1")
@@ -282,6 +288,7 @@ class Facade(FacadeTest):
 
 class FacadeOverRedis(FacadeTest):
     names, cache = "abc", {"cache": "shared"}
+    listed, unlisted = "u27582", "u34270"  # std::hash of libstdc++ gives both the same lower 32 bits
 
     @classmethod
     def prepare(cls):
@@ -295,7 +302,16 @@ class FacadeOverRedis(FacadeTest):
         server = {"addresses": ["%s:%d" % cls.redis.address]}
         config["caches"] = [{"name": "shared", "type": "redis", "redis": server}]
         config["caches"][0]["encryption"] = {"keys": {"current": cls.key}}
+        if node.name == "b":
+            config["connectors"].append({"name": "local", "type": "local", "enabled": True})
+            config["connectors"][-1]["users"] = local_users([cls.listed])
+            config["ldapProvider"]["connector"] = "local"
 
     def test_nodes_that_are_no_cluster_share_credentials_and_users(self):
         self.check_counts_once()
         self.assertIn(user_dn("once"), self.client("c").search(USERS, equal("uid", "once")).entries)
+
+    def test_a_user_is_found_whose_name_has_the_hash_of_a_listed_one(self):
+        self.user(self.unlisted)
+        found = self.client("b").search(USERS, equal("uid", self.unlisted)).entries
+        self.assertEqual(list(found), [user_dn(self.unlisted)])

@@ -1,5 +1,7 @@
 #include "modes/ldap/service.h"
 
+#include <algorithm>
+
 #include "base/text.h"
 #include "gateway/hooks/hooks.h"
 #include "identity/user_directory.h"
@@ -52,6 +54,14 @@ std::optional<protocol::SearchEntry> hook_entry(std::string_view dn, const json:
     if (!values->empty()) entry.attributes.push_back({std::string(name), std::move(*values)});
   }
   return entry;
+}
+
+// The index also names entries that only share the value's hash.
+bool is_listed(const Tree& tree, const AttributeType* type, std::string_view key) {
+  return std::ranges::any_of(tree.lookup(type, key), [&](const Tree::Posting& posting) {
+    const EntryAttribute* attribute = tree.entries()[posting.position].find(type);
+    return attribute != nullptr && attribute->contains(key);
+  });
 }
 
 // Runs in the pool, where the former tree is freed too.
@@ -175,7 +185,7 @@ runtime::Task<Result<View>> Service::view(const Principal& who, const protocol::
     if (node.value.empty() || wanted.size() >= kMaxFacadeLookups) continue;
     const AttributeType* type = layout().schema.find(node.attribute);
     if (type == layout().uid || type == layout().mail) {
-      if (tree->lookup(type, protocol::fold_case(node.value)).empty())
+      if (!is_listed(*tree, type, protocol::fold_case(node.value)))
         wanted.emplace_back(node.value, type == layout().mail);
     } else if (type == layout().member || type == layout().entry_dn) {
       if (const auto dn = protocol::parse_dn(node.value)) want_dn(*dn);
