@@ -36,7 +36,8 @@ def directory():
     for uid in ("alice", "bob", "carol", "dave", "erin", "frank"):
         entries[user_dn(uid)] = person(uid)
     entries[user_dn("alice")].update(departmentNumber=["7"], title=["Chief", "<b>Clerk</b>"], roomNumber=["12"])
-    entries[user_dn("frank")]["uid"].append("frankie")
+    for attribute, second in (("uid", "frankie"), ("cn", "Frankie"), ("mail", "frankie@example.test")):
+        entries[user_dn("frank")][attribute].append(second)
     entries[user_dn("o'b(r)*\\2C\\5Cn")] = {**person("odd"), "uid": [ODD_NAME]}
     for place in (USERS, GROUPS):
         entries[f"uid=twin,{place}"] = person("twin")
@@ -108,6 +109,7 @@ class Connector(LdapTest):
             "base": {"baseDN": user_dn("alice"), "searchScope": "baseObject", "groups": {"enabled": False}},
             "filtered": {"userFilter": "(&(objectClass=person)\n (departmentNumber=7))"},
             "mail": {"usernameSearchKey": "mail"},
+            "rooms": {"attributeMapping": {"groups": "roomNumber"}},
             "windows": {"type": "activedirectory"},
             "locked": {"serviceAccountPassword": "not the reader's", "healthCheck": health},
             "hanging": {"url": ["ldap://%s:%d" % cls.silent.getsockname(), cls.slapd.url], "timeout": "1s"},
@@ -200,6 +202,14 @@ class Connector(LdapTest):
         self.assertNotIn("x-roomnumber", self.claims("dir", "dave"))
         flat = self.claims("flat")
         self.assertEqual((flat["x-groups"], flat["x-title"]), ("dev", "Chief|<b>Clerk</b>"))
+
+    def test_a_delimiter_joins_neither_addresses_nor_names(self):
+        seen = self.claims("flat", "frank")
+        self.assertEqual((seen["x-email"], seen["x-name"]), ("frank@example.test", "Frank Lee"))
+
+    def test_mapped_groups_that_are_too_large_are_not_replaced_by_others(self):
+        self.assertEqual(self.claims("rooms")["x-groups"], "12")
+        self.assertNotIn("x-groups", self.claims("rooms", "dave"))
 
     def test_an_empty_password_is_no_login_although_the_server_accepts_it(self):
         client = ldap.Client(self.slapd.port)

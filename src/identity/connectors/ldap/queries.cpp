@@ -193,15 +193,19 @@ Identity Queries::identity_of(const SearchEntry& user, std::vector<std::string> 
   for (const auto& [name, attribute] : claims_) {
     const bool is_groups = name == "groups";
     Claim claim = claim_of(user.values(attribute), is_groups || iequals(attribute, "memberOf"),
-                           is_groups ? "," : config_.attribute_delimiter);
+                           is_groups || name == "email" ? "," : config_.attribute_delimiter);
     if (!claim.values.empty()) identity.claims.emplace(name, std::move(claim));
   }
-  if (const auto cn = identity.claims.find("cn"); cn != identity.claims.end())
-    identity.claims.emplace("name", Claim{{cn->second.values.front()}, false});
+  if (const Claim cn = claim_of(user.values(claims_.at("cn")), false, ","); !cn.values.empty())
+    identity.claims.emplace("name", Claim{{cn.values.front()}, false});
   // With a user's several addresses, `mail` has all and `email` the first.
   if (const auto email = identity.claims.find("email"); email != identity.claims.end())
     email->second = Claim{{email->second.values.front()}, false};
-  if (config_.groups.enabled) identity.claims.emplace("groups", Claim{std::move(groups), true});
+  // The names from the search must not stand in for a mapped attribute that was too large: notContains would
+  // allow.
+  const auto mapped = claims_.find("groups");
+  if (config_.groups.enabled && (mapped == claims_.end() || user.values(mapped->second).empty()))
+    identity.claims.emplace("groups", Claim{std::move(groups), true});
   return identity;
 }
 
