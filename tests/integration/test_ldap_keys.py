@@ -1,11 +1,11 @@
 """Every key of the LDAP connector, the LDAP provider, attrProviders and upstreamLogin: that it is read, and what is
 said of a wrong value."""
 
-import copy
 import json
 import subprocess
 
 from harness.cluster import local_users, new_psk, password_hash
+from harness.config_keys import run_changed
 from harness.ldap import BASE
 from harness.testing import ProcessTest, program
 from ldap_scene import GROUPS, SERVICE, allow, certificate
@@ -80,14 +80,7 @@ class Keys(ProcessTest):
         self.all_steps.append(("connectors", 1, "usersFile"))
 
     def kith(self, *command, changes=()):
-        """With the value at each of the steps replaced, or removed if it is None."""
-        config = copy.deepcopy(self.config)
-        for steps, value in changes:
-            at(config, steps[:-1])[steps[-1]] = value
-            if value is None:
-                del at(config, steps[:-1])[steps[-1]]
-        path = self.run_.path("kith.yaml", json.dumps(config, indent=1), 0o600)
-        return subprocess.run([program(), *command, "-c", path], capture_output=True, text=True, timeout=30)
+        return run_changed(self.run_, self.config, command, changes)
 
     def assert_problems(self, *cases):
         """All at once. A case is the steps, the value, and words of its problem."""

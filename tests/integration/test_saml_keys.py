@@ -1,11 +1,11 @@
 """Every key of the SAML provider, its apps, the SAML and continuity connectors and health checks: that it is read,
 and what is said of a wrong value."""
 
-import copy
 import json
 import subprocess
 
 from harness import process, saml
+from harness.config_keys import run_changed
 from harness.testing import ProcessTest, program
 from saml_scene import LOCAL, ORIGIN
 from test_oidc_keys import at, path_of, schema_keys, steps_below
@@ -113,14 +113,7 @@ class Keys(ProcessTest):
         pass
 
     def kith(self, *command, changes=()):
-        """With the value at each of the steps replaced, or removed if it is None."""
-        config = copy.deepcopy(self.config)
-        for steps, value in changes:
-            at(config, steps[:-1])[steps[-1]] = value
-            if value is None:
-                del at(config, steps[:-1])[steps[-1]]
-        path = self.run_.path("kith.yaml", json.dumps(config, indent=1), 0o600)
-        done = subprocess.run([program(), *command, "-c", path], capture_output=True, text=True, timeout=60)
+        done = run_changed(self.run_, self.config, command, changes)
         self.assertNotIn(self.key.key_file.read_text().splitlines()[1], done.stdout + done.stderr, "a key is shown")
         return done
 
