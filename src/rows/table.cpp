@@ -8,7 +8,7 @@ namespace {
 template <class Slots>
 auto slot_for(Slots& slots, uint64_t position, std::string_view id) {
   return std::partition_point(slots.begin(), slots.end(), [&](const Table::Slot& slot) {
-    return slot.position != position ? slot.position < position : slot.row->id < id;
+    return slot.position != position ? slot.position < position : slot.row->id.compare(id) < 0;
   });
 }
 

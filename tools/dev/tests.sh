@@ -113,6 +113,7 @@ part_analyzer() { cmd_lint --analyzer; }
 
 # In a batch a file also sees what its neighbours include.
 part_files() {
+  need_packages "to check each file" clang++=clang
   configure_preset files
   say "the syntax of each file alone"
   PYTHONPATH=tools python3 -m lint.syntax build/files

@@ -10,7 +10,9 @@ from .compiling import flags_by_file
 
 
 def check(name: str, flags: list[str]) -> bool:
-    command = ["ccache", *flags, "-fsyntax-only", "-c", name]
+    # No tier builds the fuzzers, and their compiler refuses some of what g++ takes, such as views of ranges.
+    compiler = ["clang++", *flags[1:], "-w"] if name.startswith("src/") else flags
+    command = ["ccache", *compiler, "-fsyntax-only", "-c", name]
     done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     print(done.stdout, end="", flush=True)
     return done.returncode == 0

@@ -78,8 +78,9 @@ HtmlTag take_tag(std::string_view& html) {
 
 void skip_script(std::string_view& html) {
   const std::string_view end = "</script";
-  const auto found = std::ranges::search(html, end, [](char a, char b) { return lower(a) == b; });
-  take_until(html, static_cast<size_t>(found.begin() - html.begin()));
+  const auto* found = std::search(html.begin(), html.end(), end.begin(), end.end(),
+                                  [](char a, char b) { return lower(a) == b; });
+  take_until(html, static_cast<size_t>(found - html.begin()));
 }
 
 }  // namespace
