@@ -1,9 +1,8 @@
 #include "admin/route_table.h"
 
-#include <array>
 #include <boost/json/serialize.hpp>
-#include <charconv>
 
+#include "admin/readable_json.h"
 #include "base/text.h"
 #include "http/read_body.h"
 #include "runtime/sync.h"
@@ -27,31 +26,6 @@ http::ResponseHead head_of(const ControlReply& reply) {
   head.headers.add("X-Content-Type-Options", "nosniff");
   for (const auto& [name, value] : reply.headers) head.headers.add(name, value);
   return head;
-}
-
-// Boost.JSON writes 0.2 as 2E-1, which is hard to read. The text begins outside a string.
-std::string with_plain_numbers(std::string text) {
-  std::string out;
-  size_t copied = 0;
-  bool is_in_string = false;
-  for (size_t at = 0; at < text.size(); ++at) {
-    if (text[at] == '"') is_in_string = !is_in_string;
-    if (is_in_string && text[at] == '\\') ++at;
-    if (is_in_string || text[at] != 'E') continue;
-    const size_t first = text.find_last_not_of("-.0123456789", at - 1) + 1;  // npos + 1 is 0
-    double value = 0;
-    const auto read = std::from_chars(text.data() + first, text.data() + text.size(), value);
-    std::array<char, 32> digits{};
-    const auto made = std::to_chars(digits.begin(), digits.end(), value, std::chars_format::fixed);
-    if (read.ec != std::errc() || made.ec != std::errc()) continue;
-    const std::string_view plain(digits.data(), made.ptr);
-    out.append(text, copied, first - copied).append(plain);
-    if (plain.find('.') == std::string_view::npos) out += ".0";
-    copied = static_cast<size_t>(read.ptr - text.data());
-  }
-  if (copied == 0) return text;
-  out.append(text, copied);
-  return out;
 }
 
 bool fits(const RouteTable::Route& route, std::string_view path) {
@@ -125,7 +99,7 @@ runtime::Task<void> send_failure(http::Exchange& exchange, ControlReply failure,
   http::ResponseHead head = head_of(failure);
   if (failure.status == 401) head.headers.add("WWW-Authenticate", "Bearer realm=\"kith\"");
   if (failure.status == 503) head.headers.add("Retry-After", "1");
-  std::string text = json::serialize(failure.body) + "\n";
+  std::string text = readable_json(json::serialize(failure.body)) + "\n";
   std::string type = "application/json";
   (void)co_await exchange.respond(std::move(head), std::move(text), std::move(type));
 }
@@ -218,21 +192,25 @@ runtime::Task<void> RouteTable::serve(runtime::Loop& here, http::Exchange& excha
   }
   if (reply.type.empty()) reply.type = "application/json";
   if (reply.text.empty()) reply.text = json::serialize(reply.body) + "\n";
-  if (reply.type == "application/json") reply.text = with_plain_numbers(std::move(reply.text));
+  if (reply.type == "application/json") reply.text = readable_json(reply.text);
   (void)co_await exchange.respond(std::move(head), std::move(reply.text), std::move(reply.type));
 }
 
 runtime::Task<void> RouteTable::stream(runtime::Loop& here, http::Exchange& exchange, http::ResponseHead head,
                                        ControlReply reply) {
-  head.headers.add("Content-Type", reply.type.empty() ? "application/x-ndjson" : reply.type);
+  if (reply.type.empty()) reply.type = "application/x-ndjson";
+  const bool is_json = reply.type.ends_with("json");
+  if (is_json) reply.text = readable_json(reply.text);
+  head.headers.add("Content-Type", reply.type);
   Result<void> sent = co_await exchange.start(std::move(head));
   if (sent && !reply.text.empty()) sent = co_await exchange.write(as_bytes(reply.text));
   ControlLines* lines = &reply.lines;
   const std::stop_source* ending = &here == &control_ ? &ending_ : &api_ending_;
   auto next = [lines, ending] { return (*lines)(ending->get_token()); };
   while (sent) {
-    const std::string text = co_await runtime::run_on<std::string>(here, control_, next);
+    std::string text = co_await runtime::run_on<std::string>(here, control_, next);
     if (text.empty()) break;
+    if (is_json) text = readable_json(text);
     sent = co_await exchange.write(as_bytes(text));
   }
   // What the lines hold belongs to the control loop.

@@ -224,6 +224,27 @@ class SingleNode(unittest.TestCase):
             self.assertIn(words, done.stdout)
         self.assertEqual(list(self.run_.dir.glob("**/*.damaged-*")), [])
 
+    def test_numbers_are_plain_in_long_lists_exports_and_the_shell(self):
+        done = self.node.command("admin", "budgets", "put", "/plain/daily", "amount:=0.2")
+        self.assertIn('"amount":0.2,', done.stdout)
+        for name in "ab":  # the list comes in several pieces
+            self.api.call("PUT", f"/budgets/plain/{name}/daily", {"amount": 0.2, "description": "2E-1 " * 60_000})
+        listed = self.api.send("GET", "/budgets?search=/plain/").body
+        self.assertEqual((listed.count(b'"amount":0.2,'), listed.count(b"2E-1")), (3, 120_000))
+        exported = self.api.send("GET", "/export?kind=budget").body
+        self.assertNotIn(b'"amount":2E-1', exported)
+        self.assertEqual(self.api.call("POST", "/import?overwrite=true", exported)["written"], 0)
+
+    def test_text_that_is_not_utf8_cannot_hide_the_audit_log_or_break_a_response(self):
+        long_name = "x" + "%C3%A9" * 150  # messages and the audit log cut it inside a character
+        for user in ("%FF", long_name):
+            self.assertEqual(self.api.call("DELETE", f"/sessions?user={user}")["ended"], 0)
+            log = self.api.get("/audit/log?limit=1")
+            self.assertEqual(log["missing_nodes"], [])
+            self.assertEqual(log["entries"][0]["action"], "DELETE /sessions")
+        for path in (f"/aliases/{long_name}", "/sessions?connector=%FF"):
+            self.assertEqual(self.api.send("DELETE", path).json()["error"]["type"], "not_found_error")
+
     def test_kith_admin(self):
         def admin(*words, text=""):
             done = self.node.command("admin", *words, text=text)

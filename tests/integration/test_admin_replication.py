@@ -3,6 +3,7 @@
 import pathlib
 import resource
 import sqlite3
+import subprocess
 import unittest
 
 from admin_rows import KINDS, expected, values
@@ -183,6 +184,14 @@ class ReplicatedRows(unittest.TestCase):
         self.assertEqual(database.execute("SELECT count(*) FROM admin_rows WHERE id = 'from-a'").fetchall(), [(1,)])
         for name in ["from-a"] + [f"padding-{each}" for each in range(number)]:
             self.a.api.call("DELETE", f"/aliases/{name}")
+
+    def test_an_import_is_unconfirmed_when_any_of_its_parts_is(self):
+        text = exported_key(987_654_321) + b" " * (8 << 20) + b"\n\n"  # the second part writes nothing
+        self.c.process.kill()
+        command = [program(), "admin", "import", "-", "-c", self.a.config_file]
+        done = subprocess.run(command, input=text, capture_output=True, timeout=120)
+        self.assertEqual(done.returncode, 3, done.stdout + done.stderr)
+        self.assertIn(b'"confirmed":false,"waiting_for":["c"],"written":1', done.stdout)
 
     def test_the_audit_log_shows_the_changes_of_all_nodes_page_by_page(self):
         for node in self.nodes:

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/text.h"
+#include "config/typing.h"
 #include "crypto/aead.h"
 
 namespace kith::admin {
@@ -23,7 +24,9 @@ std::string audit_id_at(uint64_t clock) {
 }
 
 // Names come from identity providers and paths from clients: cut at a character, control characters blanked.
+// Nodes report their entries in JSON, so one that is not UTF-8 would make all the others unreadable.
 std::string audit_text(std::string text) {
+  text = config::as_utf8(text);
   size_t size = std::min(text.size(), kMaxAuditText);
   while (size > 0 && size < text.size() && (static_cast<uint8_t>(text[size]) & 0xc0) == 0x80) --size;
   text.resize(size);

@@ -6,6 +6,7 @@
 #include <fstream>
 #include <iostream>
 
+#include "admin/readable_json.h"
 #include "base/text.h"
 #include "http/message.h"
 
@@ -140,7 +141,7 @@ class AdminClient {
   int import_rows(std::istream& in, bool overwrite) {
     const std::string path = overwrite ? "/v1/import?overwrite=true" : "/v1/import";
     int64_t written = 0, unchanged = 0;
-    json::object last;
+    json::object outcome;  // of the first part that is not confirmed, else of the last
     size_t lines = 0;
     do {
       const size_t lines_before = lines;
@@ -154,17 +155,18 @@ class AdminClient {
                      << " lines were imported; line numbers count from there\n";
         return kFailed;
       }
-      last = std::move(answer->body);
-      written += last["written"].is_int64() ? last["written"].as_int64() : 0;
-      unchanged += last["unchanged"].is_int64() ? last["unchanged"].as_int64() : 0;
+      json::object& body = answer->body;
+      written += body["written"].is_int64() ? body["written"].as_int64() : 0;
+      unchanged += body["unchanged"].is_int64() ? body["unchanged"].as_int64() : 0;
+      if (outcome["confirmed"] != json::value(false)) outcome = std::move(body);
     } while (in.peek() != std::istream::traits_type::eof());
     if (in.bad()) {
       shell_.err << "kith: the input could not be read to its end\n";
       return kFailed;
     }
-    last["written"] = written;
-    last["unchanged"] = unchanged;
-    return report(last);
+    outcome["written"] = written;
+    outcome["unchanged"] = unchanged;
+    return report(outcome);
   }
 
  private:
@@ -186,7 +188,7 @@ class AdminClient {
   }
 
   int report(const json::object& body) {
-    shell_.out << json::serialize(body) << '\n';
+    shell_.out << admin::readable_json(json::serialize(body)) << '\n';
     const json::value* waiting = find(body, "waiting_for");
     if (waiting == nullptr || !waiting->is_array() || waiting->as_array().empty()) return kDone;
     shell_.err << "kith: written, but not confirmed by " << json::serialize(*waiting) << '\n';

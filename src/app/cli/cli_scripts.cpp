@@ -2,6 +2,7 @@
 
 #include <boost/json/serialize.hpp>
 
+#include "admin/readable_json.h"
 #include "base/text.h"
 #include "config/typing.h"
 #include "gateway/hooks/trial.h"
@@ -143,7 +144,7 @@ int test_hook(Shell& shell, const Config& config, const ScriptTestOptions& optio
   runtime.control().post([&] { scope.spawn(run_hook_trial(runtime, config, *trial, log, outcome)); });
   runtime.control().run();
   if (!outcome) return refuse_test(shell, outcome.error(), 2);
-  shell.out << json::serialize(*outcome) << '\n';
+  shell.out << admin::readable_json(json::serialize(*outcome)) << '\n';
   return outcome->contains("error") ? 1 : 0;
 }
 
@@ -170,7 +171,7 @@ int test_policy(Shell& shell, const ScriptTestOptions& options) {
     } else if (*result) {
       out["result"] = std::move(**result);
     }
-    shell.out << json::serialize(out) << '\n';
+    shell.out << admin::readable_json(json::serialize(out)) << '\n';
   }
   return status;
 }

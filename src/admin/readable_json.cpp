@@ -1,0 +1,40 @@
+#include "admin/readable_json.h"
+
+#include <array>
+#include <charconv>
+
+#include "config/typing.h"
+
+namespace kith::admin {
+namespace {
+
+// Boost.JSON writes 0.2 as 2E-1, which is hard to read. The text begins outside a string.
+std::string with_plain_numbers(std::string text) {
+  std::string out;
+  size_t copied = 0;
+  bool is_in_string = false;
+  for (size_t at = 0; at < text.size(); ++at) {
+    if (text[at] == '"') is_in_string = !is_in_string;
+    if (is_in_string && text[at] == '\\') ++at;
+    if (is_in_string || text[at] != 'E') continue;
+    const size_t first = text.find_last_not_of("-.0123456789", at - 1) + 1;  // npos + 1 is 0
+    double value = 0;
+    const auto read = std::from_chars(text.data() + first, text.data() + text.size(), value);
+    std::array<char, 32> digits{};
+    const auto made = std::to_chars(digits.begin(), digits.end(), value, std::chars_format::fixed);
+    if (read.ec != std::errc() || made.ec != std::errc()) continue;
+    const std::string_view plain(digits.data(), made.ptr);
+    out.append(text, copied, first - copied).append(plain);
+    if (plain.find('.') == std::string_view::npos) out += ".0";
+    copied = static_cast<size_t>(read.ptr - text.data());
+  }
+  if (copied == 0) return text;
+  out.append(text, copied);
+  return out;
+}
+
+}  // namespace
+
+std::string readable_json(std::string_view text) { return with_plain_numbers(config::as_utf8(text)); }
+
+}  // namespace kith::admin
