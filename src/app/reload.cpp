@@ -105,7 +105,8 @@ runtime::Task<Result<Reloader::Taken>> Reloader::load_in_turn(std::string why, b
 }
 
 runtime::Task<Result<Reloader::Taken>> Reloader::load(const std::string& why, bool with_file) {
-  std::function<Loaded()> read = [source = source_.load, known = text_, with_file] {
+  std::function<Loaded()> read = [source = source_.load, remote = source_.remote, known = text_, with_file] {
+    if (remote) remote->begin_load();
     return source(with_file ? nullptr : &known);
   };
   if (source_.remote && with_file) co_await refresh_provider();
@@ -130,6 +131,13 @@ runtime::Task<Result<Reloader::Taken>> Reloader::load(const std::string& why, bo
     note(loaded->config);
   } else {
     log_.error("the new configuration cannot be used: " + taken.error().message());
+  }
+  if (taken && source_.remote) {
+    std::function<bool()> drop = [remote = source_.remote] {
+      remote->drop_unused();
+      return true;
+    };
+    (void)co_await runtime::run_in_pool<bool>(ports_.loop, pool, drop);
   }
   co_return taken;
 }

@@ -79,6 +79,8 @@ class FakeAws(Service):
     def __init__(self, test, secrets):
         super().__init__(test)
         self.secrets = secrets
+        self.deleted = set()  # and still in their recovery window
+        self.is_down = False
         origin = f"http://{self.address}"
         # Whatever this machine has set, nothing but this server is asked.
         unset = "ACCESS_KEY_ID SECRET_ACCESS_KEY SESSION_TOKEN PROFILE WEB_IDENTITY_TOKEN_FILE REGION DEFAULT_REGION"
@@ -115,5 +117,10 @@ class FakeAws(Service):
         if not self.is_signed(headers, body):
             return 400, {"__type": "InvalidSignatureException", "message": f"The canonical string has {self.TOKEN}"}
         self.session_token = headers["X-Amz-Security-Token"]
-        value = self.secrets.get(json.loads(body)["SecretId"])
+        name = json.loads(body)["SecretId"]
+        if self.is_down:
+            return 500, {"__type": "InternalServiceError"}
+        if name in self.deleted:
+            return 400, {"__type": "InvalidRequestException"}
+        value = self.secrets.get(name)
         return (200, {"SecretString": value}) if value else (400, {"__type": "ResourceNotFoundException"})

@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import subprocess
 import urllib.parse
 import urllib.request
@@ -110,6 +111,30 @@ class StandIns(Secrets):
         made.a.wait_log("not reloaded")
         self.assertEqual(self.api_key(browser), "second")
         self.assertEqual(made.a.stop(), 0)
+
+    def start_with_aws(self, aws, header):
+        url = f"{AWS}&accessKeyID={aws.KEY_ID}&secretAccessKey={aws.KEY}&refresh=200ms"
+        return self.start(url, ("a",), aws.env, psk=new_psk(), header=header)
+
+    def test_a_reload_takes_the_last_values_while_aws_is_down(self):
+        aws = FakeAws(self, {"api-key": "first"})
+        made = self.start_with_aws(aws, "<aws.api-key>")  # looked for as aws.api-key, then as api-key
+        aws.is_down = True
+        done = self.kith(made.a, "reload")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(self.api_key(self.login(made)), "first")
+
+    def test_a_deleted_aws_secret_can_be_replaced_and_is_then_forgotten(self):
+        aws = FakeAws(self, {"old": "first", "successor": "second"})
+        made = self.start_with_aws(aws, "<old>")
+        aws.deleted.add("old")
+        made.a.wait_log("its last values stay in force")
+        file = pathlib.Path(made.a.config_file)
+        file.write_text(file.read_text().replace("<old>", "<successor>"))
+        done = self.kith(made.a, "reload")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(self.api_key(self.login(made)), "second")
+        made.a.wait_log("the secret provider can be read again")
 
     def test_aws_references_and_each_source_of_credentials(self):
         arn = "arn:aws:secretsmanager:eu-central-1:123456789012:secret:kith/db-AbCdEf"

@@ -29,15 +29,35 @@ Result<void> RemoteSecrets::open(std::string_view text, const config::Surroundin
 }
 
 Result<crypto::Secret> RemoteSecrets::document(const std::string& name) {
+  used_.insert(name);
   if (const auto known = documents_.find(name); known != documents_.end()) return known->second;
-  if (failure_) return *failure_;
-  auto read = store_->read(name);
-  if (read) {
-    documents_.emplace(name, *read);
-  } else if (read.error().code() != Code::not_found) {
+  if (!failure_) {
+    auto read = store_->read(name);
+    if (read) {
+      documents_.emplace(name, *read);
+      return read;
+    }
+    if (read.error().code() == Code::not_found) {
+      absent_.insert_or_assign(name, read.error());
+      return read;
+    }
     failure_ = read.error();
   }
-  return read;
+  // <aws.name> is found as "name" only once "aws.name" is known to be absent.
+  const auto absent = absent_.find(name);
+  return absent != absent_.end() ? absent->second : *failure_;
+}
+
+void RemoteSecrets::begin_load() {
+  const std::lock_guard lock(calls_);
+  used_.clear();
+}
+
+void RemoteSecrets::drop_unused() {
+  const std::lock_guard lock(calls_);
+  const auto is_unused = [this](const auto& entry) { return !used_.contains(entry.first); };
+  std::erase_if(documents_, is_unused);
+  std::erase_if(absent_, is_unused);
 }
 
 Result<crypto::Secret> RemoteSecrets::find(std::string_view name) {

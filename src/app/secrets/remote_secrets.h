@@ -3,6 +3,7 @@
 #pragma once
 
 #include <mutex>
+#include <set>
 
 #include "app/secrets/secret_store.h"
 
@@ -21,6 +22,10 @@ class RemoteSecrets final : public config::SecretProvider {
   Result<crypto::Secret> find(std::string_view name) override;
   // Reads all documents again, and blocks meanwhile. What cannot be read keeps its last value.
   Result<void> refresh();
+  // Around a load of the configuration: the documents that it has not asked for are read no more. Both wait
+  // for a call to the provider that is under way.
+  void begin_load();
+  void drop_unused();
 
   struct Status {
     std::string provider;  // the URL's scheme
@@ -36,7 +41,9 @@ class RemoteSecrets final : public config::SecretProvider {
   std::unique_ptr<SecretStore> store_;
   Duration refresh_interval_ = 30s;
   std::map<std::string, crypto::Secret> documents_;
-  std::optional<Error> failure_;  // until the next refresh, so that each reference does not wait anew
+  std::map<std::string, Error> absent_;  // what the store said when it last responded
+  std::set<std::string> used_;           // since begin_load()
+  std::optional<Error> failure_;         // until the next refresh, so that each reference does not wait anew
   mutable std::mutex status_mutex_;
   Status status_;
 };

@@ -52,8 +52,10 @@ class SecretsManager final : public SecretStore {
   Error failure(const std::string& document, const BlockingResponse& response) {
     std::string_view type = find_string(response.object, "__type");
     type.remove_prefix(type.rfind('#') + 1);  // npos + 1 is 0
-    // A role that may read only some names is denied the others, whether they exist or not.
-    const bool is_absent = type == "ResourceNotFoundException" || type == "AccessDeniedException";
+    // A role that may read only some names is denied the others, whether they exist or not. A request
+    // for a deleted secret is invalid during its recovery window.
+    const bool is_absent = type == "ResourceNotFoundException" || type == "AccessDeniedException" ||
+                           type == "InvalidRequestException";
     if (!is_absent) credentials_ = {};
     return Error(is_absent ? Code::not_found : Code::unavailable,
                  "AWS Secrets Manager responded with " + std::to_string(response.status) + " for \"" +
