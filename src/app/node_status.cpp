@@ -2,10 +2,9 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include <cstdlib>
-
 #include "app/node_metrics.h"
 #include "app/node_parts.h"
+#include "app/outbound_proxy.h"
 #include "app/redacted_config.h"
 #include "app/status_report.h"
 #include "app/version.h"
@@ -13,7 +12,6 @@
 #include "cluster/status.h"
 #include "config/typing.h"
 #include "gateway/request_metrics.h"
-#include "http/client/outbound_proxy.h"
 #include "platform/process_metrics.h"
 #include "runtime/sync.h"
 
@@ -57,8 +55,7 @@ Result<void> Node::build_telemetry() {
   if (!config_.node.region.empty()) own["cloud.region"] = config_.node.region;
   if (!config_.node.zone.empty()) own["cloud.availability_zone"] = config_.node.zone;
   runtime::Ports& ports = runtime_.control_ports();
-  const auto proxy =
-      http::OutboundProxy::from_environment([](const char* name) { return std::getenv(name); });
+  const auto proxy = outbound_proxy();
   KITH_TRY(telemetry_, telemetry::Exporter::make(
                            ports, http::make_client(ports, {.proxy = proxy.value_or(nullptr)}), config,
                            std::move(own), [this] { return sample(); }, log_.named("telemetry")));

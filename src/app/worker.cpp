@@ -1,11 +1,9 @@
 #include "app/worker.h"
 
 #include <algorithm>
-#include <cstdlib>
-
-#include "http/client/outbound_proxy.h"
 
 #include "admin/route_table.h"
+#include "app/outbound_proxy.h"
 
 namespace kith::app {
 namespace {
@@ -13,10 +11,6 @@ namespace {
 // Connections that wait for a request, for each server of an application. As many are open as there were
 // requests at a time; with fewer kept, a busy hour would open a new one for each request above that.
 constexpr size_t kKept = 1024;
-
-Result<std::shared_ptr<const http::OutboundProxy>> outbound_proxy() {
-  return http::OutboundProxy::from_environment([](const char* name) { return std::getenv(name); });
-}
 
 // A value that cannot be used stops no node: it may be meant for other programs.
 void log_outbound_proxy(const Log& log) {

@@ -1,9 +1,7 @@
 #include "app/secrets/blocking_client.h"
 
-#include <cstdlib>
-
+#include "app/outbound_proxy.h"
 #include "http/chars.h"
-#include "http/client/outbound_proxy.h"
 #include "platform/io_loop.h"
 #include "platform/system.h"
 
@@ -40,7 +38,7 @@ Result<BlockingResponse> fetch_blocking(const BlockingRequest& request) {
   platform::SystemEntropy entropy;
   platform::SystemFiles files;
   runtime::Ports ports{loop, loop.network(), loop.resolver(), entropy, files, look_ups};
-  auto proxy = http::OutboundProxy::from_environment([](const char* name) { return std::getenv(name); });
+  const auto proxy = outbound_proxy();
   auto client =
       http::make_client(ports, {.connect_timeout = request.timeout, .proxy = proxy.value_or(nullptr)});
   Fetched fetched;
