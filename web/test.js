@@ -1,12 +1,15 @@
 // node test.js: runs the unit tests of tests/, which import TypeScript and so go through the bundler first.
+import fs from "node:fs";
 import { fileURLToPath } from "node:url";
 import { loadEsbuild } from "./bundle.js";
 
+const folder = fileURLToPath(new URL("tests/", import.meta.url));
 const { outputFiles } = loadEsbuild().buildSync({
-  entryPoints: [fileURLToPath(new URL("tests/history.test.js", import.meta.url))],
+  entryPoints: fs.readdirSync(folder).map((name) => folder + name),
+  outdir: folder,
   bundle: true,
   platform: "node",
   format: "esm",
   write: false,
 });
-await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
+for (const { text } of outputFiles) await import(`data:text/javascript,${encodeURIComponent(text)}`);

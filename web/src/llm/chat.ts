@@ -1,4 +1,7 @@
 // A streamed call of /v1/chat/completions, as any client of the gateway makes it.
+import { get } from "../api/client";
+import type { Apps } from "../api/types";
+import { CHAT_PATH, reachesGateway } from "./routing";
 
 export interface Message {
   role: "system" | "user" | "assistant";
@@ -12,9 +15,11 @@ export interface Progress {
   usage?: { prompt_tokens: number; completion_tokens: number };
 }
 
+const NOT_HERE = "The playground needs the LLM gateway's /v1 at the address of this page.";
+
 async function failureOf(response: Response): Promise<Error> {
   const message = (await response.json().catch(() => null))?.error?.message;
-  const hint = response.status === 404 ? " The playground needs /v1 at the address of this page." : "";
+  const hint = response.status === 404 ? ` ${NOT_HERE}` : "";
   return new Error(message ?? `The response has status ${response.status}.${hint}`);
 }
 
@@ -31,7 +36,8 @@ async function* eventsOf(body: ReadableStream<Uint8Array>): AsyncGenerator<strin
 }
 
 export async function* streamChat(key: string, request: object, signal: AbortSignal): AsyncGenerator<Progress> {
-  const response = await fetch("/v1/chat/completions", {
+  if (!reachesGateway((await get<Apps>("/apps")).apps, location)) throw new Error(NOT_HERE);
+  const response = await fetch(CHAT_PATH, {
     method: "POST",
     headers: { Authorization: `Bearer ${key}`, "Content-Type": "application/json" },
     body: JSON.stringify({ ...request, stream: true, stream_options: { include_usage: true } }),
