@@ -16,6 +16,7 @@ POLICIES = [
     {"tools": ["pii"], "scopes": ["pii:read"]},
     {"tools": ["admin_*"], "rules": [{"and": [{"contains": ["{{ token.groups }}", "admins"]}]}], "message": "Ask IT."},
     {"tools": ["balance"], "rules": [{"and": [{"equals": ["{{ arguments.query.account }}", "{{ token.sub }}"]}]}]},
+    {"resources": ["file:///public/drafts/*"]},
     {"tools": ["echo"], "resources": ["file:///public/*"], "allowAll": True},
 ]
 REGO = """package orchestrator
@@ -155,6 +156,33 @@ class AccessTest(GatewayTest):
         self.assertIn("contents", client.result("resources/read", uri="file:///public/a"))
         for uri in ("file:///private/b", "file:///public/../private/b", "file:///public/%2E%2E/private/b"):
             self.assert_error(client.send("resources/read", uri=uri), 200, -32003)
+
+    def test_no_spelling_of_a_uri_gets_past_its_policy(self):
+        client = self.client()
+        for rest in (
+            "..%2fprivate/b?%zz",
+            "..%2fprivate/é",
+            "..%252fprivate/b",
+            "..?x",
+            "..;/private/b",
+            "drafts/c",
+            "./drafts/c",
+            "%64rafts/c",
+            "dra\tfts/c",
+        ):
+            with self.subTest(rest):
+                self.assert_error(client.send("resources/read", uri=f"file:///public/{rest}"), 200, -32003)
+        for rest in ("a%20b", "100%", "é/..c/.d"):
+            client.send("resources/read", uri=f"file:///public/{rest}").last()
+            self.assertEqual(
+                self.upstream.seen("resources/read")[-1].message["params"]["uri"], f"file:///public/{rest}"
+            )
+
+    def test_an_argument_named_like_a_path_does_not_stand_in_for_it(self):
+        client = self.client(sub="alice")
+        self.assert_denied(client, "rules_balance", **{"query.account": "alice", "query": {"account": "bob"}})
+        self.assert_denied(client, "rules_balance", **{"query.account": "bob", "query": {"account": "alice"}})
+        self.assert_denied(client, "rules_balance", **{"query.account": "alice"})
 
     def test_a_missing_scope_is_a_challenge(self):
         reply = self.client(scope="openid pii:readonly").send("tools/call", name="rules_pii")

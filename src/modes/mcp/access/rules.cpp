@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "gateway/policy/policy.h"
+#include "http/chars.h"
 #include "modes/mcp/protocol/message.h"
 
 namespace kith::modes::mcp {
@@ -30,25 +31,54 @@ bool matches_pattern(std::string_view pattern, std::string_view name) {
   return true;
 }
 
-// "file:///public/../secret" must not pass for what is below file:///public/.
-bool climbs_upward(std::string_view uri) {
-  std::string text = http::decode_component(uri).value_or(std::string(uri));
-  std::erase_if(text,
-                [](char c) { return static_cast<uint8_t>(c) <= ' '; });  // URL parsers drop some of these
+// As lenient servers read a URI: they drop control characters, take a backslash for a slash, and decode each
+// escape that is well formed, whatever stands beside it.
+std::string lenient_reading(std::string uri) {
+  std::erase_if(uri, [](char c) { return static_cast<uint8_t>(c) < ' '; });
+  std::string text;
+  for (size_t at = 0; at < uri.size(); ++at) {
+    const int byte = http::chars::percent_byte(uri, at);
+    text += byte < 0 ? uri[at] : static_cast<char>(byte);
+    if (byte >= 0) at += 2;
+  }
   std::ranges::replace(text, '\\', '/');
-  return (text + "/").find("/../") != std::string::npos || lower(text).find("%2e") != std::string::npos;
+  return text;
 }
 
-// Names may hold dots themselves, and the longest that exists is taken.
-const json::value* value_at_path(const json::object& top, std::string_view path, bool is_from_caller) {
-  for (const json::object* object = &top; object != nullptr;) {
-    if (is_from_caller && object != &top && has_ambiguous_names(*object)) return nullptr;
+// "file:///public/../secret" must not pass for what is below file:///public/, also where it is decoded twice.
+bool has_dots_as_segment(const std::string& reading) {
+  std::string text = lenient_reading(reading) + "/";
+  std::erase_if(text, [](char c) { return static_cast<uint8_t>(c) <= ' '; });
+  std::ranges::replace_if(
+      text, [](char c) { return c == '?' || c == '#' || c == ';'; }, '/');
+  return text.find("/../") != std::string::npos || text.find("/./") != std::string::npos ||
+         lower(reading).find("%2e") != std::string::npos;
+}
+
+// The names of claims may hold dots themselves, and the longest that exists is taken.
+const json::value* claim_at_path(const json::object& claims, std::string_view path) {
+  for (const json::object* object = &claims; object != nullptr;) {
     size_t end = path.size();
     const json::value* found = find(*object, path);
     while (found == nullptr && end > 0 && (end = path.rfind('.', end - 1)) != std::string_view::npos)
       found = find(*object, path.substr(0, end));
     if (found == nullptr || end == path.size()) return found;
     path.remove_prefix(end + 1);
+    object = found->if_object();
+  }
+  return nullptr;
+}
+
+// The caller chooses these names, so each dot is a step. Otherwise a member named "query.account" would be
+// judged in place of the account in `query`, which is what the server reads.
+const json::value* argument_at_path(const json::object& arguments, std::string_view path) {
+  for (const json::object* object = &arguments; object != nullptr;) {
+    if (object != &arguments && has_ambiguous_names(*object)) return nullptr;
+    const size_t dot = path.find('.');
+    if (dot == std::string_view::npos) return find(*object, path);
+    const json::value* found = find(*object, path.substr(0, dot));
+    if (found == nullptr || object->contains(path)) return nullptr;
+    path.remove_prefix(dot + 1);
     object = found->if_object();
   }
   return nullptr;
@@ -167,8 +197,8 @@ bool Policies::holds(const Condition& condition, const Input& input) {
     } else if (is_argument && input.target.is_listing) {
       awaits_arguments = true;
     } else {
-      const json::value* value =
-          value_at_path(is_argument ? input.arguments : input.claims, reference.path, is_argument);
+      const json::value* value = is_argument ? argument_at_path(input.arguments, reference.path)
+                                             : claim_at_path(input.claims, reference.path);
       if (value == nullptr || value->is_null()) return false;
       if (!is_argument || is_plain_value(*value)) {
         claim = claim_of(*value);
@@ -194,7 +224,15 @@ Decision Policies::judge(const Input& input) const {
     return matches_any(patterns_for(one.config, target.kind), target.name);
   });
   if (policy == policies_.end()) return {.reason = "no policy"};
-  if (target.kind == Target::Kind::resource && climbs_upward(target.name)) return {.reason = "ambiguous uri"};
+  if (target.kind == Target::Kind::resource) {
+    // An escape must not take a URI past the policy that names it, to a later one that is more generous.
+    const std::string reading = lenient_reading(target.name);
+    const auto names_it = [&reading](const Policy& one) {
+      return matches_any(one.config.resources, reading);
+    };
+    if (has_dots_as_segment(reading) || std::any_of(policies_.begin(), policy, names_it))
+      return {.reason = "ambiguous uri"};
+  }
   const PolicyConfig& config = policy->config;
   const auto is_true = [&input](const Rule& rule) {
     return all_or_any(rule.join, rule.conditions,
