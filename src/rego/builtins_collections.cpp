@@ -53,10 +53,10 @@ Outcome divide(Arguments given, Meter& meter) {
                                    : finite(given[0].as_number() / given[1].as_number(), meter);
 }
 
-Outcome remainder_of(Arguments given, Meter& /*meter*/) {
+Outcome remainder_of(Arguments given, Meter& meter) {
   const Number left = given[0].as_number(), right = given[1].as_number();
   if (right == 0 || left != std::trunc(left) || right != std::trunc(right)) return std::nullopt;
-  return Value::number(std::fmod(left, right));
+  return finite(std::fmod(left, right), meter);  // 1e999 leaves a NaN, which would equal every number
 }
 
 std::optional<std::vector<Value>> joined_items(std::span<const Value> parts, Kind kind) {
