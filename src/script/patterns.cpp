@@ -24,6 +24,8 @@ constexpr int64_t kPatternMemory = 256 << 10;
 constexpr int kMaxCaptures = 32;
 // RE2 takes at most the text's length times the size of its program, without a pause.
 constexpr size_t kMaxMatchSteps = 64 << 20;
+// gsub cannot be paused between its searches, and each of them may read all the rest of the text.
+constexpr std::chrono::seconds kLongestSubstitution(1);
 constexpr uint64_t kMatchWork = 20, kCompileWork = 2000;  // in instructions
 
 std::shared_ptr<const CompiledPattern> compile_pattern(lua_State* lua, std::string_view text, bool is_lua) {
@@ -227,7 +229,10 @@ int pattern_gsub(lua_State* lua) {
   luaL_buffinit(lua, &out);
   size_t copied = 0;
   lua_Integer count = 0;
+  Interpreter& self = Interpreter::of(lua);
   for (; count < most && matcher.search_on(copied, count > 0); ++count) {
+    if (count > 0 && std::chrono::steady_clock::now() - self.slice_began > kLongestSubstitution)
+      self.raise_fatal("the script computes for too long without a pause");
     luaL_addlstring(&out, text.data() + copied, matcher.begin() - copied);
     add_replacement(lua, out, matcher);
     copied = matcher.end();

@@ -83,6 +83,11 @@ function serve(api)
     api.respond(200, {note = api.cache.get("note")})
   end)
   api.route("/api/notes/silent", function() end)
+  api.route("/api/login", function(api, req)
+    api.session.login("mia", {email = "mia@portal.test"})
+    assert(req.query == "checked")
+    api.respond(204)
+  end)
 end
 """
 ALL = {"allowAll": True}
@@ -395,6 +400,11 @@ class InACluster(WithEveryStore, Scene):
         self.assert_fails(browser, "/api/notes", "serve")
         self.assertEqual(browser.get("/account/me").status, 302)
         self.assertEqual(self.user().get("/account/me").json(), {"email": "alice@example.test"})
+
+    def test_a_hook_that_fails_after_its_login_leaves_nobody_logged_in(self):
+        for query, statuses in (("checked", (204, 200)), ("unchecked", (500, 302))):
+            browser = self.anybody(self.nodes[0])
+            self.assertEqual((browser.get(f"/api/login?{query}").status, browser.get("/portal").status), statuses)
 
     def test_a_greedy_script_fails_its_own_request_and_no_other_and_is_counted(self):
         browser, release, node = self.user(), threading.Event(), self.nodes[0]

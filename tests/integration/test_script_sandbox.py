@@ -212,6 +212,10 @@ class Sandbox(ScriptTest):
                 self.assertRegex(error, r"hook\.lua:[12]: ")
                 self.assertIn(words, error)
 
+    def test_a_substitution_whose_searches_each_read_the_whole_text_is_ended(self):
+        outcome = self.try_hook("""return #regex.gsub(("<!--"):rep(200000), "<!--.*?-->|<", "")""")
+        self.assertIn("too long without a pause", outcome["error"])
+
     def test_a_long_script_is_paused_and_goes_on_where_it_was(self):
         body = "local sum = 0 for i = 1, 3e5 do sum = sum + select(2, pcall(math.abs, -i)) end return sum"
         self.assertEqual(self.value_of(body), 300000 * 300001 // 2)
@@ -282,6 +286,12 @@ class Api(ScriptTest):
         )
         self.assertEqual(changed["response"]["body"], "404!")
         self.assertIsNone(self.try_hook("api.session.logout()", session=session)["user"])
+
+    def test_a_new_body_does_not_keep_the_encoding_of_the_old_one(self):
+        response = {"headers": {"Content-Encoding": "gzip"}, "body": "packed"}
+        for body, headers in (("'bytes: ' .. #res.body", {}), ("res.body", {"content-encoding": "gzip"})):
+            outcome = self.try_hook(f"res.body = {body}", "modifyResponseSE", response=response)
+            self.assertEqual(outcome["response"]["headers"], headers)
 
     def test_values_of_hooks_do_not_pass_for_a_login(self):
         body = 'return {api.session.get("se.sub"), api.session.get("se.authenticated"), api.session.user("se")}'

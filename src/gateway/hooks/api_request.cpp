@@ -209,7 +209,8 @@ runtime::Task<Result<Reply>> response_body(HookCall& call, ApiArguments& given) 
   RelayedResponse& relayed = *call.relayed;
   if (given.is_write) {
     KITH_CO_TRY(const std::string_view body, given.text(0));
-    if (!relayed.body) relayed.head.headers.remove("Content-Encoding");  // it is of the body that is dropped
+    // It is of the body that is dropped, whether or not the script has read that.
+    if (relayed.body != body) relayed.head.headers.remove("Content-Encoding");
     relayed.head.headers.remove("ETag");
     relayed.body = std::string(body);
     co_return Reply();

@@ -66,6 +66,24 @@ Result<json::value> run_at_load(script::Engine& engine, HookCall& call, const sc
   return std::move(run.result());
 }
 
+size_t replaced_session_count(const HookCall& call) {
+  return call.context != nullptr ? call.context->hook_effects.former_bodies.size() : 0;
+}
+
+// The cookie of api.session.login goes out with the refusal too. Its user must not be logged in without the
+// checks and the values that the script did not get to.
+runtime::Task<void> undo_login(HookCall& call) {
+  RequestContext& context = *call.context;
+  const Result<void> revoked =
+      co_await call.runner->sessions->revoke(context.session, state::EndReason::logout, context.now);
+  if (!revoked) {
+    call.runner->log.error("session not revoked", {{"request_id", context.request_id},
+                                                   {"session_ref", context.session.known->reference()},
+                                                   {"hook", call.hook.point}});
+  }
+  context.session.live = false;
+}
+
 }  // namespace
 
 Result<void> load_hook(HookDefinition& hook, std::string_view source) {
@@ -148,6 +166,7 @@ runtime::Task<Result<json::value>> HookRunner::run(HookCall& call) {
                              : call.context != nullptr ? 2
                                                        : 1);
   entry.arguments = &call.arguments;
+  const size_t replaced_count = replaced_session_count(call);
   script::Run run = engine_.run(call.hook.program, call);
   RunState state = run.start(entry);
   if (state == RunState::waiting || state == RunState::paused) {
@@ -155,13 +174,16 @@ runtime::Task<Result<json::value>> HookRunner::run(HookCall& call) {
     state = co_await drive(call, run, state);
     --usage.in_flight;
   }
-  if (state == RunState::failed) co_return fail(call.hook, call.context, run.error());
-  if (!call.session_changes.empty()) {
+  std::optional<std::string> cause;
+  if (state == RunState::failed) {
+    cause = run.error();
+  } else if (!call.session_changes.empty()) {
     const Result<void> stored = co_await store_session_changes(call);
-    if (!stored)
-      co_return fail(call.hook, call.context, "the session is not changed: " + stored.error().message());
+    if (!stored) cause = "the session is not changed: " + stored.error().message();
   }
-  co_return std::move(run.result());
+  if (!cause) co_return std::move(run.result());
+  if (replaced_session_count(call) > replaced_count && call.context->session.live) co_await undo_login(call);
+  co_return fail(call.hook, call.context, *std::move(cause));
 }
 
 runtime::Task<RunState> HookRunner::drive(HookCall& call, script::Run& run, RunState state) {
