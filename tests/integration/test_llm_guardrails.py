@@ -48,6 +48,20 @@ class Guardrails(GatewayTest):
         self.assertEqual(self.east.requests, [])
         self.assert_served(self.chat(MODEL, "a" * 400_000), "east")
 
+    def test_prompts_built_in_tools_and_stored_input_are_no_way_around_a_pattern(self):
+        self.guardrail("regex_block", {"patterns": ["project-7"]})
+        for fields in (
+            {"prompt": "project-7"},
+            {"prompt": {"id": "pmpt_1", "variables": {"topic": "project-7"}}},
+            {"input": [{"type": "shell_call", "call_id": "c", "action": {"commands": ["cat project-7"]}}]},
+            {"input": [{"type": "shell_call_output", "call_id": "c", "output": [{"stdout": "project-7"}]}]},
+            {"input": [{"type": "apply_patch_call", "call_id": "c", "operation": {"diff": "+project-7"}}]},
+        ):
+            reply = self.send("POST", RESPONSES, {"model": MODEL, "input": "Hi", **fields})
+            self.assert_refused(reply, 400, "guardrail_blocked")
+        items = {"items": chat_body(MODEL, "project-7")["messages"]}
+        self.assert_refused(self.send("POST", "//p/east/conversations", items), 403, "guardrail_blocked")
+
     def test_a_pattern_sanitizes_the_roles_that_it_names_with_a_literal_replacement(self):
         config = {"patterns": [r"(sk)-\w+", "z*"], "action": "sanitize", "replacement": r"\1$0", "roles": ["user"]}
         self.guardrail("regex_block", config)

@@ -12,7 +12,7 @@ from harness.faults import FaultProxy
 from harness.model_provider import Answer, ModelProvider
 from harness.process import wait_until
 from harness.testing import ProcessTest, program
-from llm_nodes import CHAT, MESSAGES, NO_RETRIES, GatewayTest, chat_body
+from llm_nodes import CHAT, MESSAGES, NO_RETRIES, RESPONSES, GatewayTest, chat_body
 
 MODEL = "east/gpt-4o-mini"
 # The mock's 20 output tokens then cost one cent.
@@ -147,12 +147,54 @@ class Strict(LimitsTest):
         self.assertEqual(fits, 16_000)
         self.assertIn(lowered, range(4096, 10_000))
 
+    def test_a_thinking_budget_stays_below_a_lowered_max_tokens(self):
+        model = self.provider(self.west, "anthropic") + "/claude-sonnet-4-5"
+        body = chat_body(model, max_tokens=32_000, thinking={"type": "enabled", "budget_tokens": 31_999})
+        for path in (MESSAGES, CHAT):
+            reply = self.send("POST", path, body, self.key(rate_limits={"tokens_per_day": 20_000}))
+            sent = self.west.requests[-1].body
+            self.assertIn(sent["thinking"]["budget_tokens"], range(1024, sent["max_tokens"]))
+            self.assertEqual(reply.status, 200)
+
+    def test_a_background_response_costs_its_reservation(self):
+        key = self.budgeted_key("/background", 0.02)
+        queued = {"id": "resp_later", "object": "response", "status": "queued", "output": [], "usage": None}
+        self.east.default = lambda seen: Answer(raw=json.dumps(queued).encode())
+        body = {"model": MODEL, "input": "Hi", "max_output_tokens": 20, "background": True}
+        self.assertEqual([self.send("POST", RESPONSES, body, key).status for _ in range(3)], [200, 200, 429])
+
+    def test_an_answer_that_cannot_be_translated_is_charged_and_opens_no_breaker(self):
+        name = self.provider(self.west, resilience={"circuit_breaker": {"failure_threshold": 1}})
+        call = {"id": "c", "type": "function", "function": {"name": "f", "arguments": "no JSON"}}
+        choice = {"message": {"tool_calls": [call]}, "finish_reason": "tool_calls"}
+        answer = {"id": "c", "choices": [choice], "usage": {"prompt_tokens": 100, "completion_tokens": 400}}
+        self.west.queue(Answer(raw=json.dumps(answer).encode()))
+        key, body = self.key(rate_limits={"tokens_per_day": 600}), chat_body(f"{name}/gpt-5", max_tokens=400)
+        self.assertEqual([self.send("POST", MESSAGES, body, key).status for _ in range(2)], [502, 429])
+        self.assert_served(self.chat(f"{name}/gpt-5"), name)
+
+    def test_the_counts_in_a_stream_that_gemini_sends_as_an_array_are_charged(self):
+        name, key = self.provider(self.west, "gemini"), self.key(rate_limits={"tokens_per_day": 1000})
+        counts = {"promptTokenCount": 100, "candidatesTokenCount": 900}
+        self.west.queue(Answer(raw=json.dumps([{"candidates": []}, {"usageMetadata": counts}]).encode()))
+        path = f"//p/{name}/models/gemini-2.5-flash:generateContent"
+        body = {"contents": [{"role": "user", "parts": [{"text": "Hi"}]}]}
+        statuses = [self.send("POST", path, body, key, node=self.nodes[0]).status for _ in range(2)]
+        self.assertEqual(statuses, [200, 429])
+
+    def test_the_reservation_covers_the_price_of_audio(self):
+        key = self.budgeted_key("/audio", 0.02)
+        self.put("model-pricing", MODEL, CENT_A_CALL | {"audio_output_per_mtok": 5000})
+        self.assert_refused(self.chat(MODEL, key=key, max_tokens=20), 429, "budget_exceeded")
+
     def test_a_small_limit_admits_a_call_that_states_no_maximum_or_has_a_large_image(self):
         self.assertEqual(self.chat(MODEL, key=self.key(rate_limits={"tokens_per_day": 1000})).status, 200)
         image = [{"type": "image_url", "image_url": {"url": "data:image/png;base64," + "QUJD" * 100_000}}]
         key = self.key(rate_limits={"tokens_per_day": 20_000})
         self.assertEqual(self.chat(MODEL, image, key, max_tokens=20).status, 200)
         self.assert_refused(self.chat(MODEL, "word " * 80_000, key, max_tokens=20), 429)
+        quoting = "data:image/png;base64," + "QUJD" * 3000 + "\nword" * 80_000
+        self.assert_refused(self.chat(MODEL, quoting, key, max_tokens=20), 429)
 
     def test_a_failed_call_costs_nothing_and_a_model_without_a_price_is_refused(self):
         key = self.budgeted_key("/careful", 0.01)

@@ -355,6 +355,12 @@ class Routes(GatewayTest):
         ):
             self.assertEqual(self.send("POST", f"//p/{path}", body, key, headers).status, status, (path, body))
 
+    def test_a_body_whose_model_was_read_as_json_is_passed_as_json(self):
+        both = b'{"model":"whisper-1","x":"&model=whisper-2&"}'
+        as_form = {"Content-Type": "application/x-www-form-urlencoded"}
+        self.send("POST", "//p/east/audio/transcriptions", both, self.key(allowed_models=["whisper-1"]), as_form)
+        self.assertEqual(self.east.requests[-1].headers["content-type"], "application/json")
+
     def test_a_provider_that_leads_back_to_the_gateway_ends_in_an_error(self):
         own = {"type": "openai", "api_key": MASTER_KEY, "base_url": f"http://127.0.0.1:{self.admin.port}/v1"}
         self.put("providers", "mirror", own | {"models": ["echo"]})

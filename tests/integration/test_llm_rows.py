@@ -97,6 +97,28 @@ class Rows(GatewayTest):
         self.assert_refused(refused, 403, "model_access_denied")
         self.assertEqual(self.listed(key), {"east/gpt-4o-mini", "east/text-embedding-3-small"})
 
+    def test_another_spelling_of_a_model_is_no_way_around_its_rules(self):
+        name = self.provider(self.west, "gemini", models=["gemini-2.5-flash"])
+        self.put("model-overrides", f"{name}/gemini-2.5-flash", {"user_paths": ["/chosen"]})
+        for spelling in ("models/models/gemini-2.5-flash", "Gemini-2.5-FLASH"):
+            with self.subTest(spelling):
+                self.assert_refused(self.chat(f"{name}/{spelling}"), 403)
+                reply = self.chat(f"{name}/{spelling}", headers={"X-User-Path": "/chosen"})
+                self.assert_served(reply, name, "gemini-2.5-flash")
+
+    def test_the_rules_for_the_pool_of_a_key_hold_when_it_picks_a_member(self):
+        self.put("pools", "bound", {"members": ["east", "west"]})
+        self.put("guardrails", "no-hi", {"type": "regex_block", "config": {"patterns": ["Hi"]}})
+        self.workflow(guardrails=[("no-hi", 1)], provider_name="bound")
+        key = self.key(provider_pool_id="bound", denied_models=["bound/gpt-4o-mini"])
+        for path, body, status in (
+            ("chat/completions", chat_body("gpt-5"), 400),
+            ("completions", {"model": "gpt-5", "prompt": "Hi"}, 403),
+            ("chat/completions", chat_body("gpt-4o-mini", "Hello"), 403),
+            ("chat/completions", chat_body("gpt-5", "Hello"), 200),
+        ):
+            self.assertEqual(self.send("POST", f"//p/east/{path}", body, key).status, status, (path, body))
+
     def test_a_model_row_adds_a_model_or_takes_one_away(self):
         self.put("models", "west/private", {"display_name": "Private"})
         self.put("models", "gpt-5", {"enabled": False})
@@ -271,6 +293,13 @@ class Rows(GatewayTest):
         self.assertEqual([ask("a"), ask("a", "no-cache"), ask("b", "no-store")], ["HIT (exact)", "MISS", None])
         self.assertEqual(ask("b"), "MISS")
         self.assertIsNone(self.send("POST", RESPONSES, {"model": "west/gpt-5", "input": "a"}).headers["X-Cache"])
+
+    def test_the_exact_cache_keeps_no_failure_that_came_with_a_status_of_success(self):
+        self.workflow({"cache": True})
+        failed = {"id": "resp_1", "status": "failed", "error": {"code": "server_error"}, "output": []}
+        self.east.queue(Answer(raw=json.dumps(failed).encode()))
+        body = {"model": "east/gpt-5", "input": "Hi", "store": False}
+        self.assertEqual([self.send("POST", RESPONSES, body).json()["status"] for _ in "ab"], ["failed", "completed"])
 
     def test_the_workflow_with_the_deepest_path_and_then_the_narrowest_scope_applies(self):
         scopes = {

@@ -22,10 +22,20 @@ std::string options_with_usage(std::string_view options) {
   return out;
 }
 
+void limit_thinking(std::string_view thinking, uint64_t max_tokens, std::vector<MemberEdit>& edits,
+                    std::vector<std::string>& dropped) {
+  JsonIndex index;
+  if (!index.parse(thinking, 1)) return;
+  edits.push_back({"thinking", thinking_within(index.root(), max_tokens)});
+  if (edits.back().json.empty()) dropped.emplace_back("thinking");
+}
+
 void limit_output(const Request& request, std::string_view body, const Target& target,
-                  std::vector<MemberEdit>& edits) {
+                  std::vector<MemberEdit>& edits, std::vector<std::string>& dropped) {
   if (target.max_tokens == 0 || request.max_tokens.value_or(UINT64_MAX) <= target.max_tokens) return;
   const std::string limit = std::to_string(target.max_tokens);
+  if (request.dialect == Dialect::messages)
+    limit_thinking(member_value(body, request.members, "thinking"), target.max_tokens, edits, dropped);
   if (request.dialect != Dialect::chat) {
     edits.push_back({request.dialect == Dialect::messages ? "max_tokens" : "max_output_tokens", limit});
     return;
@@ -151,7 +161,7 @@ void pass_through(const Request& request, std::string_view body, const Target& t
     std::string with_usage = options_with_usage(options);
     if (with_usage != compact(options)) edits.push_back({"stream_options", std::move(with_usage)});
   }
-  if (request.operation == Operation::generate) limit_output(request, body, target, edits);
+  if (request.operation == Operation::generate) limit_output(request, body, target, edits, out.dropped);
   if (request.operation != Operation::embed)
     remove_reasoning(request.dialect, body, target.drop_reasoning, edits, out.dropped);
   for (const std::string& field : target.drop_fields) {

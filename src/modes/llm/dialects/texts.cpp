@@ -78,6 +78,8 @@ class TextCollector {
                            {"content", "text", "refusal", "output", "message", "tool_calls", "function",
                             "function_call", "custom", "thinking", "reasoning", "reasoning_content",
                             "reasoning_details", "summary", "transcript", "audio", "title", "context"}) ||
+                 key_among(member, {"action", "operation", "command", "commands", "query", "diff", "stdout",
+                                    "stderr"}) ||
                  (key_among(member, {"source"}) && member.is_object()) ||
                  (plain_source && key_among(member, {"data"}))) {
         push({member, role, false});
@@ -99,6 +101,15 @@ class TextCollector {
   std::vector<Pending> pending_;
   std::vector<Text> texts_;
 };
+
+// Some chat servers take a text in place of messages. Responses names a template, and gives its variables.
+void add_prompt(Json prompt, TextCollector& collector) {
+  if (!prompt.is_object()) return collector.add(prompt, "user");
+  for (const Json member : prompt) {
+    if (!key_among(member, {"variables"})) continue;
+    for (const Json variable : member) collector.add(variable, "user");
+  }
+}
 
 Error unreadable_body(const JsonIndex& index, Side side) {
   return {Code::invalid, "the body " + (index.root() ? "is not a JSON object" : index.problem()), side};
@@ -144,6 +155,7 @@ Result<std::vector<Text>> request_texts(Dialect /*dialect*/, std::string_view bo
   for (const Json member : index.root()) {
     if (key_among(member, {"system", "instructions"})) collector.add(member, "system");
     if (key_among(member, {"messages", "input", "prediction"})) collector.add(member, "user");
+    if (key_among(member, {"prompt"})) add_prompt(member, collector);
   }
   return collector.take(Side::client);
 }

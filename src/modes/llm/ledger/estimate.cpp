@@ -14,6 +14,15 @@ constexpr size_t kAttachmentAsText = 6 << 10;  // providers charge about 2,000 t
 constexpr double kLikelyBytesPerToken = 3;     // English has four, code and Chinese about three
 constexpr double kFewestOutputTokens = 16;     // the Responses API accepts no lower limit
 
+// Whether the string with the base64 from `first` to `end` is a file, and not a text that quotes one.
+bool is_attachment(std::string_view body, size_t first, size_t end) {
+  std::string_view before = body.substr(0, body.rfind('"', first));
+  before = before.substr(0, before.find_last_not_of(" \t\r\n:") + 1);
+  const bool is_file = before.ends_with(R"("data")") || before.ends_with(R"("file_data")") ||
+                       before.ends_with(R"("url")") || before.ends_with(R"("image_url")");
+  return is_file && body.substr(first, end - first).find(' ') == std::string_view::npos;
+}
+
 // The size of the body, in which each attachment counts as a few pages of text. An attachment is a long run
 // of base64; looking at every few thousandth byte finds them all.
 size_t text_bytes(std::string_view body) {
@@ -29,7 +38,8 @@ size_t text_bytes(std::string_view body) {
     const size_t end = std::min(body.find('"', at), body.size());
     const size_t head = at - std::min(at, 2 * kShortestAttachment + 64);
     const bool is_declared = body.substr(head, at - head).find("base64") != std::string_view::npos;
-    if (is_declared && end - first > kAttachmentAsText) bytes -= end - first - kAttachmentAsText;
+    if (is_declared && end - first > kAttachmentAsText && is_attachment(body, first, end))
+      bytes -= end - first - kAttachmentAsText;
     at = end;
   }
   return bytes;
@@ -62,9 +72,11 @@ void Estimate::add_rates(const metering::Rates& rates) {
     return rate ? rate->at(static_cast<uint64_t>(input_tokens)) * 1e3 : 0;
   };
   const double most = tokens_.most_input, likely = tokens_.likely_input, fee = rates.per_request * 1e9;
-  const double dearest_input = std::max({per_token(rates.input, most), per_token(rates.cache_write, most),
-                                         per_token(rates.cache_write_1h, most)});
-  const double dearest_output = std::max(per_token(rates.output, most), per_token(rates.reasoning, most));
+  const double dearest_input =
+      std::max({per_token(rates.input, most), per_token(rates.cache_write, most),
+                per_token(rates.cache_write_1h, most), per_token(rates.input_audio, most)});
+  const double dearest_output = std::max(
+      {per_token(rates.output, most), per_token(rates.reasoning, most), per_token(rates.output_audio, most)});
   money_.likely_input = std::max(money_.likely_input, fee + likely * per_token(rates.input, likely));
   money_.most_input = std::max({money_.most_input, money_.likely_input, fee + most * dearest_input});
   money_.output_token = std::max(money_.output_token, dearest_output * static_cast<double>(choices_));

@@ -52,16 +52,28 @@ bool is_listed(const Strings& list, std::span<const std::string_view> names, boo
 // Google takes a model with and without this prefix.
 std::string_view own_id(const Provider& provider, std::string_view model) {
   constexpr std::string_view kPrefix = "models/";
-  return provider.type->name == "gemini" && model.starts_with(kPrefix) ? model.substr(kPrefix.size()) : model;
+  while (provider.type->name == "gemini" && model.starts_with(kPrefix)) model.remove_prefix(kPrefix.size());
+  return model;
+}
+
+// Rules name a model as its provider lists it, so another case must not lead past them to the same model.
+std::string listed_id(const Provider& provider, std::string_view model) {
+  model = own_id(provider, model);
+  if (provider.models.contains(model) || provider.state->has_discovered(model)) return std::string(model);
+  const Discovered discovered = provider.state->discovered();
+  for (const NameSet* names : {&provider.models, discovered.models.get()})
+    for (const std::string& name : *names)
+      if (iequals(name, model)) return name;
+  return std::string(model);
 }
 
 void add_candidate(Plan& plan, const Provider& provider, std::string_view model, std::string_view pool = {},
                    bool ignores_breaker = false) {
-  model = own_id(provider, model);
-  const auto is_same = [&](const Candidate& one) { return one.provider == &provider && one.model == model; };
+  std::string id = listed_id(provider, model);
+  const auto is_same = [&](const Candidate& one) { return one.provider == &provider && one.model == id; };
   if (std::ranges::any_of(plan.candidates, is_same)) return;
   // The workflow is chosen as soon as the first model has its candidates.
-  plan.candidates.push_back({&provider, std::string(model), pool, plan.workflow != nullptr, ignores_breaker});
+  plan.candidates.push_back({&provider, std::move(id), pool, plan.workflow != nullptr, ignores_breaker});
 }
 
 }  // namespace
@@ -131,8 +143,10 @@ Planner::Refusal Planner::add(Selection selection, const Wish& wish, Plan& plan)
   }
   const Provider* provider = catalog_.usable_provider(selection.place);
   if (provider == nullptr) return model_not_found(catalog_, qualified(selection.place, selection.model));
-  if (Refusal refusal = check(*provider, "", selection)) return refusal;
-  add_candidate(plan, *provider, selection.model);
+  // A key that is bound to a pool stays under the rules for that pool when it picks a member.
+  const std::string_view pool = caller_ != nullptr ? std::string_view(caller_->pool) : std::string_view();
+  if (Refusal refusal = check(*provider, pool, selection)) return refusal;
+  add_candidate(plan, *provider, selection.model, pool);
   return std::nullopt;
 }
 
@@ -228,7 +242,7 @@ bool Planner::lists(const Provider& provider, std::string_view model) const {
 
 Planner::Refusal Planner::check(const Provider& provider, std::string_view pool,
                                 const Selection& selection) const {
-  const std::string_view model = own_id(provider, selection.model);
+  const std::string model = listed_id(provider, selection.model);
   const ModelInfo* info = catalog_.find_model(provider.name, model);
   if ((info != nullptr && !info->enabled) ||
       (provider.has_only_configured_models && !provider.models.contains(model)))

@@ -70,6 +70,13 @@ bool lacks_responses_api(const Reply& reply) {
          (reply.status == 404 && !mentions("model") && !mentions("with id"));
 }
 
+std::optional<dialects::Usage> billed_usage(dialects::Bridge bridge, std::string& body) {
+  if (!bridge.translates() || bridge.operation != dialects::Operation::generate) return std::nullopt;
+  bridge.client = bridge.provider;
+  const Result<dialects::Outcome> outcome = dialects::convert_response(bridge, body);
+  return outcome && !outcome->usage.estimated ? std::optional(outcome->usage) : std::nullopt;
+}
+
 std::string comma_list(const Strings& names) {
   std::string list;
   for (const std::string& name : names) list.append(list.empty() ? "" : ", ").append(printable(name, 100));
@@ -270,7 +277,13 @@ Attempt Dispatcher::take_success(const Provider& provider) {
   if (provider.credential().size() >= kShortestSecretCredential)
     dialects::redact(reply_.body, provider.credential());
   Result<dialects::Outcome> outcome = dialects::convert_response(reply_.bridge, reply_.body);
-  if (!outcome) return fail(outcome.error());
+  if (!outcome) {
+    // An answer that cannot be translated is billed all the same, and a client's prompt can bring it about.
+    reply_.usage = billed_usage(reply_.bridge, reply_.body);
+    Attempt attempt = fail(outcome.error());
+    if (reply_.usage) attempt.verdict = Breakers::Verdict::none;
+    return attempt;
+  }
   reply_.outcome = std::move(*outcome);
   if (order_.request.operation != dialects::Operation::count_tokens) reply_.usage = reply_.outcome.usage;
   return {.verdict = Breakers::Verdict::success};

@@ -56,7 +56,23 @@ uint64_t total_tokens_of(std::string response) {
   return outcome ? outcome->usage.total_tokens() : 0;
 }
 
+// Responses and some chat servers report a failure with the status 200.
+bool has_failed(const dialects::Outcome& outcome) {
+  return outcome.finish_reason == "failed" || outcome.finish_reason == "error";
+}
+
 void release(std::string& text) { std::string().swap(text); }
+
+// A background response goes on at its provider, and its client need never come back for the counts. So
+// limits and budgets are charged what they had reserved for it.
+void spend_reservation(metering::Hold& hold) {
+  metering::Amount tokens = metering::kMaxAmount, money = metering::kMaxAmount;
+  for (const metering::Share& share : hold.shares) {
+    if (share.unit == metering::Unit::tokens) tokens = std::min(tokens, share.taken);
+    if (share.unit == metering::Unit::money) money = std::min(money, share.taken);
+  }
+  hold.settle(tokens, money);
+}
 
 class Inference {
  public:
@@ -231,6 +247,7 @@ runtime::Task<void> Inference::call_providers() {
   co_await dispatch(visit_, order, reply_);
   if (reply_.candidate != nullptr) visit_.outcome.model = model_of(*reply_.candidate);
   visit_.outcome.usage = reply_.usage;
+  if (request_.background && reply_.usage && reply_.usage->estimated) spend_reservation(visit_.ticket.hold);
   auto responding = reply_.error    ? visit_.refuse(*reply_.error)
                     : reply_.stream ? respond_stream()
                                     : respond_whole();
@@ -258,7 +275,7 @@ runtime::Task<void> Inference::respond_whole() {
     co_await std::move(refusing);
     co_return;
   }
-  if (is_success && cache_.is_open()) {
+  if (is_success && cache_.is_open() && !has_failed(reply_.outcome)) {
     auto keeping = cache_.keep(*reply_.candidate, reply_.outcome.usage, reply_.body);
     co_await std::move(keeping);
   }
@@ -290,11 +307,12 @@ runtime::Task<void> Inference::respond_stream() {
     auto storing = store(result.id, relay.final_response());
     co_await std::move(storing);
   }
-  if (is_whole && cache_.is_open() && !pump.kept().empty()) {
+  if (is_whole && cache_.is_open() && !has_failed(result) && !pump.kept().empty()) {
     auto keeping = cache_.keep(*reply_.candidate, result.usage, pump.kept());
     co_await std::move(keeping);
   }
   visit_.outcome.usage = result.usage;
+  if (request_.background && result.usage.estimated) spend_reservation(visit_.ticket.hold);
   visit_.outcome.response_id = result.id;
   visit_.outcome.response_body = pump.kept();
   if (visit_.hangup.has_happened()) {

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "http/relay_buffer.h"
+#include "modes/llm/dialects/json_index.h"
 #include "modes/llm/dialects/stream.h"
 #include "modes/llm/serving/endpoints.h"
 #include "modes/llm/serving/passthrough_call.h"
@@ -23,6 +24,15 @@ std::string query_for_provider(std::string_view query) {
   for (const std::string_view pair : split(query, '&'))
     if (!pair.empty() && !pair.starts_with("key=")) kept.append(kept.empty() ? "?" : "&").append(pair);
   return kept;
+}
+
+// Without alt=sse Gemini streams an array of responses, of which the last has the final counts.
+void keep_last_response(std::string& body) {
+  dialects::JsonIndex index;
+  if (!index.parse(body, 1) || !index.root().is_array()) return;
+  std::string_view last;
+  for (const dialects::Json response : index.root()) last = response.raw();
+  body = std::string(last);
 }
 
 class Passthrough {
@@ -67,8 +77,9 @@ class Passthrough {
     if (call_.model.empty() && call_.runs_a_model && planner.restricts_models(provider_))
       return ApiError{403, "This caller may use only some models, and this call does not show which it uses.",
                       "model_access_denied", ""};
+    if (!call_.model.empty()) call_.model = plan.candidates.front().model;
     const Workflow& workflow =
-        visit_.catalog->workflow_for("", provider_.name, call_.model, visit_.user_path);
+        visit_.catalog->workflow_for(visit_.caller->pool, provider_.name, call_.model, visit_.user_path);
     visit_.follow(workflow);
     if (call_.generates_text && !visit_.catalog->guardrails_for(workflow, visit_.user_path).empty())
       return ApiError{403, "Guardrails apply to this caller, and they cannot read this API.",
@@ -78,7 +89,7 @@ class Passthrough {
 
   // By the body and not by its type, which many providers ignore.
   bool is_json_request() const {
-    const size_t first = visit_.body.find_first_not_of(" \t\r\n");
+    const size_t first = visit_.body.find_first_not_of(" \t\r\n\xEF\xBB\xBF");  // and a byte order mark
     return first != std::string::npos && visit_.body[first] == '{';
   }
 
@@ -86,7 +97,11 @@ class Passthrough {
     const http::RequestHead& from = visit_.context.request();
     http::Headers headers = headers_for_provider(visit_.context, provider_, true);
     for (const http::Header& header : from.headers)
-      if (header.is("Content-Type") || header.is("Accept") || header.is("Range")) headers.add_view(header);
+      if (header.is("Accept") || header.is("Range")) headers.add_view(header);
+    // The provider has to read the body as it was checked. Read as a form, JSON could name another model.
+    const std::string_view type =
+        !call_.model.empty() && is_json_request() ? kJsonType : from.headers.get("Content-Type");
+    if (!type.empty()) headers.add_named("Content-Type", type);
     auto request = make_provider_request(services_, provider_, provider_.main_dialect(),
                                          std::string(path_) + query_for_provider(from.target.query),
                                          call_.model, std::move(headers));
@@ -168,13 +183,12 @@ class Passthrough {
     if (!is_whole || !sent) client.abort();  // a cut body must not look whole
   }
 
-  // The response is read on the side, as if a chat client had asked, for its usage alone.
+  // The response is read on the side, in its own dialect, for its usage alone.
   void begin_metering() {
     if (call_.model.empty()) return;
     bridge_.provider =
         path_.starts_with("/responses") ? dialects::Dialect::responses : provider_.main_dialect();
-    bridge_.client =
-        bridge_.provider == dialects::Dialect::gemini ? dialects::Dialect::chat : bridge_.provider;
+    bridge_.client = bridge_.provider;
     bridge_.estimated_input_tokens = is_json_request() ? dialects::estimate_tokens(visit_.body.size()) : 0;
     const std::string_view type = response_->head().headers.get("Content-Type");
     if (type.starts_with("text/event-stream")) events_.emplace(bridge_, provider_.credential());
@@ -196,6 +210,7 @@ class Passthrough {
       events_->finish(metered_);
       visit_.outcome.usage = events_->outcome().usage;
     } else if (keeps_json_) {
+      if (bridge_.provider == dialects::Dialect::gemini) keep_last_response(metered_);
       if (const auto outcome = dialects::convert_response(bridge_, metered_))
         visit_.outcome.usage = outcome->usage;
     }

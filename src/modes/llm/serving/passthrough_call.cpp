@@ -76,8 +76,9 @@ PassthroughCall inspect_passthrough(std::string_view method, std::string_view pa
   const std::string words = lower(path);
   if (words.starts_with("/files") || words.starts_with("/uploads") || words.ends_with("/cancel")) return call;
   call.runs_a_model = true;
-  call.generates_text = has_any_word(
-      words, {"complet", "generatecontent", "batch", "responses", "messages", "threads", "interactions"});
+  // The last three store texts that a later call can name in place of its input.
+  call.generates_text = has_any_word(words, {"complet", "generate", "batch", "responses", "messages",
+                                             "interactions", "threads", "conversations", "cachedcontents"});
   call.is_stream = words.ends_with(":streamgeneratecontent");
   call.model = model_in_path(path);
   if (call.model.empty() && iequals(content_type.substr(0, 10), "multipart/"))

@@ -27,18 +27,11 @@ class ChatToGemini {
         before_gemini_3_(model_.starts_with("gemini-1") || model_.starts_with("gemini-2")) {}
 
   std::string run(Json body) {
-    translation_.check_fields(
+    translation_.check_chat_fields(
         body,
         {"messages", "max_tokens", "max_completion_tokens", "stream_options", "n", "temperature", "top_p",
          "top_k", "stop", "seed", "presence_penalty", "frequency_penalty", "tools", "tool_choice",
-         "parallel_tool_calls", "response_format", "reasoning_effort", "reasoning", "modalities"},
-        {"logprobs", "top_logprobs", "logit_bias", "audio", "web_search_options", "functions",
-         "function_call"});
-    if (translation_.request.choices > 1) translation_.refuse_unsupported("n");
-    for (const Json modality : body["modalities"]) {
-      if (modality != "text") translation_.refuse_unsupported("modalities", modality);
-    }
-    if (!body["messages"]) translation_.refuse("messages", "is required");
+         "parallel_tool_calls", "response_format", "reasoning_effort", "reasoning", "modalities"});
     size_t index = 0;
     for (const Json message : translation_.array("messages", body["messages"]))
       add_message(message, item_path("", "messages", index++));

@@ -37,18 +37,11 @@ class ChatToMessages {
       : translation_(translation), version_(claude_version(translation.target.model)) {}
 
   std::string run(Json body) {
-    translation_.check_fields(
+    translation_.check_chat_fields(
         body,
         {"messages", "max_tokens", "max_completion_tokens", "stream_options", "n", "temperature", "top_p",
          "top_k", "stop", "user", "tools", "tool_choice", "parallel_tool_calls", "response_format",
-         "reasoning_effort", "reasoning", "thinking", "cache_control", "modalities"},
-        {"logprobs", "top_logprobs", "logit_bias", "audio", "web_search_options", "functions",
-         "function_call"});
-    if (translation_.request.choices > 1) translation_.refuse_unsupported("n");
-    for (const Json modality : body["modalities"]) {
-      if (modality != "text") translation_.refuse_unsupported("modalities", modality);
-    }
-    if (!body["messages"]) translation_.refuse("messages", "is required");
+         "reasoning_effort", "reasoning", "thinking", "cache_control", "modalities"});
     size_t index = 0;
     for (const Json message : translation_.array("messages", body["messages"]))
       add_message(message, item_path("", "messages", index++));
@@ -226,7 +219,6 @@ class ChatToMessages {
   // Also writes max_tokens, which Anthropic requires and which has to exceed a budget. Says if the model
   // thinks.
   bool write_thinking(Json body) {
-    constexpr uint64_t kMinBudget = 1024;
     const Json effort = chat_effort(body), native = body["thinking"];
     const bool adaptive = version_ >= 46;
     uint64_t budget = native["budget_tokens"].count().value_or(effort ? thinking_budget(effort) : 0);
@@ -234,11 +226,17 @@ class ChatToMessages {
     const uint64_t limit = std::min(wanted, translation_.max_tokens().value_or(wanted));
     json_.number("max_tokens", limit);
     if (native) {
-      json_.copy("thinking", native);
+      const std::string thinking =
+          limit < wanted ? thinking_within(native, limit) : std::string(native.raw());
+      if (thinking.empty()) {
+        translation_.drop("thinking");
+        return false;
+      }
+      json_.raw("thinking", thinking);
       return native["type"] != "disabled";
     }
     if (budget == 0) return false;
-    budget = std::min(budget, std::max(limit * 3 / 4, kMinBudget));
+    budget = std::min(budget, std::max(limit * 3 / 4, kMinThinkingBudget));
     if (forces_tool_ || (!adaptive && (budget >= limit || (in_tool_turn_ && !turn_thought_)))) {
       translation_.drop("reasoning_effort");
       return false;

@@ -68,6 +68,17 @@ void Translation::check_fields(Json body, Names handled, Names refused) {
   }
 }
 
+void Translation::check_chat_fields(Json body, Names handled) {
+  check_fields(body, handled,
+               {"logprobs", "top_logprobs", "logit_bias", "audio", "web_search_options", "functions",
+                "function_call"});
+  if (request.choices > 1) refuse_unsupported("n");
+  for (const Json modality : body["modalities"]) {
+    if (modality != "text") refuse_unsupported("modalities", modality);
+  }
+  if (!body["messages"]) refuse("messages", "is required");
+}
+
 Json Translation::array(std::string_view field, Json value) {
   if (value.is_array()) return value;
   if (value) refuse(field, "must be an array");
@@ -127,6 +138,19 @@ uint64_t thinking_budget(Json effort) {
   if (effort == "minimal") return 1024;
   if (effort == "low") return 2048;
   return effort == "medium" ? 8192 : 16384;
+}
+
+std::string thinking_within(Json thinking, uint64_t max_tokens) {
+  if (thinking["budget_tokens"].count().value_or(0) < max_tokens) return std::string(thinking.raw());
+  std::string out;
+  if (max_tokens <= kMinThinkingBudget) return out;
+  JsonWriter json(out);
+  json.object();
+  for (const Json member : thinking) {
+    if (member.key() != "budget_tokens") json.member(member);
+  }
+  json.number("budget_tokens", std::max(max_tokens * 3 / 4, kMinThinkingBudget)).end_object();
+  return out;
 }
 
 std::string call_arguments(Json call, const std::string& at, Translation& translation) {

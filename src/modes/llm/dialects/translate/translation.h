@@ -17,6 +17,8 @@ namespace kith::modes::llm::dialects {
 
 using Names = std::initializer_list<std::string_view>;
 
+inline constexpr uint64_t kMinThinkingBudget = 1024;  // that Anthropic takes
+
 // A translator goes on after a refusal, and its output is then thrown away.
 struct Translation {
   const Request& request;
@@ -31,6 +33,8 @@ struct Translation {
   // Refuses the members in `refused`, and drops the others that are not in `handled`. One that is null,
   // false, zero or empty asks for nothing.
   void check_fields(Json body, Names handled, Names refused);
+  // For a chat request that leaves the chat dialect: also refuses what no other dialect has.
+  void check_chat_fields(Json body, Names handled);
   // The value if it is an array or absent. Otherwise refuses it and returns an absent one.
   Json array(std::string_view field, Json value);
   // The inside of a string; refuses another value.
@@ -60,6 +64,8 @@ std::string_view gemini_model(const Target& target);
 Json chat_effort(Json body);
 // The tokens of thinking that stand for an effort, for models that take a number.
 uint64_t thinking_budget(Json effort);
+// Anthropic's `thinking` with a budget below this limit on output, as it has to be. Empty if none fits.
+std::string thinking_within(Json thinking, uint64_t max_tokens);
 // The arguments of a chat tool call as a JSON object.
 std::string call_arguments(Json call, const std::string& at, Translation& translation);
 
