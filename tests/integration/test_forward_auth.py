@@ -204,6 +204,10 @@ class Tokens(AppsTest):
         self.assertEqual(jwt_parts(answer.header("X-Assertion"))[1]["sub"], "robot")
         self.assertEqual(self.ask_about("/public").header("X-Assertion"), "")
 
+    def test_the_header_of_the_assertion_is_refused_in_another_spelling(self):
+        headers = {"X-Original-URL": "https://api.test/public", "X_Assertion": "forged"}
+        self.assertEqual(self.ask("kith", "/oauth2/auth", headers=headers).status, 403)
+
     def test_an_invalid_token_gets_the_challenge(self):
         answer = self.ask_about("/items", self.realm.token(aud="another"))
         self.assertEqual(answer.status, 401)

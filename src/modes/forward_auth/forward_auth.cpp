@@ -87,8 +87,9 @@ void adapt_response(const RequestContext& context, const Endpoint& endpoint, htt
 }
 
 // X_User is X-User to many applications, but no proxy replaces it with ours.
-bool has_disguised_header(const http::Headers& headers, const gateway::AppConfig& app) {
-  return std::ranges::any_of(app.headers, [&](const gateway::HeaderConfig& ours) {
+template <class Named>
+bool has_disguised_header(const http::Headers& headers, const Named& of_the_app) {
+  return std::any_of(of_the_app.begin(), of_the_app.end(), [&](const auto& ours) {
     const uint32_t key = http::name_key(ours.name);
     return std::ranges::any_of(headers, [&](const http::Header& header) {
       return header.key == key && http::same_folded(header.name, ours.name) &&
@@ -96,6 +97,9 @@ bool has_disguised_header(const http::Headers& headers, const gateway::AppConfig
     });
   });
 }
+
+constexpr std::string_view kDisguisedHeader =
+    "a header of the request is one of the app's in another spelling";
 
 class ForwardAuth final : public gateway::Mode {
  public:
@@ -178,9 +182,8 @@ std::optional<runtime::Task<void>> ForwardAuth::take_original(RequestContext& co
     return refuse(context, "bad original request",
                   "the app's policies depend on the method, and the proxy sends no X-Original-Method");
   }
-  if (has_disguised_header(context.request().headers, context.app->config))
-    return refuse(context, "spoofed header",
-                  "a header of the request is one of the app's in another spelling");
+  if (has_disguised_header(context.request().headers, context.app->config.headers))
+    return refuse(context, "spoofed header", kDisguisedHeader);
   return std::nullopt;
 }
 
@@ -207,6 +210,9 @@ runtime::Task<void> ForwardAuth::serve(RequestContext& context) {
     if (!head.headers.find(header.name)) head.headers.add(header.name, "");
   const gateway::AssertionConfig& assertion = context.app->config.assertion;
   if (assertion.enabled && !head.headers.find(assertion.header)) head.headers.add(assertion.header, "");
+  // Again, for the assertion and for the headers that hooks have named.
+  if (has_disguised_header(context.request().headers, head.headers))
+    co_return co_await refuse(context, "spoofed header", kDisguisedHeader);
   head.headers.add_named("Cache-Control", "no-store");
   std::string body;
   std::string type;
