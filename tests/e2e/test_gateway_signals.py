@@ -251,6 +251,14 @@ class Pushed(EveryStore, Stage):
         self.assert_ended(one, two, unnamed)
         self.assert_live(three)
 
+    def test_an_event_about_one_session_of_an_address_also_ends_those_without_a_sid(self):
+        one, two, unnamed = *(self.log_in(sid=f"{self.user}-{i}") for i in range(2)), self.log_in()
+        user = {"format": "email", "email": f"{self.user}@example.test"}
+        session = {"format": "opaque", "id": f"{self.user}-0"}
+        self.send(REVOKED, sub_id={"format": "complex", "user": user, "session": session})
+        self.assert_ended(one, unnamed)
+        self.assert_live(two)
+
     def test_events_that_ask_for_nothing_are_acknowledged(self):
         browser = self.log_in()
         for events, subject in (
@@ -459,3 +467,26 @@ class IssuedTokens(ProcessTest):
         after = client.login(provider.browser())  # its password check takes some milliseconds
         self.assertEqual(signal(event_timestamp=happened), [False, True])
         self.assertEqual(signal(), [False, False])
+
+    def test_a_late_signal_revokes_what_its_session_got_while_it_was_on_its_way(self):
+        signer = Signer()
+        self.addCleanup(signer.close)
+        transmitter = Transmitter(self.run_.ports.next(), signer)
+        self.addCleanup(transmitter.close)
+
+        def customize(config, _):
+            receiver = {"name": "idp", "issuer": transmitter.issuer, "connectors": ["local"], "audience": AUDIENCE}
+            config["signals"] = {"receivers": [receiver]}
+
+        provider = oidc.Provider(self.run_, program(), "redis", [oidc.client_app("web")], customize).start()
+        client, person = oidc.RelyingParty(provider, "web"), provider.browser()
+        client.login(person)
+        happened = int(time.time() * 1000)
+        wait_until(lambda: time.time() * 1000 > happened + 1, 5, "a later millisecond", 0.001)
+        meanwhile = client.login(person, scope="openid offline_access")
+        later = client.login(provider.browser())
+        subject = {"format": "email", "email": "alice@example.test"}
+        token = transmitter.token({RISC + "account-disabled": {"event_timestamp": happened}}, sub_id=subject)
+        self.assertEqual(push(provider.nodes[0], "/.kith/signals/idp", token).status, 202)
+        statuses = [client.refresh(tokens["refresh_token"]).status for tokens in (meanwhile, later)]
+        self.assertEqual(statuses, [400, 200])

@@ -179,6 +179,28 @@ class State(ProviderTest):
             self.assertEqual(oidc.header_of(tokens["id_token"])["kid"], key.thumbprint)
             oidc.verified(tokens["id_token"], web.jwks())
 
+    def test_a_shorter_lifetime_holds_for_the_refresh_tokens_that_exist(self):
+        lifetime = {"lifetimeSeconds": 86400}
+        provider = self.provider("node", [client_app("web", refreshToken=lifetime)])
+        web = self.client(provider)
+        token = web.login(self.person(provider), scope="openid offline_access")["refresh_token"]
+        lifetime["lifetimeSeconds"] = 1
+        provider.nodes[0].write_config()
+        provider.command("reload")
+        wait_until(lambda: not web.introspect(token)["active"], 20, "the token's end", every=0.1)
+        self.assertEqual(web.refresh(token).json()["error"], "invalid_grant")
+
+    def test_the_log_names_a_redirect_uri_or_a_client_that_is_not_registered(self):
+        provider = self.provider("node")
+        web, person, (node,) = self.client(provider), self.person(provider), provider.nodes
+        self.assertEqual(person.get(web.url(redirect_uri="https://web.test/typo")).status, 400)
+        node.wait_log("redirect_uri is not registered", "web", "https://web.test/typo")
+        pushed = web.post("/oauth2/par", response_type="code", redirect_uri="https://web.test/pushed")
+        self.assertEqual(pushed.status, 400)
+        node.wait_log("redirect_uri is not registered", "https://web.test/pushed")
+        self.assertEqual(person.get(self.client(provider, None, "nobody").url()).status, 400)
+        node.wait_log("client_id is not registered", "nobody")
+
     def test_a_restart_of_a_lone_node_keeps_its_grants_and_their_revocations(self):
         provider = self.provider("node")
         web, stays, leaves = self.client(provider), self.person(provider), self.person(provider)

@@ -6,6 +6,7 @@ from harness import ldap, oidc, process, saml
 from harness.mock_provider import MockProvider
 from harness.oidc import RelyingParty, claims_of, client_app, result_of, succeeded
 from harness.peers import conda_package
+from harness.process import wait_until
 from harness.testing import ProcessTest, program
 from harness.tiers import heavy
 from hook_scene import ROOT, HookTest, breaking
@@ -133,6 +134,15 @@ class Providers(HookTest):
             response = web.token("password", username="alice", password=oidc.PASSWORD, headers=headers)
             self.assertEqual(refusal(response), (503, "temporarily_unavailable"))
             self.assert_failure_logged(self.nodes, "token_claims", words)
+
+    def test_a_refresh_that_gives_no_tokens_does_not_use_the_token_up(self):
+        web = self.client("web")
+        token = web.login(self.visitor())["refresh_token"]
+        failed = web.token("refresh_token", refresh_token=token, headers=breaking("token_claims"))
+        self.assertEqual(refusal(failed), (503, "temporarily_unavailable"))
+        self.assertIs(web.introspect(token)["active"], True)
+        succeeded(web.refresh(token))
+        wait_until(lambda: not web.introspect(token)["active"], 20, "the rotation")
 
     def test_a_hook_decides_who_gets_tokens_by_every_grant(self):
         web, agent, browser = self.client("web"), self.client("agent"), self.visitor()

@@ -62,8 +62,13 @@ bool add_signal_scopes(std::vector<store::Key>& scopes, const Identities& identi
   for (const identity::Identity& who : identities)
     if (const std::string email = subject_of(who).email; !email.empty())
       add(email_scope(provider_of(who), email));
-  for (const identity::Identity& who : identities)
-    if (!who.sid.empty()) add(provider_session_scope(provider_of(who), "", who.sid));
+  for (const identity::Identity& who : identities) {
+    if (!who.sid.empty()) {
+      add(provider_session_scope(provider_of(who), "", who.sid));
+    } else if (const std::string email = subject_of(who).email; !email.empty()) {
+      add(provider_session_scope(provider_of(who), lower(email), ""));
+    }
+  }
   return is_complete;
 }
 
@@ -78,6 +83,7 @@ std::vector<store::Key> signal_scopes(std::string_view connector, const EventSub
   if (subject.sid.empty()) return user_scopes(connector, subject);
   std::vector<store::Key> scopes = {provider_session_scope(connector, subject.subject, subject.sid)};
   if (!subject.subject.empty()) scopes.push_back(provider_session_scope(connector, subject.subject, ""));
+  if (!subject.email.empty()) scopes.push_back(provider_session_scope(connector, lower(subject.email), ""));
   return scopes;
 }
 

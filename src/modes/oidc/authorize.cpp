@@ -53,6 +53,22 @@ Result<void> check_request_size(const std::string& query) {
   return {};
 }
 
+// The client is never told of this refusal, and the user's page does not repeat the URI.
+Result<ResponseTarget> find_target_or_log(const Services& services, const RequestContext& context,
+                                          const Client* client, const Params& params) {
+  constexpr size_t kMaxLoggedUri = 1024;  // no longer one can be registered
+  Result<ResponseTarget> target = find_target(client, params);
+  if (target) return target;
+  // Whoever scans the endpoint knows no client, and causes no warning.
+  services.log.write(
+      client != nullptr ? Level::warn : Level::info,
+      client != nullptr ? "redirect_uri is not registered for the client" : "client_id is not registered",
+      {{"request_id", context.request_id},
+       {"client_id", printable(params.get("client_id"))},
+       {"redirect_uri", printable(params.get("redirect_uri"), kMaxLoggedUri)}});
+  return target;
+}
+
 // One visit of the browser.
 class Authorizer {
  public:
@@ -111,7 +127,8 @@ class Authorizer {
     const Client* configured = provider_.find_client(id);
     KITH_CO_TRY(registered_,
                 co_await find_registered_client(services_, context_, std::move(id), Redirects::needed));
-    KITH_CO_TRY(target_, find_target(registered_ ? registered_.get() : configured, params_));
+    KITH_CO_TRY(target_, find_target_or_log(services_, context_, registered_ ? registered_.get() : configured,
+                                            params_));
     co_return true;
   }
 
@@ -343,7 +360,7 @@ Task<Result<std::string>> serve_pushed_authorization(Services& services, const C
   if (!params.has("dpop_jkt")) params.add("dpop_jkt", proof.thumbprint);
   if (!proof.thumbprint.empty() && params.get("dpop_jkt") != proof.thumbprint)
     co_return oauth_error("invalid_dpop_proof", "The dpop_jkt is not of the key of the DPoP proof.");
-  KITH_CO_TRY_VOID(find_target(&request.client, params));
+  KITH_CO_TRY_VOID(find_target_or_log(services, request.context, &request.client, params));
   KITH_CO_TRY_VOID(parse_authorization_request(services.provider, request.client, params));
   Params kept = known_params(params);
   kept.add("id_token_hint", params.get("id_token_hint"));

@@ -45,8 +45,9 @@ Task<Result<LogoutWish>> read_logout_wish(Services& services, const Params& para
   const std::string& url = params.get("post_logout_redirect_uri");
   if (url.empty()) co_return wish;
   if (client == nullptr || !matches_redirect_uri(client->config.logout_redirect_urls, url)) {
-    services.log.warn("post_logout_redirect_uri is not among the client's logoutRedirectURLs",
-                      {{"client_id", client != nullptr ? client_id : ""}});
+    services.log.warn(
+        "post_logout_redirect_uri is not among the client's logoutRedirectURLs",
+        {{"client_id", client != nullptr ? client_id : ""}, {"post_logout_redirect_uri", printable(url)}});
     co_return LogoutWish();
   }
   Params state;

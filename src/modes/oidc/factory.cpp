@@ -46,8 +46,8 @@ gateway::GrantSummary summarize(const state::SessionKey& key, const state::Sessi
                                 .client_id = std::move(grant.authorization.client_id),
                                 .scopes = std::move(grant.authorization.scopes),
                                 .has_refresh_token = grant.family.has_value(),
-                                .created = record.created,
-                                .refreshed = grant.family ? grant.family->rotated : record.created,
+                                .created = grant.created,
+                                .refreshed = grant.family ? grant.family->rotated : grant.created,
                                 .expires = record.expires};
   if (std::optional<User>& user = grant.authorization.user) {
     summary.connector = std::move(user->connector);

@@ -51,6 +51,7 @@ void write_authorization(Writer& out, const Authorization& authorization) {
   write_time(out, user.auth_time);
   out.id(user.login);
   out.id(user.session);
+  write_time(out, user.session_created);
   write_strings(out, user.names);
   write_strings(out, user.exchangers);
 }
@@ -67,6 +68,7 @@ Authorization read_authorization(Reader& in) {
   user.auth_time = read_time(in);
   user.login = in.id<LoginId>();
   user.session = in.id<state::SessionKey>();
+  user.session_created = read_time(in);
   user.names = read_strings(in);
   user.exchangers = read_strings(in);
   return authorization;
@@ -143,6 +145,7 @@ Bytes encode(const Grant& grant) {
   Bytes bytes{kGrantTag};
   Writer out(bytes);
   write_authorization(out, grant.authorization);
+  write_time(out, grant.created);
   out.u8(grant.family ? 1 : 0);
   if (!grant.family) return bytes;
   out.raw(grant.family->secret_hash);
@@ -159,6 +162,7 @@ std::optional<Grant> decode_grant(ByteView bytes) {
   if (in.u8() != kGrantTag) return std::nullopt;
   Grant grant;
   grant.authorization = read_authorization(in);
+  grant.created = read_time(in);
   if (read_flag(in)) {
     TokenFamily& family = grant.family.emplace();
     family.secret_hash = read_digest(in);

@@ -21,11 +21,12 @@ struct User {
   std::string subject;  // `sub`
   std::string acr;
   WallTime auth_time;
-  LoginId login;              // zero without a session, as in the password grant
-  state::SessionKey session;  // likewise
-  Strings names;              // preferred_username and email, by which administrators ask
-  Strings exchangers;         // clients with rules that allow this user, and with the token exchange grant
-  std::string claims;         // a JSON object, for the ID token and userinfo
+  LoginId login;               // zero without a session, as in the password grant
+  state::SessionKey session;   // likewise
+  WallTime session_created{};  // likewise
+  Strings names;               // preferred_username and email, by which administrators ask
+  Strings exchangers;          // clients with rules that allow this user, and with the token exchange grant
+  std::string claims;          // a JSON object, for the ID token and userinfo
   bool operator==(const User&) const = default;
 };
 
@@ -64,6 +65,7 @@ struct TokenFamily {
 struct Grant {
   Authorization authorization;
   std::optional<TokenFamily> family;
+  WallTime created{};  // set by the store. Its record has the time of the user's session (grant_store.h)
   bool operator==(const Grant&) const = default;
 };
 

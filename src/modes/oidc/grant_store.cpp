@@ -37,12 +37,12 @@ store::Key GrantStore::scope_of_client(std::string_view client_id) {
 
 SessionKey GrantStore::key_of(const GrantId& id) { return record_key("kith oidc grant 1", id.view()); }
 
-Task<Result<state::SessionWrite>> GrantStore::insert(SessionKey key, Bytes body, WallTime expires,
-                                                     std::vector<store::Key> owners, AckLevel level,
-                                                     Duration patience) {
+Task<Result<state::SessionWrite>> GrantStore::insert(SessionKey key, Bytes body, WallTime created,
+                                                     WallTime expires, std::vector<store::Key> owners,
+                                                     AckLevel level, Duration patience) {
   state::SessionRecord record;
   record.body = std::move(body);
-  record.created = loop_.wall_now();
+  record.created = created;
   record.expires = expires;
   record.last_seen = expires;  // so that the sessions' idle timeout never applies
   record.scopes = std::move(owners);
@@ -72,10 +72,13 @@ Task<Result<StoredGrant>> GrantStore::create(GrantId id, const Grant& grant, Wal
   owners.push_back(scope_of_client(grant.authorization.client_id));
   StoredGrant stored;
   stored.grant = grant;
+  stored.grant.created = loop_.wall_now();
   stored.expires = expires;
-  Bytes body = encode(grant);
+  const std::optional<User>& user = grant.authorization.user;
+  const WallTime since = user && !user->session.is_zero() ? user->session_created : stored.grant.created;
+  Bytes body = encode(stored.grant);
   auto written =
-      co_await insert(key, std::move(body), expires, std::move(owners), provider_.ack, kRecordTimeout);
+      co_await insert(key, std::move(body), since, expires, std::move(owners), provider_.ack, kRecordTimeout);
   if (!written && written.error().code() == Code::conflict) {
     KITH_CO_TRY(const auto record, co_await look(key));
     std::optional<Grant> existing = record ? decode_grant(record->body) : std::nullopt;
@@ -107,7 +110,15 @@ Task<Result<std::optional<StoredGrant>>> GrantStore::find(GrantRef ref) {
   }
   std::optional<StoredGrant> stored;
   std::optional<Grant> grant = found.record ? decode_grant(found.record->body) : std::nullopt;
-  if (!grant || provider_.find_terms(grant->authorization.client_id) == nullptr) co_return stored;
+  const Client* terms = grant ? provider_.find_terms(grant->authorization.client_id) : nullptr;
+  if (terms == nullptr) co_return stored;
+  // Logouts and marks are kept for the lifetimes that are configured now. A grant from a time of longer ones
+  // would come back to life when they go.
+  if (later_by(grant->created, provider_.longest_grant) <= loop_.wall_now()) co_return stored;
+  if (grant->family) {
+    grant->family->until =
+        std::min(grant->family->until, later_by(grant->created, terms->config.refresh_token_lifetime));
+  }
   if (grant->authorization.user) {
     KITH_CO_TRY(const bool logged_out, co_await is_logged_out(*grant->authorization.user));
     if (logged_out) co_return stored;
@@ -162,8 +173,8 @@ Task<Result<void>> GrantStore::continue_login(SessionKey former, SessionKey succ
   if (has_ended) co_return Result<void>();
   Bytes body = encode(login);
   std::vector<store::Key> no_owners;
-  KITH_CO_TRY_VOID(co_await insert(link_key(successor), std::move(body), expires, std::move(no_owners),
-                                   AckLevel::one, kSpreadPatience));
+  KITH_CO_TRY_VOID(co_await insert(link_key(successor), std::move(body), loop_.wall_now(), expires,
+                                   std::move(no_owners), AckLevel::one, kSpreadPatience));
   co_return Result<void>();
 }
 
@@ -192,12 +203,12 @@ Task<Result<bool>> GrantStore::is_logged_out(const User& user) {
   co_return co_await has_login_ended(user.login);
 }
 
-Task<Result<void>> GrantStore::add_participation(const Participation& participation, WallTime expires,
-                                                 std::vector<store::Key> owners) {
+Task<Result<void>> GrantStore::add_participation(const Participation& participation, WallTime session_created,
+                                                 WallTime expires, std::vector<store::Key> owners) {
   Bytes body = encode(participation);
   const SessionKey key = participation_key(participation.login, participation.client_id);
-  auto written =
-      co_await insert(key, std::move(body), expires, std::move(owners), AckLevel::all, kSpreadPatience);
+  auto written = co_await insert(key, std::move(body), session_created, expires, std::move(owners),
+                                 AckLevel::all, kSpreadPatience);
   if (!written && written.error().code() != Code::conflict) co_return std::move(written).error();
   co_return Result<void>();
 }

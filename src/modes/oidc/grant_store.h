@@ -4,6 +4,9 @@
 // Every token names its grant, and is good only while that is live. A grant has the scopes (store/marks.h) of
 // its user and its client, so one mark ends all of either. A logout writes one tombstone for the login, which
 // each use of a grant looks for: no list of a login's grants has to be kept in step between nodes.
+//
+// A record counts as created when its session was. So a late signal that ends a session also ends what was
+// issued for it while the signal was on its way.
 #pragma once
 
 #include "modes/oidc/grant.h"
@@ -52,8 +55,8 @@ class GrantStore {
   // Whether the user has logged out, or an administrator has ended the session.
   Task<Result<bool>> is_logged_out(const User& user);
 
-  Task<Result<void>> add_participation(const Participation& participation, WallTime expires,
-                                       std::vector<store::Key> owners);
+  Task<Result<void>> add_participation(const Participation& participation, WallTime session_created,
+                                       WallTime expires, std::vector<store::Key> owners);
   Task<Result<std::optional<Participation>>> find_participation(LoginId login, std::string_view client_id);
   Task<Result<void>> end_participation(const Participation& participation);
 
@@ -62,9 +65,9 @@ class GrantStore {
   Task<Result<std::shared_ptr<const state::SessionRecord>>> look(state::SessionKey key);  // null unless live
 
  private:
-  Task<Result<state::SessionWrite>> insert(state::SessionKey key, Bytes body, WallTime expires,
-                                           std::vector<store::Key> owners, state::AckLevel level,
-                                           Duration patience);
+  Task<Result<state::SessionWrite>> insert(state::SessionKey key, Bytes body, WallTime created,
+                                           WallTime expires, std::vector<store::Key> owners,
+                                           state::AckLevel level, Duration patience);
   Task<Result<bool>> has_tombstone(state::SessionKey key);
 
   const Provider& provider_;

@@ -69,6 +69,7 @@ Result<Approval> approve_current_user(const Services& services, const RequestCon
                                            *user.identity, std::move(scopes), std::move(audiences)));
   approval.authorization.user->login = user.login;
   approval.authorization.user->session = context.session.known->key();
+  approval.authorization.user->session_created = context.session.created;
   approval.session_expires = context.session.expires;
   return approval;
 }
@@ -87,7 +88,9 @@ Task<Result<void>> record_approval(Services& services, const RequestContext& con
     const WallTime expires =
         later_by(approval.session_expires, std::max(refresh, services.provider.session_lifetime));
     std::vector<store::Key> owners = approval.owners;
-    KITH_CO_TRY_VOID(co_await services.grants.add_participation(participation, expires, std::move(owners)));
+    const WallTime since = approval.authorization.user->session_created;
+    KITH_CO_TRY_VOID(
+        co_await services.grants.add_participation(participation, since, expires, std::move(owners)));
   }
   services.audit(context, "client authorized", approval.authorization);
   co_return Result<void>();

@@ -24,9 +24,9 @@ Result<AccessTokenTerms> terms_for(const TokenRequest& request, const Authorizat
                           .dpop_thumbprint = request.dpop.thumbprint};
 }
 
-Task<Result<std::string>> token_response(Services& services, const TokenRequest& request,
-                                         const StoredGrant& stored, const AccessTokenTerms& terms,
-                                         const RefreshToken* refresh, std::string_view nonce) {
+Task<Result<json::object>> make_tokens(Services& services, const TokenRequest& request,
+                                       const StoredGrant& stored, const AccessTokenTerms& terms,
+                                       const RefreshToken* refresh, std::string_view nonce) {
   const Issuance issuance{request.context, request.client, name_of(request.type)};
   KITH_CO_TRY(json::object response, co_await issue_access_token(services, issuance, stored, terms));
   const std::optional<User>& user = stored.grant.authorization.user;
@@ -39,9 +39,22 @@ Task<Result<std::string>> token_response(Services& services, const TokenRequest&
     response["id_token"] = id_token;
   }
   if (refresh != nullptr) response["refresh_token"] = refresh->text(services.position_keys.get());
+  co_return response;
+}
+
+std::string hand_out(Services& services, const TokenRequest& request, const StoredGrant& stored,
+                     const json::object& response) {
   services.count_tokens(request.client, name_of(request.type));
   services.audit(request.context, "tokens issued", stored.grant.authorization, name_of(request.type));
-  co_return json::serialize(response);
+  return json::serialize(response);
+}
+
+Task<Result<std::string>> token_response(Services& services, const TokenRequest& request,
+                                         const StoredGrant& stored, const AccessTokenTerms& terms,
+                                         const RefreshToken* refresh, std::string_view nonce) {
+  KITH_CO_TRY(const json::object response,
+              co_await make_tokens(services, request, stored, terms, refresh, nonce));
+  co_return hand_out(services, request, stored, response);
 }
 
 // Until when the client may refresh; nullopt when it gets no refresh token.
@@ -66,6 +79,17 @@ Result<Strings> renewable_scopes(const Client& client, const Authorization& auth
   return scopes;
 }
 
+// Making tokens takes time, and the write must not undo a rotation that came meanwhile.
+Task<Result<void>> note_rotation(Services& services, StoredGrant& stored, uint64_t generation) {
+  const state::SessionKey key = GrantStore::key_of(stored.ref.id);
+  KITH_CO_TRY(const auto record, co_await services.grants.look(key));
+  const std::optional<Grant> latest = record ? decode_grant(record->body) : std::nullopt;
+  if (latest && latest->family && latest->family->generation >= generation) co_return Result<void>();
+  stored.grant.family->generation = generation;
+  stored.grant.family->rotated = services.loop.wall_now();
+  co_return co_await services.grants.update(stored);
+}
+
 Task<Result<std::string>> grant_refresh_token(Services& services, const TokenRequest& request) {
   if (!request.params.has("refresh_token"))
     co_return invalid_request("The parameter refresh_token is missing.");
@@ -73,12 +97,12 @@ Task<Result<std::string>> grant_refresh_token(Services& services, const TokenReq
   if (!presented || presented->stored.grant.authorization.client_id != request.client.id())
     co_return invalid_grant("The refresh token is invalid, expired or revoked.");
   StoredGrant& stored = presented->stored;
-  TokenFamily& family = *stored.grant.family;
+  const TokenFamily& family = *stored.grant.family;
   if (!family.dpop_thumbprint.empty() && family.dpop_thumbprint != request.dpop.thumbprint)
     co_return invalid_grant("The refresh token is bound to another DPoP key.");
   const WallTime now = services.loop.wall_now();
   const uint64_t generation = presented->token.generation;
-  Rotation rotation = judge_rotation(family, generation, now);
+  const Rotation rotation = judge_rotation(family, generation, now);
   if (rotation == Rotation::reused) {
     KITH_CO_TRY_VOID(co_await services.grants.revoke(GrantStore::key_of(stored.ref.id), stored.expires));
     services.report_reuse(request.context, request.client, "refresh_token", stored.ref.id);
@@ -88,21 +112,15 @@ Task<Result<std::string>> grant_refresh_token(Services& services, const TokenReq
   KITH_CO_TRY(Strings scopes, narrowed_scopes(request.params, renewable));
   KITH_CO_TRY(const AccessTokenTerms terms,
               terms_for(request, stored.grant.authorization, std::move(scopes)));
-  if (!request.dpop.thumbprint.empty()) {
-    KITH_CO_TRY_VOID(co_await spend_dpop_proof(services, request.dpop));
-    // That took a round trip, and the write must not undo a rotation that came meanwhile.
-    KITH_CO_TRY(const std::optional<StoredGrant> latest, co_await services.grants.find(stored.ref));
-    if (latest && latest->grant.family && latest->grant.family->generation > generation)
-      rotation = Rotation::retry;
-  }
+  KITH_CO_TRY_VOID(co_await spend_dpop_proof(services, request.dpop));
   const RefreshToken successor =
       RefreshToken::of(stored.ref, presented->token.secret, family, generation + 1);
-  if (rotation == Rotation::newest) {
-    family.generation = generation + 1;
-    family.rotated = now;
-    KITH_CO_TRY_VOID(co_await services.grants.update(stored));
-  }
-  co_return co_await token_response(services, request, stored, terms, &successor, "");
+  // The tokens first: a client that a policy or a failure leaves without them keeps the token that it has.
+  KITH_CO_TRY(const json::object response,
+              co_await make_tokens(services, request, stored, terms, &successor, ""));
+  if (rotation == Rotation::newest)
+    KITH_CO_TRY_VOID(co_await note_rotation(services, stored, successor.generation));
+  co_return hand_out(services, request, stored, response);
 }
 
 Task<Result<std::string>> grant_client_credentials(Services& services, const TokenRequest& request) {
