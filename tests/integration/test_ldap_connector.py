@@ -168,6 +168,9 @@ class Connector(LdapTest):
         client = {"authentication": {"idps": ["corp"]}, "credentials": {"secrets": ["<app-secret>"]}}
         client["attrProviders"] = [{"connector": "dir", "usernameMapping": "corp.sub"}]
         config["apps"].append(oidc.client_app("wiki", **client, claimsMapping={"room": "dir.roomNumber"}))
+        config["apps"].append(oidc.client_app("staff", **client, claimsMapping={"sub": "staff-{{ corp.number }}"}))
+        providers = [{"connector": "dir", "usernameMapping": "alice{{ corp.number }}"}]
+        config["apps"].append(cls.app("numbered", "dir", [allow("/", "corp")], attrProviders=providers))
         config["ldapProvider"] = provider_block(cls.ldap_port[node.name], connector="dir", refreshInterval="1s")
 
     def attempt(self, name, user="alice", password=PASSWORD, node=None):
@@ -328,6 +331,15 @@ class Connector(LdapTest):
         form = {"grant_type": "authorization_code", "code": code, "redirect_uri": oidc.CALLBACK}
         tokens = alice.request("POST", "/oauth2/token", form, {"Authorization": oidc.basic("wiki", SECRET)})
         self.assertEqual(oidc.claims_of(oidc.succeeded(tokens)["id_token"])["room"], "12")
+
+    def test_an_empty_claim_gives_neither_anothers_attributes_nor_a_shared_subject(self):
+        realm = self.provider.realm("corp")
+        self.addCleanup(setattr, realm, "claims", realm.claims)
+        realm.claims = {"number": ""}
+        bob = self.corp_user("bob")
+        self.assertNotIn("x-name", seen_headers(bob.get("/echo/numbered")))
+        request = {"client_id": "staff", "response_type": "code", "scope": "openid", "redirect_uri": oidc.CALLBACK}
+        self.assertEqual(oidc.result_of(bob.get("/oauth2/auth?" + oidc.form(request)))["error"], "access_denied")
 
     def test_the_provider_serves_the_directorys_users_and_passes_binds_on(self):
         client = self.client()

@@ -1,6 +1,6 @@
 #include "gateway/attributes/attributes.h"
 
-#include "gateway/policy/claims.h"
+#include "gateway/policy/user_name.h"
 #include "identity/user_directory.h"
 
 namespace kith::gateway {
@@ -36,9 +36,9 @@ runtime::Task<Result<void>> AttributeLoader::load(const std::vector<AttrProvider
                                                   Identities& identities) {
   if (identities.empty()) co_return Result<void>();
   for (const AttrProviderConfig& provider : providers) {
-    Rendered username = render(provider.username, Claims(identities));
-    if (!username.complete || username.text.empty() || username.text.size() > kMaxUsernameBytes) continue;
-    std::string name = std::move(username.text);
+    std::optional<std::string> username = render_user_name(provider.username, Claims(identities));
+    if (!username || username->size() > kMaxUsernameBytes) continue;
+    std::string name = std::move(*username);
     KITH_CO_TRY(auto claims, co_await find(provider, std::move(name)));
     if (claims) identities.front().attributes.push_back({provider.connector, std::move(claims)});
   }

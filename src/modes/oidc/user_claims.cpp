@@ -1,6 +1,7 @@
 #include "modes/oidc/user_claims.h"
 
 #include <boost/json/serialize.hpp>
+#include "gateway/policy/user_name.h"
 #include "gateway/signals/scopes.h"
 
 namespace kith::modes::oidc {
@@ -121,8 +122,9 @@ std::string subject_of(const Client& client, const gateway::Identities& identiti
     const std::string composite = who.issuer + "|" + who.subject;
     return composite.size() <= kMaxSubjectBytes ? composite : base64url(crypto::sha256(as_bytes(composite)));
   }
-  const gateway::Rendered rendered = gateway::render(mapping->second, gateway::Claims(identities));
-  return rendered.complete && rendered.text.size() <= kMaxSubjectBytes ? rendered.text : "";
+  const std::optional<std::string> subject =
+      gateway::render_user_name(mapping->second, gateway::Claims(identities));
+  return subject && subject->size() <= kMaxSubjectBytes ? *subject : "";
 }
 
 Result<Approval> approve_user(const Provider& provider, const Client& client,
@@ -138,7 +140,7 @@ Result<Approval> approve_user(const Provider& provider, const Client& client,
             .auth_time = who.authenticated,
             .claims = json::serialize(collect_claims(client, claims, who, scopes))};
   if (user.subject.empty())
-    return oauth_error("access_denied", "The user lacks the claim that is mapped to sub.");
+    return oauth_error("access_denied", "The user has no single value for the claim that is mapped to sub.");
   if (user.claims.size() > kMaxClaimsBytes)
     return oauth_error("access_denied", "The claims of the user are larger than 48 KiB.");
   for (const char* name : {"preferred_username", "email"}) {

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "gateway/hooks/hooks.h"
 #include "gateway/policy/access.h"
+#include "gateway/policy/user_name.h"
 #include "gateway/upstream/upstream.h"
 #include "identity/ldap/names.h"
 
@@ -71,24 +72,17 @@ runtime::Task<Result<bool>> UpstreamLogin::log_in_by_hook(gateway::RequestContex
 
 Result<gateway::FacadeUser> UpstreamLogin::user_of(const gateway::RequestContext& context) const {
   const gateway::Claims claims = context.claims();
-  // "staff-{{ corp.id }}" with an empty claim would be one account for many users.
-  for (const gateway::Template::Part& part : config_.username.parts) {
-    if (!part.is_claim) continue;
-    const std::optional<gateway::ClaimValues> claim = claims.find(part.text);
-    if (!claim || claim->values.size() != 1 || trim(claim->values.front()).empty())
-      return Error(Code::denied,
-                   "the user has no single value of " + part.text + " for upstreamLogin.username");
-  }
-  gateway::Rendered name = gateway::render(config_.username, claims);
+  std::optional<std::string> name = gateway::render_user_name(config_.username, claims);
+  if (!name) return Error(Code::denied, "the user has no single value for a claim of upstreamLogin.username");
   const bool is_basic = config_.method == UpstreamLoginConfig::Method::basic;
   const auto is_unusable = [is_basic](char c) {
     return static_cast<uint8_t>(c) < 0x20 || (is_basic && c == ':');
   };
-  if (name.text.size() > kMaxUsernameBytes || !identity::ldap::is_utf8(name.text) ||
-      std::ranges::any_of(name.text, is_unusable))
-    return Error(Code::denied, "\"" + printable(name.text, 80) + "\" cannot be a user name");
+  if (name->size() > kMaxUsernameBytes || !identity::ldap::is_utf8(*name) ||
+      std::ranges::any_of(*name, is_unusable))
+    return Error(Code::denied, "\"" + printable(*name, 80) + "\" cannot be a user name");
 
-  gateway::FacadeUser user{std::move(name.text), {}};
+  gateway::FacadeUser user{std::move(*name), {}};
   // The usual claims are those of the connector that names the user.
   const auto first = std::ranges::find_if(config_.username.parts, &gateway::Template::Part::is_claim);
   const std::string source = first->text.substr(0, first->text.find('.') + 1);

@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "config/typing.h"
 #include "crypto/hash.h"
+#include "gateway/policy/user_name.h"
 #include "identity/saml/signature.h"
 
 namespace kith::modes::saml {
@@ -26,15 +27,6 @@ std::string pairwise_name(const App& app, const identity::Identity& user) {
   out.string(user.issuer);
   out.string(user.subject);
   return hex(crypto::sha256(text));
-}
-
-// "{{ corp.id }}@example.com" with an empty claim would be one name for many users.
-bool has_one_value_each(const gateway::Template& name, const gateway::Claims& claims) {
-  return std::ranges::all_of(name.parts, [&claims](const gateway::Template::Part& part) {
-    if (!part.is_claim) return true;
-    const std::optional<gateway::ClaimValues> claim = claims.find(part.text);
-    return claim && claim->values.size() == 1 && !config::trim_space(claim->values.front()).empty();
-  });
 }
 
 void add_mapped(std::vector<Attribute>& out, Attribute attribute, const gateway::Template& value,
@@ -122,8 +114,7 @@ Result<NameId> name_user(const App& app, const std::string& format, const gatewa
                          const identity::Identity& user, std::string random) {
   NameId name{.value = "", .format = format};
   if (!app.config.name_id.parts.empty()) {
-    if (has_one_value_each(app.config.name_id, claims))
-      name.value = gateway::render(app.config.name_id, claims).text;
+    name.value = gateway::render_user_name(app.config.name_id, claims).value_or("");
   } else if (format == kTransientFormat) {
     name.value = std::move(random);
   } else if (format == kPersistentFormat) {
