@@ -62,6 +62,12 @@ class Guardrails(GatewayTest):
         items = {"items": chat_body(MODEL, "project-7")["messages"]}
         self.assert_refused(self.send("POST", "//p/east/conversations", items), 403, "guardrail_blocked")
 
+    def test_other_routes_for_embeddings_are_no_way_around_a_pattern(self):
+        self.guardrail("regex_block", {"patterns": ["project-7"]})
+        for path in ("deployments/m/embeddings", "models/m:embedContent", "embed"):
+            reply = self.send("POST", f"//p/east/{path}", {"model": "m", "input": "project-7"})
+            self.assert_refused(reply, 403, "guardrail_blocked")
+
     def test_a_pattern_sanitizes_the_roles_that_it_names_with_a_literal_replacement(self):
         config = {"patterns": [r"(sk)-\w+", "z*"], "action": "sanitize", "replacement": r"\1$0", "roles": ["user"]}
         self.guardrail("regex_block", config)

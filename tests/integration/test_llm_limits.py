@@ -147,6 +147,12 @@ class Strict(LimitsTest):
         self.assertEqual(fits, 16_000)
         self.assertIn(lowered, range(4096, 10_000))
 
+    def test_n_predict_is_lowered_too_and_makes_no_reservation_smaller(self):
+        for fields in ({"max_tokens": 20, "n_predict": 128_000}, {"max_tokens": 128_000, "n_predict": 20}):
+            self.chat(MODEL, key=self.key(rate_limits={"tokens_per_day": 20_000}), **fields)
+            self.assertLess(max(self.east.requests[-1].body[name] for name in fields), 20_000)
+        self.assertEqual(self.east.requests[-1].body["n_predict"], 20)
+
     def test_a_thinking_budget_stays_below_a_lowered_max_tokens(self):
         model = self.provider(self.west, "anthropic") + "/claude-sonnet-4-5"
         body = chat_body(model, max_tokens=32_000, thinking={"type": "enabled", "budget_tokens": 31_999})
@@ -168,9 +174,10 @@ class Strict(LimitsTest):
         call = {"id": "c", "type": "function", "function": {"name": "f", "arguments": "no JSON"}}
         choice = {"message": {"tool_calls": [call]}, "finish_reason": "tool_calls"}
         answer = {"id": "c", "choices": [choice], "usage": {"prompt_tokens": 100, "completion_tokens": 400}}
-        self.west.queue(Answer(raw=json.dumps(answer).encode()))
-        key, body = self.key(rate_limits={"tokens_per_day": 600}), chat_body(f"{name}/gpt-5", max_tokens=400)
-        self.assertEqual([self.send("POST", MESSAGES, body, key).status for _ in range(2)], [502, 429])
+        for model in (f"{name}/gpt-5", self.put("combos", "with-fallback", {"models": [f"{name}/gpt-5", MODEL]})):
+            self.west.queue(Answer(raw=json.dumps(answer).encode()))
+            key, body = self.key(rate_limits={"tokens_per_day": 600}), chat_body(model, max_tokens=400)
+            self.assertEqual([self.send("POST", MESSAGES, body, key).status for _ in range(2)], [502, 429])
         self.assert_served(self.chat(f"{name}/gpt-5"), name)
 
     def test_the_counts_in_a_stream_that_gemini_sends_as_an_array_are_charged(self):

@@ -238,7 +238,7 @@ class Routes(GatewayTest):
         self.put("guardrails", "editor", rewriting)
         three_texts = {"model": MODEL, "messages": chat_body(MODEL)["messages"] * 3}
         for stage, path, body, answers in (
-            ("waiting", CHAT, chat_body(MODEL), [slow]),
+            ("waiting", CHAT, chat_body("east/made-up"), [slow]),
             ("backoff", CHAT, chat_body(f"{backing_off}/m"), [Answer(status=503)]),
             ("rewriting", CHAT, three_texts, [slow] * 3),
             ("passing", "//p/east/x/chat/completions", chat_body("m"), [slow]),
@@ -256,6 +256,8 @@ class Routes(GatewayTest):
             self.assertEqual({entry["status_code"] for entry in entries}, {499}, stage)
             self.assertEqual(any(entry.get("input_tokens") for entry in entries), stage != "backoff", stage)
         self.assertEqual({one["active_requests"] for one in self.admin.get("/providers/status")["providers"]}, {0})
+        labels = self.admin.get("/metrics")["text"]
+        self.assertEqual([f'gen_ai_request_model="{name}"' in labels for name in ("made-up", "_OTHER")], [False, True])
 
     def respond(self, model, text, key=MASTER_KEY, **more):
         reply = self.send("POST", RESPONSES, {"model": model, "input": text, **more}, key)
@@ -279,6 +281,26 @@ class Routes(GatewayTest):
             self.assertEqual({self.send("GET", path, key=owner).status for _ in self.nodes}, {404})
             self.assertNotIn(made["id"], self.east.stored_responses)
         self.assert_refused(self.send("GET", f"{RESPONSES}/{self.respond(MODEL, 'a', store=False)['id']}"), 404)
+
+    def test_no_route_continues_a_response_whose_owner_is_another_or_unknown(self):
+        owner, stranger = self.key(), self.key()
+        own = self.respond(MODEL, "Hi", owner)["id"]
+        for path in (RESPONSES, "//p/east/responses/compact", "//p/east/responses/input_tokens"):
+            for key, previous, passes in (
+                (owner, own, True),
+                (stranger, own, False),
+                (stranger, "resp_expired", False),
+                (MASTER_KEY, "resp_expired", True),
+            ):
+                before = len(self.east.requests)
+                body = {"model": "gpt-4o-mini", "provider": "east", "input": "and?", "previous_response_id": previous}
+                reply = self.send("POST", path, body, key)
+                self.assertEqual(len(self.east.requests) - before, passes, (path, previous))
+                if not passes:
+                    self.assert_refused(reply, 400, "previous_response_not_found")
+        for body in ('{"previous_response_id":"%s","previous_response_id":null}', "previous_response_id=%s"):
+            reply = self.send("POST", "//p/east/responses/compact", (body % own).encode(), stranger)
+            self.assert_refused(reply, 400, "invalid_json")
 
     def test_a_conversation_goes_on_at_its_provider_or_is_replayed_to_another(self):
         self.put("pools", "both", {"members": ["east", "west"]})
@@ -354,6 +376,18 @@ class Routes(GatewayTest):
             ("west/files", b"data", None, 403),
         ):
             self.assertEqual(self.send("POST", f"//p/{path}", body, key, headers).status, status, (path, body))
+
+    def test_the_fallbacks_of_a_provider_are_no_way_around_the_lists_of_a_key(self):
+        key = self.key(allowed_models=["gpt-4o-mini"])
+        for field, value in (("models", ["gpt-5"]), ("fallbacks", [{"model": "gpt-5"}])):
+            reply = self.chat(MODEL, key=key, **{field: value})
+            self.assertNotIn(field, self.east.requests[-1].body)
+            self.assertEqual(reply.headers["X-Kith-Dropped"], field)
+            self.assert_refused(self.chat(MODEL, key=key, **{field.title(): value}), 400)
+            reply = self.send("POST", "//p/east/completions", {"model": "gpt-4o-mini", field: value}, key)
+            self.assert_refused(reply, 403, "model_access_denied")
+            self.chat(MODEL, key=self.key(), **{field: value})
+            self.assertEqual(self.east.requests[-1].body[field], value)
 
     def test_a_body_whose_model_was_read_as_json_is_passed_as_json(self):
         both = b'{"model":"whisper-1","x":"&model=whisper-2&"}'

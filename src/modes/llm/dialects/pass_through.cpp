@@ -1,5 +1,6 @@
 #include "modes/llm/dialects/pass_through.h"
 
+#include "base/text.h"
 #include "modes/llm/dialects/json_writer.h"
 #include "modes/llm/dialects/patch.h"
 #include "modes/llm/dialects/translate/translation.h"
@@ -34,6 +35,9 @@ void limit_output(const Request& request, std::string_view body, const Target& t
                   std::vector<MemberEdit>& edits, std::vector<std::string>& dropped) {
   if (target.max_tokens == 0 || request.max_tokens.value_or(UINT64_MAX) <= target.max_tokens) return;
   const std::string limit = std::to_string(target.max_tokens);
+  if (const std::string_view other = member_value(body, request.members, "n_predict");
+      !other.empty() && parse_u64(other).value_or(UINT64_MAX) > target.max_tokens)
+    edits.push_back({"n_predict", limit});
   if (request.dialect == Dialect::messages)
     limit_thinking(member_value(body, request.members, "thinking"), target.max_tokens, edits, dropped);
   if (request.dialect != Dialect::chat) {

@@ -19,7 +19,7 @@ constexpr size_t kMaxNameBytes = 512;
 constexpr uint64_t kTokensPerMedia = 1600, kBytesPerMedia = 512 << 10;
 
 // The gateway decides on these, so it and the provider must not be able to read them differently.
-constexpr std::array<std::string_view, 17> kDecidingFields = {"model",
+constexpr std::array<std::string_view, 20> kDecidingFields = {"model",
                                                               "provider",
                                                               "stream",
                                                               "stream_options",
@@ -35,7 +35,10 @@ constexpr std::array<std::string_view, 17> kDecidingFields = {"model",
                                                               "system",
                                                               "instructions",
                                                               "tools",
-                                                              "conversation"};
+                                                              "conversation",
+                                                              "models",
+                                                              "fallbacks",
+                                                              "n_predict"};
 
 ApiError invalid_field(std::string_view field, std::string_view problem) {
   std::string message = "The field ";
@@ -123,6 +126,9 @@ std::optional<ApiError> scan_request(Dialect dialect, Operation operation, std::
     }
   }
   if (out.model.empty()) return invalid_field("model", "is required");
+  // llama.cpp prefers it to the API's own limit. Other servers ignore it, so it cannot lower the count.
+  if (const Json other = index.root()["n_predict"]; other && out.max_tokens)
+    out.max_tokens = std::clamp(other.count().value_or(kMaxTokenCount), *out.max_tokens, kMaxTokenCount);
   if (out.max_tokens == kMaxTokenCount) out.max_tokens.reset();
   const uint64_t media = (index.media_bytes() + kBytesPerMedia - 1) / kBytesPerMedia;
   out.estimated_input_tokens = estimate_tokens(body.size() - index.media_bytes()) + media * kTokensPerMedia;

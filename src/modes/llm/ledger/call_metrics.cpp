@@ -57,7 +57,9 @@ CallMetrics::Series& CallMetrics::series(std::string_view operation, const Model
 
 void CallMetrics::observe(const Call& call, const Outcome& outcome, const std::optional<metering::Cost>& cost,
                           MonoTime now) {
-  Series& cells = series(call.operation, outcome.model, outcome.usage.has_value());
+  // A call whose client left has a usage too, which is an estimate of ours.
+  const bool has_succeeded = outcome.usage && outcome.status / 100 == 2 && outcome.error_type.empty();
+  Series& cells = series(call.operation, outcome.model, has_succeeded);
   const Duration duration = now - call.context->started;
   if (outcome.error_type.empty()) {
     cells.duration->observe(duration);

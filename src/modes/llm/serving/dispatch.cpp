@@ -4,6 +4,7 @@
 #include <numeric>
 
 #include "base/text.h"
+#include "modes/llm/dialects/patch.h"
 #include "modes/llm/dialects/stand_in.h"
 
 namespace kith::modes::llm {
@@ -171,6 +172,12 @@ dialects::Target Dispatcher::target_for(const Candidate& candidate, Dialect dial
   target.provider_type = provider.type->name;
   target.model = candidate.model;
   target.drop_fields = provider.config.drop_fields;
+  // With these OpenRouter turns to other models, which no list of the caller has judged.
+  for (const std::string_view field : {"models", "fallbacks"}) {
+    if (!dialects::member_value(order_.body, order_.request.members, field).empty() &&
+        std::ranges::count(target.drop_fields, field) == 0 && visit_.planner().restricts_models(provider))
+      target.drop_fields.emplace_back(field);
+  }
   target.drop_reasoning = has_switched;
   target.unstreamed = order_.unstreamed;
   target.max_tokens = order_.max_tokens;
@@ -279,10 +286,10 @@ Attempt Dispatcher::take_success(const Provider& provider) {
   Result<dialects::Outcome> outcome = dialects::convert_response(reply_.bridge, reply_.body);
   if (!outcome) {
     // An answer that cannot be translated is billed all the same, and a client's prompt can bring it about.
+    // No other candidate follows it, since a request reserves and is charged for one answer.
     reply_.usage = billed_usage(reply_.bridge, reply_.body);
-    Attempt attempt = fail(outcome.error());
-    if (reply_.usage) attempt.verdict = Breakers::Verdict::none;
-    return attempt;
+    const Attempt attempt = fail(outcome.error());
+    return reply_.usage ? Attempt() : attempt;
   }
   reply_.outcome = std::move(*outcome);
   if (order_.request.operation != dialects::Operation::count_tokens) reply_.usage = reply_.outcome.usage;

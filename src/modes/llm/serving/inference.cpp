@@ -173,9 +173,9 @@ runtime::Task<Refusal> Inference::find_previous() {
   Result<StoredResponse> previous = co_await std::move(finding);
   if (previous) held_tokens_ = total_tokens_of(previous->response);
   // A provider that has the conversation continues it. It may keep responses for longer than the gateway
-  // does.
+  // does, but nobody knows then whose they are.
   const bool is_unknown = !previous && previous.error().code() == Code::not_found &&
-                          !previous_id_.starts_with(kOwnResponsePrefix);
+                          visit_.caller->is_master() && !previous_id_.starts_with(kOwnResponsePrefix);
   const auto keeper = std::ranges::find_if(plan_.candidates, [&](const Candidate& candidate) {
     if (candidate.is_fallback || !(candidate.provider->speaks(Dialect::responses) || !pinned_.empty()))
       return false;

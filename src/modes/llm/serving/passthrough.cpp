@@ -7,6 +7,7 @@
 #include "modes/llm/dialects/json_index.h"
 #include "modes/llm/dialects/stream.h"
 #include "modes/llm/serving/endpoints.h"
+#include "modes/llm/serving/guard.h"
 #include "modes/llm/serving/passthrough_call.h"
 #include "modes/llm/serving/provider_http.h"
 
@@ -35,6 +36,28 @@ void keep_last_response(std::string& body) {
   body = std::string(last);
 }
 
+// With these fields OpenRouter turns to other models than the one that shows.
+bool names_other_models(std::string_view body) {
+  dialects::JsonIndex index;
+  if (!index.parse(body, 1) || !index.root().is_object()) return false;
+  for (const dialects::Json value : index.root())
+    if (value && (folds_to(value.key(), "models") || folds_to(value.key(), "fallbacks"))) return true;
+  return false;
+}
+
+// "" when the body has none. nullopt when a provider might read another one than the gateway.
+std::optional<std::string> previous_response_in(std::string_view body) {
+  dialects::JsonIndex index;
+  if (!index.parse(body, 1) || !index.root().is_object()) return std::nullopt;
+  std::optional<std::string> id;
+  for (const dialects::Json value : index.root()) {
+    if (!folds_to(value.key(), "previous_response_id")) continue;
+    if (id || (value && !value.is_string())) return std::nullopt;
+    id = value.text();
+  }
+  return id.value_or("");
+}
+
 class Passthrough {
  public:
   Passthrough(Visit& visit, const Provider& provider, std::string_view path)
@@ -57,6 +80,7 @@ class Passthrough {
     Refusal refusal = co_await visit_.read_body();
     call_ = inspect_passthrough(request.method, path_, request.headers.get("Content-Type"), visit_.body);
     if (!refusal) refusal = check_access();
+    if (!refusal && is_about_responses()) refusal = co_await check_previous_response();
     if (refusal) co_return refusal;
     visit_.use_model(provider_, call_.model);
     visit_.call.requested_model = call_.model;
@@ -74,17 +98,40 @@ class Passthrough {
     const Wish wish{.model = call_.model, .provider = provider_.name, .is_pinned = true};
     if (Refusal refusal = call_.model.empty() ? planner.check_provider(provider_) : planner.make(wish, plan))
       return refusal;
-    if (call_.model.empty() && call_.runs_a_model && planner.restricts_models(provider_))
+    if (call_.runs_a_model && planner.restricts_models(provider_) &&
+        (call_.model.empty() || names_other_models(visit_.body)))
       return ApiError{403, "This caller may use only some models, and this call does not show which it uses.",
                       "model_access_denied", ""};
     if (!call_.model.empty()) call_.model = plan.candidates.front().model;
     const Workflow& workflow =
         visit_.catalog->workflow_for(visit_.caller->pool, provider_.name, call_.model, visit_.user_path);
     visit_.follow(workflow);
-    if (call_.generates_text && !visit_.catalog->guardrails_for(workflow, visit_.user_path).empty())
+    if ((call_.generates_text && !visit_.catalog->guardrails_for(workflow, visit_.user_path).empty()) ||
+        (runs_api("embed") && Guard(visit_, workflow).has_input()))
       return ApiError{403, "Guardrails apply to this caller, and they cannot read this API.",
                       "guardrail_blocked", ""};
     return std::nullopt;
+  }
+
+  bool runs_api(std::string_view word) const {
+    return call_.runs_a_model && lower(path_).find(word) != std::string::npos;
+  }
+  bool is_about_responses() const { return !visit_.body.empty() && runs_api("/responses"); }
+
+  // /responses/compact and /responses/input_tokens read the conversation that the id names.
+  runtime::Task<Refusal> check_previous_response() {
+    const std::optional<std::string> id = previous_response_in(visit_.body);
+    if (!id)
+      co_return ApiError{400, "The request body must be a JSON object with at most one previous_response_id.",
+                         "invalid_json", ""};
+    if (id->empty() || visit_.caller->is_master()) co_return std::nullopt;
+    auto finding = services_.responses.find(*id, *visit_.caller);
+    const Result<StoredResponse> previous = co_await std::move(finding);
+    if (previous) co_return std::nullopt;
+    if (previous.error().code() != Code::not_found && previous.error().code() != Code::denied)
+      co_return ApiError{503, "The stored responses cannot be read right now.", "store_unavailable", ""};
+    co_return ApiError{400, "The previous response was not found. It may have expired, or was not stored.",
+                       "previous_response_not_found", "previous_response_id"};
   }
 
   // By the body and not by its type, which many providers ignore.
@@ -99,8 +146,8 @@ class Passthrough {
     for (const http::Header& header : from.headers)
       if (header.is("Accept") || header.is("Range")) headers.add_view(header);
     // The provider has to read the body as it was checked. Read as a form, JSON could name another model.
-    const std::string_view type =
-        !call_.model.empty() && is_json_request() ? kJsonType : from.headers.get("Content-Type");
+    const bool was_read_as_json = (!call_.model.empty() && is_json_request()) || is_about_responses();
+    const std::string_view type = was_read_as_json ? kJsonType : from.headers.get("Content-Type");
     if (!type.empty()) headers.add_named("Content-Type", type);
     auto request = make_provider_request(services_, provider_, provider_.main_dialect(),
                                          std::string(path_) + query_for_provider(from.target.query),
