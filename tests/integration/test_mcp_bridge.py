@@ -50,7 +50,10 @@ components:
         role: {type: string, enum: [staff, "1"], nullable: true}
         rate: {type: number, multipleOf: 0.01}
         manager: {$ref: "#/components/schemas/Person"}
+        note: {allOf: [MANY]}
 """.replace(
+    "MANY", ", ".join(["{minLength: 1}"] * 100)
+).replace(
     "\n", "\r\n"
 )
 
@@ -155,6 +158,12 @@ class BridgeTest(GatewayTest):
                 self.assertTrue(result.get("isError"))
                 self.assertIn(words, result["content"][0]["text"])
         self.assertEqual(len(self.api.requests), before)
+
+    def test_the_bytes_that_a_check_reads_count_against_its_budget(self):
+        client = self.client()
+        self.assertFalse(client.call("HR_api_people_update", id="7", mail="a@", note="x" * 1000).get("isError"))
+        result = client.call("HR_api_people_update", id="7", mail="a@", note="x" * 1_000_000)
+        self.assertIn("too complex", result["content"][0]["text"])
 
     def test_errors_and_pictures_become_results(self):
         client = self.client(MODERN)

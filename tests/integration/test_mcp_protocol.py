@@ -172,6 +172,13 @@ class ProtocolTest(GatewayTest):
         self.old.broadcast("resources/updated", uri="file:///old.txt")
         self.assertEqual(modern.next()["params"], {"uri": "file:///old.txt", "_meta": {META + "subscriptionId": 1}})
 
+    def test_a_subscription_to_many_resources_fetches_each_list_once(self):
+        before = len(self.new.seen("resources/list"))
+        wanted = {"resourceSubscriptions": [f"file:///users/{number}" for number in range(5)]}
+        reply = self.opened(self.client(MODERN).send("subscriptions/listen", notifications=wanted))
+        self.assertEqual(reply.next()["params"]["notifications"], wanted)
+        self.assertEqual(len(self.new.seen("resources/list")) - before, 1)
+
     def test_the_sse_transport_takes_messages_at_any_node(self):
         client = mcp.Client(self.nodes, self.token(), "2024-11-05")
         client.path, before = "/mcp/sse", len(self.both.seen("GET"))
@@ -364,3 +371,28 @@ class LifecycleTest(GatewayTest):
         self.opened(mcp.Client([a], self.token(), MODERN).send("subscriptions/listen", notifications={}))
         self.opened(mcp.Client([a], self.token(), MODERN).send("tools/call", name="hold"))
         self.assertEqual(a.stop(20), 0)
+
+
+class OneServerTest(GatewayTest):
+    @classmethod
+    def prepare(cls):
+        cls.only = cls.server()
+
+    @classmethod
+    def configure(cls, config):
+        config["apps"].append(mcp.proxy_app("only", cls.only.url, rateLimits=[{"requests": 2, "window": "24h"}]))
+
+    def test_a_method_of_the_protocol_in_another_case_is_no_extension(self):
+        for method, passes in (
+            ("tasks/get", 1),
+            ("Tools/Call", 0),
+            ("Subscriptions/Listen", 0),
+            ("Server/Discover", 0),
+        ):
+            self.client().send(method).last()
+            self.assertEqual(len(self.only.seen(method)), passes, method)
+
+    def test_each_resource_of_a_subscription_counts_against_a_rate_limit(self):
+        uris = ["file:///a", "file:///b", "file:///c"]
+        reply = self.client(MODERN).send("subscriptions/listen", notifications={"resourceSubscriptions": uris})
+        self.assertEqual(self.opened(reply).next()["params"]["notifications"], {"resourceSubscriptions": uris[:2]})

@@ -9,6 +9,8 @@ namespace kith::modes::mcp {
 namespace {
 
 constexpr size_t kMaxSchemaSteps = 1'000'000;  // alternatives within alternatives multiply
+// What a step reads counts too, or each of them could read megabytes.
+constexpr size_t kBytesPerStep = 64, kBytesPerElement = 8;
 constexpr size_t kMaxSchemaDepth = 160;
 constexpr size_t kMaxShownChoices = 300;  // bytes
 
@@ -89,18 +91,22 @@ class SchemaChecker {
   SchemaChecker(const json::object& root, const SchemaPatterns& patterns)
       : root_(root), patterns_(patterns) {}
 
-  bool is_exhausted() const { return steps_ > kMaxSchemaSteps; }
+  bool is_exhausted() const { return steps_ + bytes_ / kBytesPerStep > kMaxSchemaSteps; }
 
   Violation check(const json::object& schema, const json::value& value) {
     if (depth_ == kMaxSchemaDepth) steps_ = kMaxSchemaSteps;
-    if (++steps_ > kMaxSchemaSteps) return "is too complex";
+    ++steps_;
+    if (is_exhausted()) return "is too complex";
     ++depth_;
     Violation found = check_type_and_choices(schema, value);
+    if (const json::array* choices = array_at(schema, "enum"))
+      bytes_ += choices->size() * (found ? kBytesPerStep : kBytesPerElement);
     if (!found && value.is_number()) found = check_number(schema, as_double(value));
     if (!found && value.is_string()) found = check_string(schema, value.get_string());
     if (!found && value.is_array()) found = check_array(schema, value.get_array());
     if (!found && value.is_object()) found = check_object(schema, value.get_object());
     if (!found) found = check_combinations(schema, value);
+    if (found) bytes_ += found->size();
     --depth_;
     return found;
   }
@@ -113,12 +119,17 @@ class SchemaChecker {
     return std::nullopt;
   }
 
-  Violation check_string(const json::object& schema, std::string_view text) const {
-    const auto characters = static_cast<size_t>(
-        std::ranges::count_if(text, [](char c) { return (static_cast<uint8_t>(c) & 0xc0) != 0x80; }));
-    if (Violation found = check_size(schema, characters, "minLength", "maxLength")) return found;
+  Violation check_string(const json::object& schema, std::string_view text) {
+    if (schema.contains("minLength") || schema.contains("maxLength")) {
+      bytes_ += text.size();
+      const auto characters = static_cast<size_t>(
+          std::ranges::count_if(text, [](char c) { return (static_cast<uint8_t>(c) & 0xc0) != 0x80; }));
+      if (Violation found = check_size(schema, characters, "minLength", "maxLength")) return found;
+    }
     const auto pattern = patterns_.find(find_string(schema, "pattern"));
-    if (pattern != patterns_.end() && !pattern->second.matches(text)) return broken(schema, "pattern");
+    if (pattern == patterns_.end()) return std::nullopt;
+    bytes_ += text.size();
+    if (!pattern->second.matches(text)) return broken(schema, "pattern");
     return std::nullopt;
   }
 
@@ -132,8 +143,11 @@ class SchemaChecker {
           first != nullptr && i < first->size() ? &(*first)[i] : find(schema, "items");
       if (Violation found = apply(wanted, items[i]))
         return "item " + std::to_string(i).append(" ").append(*found);
-      if (unique != nullptr && *unique == true && !seen.insert(json::serialize(items[i])).second)
-        return broken(schema, "uniqueItems");
+      bytes_ += kBytesPerElement;
+      if (unique == nullptr || *unique != true) continue;
+      std::string text = json::serialize(items[i]);
+      bytes_ += kBytesPerStep + text.size();
+      if (!seen.insert(std::move(text)).second) return broken(schema, "uniqueItems");
     }
     return std::nullopt;
   }
@@ -149,6 +163,7 @@ class SchemaChecker {
     const json::value* others =
         schema.contains("patternProperties") ? nullptr : find(schema, "additionalProperties");
     for (const auto& entry : object) {
+      bytes_ += kBytesPerElement + entry.key().size();
       const json::value* own = properties != nullptr && properties->is_object()
                                    ? find(properties->get_object(), entry.key())
                                    : nullptr;
@@ -189,7 +204,7 @@ class SchemaChecker {
 
   const json::object& root_;
   const SchemaPatterns& patterns_;
-  size_t steps_ = 0, depth_ = 0;
+  size_t steps_ = 0, bytes_ = 0, depth_ = 0;
 };
 
 }  // namespace

@@ -115,9 +115,10 @@ Task<std::string_view> pass_to_server(Call& call, Reply& reply, const App& app, 
 bool is_extension_method(std::string_view method) {
   const std::string folded = fold_member_name(method);
   for (const std::string_view core :
-       {"tools/", "prompts/", "resources/", "completion/", "logging/", "notifications/"})
+       {"tools/", "prompts/", "resources/", "completion/", "logging/", "notifications/", "subscriptions/"})
     if (folded.starts_with(core)) return false;
-  return folded != "initialize" && folded != "ping" && http::chars::all(method, http::chars::kVisible);
+  return folded != "initialize" && folded != "ping" && folded != "server/discover" &&
+         http::chars::all(method, http::chars::kVisible);
 }
 
 }  // namespace

@@ -150,10 +150,8 @@ size_t fit_of(const Listing& listing, std::string_view uri, bool is_template) {
 }
 
 // Tools hand out links to resources that no list has, so the nearest fit counts.
-Task<const App*> find_resource_owner(Call& call, std::string_view uri) {
-  const std::vector<const App*>& apps = call.services.provider.proxies;
-  const std::vector<Listing> resources = co_await fetch_lists(call, apps, kResourceList);
-  const std::vector<Listing> templates = co_await fetch_lists(call, apps, kTemplateList);
+const App* nearest_owner(const std::vector<const App*>& apps, const std::vector<Listing>& resources,
+                         const std::vector<Listing>& templates, std::string_view uri) {
   const App* owner = nullptr;
   size_t best = 0;
   for (const App* app : apps) {
@@ -162,7 +160,13 @@ Task<const App*> find_resource_owner(Call& call, std::string_view uri) {
     if (fit > best) owner = app;
     best = std::max(best, fit);
   }
-  co_return owner;
+  return owner;
+}
+
+Task<const App*> find_resource_owner(Call& call, std::string_view uri) {
+  const Strings uris(1, std::string(uri));
+  const std::vector<const App*> owners = co_await find_resource_apps(call, uris);
+  co_return owners.front();
 }
 
 Task<const App*> find_name_owner(Call& call, const std::vector<const App*>& apps, const ListKind& kind,
@@ -251,6 +255,16 @@ Task<const App*> find_app(Call& call, Target::Kind kind, std::string_view name) 
     only = app;
   }
   co_return only;
+}
+
+Task<std::vector<const App*>> find_resource_apps(Call& call, const Strings& uris) {
+  const std::vector<const App*>& apps = call.services.provider.proxies;
+  std::vector<const App*> owners(uris.size(), apps.size() == 1 ? apps.front() : nullptr);
+  if (apps.size() <= 1 || uris.empty()) co_return owners;
+  const std::vector<Listing> resources = co_await fetch_lists(call, apps, kResourceList);
+  const std::vector<Listing> templates = co_await fetch_lists(call, apps, kTemplateList);
+  for (size_t i = 0; i < uris.size(); ++i) owners[i] = nearest_owner(apps, resources, templates, uris[i]);
+  co_return owners;
 }
 
 Task<std::shared_ptr<const std::vector<MirroredArgument>>> mirrored_arguments(Call& call, const App& app,

@@ -20,6 +20,8 @@ Task<void> serve_list(Call& call, Reply& reply, const ListKind& kind);
 
 // Null when no app has it. name: as the client knows it. Arguments outlive the tasks.
 Task<const App*> find_app(Call& call, Target::Kind kind, std::string_view name);
+// The same for each of several resources, with one request for each list. The URIs outlive the task.
+Task<std::vector<const App*>> find_resource_apps(Call& call, const Strings& uris);
 // Null when the tool mirrors none, or the app's tools cannot be listed.
 Task<std::shared_ptr<const std::vector<MirroredArgument>>> mirrored_arguments(Call& call, const App& app,
                                                                               std::string_view tool);

@@ -234,22 +234,33 @@ Task<void> follow_once_initialized(Feed& feed) {
     feed.followers.spawn(Follower::run(std::make_unique<Follower>(feed, *app)));
 }
 
-// By the index of the app. What the policy denies, or no app has, is left out.
+// By the index of the app. What the policy denies, a rate limit has no room for, or no app has, is left out.
 Task<std::vector<Strings>> subscribed_resources(Call& call) {
-  std::vector<Strings> uris(call.services.provider.apps.size());
+  Strings wanted;
   Elements each(member(member(call.message.params, "notifications"), "resourceSubscriptions"));
+  while (wanted.size() < kMaxSubscribedResources && each.next()) wanted.push_back(text_of(each.value()));
+  const std::vector<const App*> owners = co_await find_resource_apps(call, wanted);
+  std::vector<Strings> uris(call.services.provider.apps.size());
   Target target;
   target.kind = Target::Kind::resource;
-  for (size_t count = 0; count < kMaxSubscribedResources && !call.is_stopped() && each.next(); ++count) {
-    target.name = text_of(each.value());
-    const App* app = co_await find_app(call, target.kind, target.name);
+  for (size_t i = 0; i < wanted.size() && !call.is_stopped(); ++i) {
+    target.name = std::move(wanted[i]);
+    const App* app = owners[i];
     if (app == nullptr || target.name.empty()) continue;
     const Decision decision = co_await judge(call, *app, target);
-    if (decision.allows()) uris[app->index].push_back(target.name);
+    std::optional<int64_t> wait;
+    if (decision.allows()) wait = co_await take_limits(call, *app, target);
     CallOutcome outcome;
     outcome.decision = decision.allows() ? "allow" : "deny";
     outcome.reason = decision.reason;
-    outcome.result = decision.allows() ? "ok" : "";
+    if (wait) {
+      outcome.decision = "limited";
+      outcome.reason = "too many requests";
+      call.services.node.counters.rate_limited.add();
+    } else if (decision.allows()) {
+      outcome.result = "ok";
+      uris[app->index].push_back(target.name);
+    }
     call.services.auditor.record(call, *app, target, outcome);
   }
   co_return uris;
