@@ -39,8 +39,24 @@ int metered_remove(lua_State* lua) {
   return run_original(lua);
 }
 
+// One comparison can read megabytes without running an instruction, so each looks at the clock. The upvalue
+// is the script's callback, or nil.
+int timed_comparison(lua_State* lua) {
+  Interpreter::of(lua).charge(0);
+  if (lua_isnil(lua, lua_upvalueindex(1))) {
+    lua_pushboolean(lua, lua_compare(lua, 1, 2, LUA_OPLT));
+  } else {
+    lua_pushvalue(lua, lua_upvalueindex(1));
+    lua_insert(lua, 1);
+    lua_call(lua, 2, 1);
+  }
+  return 1;
+}
+
 int metered_sort(lua_State* lua) {
   charge_range(lua, 0, plain_length(lua), 20);
+  lua_settop(lua, 2);
+  if (lua_isnil(lua, 2) || lua_iscfunction(lua, 2) != 0) lua_pushcclosure(lua, timed_comparison, 1);
   return run_original(lua);
 }
 

@@ -216,6 +216,12 @@ class Sandbox(ScriptTest):
         outcome = self.try_hook("""return #regex.gsub(("<!--"):rep(200000), "<!--.*?-->|<", "")""")
         self.assertIn("too long without a pause", outcome["error"])
 
+    def test_a_sort_that_runs_no_instruction_is_ended(self):
+        fill = "local s, t = ('x'):rep(4e6), {} for i = 1, 5e4 do t[i] = s end "
+        self.assertIn("too long without a pause", self.try_hook(fill + "table.sort(t)")["error"])
+        small = "local a, b = {3, 1, 2}, {-1, 2, 1} table.sort(a) table.sort(b, math.ult) return {a, b}"
+        self.assertEqual(self.value_of(small), [[1, 2, 3], [1, 2, -1]])
+
     def test_a_long_script_is_paused_and_goes_on_where_it_was(self):
         body = "local sum = 0 for i = 1, 3e5 do sum = sum + select(2, pcall(math.abs, -i)) end return sum"
         self.assertEqual(self.value_of(body), 300000 * 300001 // 2)
