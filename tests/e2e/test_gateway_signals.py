@@ -3,8 +3,9 @@
 import itertools
 import time
 import unittest
+import unittest.mock
 
-from harness import oidc, redis, websocket
+from harness import oidc, redis, resp, websocket
 from harness.browser import Browser
 from harness.cluster import Cluster, new_psk
 from harness.mock_provider import MockProvider, RsaKey, jwt_parts
@@ -338,6 +339,14 @@ class OnOneNode(EveryStore, Stage):
         super().customize(config, node)
         del config["features"], config["clusters"], config["http"]["routing"], config["session"]["store"]
 
+    def test_an_unknown_key_is_refused_only_after_a_fetch_of_the_keys(self):
+        self.send(REVOKED, sub_id=self.subject)
+        token = self.transmitter.token(REVOKED, sub_id=self.subject, header={"kid": "next"})
+        with unittest.mock.patch.object(self.signer, "keys", None):
+            self.assertEqual(self.push(token).status, 503, "the fetch fails")
+        # Each worker has keys of its own, and fetches them once.
+        self.assertIn(503, (self.push(token).status for _ in range(100)), "it is too early for another fetch")
+
 
 class InRedis(EveryStore, Stage):
     names = ("a", "b")
@@ -351,6 +360,7 @@ class InRedis(EveryStore, Stage):
         super().customize(config, node)
         del config["features"], config["clusters"], config["http"]["routing"]
         config["session"]["store"] = {"type": "redis", "redis": {"cache": "shared"}}
+        config["connectors"][0]["frontchannelLogoutPath"] = "/logout/front"
         keys = {"keys": {"current": "<redis-key>"}}
         config["caches"] = [
             {
@@ -364,6 +374,30 @@ class InRedis(EveryStore, Stage):
     def push(self, token, node=0):
         """Another node would cut a stream only at its next look at Redis."""
         return super().push(token, node)
+
+    def permit_keys(self, *patterns):
+        with resp.Client(self.redis.address) as client:
+            self.assertEqual(client.call("ACL", "SETUSER", "default", "resetkeys", *patterns), "OK")
+
+    def make_cache_unreadable(self):
+        """Redis goes on serving sessions."""
+        self.addCleanup(self.permit_keys, "allkeys")
+        self.permit_keys("~kith-*", "%W~kith:shared:*")
+
+    def test_a_demand_that_cannot_be_read_still_holds(self):
+        self.send({RISC + "credential-compromise": {"credential_type": "password"}}, sub_id=self.subject)
+        self.make_cache_unreadable()
+        self.realm.user, self.realm.claims = self.user, {"auth_time": int(time.time()) - 600}
+        browser = Browser(ORIGIN).route(self.cluster.a.address)
+        self.addCleanup(browser.close)
+        self.assertEqual(browser.open("/echo").status, 403)
+        self.log_in(auth_time=int(time.time()))
+
+    def test_a_sid_that_cannot_be_looked_up_is_logged_out(self):
+        browser = self.log_in(sid=self.user)
+        self.make_cache_unreadable()
+        self.assertEqual(browser.copy().get(f"/logout/front?sid={self.user}").status, 200)
+        self.assert_ended(browser)
 
     def test_what_cannot_be_recorded_is_not_acknowledged_and_counts_when_it_comes_again(self):
         browser = self.log_in()

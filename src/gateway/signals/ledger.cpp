@@ -13,6 +13,8 @@ namespace {
 
 constexpr Duration kLedgerTimeout = 2s;
 constexpr Duration kLedgerMargin = 1h;  // for clocks, and for sessions on their way
+// What a demand is taken to be when the cache cannot say. It leaves time for the way back from the provider.
+constexpr auto kUnreadDemandAge = std::chrono::minutes(1);
 
 std::string cache_key(const std::string& key) {
   return state::key_in("/kith/signals", base64url(crypto::sha256(as_bytes(key))));
@@ -97,8 +99,8 @@ runtime::Task<Result<void>> SignalLedger::demand_authentication(std::vector<stor
                                                                 WallTime time) {
   for (const store::Key& user : users) {
     const std::string key = "demand " + user.hex();
-    auto reading = get(key);
-    const std::optional<Bytes> before = co_await std::move(reading);
+    auto reading = cache_.get(loop_, cache_key(key), Dot(), deadline());
+    KITH_CO_TRY(const std::optional<Bytes> before, co_await std::move(reading));
     if (before && Reader(*before).u64() >= static_cast<uint64_t>(unix_ms(time))) continue;
     auto writing = set(key, encode_demand(time, false), longest_);
     KITH_CO_TRY_VOID(co_await std::move(writing));
@@ -111,10 +113,15 @@ runtime::Task<SignalLedger::Login> SignalLedger::judge_login(const identity::Ide
   const std::vector<store::Key> users = user_scopes(provider_of(identity), subject_of(identity));
   for (const store::Key& user : users) {
     const std::string key = "demand " + user.hex();
-    auto reading = get(key);
-    const std::optional<Bytes> demand = co_await std::move(reading);
-    if (!demand) continue;
-    Reader reader(*demand);
+    auto reading = cache_.get(loop_, cache_key(key), Dot(), deadline());
+    const Result<std::optional<Bytes>> demand = co_await std::move(reading);
+    if (!demand) {
+      if (!was_prompted) co_return Login::repeat_with_prompt;
+      if (identity.authenticated + kUnreadDemandAge < loop_.wall_now()) co_return Login::refuse;
+      continue;
+    }
+    if (!*demand) continue;
+    Reader reader(**demand);
     const WallTime time = from_unix_ms(static_cast<int64_t>(reader.u64()));
     const bool was_met = reader.u8() != 0;
     const bool is_fresh = knows_authentication_time(identity) ? end_of_second(identity.authenticated) >= time
@@ -132,9 +139,10 @@ runtime::Task<SignalLedger::Login> SignalLedger::judge_login(const identity::Ide
 }
 
 runtime::Task<bool> SignalLedger::knows_provider_session(std::string connector, std::string sid) {
-  auto reading = get("sid " + connector + " " + sid);
-  const std::optional<Bytes> found = co_await std::move(reading);
-  co_return found.has_value();
+  auto reading = cache_.get(loop_, cache_key("sid " + connector + " " + sid), Dot(), deadline());
+  const Result<std::optional<Bytes>> found = co_await std::move(reading);
+  // A mark too many costs less than a logout that is confirmed and has not happened.
+  co_return !found || found->has_value();
 }
 
 bool SignalLedger::has_front_channel(const std::string& connector) const {

@@ -112,7 +112,9 @@ runtime::Task<Result<identity::jose::Token>> Transmitter::verify(std::string tok
   Result<identity::jose::Token> verified = identity::jose::verify_token(token, known->set, algorithms);
   if (!verified && verified.error().code() == Code::not_found) {  // the transmitter may have new keys
     const std::shared_ptr<const Keys> newer = co_await keys_.renewed(known);
-    if (newer != known) verified = identity::jose::verify_token(token, newer->set, algorithms);
+    // A refusal is final for the transmitter, so only keys that were fetched for this token may cause one.
+    if (newer == known) co_return transmitter_error("the key is unknown, and the keys cannot be fetched now");
+    verified = identity::jose::verify_token(token, newer->set, algorithms);
   }
   co_return verified;
 }
