@@ -92,6 +92,7 @@ class Providers(HookTest):
         backchannel = {"backchannel": {"authenticateSE": hook("check_password")}}
         apps = [
             client_app("web", **users, **claims, grantTypes=["authorization_code", "refresh_token", "password"]),
+            client_app("tv", **claims, grantTypes=[oidc.DEVICE]),
             client_app("own", **own),
             client_app("legacy", authentication=backchannel, grantTypes=["password", "refresh_token"]),
             client_app("agent", authorization=users["authorization"], grantTypes=[oidc.EXCHANGE]),
@@ -143,6 +144,17 @@ class Providers(HookTest):
         self.assertIs(web.introspect(token)["active"], True)
         succeeded(web.refresh(token))
         wait_until(lambda: not web.introspect(token)["active"], 20, "the rotation")
+
+    def test_a_poll_that_gives_no_tokens_does_not_use_the_device_code_up(self):
+        tv, person = self.client("tv"), self.visitor()
+        started = succeeded(tv.post("/oauth2/device/auth", scope="openid"))
+        oidc.submit(person, oidc.sign_in(person, person.get(started["verification_uri_complete"])), decision="allow")
+        for _ in range(2):
+            failed = tv.token(oidc.DEVICE, device_code=started["device_code"], headers=breaking("token_claims"))
+            self.assertEqual(refusal(failed), (503, "temporarily_unavailable"))
+        tokens = succeeded(tv.token(oidc.DEVICE, device_code=started["device_code"]))
+        self.assertIs(tv.introspect(tokens["access_token"])["active"], True)
+        self.assertEqual(refusal(tv.token(oidc.DEVICE, device_code=started["device_code"])), (400, "invalid_grant"))
 
     def test_a_hook_decides_who_gets_tokens_by_every_grant(self):
         web, agent, browser = self.client("web"), self.client("agent"), self.visitor()

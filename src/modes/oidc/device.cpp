@@ -102,6 +102,17 @@ Task<Error> still_pending(Services& services, std::string_view user_code) {
   co_return oauth_error("authorization_pending", "The user has not decided yet.");
 }
 
+// After a poll that got 503. Its code is spent, and its grant may be stored though nobody has a token of it.
+Task<Result<void>> reopen_device_request(Services& services, std::string_view user_code,
+                                         DeviceRequest request, const RedeemedCode& redeemed) {
+  const Duration left = std::max<Duration>(request.expires - services.loop.wall_now(), 1s);
+  KITH_CO_TRY(request.code,
+              co_await mint_code(services, kDeviceCodeKind, redeemed.approval, request.device, left));
+  KITH_CO_TRY_VOID(co_await services.grants.revoke(GrantStore::key_of(redeemed.grant), request.expires));
+  KITH_CO_TRY_VOID(co_await save_device_request(services, user_code, request));
+  co_return Result<void>();
+}
+
 Task<void> ask_user_code(RequestContext& context, int status, std::string message) {
   std::string form =
       R"(<form method="get" action=")" + escape_html(context.request().target.path) +
@@ -255,7 +266,13 @@ Task<Result<std::string>> grant_device_code(Services& services, const TokenReque
   }
   // The cache holds the code, so the refresh tokens must depend on what only the device has.
   const crypto::Digest seed = crypto::hmac_sha256(redeemed.seed, as_bytes(device_code));
-  co_return co_await start_grant(services, request, redeemed.approval, redeemed.grant, seed);
+  Result<std::string> response =
+      co_await start_grant(services, request, redeemed.approval, redeemed.grant, seed);
+  if (!response && redeemed.is_first && describe(response.error()).status == 503) {
+    auto reopening = reopen_device_request(services, user_code, *device, redeemed);
+    KITH_CO_TRY_VOID(co_await std::move(reopening));
+  }
+  co_return response;
 }
 
 }  // namespace kith::modes::oidc
