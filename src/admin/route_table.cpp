@@ -1,14 +1,41 @@
 #include "admin/route_table.h"
 
+#include <algorithm>
+
 #include <boost/json/serialize.hpp>
 
 #include "admin/readable_json.h"
 #include "base/text.h"
+#include "config/typing.h"
 #include "http/read_body.h"
 #include "runtime/sync.h"
 
 namespace kith::admin {
 namespace {
+
+// The parameters that say what a change applies to. With these sizes all fit into the 600 bytes of an audit
+// entry's target, so no parameter that a route ignores can push out one that it reads.
+constexpr std::pair<std::string_view, size_t> kSelectors[] = {
+    {"everybody", 8}, {"everything", 8}, {"database", 8},   {"key", 0},
+    {"client", 160},  {"user", 160},     {"connector", 160}};
+
+std::string audit_target(const ControlRequest& request) {
+  std::string target = request.argument;
+  const auto add = [&target](const std::string& name, const std::string& value, size_t most_bytes) {
+    target += (target.empty() ? "" : " ") + printable(name);
+    // A cache's key may be a secret.
+    if (name != "key") target += "=" + config::as_utf8(printable(value)).substr(0, most_bytes);
+  };
+  for (const auto& [name, most_bytes] : kSelectors) {
+    const auto found = request.query.find(std::string(name));
+    if (found != request.query.end()) add(found->first, found->second, most_bytes);
+  }
+  for (const auto& parameter : request.query) {
+    const auto is_this = [&parameter](const auto& selector) { return selector.first == parameter.first; };
+    if (std::ranges::none_of(kSelectors, is_this)) add(parameter.first, parameter.second, std::string::npos);
+  }
+  return target;
+}
 
 std::string_view error_type_of(int status) {
   switch (status) {
@@ -142,15 +169,14 @@ RouteTable::Match RouteTable::match(std::string_view method, std::string_view pa
 runtime::Task<ControlReply> RouteTable::act(const Route* route, ControlRequest request) {
   const bool is_audited = audit_ && route->method != "GET" && !route->options.audits_itself;
   Caller caller = request.caller;
-  std::string target = request.argument;
-  // A cache's key may be a secret.
-  for (const auto& [name, value] : request.query)
-    target += (target.empty() ? "" : " ") + name + (name == "key" ? "" : "=" + printable(value));
+  const std::string target = is_audited ? audit_target(request) : std::string();
   runtime::Task<ControlReply> acting = route->action(std::move(request));
   ControlReply reply = co_await std::move(acting);
-  if (is_audited && reply.status / 100 == 2) {
-    runtime::Task<void> auditing =
-        audit_(std::move(caller), route->method + " " + route->path().substr(3), target);
+  // A store may fail between two writes, or after one that it has carried out.
+  const bool may_be_partial = route->method == "DELETE" && reply.status == 503;
+  if (is_audited && (reply.status / 100 == 2 || may_be_partial)) {
+    std::string action = route->method + " " + route->path().substr(3) + (may_be_partial ? " (failed)" : "");
+    runtime::Task<void> auditing = audit_(std::move(caller), std::move(action), target);
     co_await std::move(auditing);
   }
   co_return reply;

@@ -6,7 +6,7 @@ import sqlite3
 import unittest
 
 from admin_rows import KINDS, expected, values
-from harness import cluster, process
+from harness import cluster, process, redis
 from harness.admin import API, MASTER_KEY, Api, EnvironmentNode, exported_key
 from harness.browser import Browser
 from harness.testing import ProcessTest, program
@@ -245,6 +245,11 @@ class SingleNode(unittest.TestCase):
         for path in (f"/aliases/{long_name}", "/sessions?connector=%FF"):
             self.assertEqual(self.api.send("DELETE", path).json()["error"]["type"], "not_found_error")
 
+    def test_parameters_that_a_route_ignores_cannot_push_the_target_out_of_the_audit_log(self):
+        names = ("a", "b", "c", "client", "database", "everybody", "everything")
+        self.api.call("DELETE", "/sessions?user=victim" + "".join(f"&{name}={'%01%FF' * 100}" for name in names))
+        self.assertIn(" user=victim ", self.api.get("/audit/log?limit=1")["entries"][0]["target"])
+
     def test_kith_admin(self):
         def admin(*words, text=""):
             done = self.node.command("admin", *words, text=text)
@@ -280,6 +285,23 @@ class Callers(ProcessTest):
         for path in ("//health", "/cluster/status", "//admin/dashboard"):
             self.assertEqual(Api(node.http_port).send("GET", path).status, 404)
         self.assertFalse(self.run_.path("data").exists())
+
+    def test_a_revocation_that_fails_is_in_the_audit_log(self):
+        server = redis.Server(self.run_)
+
+        def customize(config, _node):
+            del config["features"], config["clusters"], config["http"]["routing"]
+            config["server"] = {"master_key": MASTER_KEY}
+            config["apps"][0]["routePatterns"] = ["/echo"]
+            config["session"]["store"] = {"type": "redis", "redis": {"cache": "shared"}}
+            cache = {"name": "shared", "type": "redis", "redis": {"addresses": ["%s:%d" % server.address]}}
+            config["caches"] = [{**cache, "encryption": {"keys": {"current": cluster.new_psk()}}}]
+
+        api = Api(self.start(customize).http_port)
+        server.process.kill()
+        self.assertEqual(api.send("DELETE", "/sessions?user=nemo").status, 503)
+        entries = [(entry["action"], entry["target"]) for entry in api.get("/audit/log")["entries"]]
+        self.assertEqual(entries, [("DELETE /sessions (failed)", "user=nemo")])
 
     def test_users_of_a_connector_have_roles_on_the_management_listener(self):
         port = self.run_.ports.next()
