@@ -234,6 +234,13 @@ class Connector(LdapTest):
         self.assertEqual(self.attempt("dir", "twin").status, 403)
         self.assertEqual({self.claims("dir", user)["x-sub"] for user in ("frank", "frankie")}, {"frank"})
 
+    def test_a_second_name_does_not_give_the_subject_of_another_entry(self):
+        entry = person("mallory", mail=["bob@example.test", "mallory@example.test"])
+        self.slapd.modify(ldap.ldif({user_dn("mallory"): entry}).replace("\n", "\nchangetype: add\n", 1))
+        self.addCleanup(self.slapd.modify, f"dn: {user_dn('mallory')}\nchangetype: delete\n")
+        self.assertEqual(self.attempt("mail", "mallory@example.test").status, 403)
+        self.assertNotIn("x-sub", seen_headers(self.corp_user("mallory").get("/echo/enriched")))
+
     def test_guesses_count_for_the_whole_cluster_in_every_spelling(self):
         guesses = (
             self.attempt(

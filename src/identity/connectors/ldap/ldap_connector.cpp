@@ -100,7 +100,23 @@ class LdapConnector final : public PasswordConnector, public UserDirectory {
     if (config_.groups.enabled && !config_.bind_name.empty())
       KITH_CO_TRY_VOID(co_await queries_.bind_service_account(connection));
     KITH_CO_TRY(login.identity, co_await queries_.identify(connection, *user));
+    KITH_CO_TRY(const bool is_own, co_await owns_subject(connection, *user, login.username));
+    if (!is_own) co_return wrong_password();
     co_return Result<void>();
+  }
+
+  // The search has shown that the typed name is of one entry. Its first name may be another's as well.
+  runtime::Task<Result<bool>> owns_subject(Connection& connection, const SearchEntry& user,
+                                           const std::string& typed) {
+    const std::string& subject = queries_.subject_of(user);
+    if (subject == typed || user.values(config_.username_key).size() == 1) co_return true;
+    KITH_CO_TRY_VOID(co_await queries_.bind_service_account(connection));
+    const std::string anywhere;
+    KITH_CO_TRY(const auto owner, co_await queries_.find_user(connection, subject, anywhere));
+    const bool is_own = owner && owner->dn == user.dn;
+    if (!is_own)
+      log_.warn("an entry's first name is not unique", {{"connector", config_.name}, {"dn", user.dn}});
+    co_return is_own;
   }
 
   runtime::Task<Result<void>> bind_and_read(Connection& connection, Login& login) {
@@ -133,6 +149,8 @@ class LdapConnector final : public PasswordConnector, public UserDirectory {
     const std::string anywhere;
     KITH_CO_TRY(const auto user, co_await queries_.find_user(connection, username, anywhere));
     if (!user) co_return Result<void>();
+    KITH_CO_TRY(const bool is_own, co_await owns_subject(connection, *user, username));
+    if (!is_own) co_return Result<void>();
     KITH_CO_TRY(found, co_await queries_.identify(connection, *user));
     co_return Result<void>();
   }
