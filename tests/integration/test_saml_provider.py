@@ -353,6 +353,22 @@ class Logouts(ProviderTest):
         self.assertEqual(Message(page).statuses(), ["Success"])
         self.assert_ended(browser.copy())
 
+    def test_a_request_with_several_indexes_ends_all_their_sessions(self):
+        for has_more_apps, statuses in ((False, ["Success"]), (True, ["Success", "PartialLogout"])):
+            browsers, logins = zip(*(self.logged_in() for _ in range(3)))
+            thieves, own = [browser.copy() for browser in browsers], browsers[1]
+            if has_more_apps:
+                self.ask(browsers[0], "posted")
+            indexes = [login.find("saml:AuthnStatement").get("SessionIndex") for login in logins]
+            body = "<saml:NameID>alice</saml:NameID>"
+            body += "".join(f"<samlp:SessionIndex>{index}</samlp:SessionIndex>" for index in indexes)
+            posted = Message(self.ask(own, "posted"))
+            xml = saml.message("LogoutRequest", "urn:plain", body, Destination=SLO)
+            page = own.go(own.post_from_elsewhere(SLO, saml.post_form(xml)))
+            for thief in thieves:
+                self.assert_ended(thief)
+            self.assertEqual(Message(self.confirm(own, page, "posted", posted)).statuses(), statuses)
+
     def test_a_request_that_proves_nothing_needs_the_users_confirmation(self):
         browser, plain = self.logged_in()
         page = browser.get(saml.redirect_url(SLO, self.request_for("plain", plain, with_index=False)))

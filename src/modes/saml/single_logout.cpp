@@ -2,6 +2,9 @@
 
 #include "modes/saml/single_logout.h"
 
+#include <utility>
+#include <vector>
+
 #include "base/codec.h"
 #include "gateway/answers.h"
 #include "gateway/login/login.h"
@@ -13,6 +16,20 @@ namespace {
 
 constexpr size_t kMaxLogoutRelayState = 800;  // it travels in the gateway's logout cookie
 
+// A session beside the one whose round the browser makes. Returns whether it had apps that are not told.
+Task<Result<bool>> end_without_round(Services& services, Participations& participations,
+                                     const RequestContext& context, state::SessionKey session,
+                                     const std::string& entity_id) {
+  const auto revoked = co_await services.node.store.revoke(
+      services.loop, session, state::EndReason::logout,
+      shifted(context.now, services.provider.session_lifetime), context.routes.config.session.ack,
+      services.loop.now() + kStoreTimeout);
+  if (!revoked) co_return Error(Code::unavailable, "ending the session: " + revoked.error().message());
+  KITH_CO_TRY_VOID(co_await participations.remove(session, entity_id));
+  KITH_CO_TRY(const std::vector<Participation> untold, co_await participations.take_all(session));
+  co_return !untold.empty();
+}
+
 }  // namespace
 
 // An application's LogoutRequest on its way through redirects.
@@ -20,10 +37,11 @@ struct SingleLogout::Pending {
   std::string entity_id;
   std::string request_id;
   std::string relay_state;
-  std::string name;           // the NameID of a request that is signed and new; else ""
-  state::SessionKey session;  // that its SessionIndex names, or that was ended; zero = none
-  bool is_finished = false;   // only the response is left to send
-  bool is_unsure = false;     // the cache could not say which session the SessionIndex names
+  std::string name;                       // the NameID of a request that is signed and new; else ""
+  state::SessionKey session;              // that its SessionIndex names, or that was ended; zero = none
+  bool is_finished = false;               // only the response is left to send
+  bool is_unsure = false;                 // the cache could not say which session the SessionIndex names
+  std::vector<state::SessionKey> others;  // that further SessionIndex elements name
 
   Bytes encode() const {
     Bytes bytes;
@@ -31,6 +49,7 @@ struct SingleLogout::Pending {
     for (const std::string* text : {&entity_id, &request_id, &relay_state, &name}) out.string(*text);
     out.id(session);
     for (const bool flag : {is_finished, is_unsure}) out.u8(flag ? 1 : 0);
+    for (const state::SessionKey& other : others) out.id(other);
     return bytes;
   }
 
@@ -41,6 +60,7 @@ struct SingleLogout::Pending {
       *text = in.string(bytes.size());
     pending.session = in.id<state::SessionKey>();
     for (bool* flag : {&pending.is_finished, &pending.is_unsure}) *flag = in.u8() == 1;
+    while (in.ok() && in.remaining() > 0) pending.others.push_back(in.id<state::SessionKey>());
     if (!in.ok()) return refusal("the request is of another version");
     return pending;
   }
@@ -95,7 +115,8 @@ Task<Result<void>> SingleLogout::accept_request(RequestContext& context, const I
   for (const std::string& index : request.session_indexes) {
     const Result<std::optional<state::SessionKey>> named =
         co_await participations_.find_session(pending.entity_id, index);
-    if (named && *named) pending.session = **named;
+    if (named && *named && pending.session.is_zero()) pending.session = **named;
+    if (named && *named && **named != pending.session) pending.others.push_back(**named);
     if (named) continue;
     pending.is_unsure = true;
     break;
@@ -116,6 +137,17 @@ Task<Result<void>> SingleLogout::accept_request(RequestContext& context, const I
 // Only the application and the user know a SessionIndex, so it proves a request as a signature does.
 Task<Result<void>> SingleLogout::end_session(RequestContext& context, Pending& pending) {
   const bool is_named = !pending.session.is_zero();
+  // The browser makes one round, which is that of its own session if the request names it.
+  if (context.session.live && std::erase(pending.others, context.session.known->key()) > 0)
+    pending.others.push_back(std::exchange(pending.session, context.session.known->key()));
+  bool is_partial = is_named && pending.is_unsure;
+  for (const state::SessionKey& other : pending.others) {
+    KITH_CO_TRY(const bool has_untold,
+                co_await end_without_round(services_, participations_, context, other, pending.entity_id));
+    is_partial = is_partial || has_untold;
+  }
+  pending.others.clear();
+  if (is_partial) co_await participations_.note_partial(pending.session);
   if (is_named && (!context.session.live || context.session.known->key() != pending.session))
     co_return co_await end_elsewhere(context, pending);
   if (!context.session.live) co_return co_await respond(context, pending);
