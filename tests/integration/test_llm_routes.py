@@ -275,6 +275,9 @@ class Routes(GatewayTest):
             self.assertEqual(items[0]["content"], [{"type": "input_text", "text": long_text}])
             for method, other in (("GET", path), ("DELETE", path), ("GET", path.replace("//v1", "//p/east"))):
                 self.assert_refused(self.send(method, other, key=stranger), 404)
+            before = len(self.east.requests)
+            self.assert_refused(self.send("GET", path.replace("//v1", "//p/east/api/v2"), key=stranger), 404)
+            self.assertEqual(len(self.east.requests), before)
             follow_up = {"model": model, "input": "and?", "previous_response_id": made["id"]}
             self.assert_refused(self.send("POST", RESPONSES, follow_up, stranger), 400, "previous_response_not_found")
             self.assertTrue(self.send("DELETE", path, key=owner).json()["deleted"])

@@ -103,9 +103,10 @@ runtime::Task<void> route_passthrough(Visit& visit, const Address& address) {
     return serve_inference(visit, route->operation, provider->name);
   }
   constexpr std::string_view kResponses = "/responses/";
-  if (iequals(rest.substr(0, kResponses.size()), kResponses) &&
-      (request.method != "POST" || rest.ends_with("/cancel")))
-    return serve_stored_response(visit, rest.substr(kResponses.size()));
+  // Anywhere in the path, since a base_url may end before the version.
+  const size_t at = lower(rest).find(kResponses);
+  if (at != std::string::npos && (request.method != "POST" || rest.ends_with("/cancel")))
+    return serve_stored_response(visit, rest.substr(at + kResponses.size()));
   return serve_passthrough(visit, *provider, rest);
 }
 
