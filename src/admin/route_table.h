@@ -78,7 +78,7 @@ class RouteTable {
     std::string argument;  // still encoded
     ControlReply failure;  // without a route: 404, or 405 when another method would be right
   };
-  // Hears of each request other than GET that succeeded, unless its route audits itself.
+  // Hears of each change that succeeded, and of a DELETE that got 503, unless its route audits itself.
   using Audit = std::function<runtime::Task<void>(Caller caller, std::string action, std::string target)>;
 
   explicit RouteTable(runtime::Loop& control) : control_(control) {}
