@@ -4,6 +4,12 @@
 
 #include "base/codec.h"
 
+// At -O2, g++ 12 warns of the bytes in each Result that holds an error.
+#pragma GCC diagnostic push
+#ifndef __clang__
+#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+#endif
+
 namespace kith::cluster {
 namespace {
 
@@ -202,3 +208,5 @@ void Calls::stop() {
 }
 
 }  // namespace kith::cluster
+
+#pragma GCC diagnostic pop
