@@ -42,6 +42,7 @@ bool ServiceManager::notify(std::string_view message) const {
   socket_.copy(address.sun_path, socket_.size());
   const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + socket_.size());
   const Fd sender(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  if (sender.get() < 0) return false;
   return ::sendto(sender.get(), message.data(), message.size(), MSG_DONTWAIT | MSG_NOSIGNAL,
                   reinterpret_cast<const sockaddr*>(&address), size) >= 0;
 }

@@ -102,6 +102,7 @@ class RowWorld {
 
   void write_somewhere() {
     const size_t node = pick(kRowNodes);
+    // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): a kind of a later release
     const Kind kind = std::array{Kind::auth_key, Kind::alias, static_cast<Kind>(40)}.at(pick(3));
     const std::string id = "row-" + std::to_string(pick(12));
     const State state =

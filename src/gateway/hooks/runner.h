@@ -72,7 +72,7 @@ class HookCall final : public script::Host {
 };
 
 // A name of the API. An error is raised in the script.
-struct ApiEntry {
+struct ApiEntry {  // NOLINT(clang-analyzer-optin.performance.Padding): in the order that the tables read
   enum class Needs : uint8_t { nothing, node, request, response };
   using Now = Result<script::Reply> (*)(HookCall&, ApiArguments&);
   using Later = runtime::Task<Result<script::Reply>> (*)(HookCall&, ApiArguments&);

@@ -90,7 +90,8 @@ config::Codec<OpaConfig> opa_codec() {
       problem.message = "expected exactly one of rego, file and url";
       return reader.report(std::move(problem));
     }
-    if (text != nullptr || !out.file.empty()) compile_rego(reader, text != nullptr ? *text : *file, out);
+    if (text != nullptr) compile_rego(reader, *text, out);
+    if (file != nullptr && !out.file.empty()) compile_rego(reader, *file, out);
   };
   codec.show = [show = codec.show](const OpaConfig& opa) { return opa.is_set() ? show(opa) : json::value(); };
   return codec;

@@ -175,6 +175,7 @@ Result<Request> decode_request(ByteView message) {
   request.id = reader.integer();
   const Tag tag = reader.peek();
   BerReader body = reader.enter(tag);
+  // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): it holds any tag, known or not
   request.operation = static_cast<Operation>(tag);
   switch (request.operation) {
     case Operation::bind: read_bind(body, request.bind); break;
@@ -222,6 +223,7 @@ Result<Response> decode_response(ByteView message) {
   response.id = reader.integer();
   const Tag tag = reader.peek();
   BerReader body = reader.enter(tag);
+  // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): it holds any tag, known or not
   response.operation = static_cast<Operation>(tag);
   if (response.operation == Operation::search_entry) {
     read_search_entry(body, response.entry);

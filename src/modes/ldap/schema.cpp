@@ -11,7 +11,7 @@ namespace {
 
 enum class Usage : uint8_t { claims, structure, operational };
 
-struct KnownType {
+struct KnownType {  // NOLINT(clang-analyzer-optin.performance.Padding): in the order that the table reads
   std::string_view name, oid;
   Usage usage = Usage::claims;
   Matching matching = Matching::text;

@@ -53,7 +53,7 @@ Task<bool> Reply::send(std::string frame) {
 Task<void> Reply::finish(std::string response, int status, std::string_view event_id) {
   if (is_batch_ && !can_stream_) {
     batch_.append(batch_.empty() ? "[" : ",").append(response);
-  } else if (outbox_ || is_batch_ || context_->exchange.started()) {
+  } else if (context_ == nullptr || is_batch_ || context_->exchange.started()) {
     std::string frame = event_frame(response, event_id);
     co_await send(std::move(frame));
     if (!is_batch_) co_await close();

@@ -21,7 +21,7 @@ constexpr int64_t kDaySeconds = 86'400;
 template <class T>
 Codec<std::optional<T>> optional_leaf(Shape shape, std::function<Result<T>(const std::string&)> parse,
                                       std::function<json::value(const T&)> show) {
-  return leaf<std::optional<T>>(
+  return leaf<std::optional<T>>(  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): Shared has a deleter
       std::move(shape),
       [parse](const std::string& text) -> Result<std::optional<T>> {
         KITH_TRY(T value, parse(text));

@@ -38,6 +38,7 @@ JsonWriter begin_typed_event(std::string& out, std::string_view type) {
 }
 
 ReplyBuilder::ReplyBuilder(const Bridge& bridge, bool stream)
+    // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): writer_ owns it
     : bridge_(bridge), writer_(make_reply_writer(bridge)), stream_(stream) {}
 
 void ReplyBuilder::start(std::string_view provider_id, std::string_view model) {
