@@ -14,7 +14,10 @@ released_commit=4699c553
 cmd_test() {
   local chosen="${1:-}" parts part room="" budget_minutes=0
   (($# <= 1)) || die "./dev test takes one room or one part"
-  if [[ -z "$chosen" ]]; then
+  if [[ "$chosen" == -h || "$chosen" == --help ]]; then
+    usage
+    return
+  elif [[ -z "$chosen" ]]; then
     parts=("${default_parts[@]}") budget_minutes=20
   elif [[ "$chosen" == all ]]; then
     parts=("${default_parts[@]}" "${further_parts[@]}") budget_minutes=90

@@ -97,6 +97,8 @@ def main() -> int:
     paths = [os.path.relpath(path) for path in chosen.paths] or ["."]
     everything = [name for name in everything if any(pathlib.Path(name).is_relative_to(path) for path in paths)]
     names = [name for name in everything if name not in exempt]
+    for name in sorted(exempt.intersection(paths)):
+        print(f"    skip   {name}: {EXEMPT} lists it")
     passed: list[bool] = []
     if not chosen.analyzer:
         if ending(names, *SCRIPTS, ".css", "/tsconfig.json"):
