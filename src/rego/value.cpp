@@ -129,8 +129,9 @@ size_t Value::depth() const { return content_ ? content_->depth : 0; }
 
 Value Value::key_at(size_t position) const {
   if (kind_ == Kind::array) return number(static_cast<Number>(position));
-  KITH_CHECK(content_ != nullptr);
-  return (kind_ == Kind::object ? content_->keys : content_->items)[position];
+  const auto* content = content_.get();
+  KITH_CHECK(content != nullptr);
+  return (kind_ == Kind::object ? content->keys : content->items)[position];
 }
 
 const Value* Value::find(const Value& key) const {
