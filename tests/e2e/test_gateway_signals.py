@@ -477,7 +477,7 @@ class ManagedStreams(Stage):
 
 
 class IssuedTokens(ProcessTest):
-    def test_a_signal_revokes_the_tokens_of_our_own_provider_and_spares_later_ones(self):
+    def start_provider(self, store):
         signer = Signer()
         self.addCleanup(signer.close)
         transmitter = Transmitter(self.run_.ports.next(), signer)
@@ -487,7 +487,10 @@ class IssuedTokens(ProcessTest):
             receiver = {"name": "idp", "issuer": transmitter.issuer, "connectors": ["local"], "audience": AUDIENCE}
             config["signals"] = {"receivers": [receiver]}
 
-        provider = oidc.Provider(self.run_, program(), "node", [oidc.client_app("web")], customize).start()
+        return transmitter, oidc.Provider(self.run_, program(), store, [oidc.client_app("web")], customize).start()
+
+    def test_a_signal_revokes_the_tokens_of_our_own_provider_and_spares_later_ones(self):
+        transmitter, provider = self.start_provider("node")
         client = oidc.RelyingParty(provider, "web")
 
         def signal(**fields):
@@ -503,16 +506,7 @@ class IssuedTokens(ProcessTest):
         self.assertEqual(signal(), [False, False])
 
     def test_a_late_signal_revokes_what_its_session_got_while_it_was_on_its_way(self):
-        signer = Signer()
-        self.addCleanup(signer.close)
-        transmitter = Transmitter(self.run_.ports.next(), signer)
-        self.addCleanup(transmitter.close)
-
-        def customize(config, _):
-            receiver = {"name": "idp", "issuer": transmitter.issuer, "connectors": ["local"], "audience": AUDIENCE}
-            config["signals"] = {"receivers": [receiver]}
-
-        provider = oidc.Provider(self.run_, program(), "redis", [oidc.client_app("web")], customize).start()
+        transmitter, provider = self.start_provider("redis")
         client, person = oidc.RelyingParty(provider, "web"), provider.browser()
         client.login(person)
         happened = int(time.time() * 1000)
