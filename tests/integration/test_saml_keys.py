@@ -7,7 +7,7 @@ import subprocess
 from harness import process, saml
 from harness.config_keys import run_changed
 from harness.testing import ProcessTest, program
-from saml_scene import LOCAL, ORIGIN
+from saml_scene import LOCAL, ORIGIN, service_provider
 from test_oidc_keys import at, path_of, schema_keys, steps_below
 
 IDP, APP, SP, ANY = ("samlProvider",), ("apps", 0), ("connectors", 0), ("connectors", 2)
@@ -179,6 +179,18 @@ class Keys(ProcessTest):
         said = self.problems(*((steps, {"a": "map"}) for steps in leaves))
         for steps in leaves:
             self.assertIn(f"{path_of(steps)}: expected", said)
+
+    def test_an_entity_id_is_shared_only_by_apps_that_can_be_told_apart(self):
+        def tenant(name, url, **more):
+            return service_provider(name, "corp", audience="urn:cloud", consumerServiceURLs=[{"url": url}], **more)
+
+        for later, cause in (
+            (tenant("west", "https://east.test/acs"), "needs a consumer URL or an idpInitiatedLogin.loginURL"),
+            (tenant("west", "https://west.test/acs", logoutServiceURL="https://west.test/slo"), "no logout service"),
+            (tenant("west", "https://west.test/acs", metadata={"url": "https://west.test/m"}), "cannot share"),
+        ):
+            said = self.problems((("apps", 1), tenant("east", "https://east.test/acs")), (("apps", 2), later))
+            self.assertRegex(said, rf"apps\[2\].audience: is taken by apps\[1\].audience: .*{cause}")
 
     def test_what_cannot_work_is_refused_with_its_cause(self):
         wide = self.run_.path("wide.xml")

@@ -9,7 +9,7 @@ from harness.mock_provider import MockProvider
 from harness.process import wait_until
 from harness.saml import NS, Message
 from harness.testing import seen_headers
-from saml_scene import ORIGIN, SamlTest, provider_block, proxy_app, saml_connector, service_provider
+from saml_scene import ORIGIN, SLO, SamlTest, provider_block, proxy_app, saml_connector, service_provider
 from test_saml_provider import ProviderTest
 
 SUBJECT_ID = "urn:oasis:names:tc:SAML:attribute:subject-id"
@@ -223,3 +223,54 @@ class Applications(ProviderTest):
 
     def test_a_weak_certificate_that_is_not_used_is_no_error(self):
         self.assertEqual(self.logged_in("weak")[1].statuses(), ["Success"])
+
+
+class OneEntityId(ProviderTest):
+    @classmethod
+    def prepare(cls):
+        cls.key, cls.sp = saml.KeyPair(cls.run_, "idp"), saml.KeyPair(cls.run_, "sp")
+
+    @classmethod
+    def configure(cls, config):
+        def tenant(name, **more):
+            return service_provider(name, audience="urn:cloud", claimsMapping={name: "local.sub"}, **more)
+
+        bobs = {"rules": [{"and": [{"equals": ["{{ local.sub }}", "bob"]}]}]}
+        link = {"consumerServiceURLs": ["https://east.test/acs"], "idpInitiatedLogin": {"loginURL": f"{ORIGIN}/go"}}
+        config["samlProvider"] = provider_block(cls.key)
+        config["apps"] = [
+            tenant("east", logoutServiceURL="https://east.test/slo"),
+            tenant("west"),
+            tenant("north", authorization=bobs),
+            tenant("south", requestVerification={"certificate": cls.sp.pem}),
+            tenant("linked", **link),
+        ]
+
+    def ask_for(self, browser, name, **more):
+        return self.ask(browser, "cloud", AssertionConsumerServiceURL=f"https://{name}.test/acs", **more)
+
+    def test_the_consumer_url_or_the_link_chooses_the_app_with_its_rules_and_its_certificate(self):
+        browser, first = self.logged_in("cloud")
+        pages = self.ask_for(browser, "west"), self.ask_for(browser, "south", key=self.sp), browser.get("/go")
+        responses = [first, *map(self.received, pages)]
+        self.assertEqual(
+            [(one.url, list(one.claims())) for one in responses],
+            [(f"https://{name}.test/acs", [name]) for name in ("east", "west", "south")]
+            + [("https://east.test/acs", ["linked"])],
+        )
+        self.assertEqual({one.find("saml:Audience").text for one in responses}, {"urn:cloud"})
+        self.assert_refused(self.ask_for(browser, "north"), 403, "user denied")
+        self.assert_refused(self.ask_for(browser, "south"), 400, "not signed")
+        self.assert_refused(self.ask_for(browser, "other"), 400, "registered are")
+
+    def test_a_login_comes_back_to_the_app_that_asked(self):
+        browser = self.visitor()
+        self.assertEqual(list(self.received(self.sign_in(browser, self.ask_for(browser, "west"))).claims()), ["west"])
+
+    def test_a_later_login_to_a_namesake_leaves_the_first_app_its_logout(self):
+        browser, east = self.logged_in("cloud")
+        self.received(self.ask_for(browser, "west"))
+        index = east.find("saml:AuthnStatement").get("SessionIndex")
+        xml = saml.logout_request("urn:cloud", SLO, "alice", index)
+        response = self.received(browser.go(browser.get(saml.redirect_url(SLO, xml))), ["query"])
+        self.assertEqual((response.url, response.statuses()), ("https://east.test/slo", ["Success"]))

@@ -11,13 +11,19 @@ namespace {
 
 constexpr size_t kMaxCertificates = 16;  // a signature may have to be tried with each
 constexpr size_t kMaxEndpointUrl = 2000;
-constexpr size_t kLargestWholeTree = 1 << 20;  // of a larger document, only the wanted entity is parsed
+constexpr size_t kLargestWholeTree = 1 << 20;      // of a larger document, only the wanted entity is parsed
+constexpr Duration kShortestCacheDuration = 1min;  // or a partner could make each login fetch the document
 constexpr std::string_view kMetadataId = "_metadata";
 
 struct Candidate {
   Element entity, descriptor;
   std::optional<WallTime> valid_until;
+  Duration max_age = Duration::max();
 };
+
+Duration shorter_cache_duration(Duration max_age, Element element) {
+  return std::min(max_age, parse_xs_duration(element.attribute("cacheDuration")).value_or(max_age));
+}
 
 std::optional<WallTime> earlier_expiry(std::optional<WallTime> until, Element element) {
   const std::optional<WallTime> own = parse_instant(element.attribute("validUntil"));
@@ -30,15 +36,17 @@ std::vector<Candidate> find_candidates(Element root, std::string_view descriptor
   for (std::vector<Candidate> open = {{root, {}, {}}}; !open.empty();) {
     const Element element = open.back().entity;
     const std::optional<WallTime> until = earlier_expiry(open.back().valid_until, element);
+    const Duration max_age = shorter_cache_duration(open.back().max_age, element);
     open.pop_back();
     if (element.is(kMetadataNs, "EntitiesDescriptor"))
-      for (const Element child : element.children()) open.push_back({child, {}, until});
+      for (const Element child : element.children()) open.push_back({child, {}, until, max_age});
     if (!element.is(kMetadataNs, "EntityDescriptor")) continue;
     if (!entity_id.empty() && config::trim_space(element.attribute("entityID")) != entity_id) continue;
     for (const Element descriptor : element.children(kMetadataNs, descriptor_name)) {
       if (descriptor.attribute("protocolSupportEnumeration").find(kProtocolNs) == std::string_view::npos)
         continue;
-      found.push_back({element, descriptor, earlier_expiry(until, descriptor)});
+      found.push_back({element, descriptor, earlier_expiry(until, descriptor),
+                       shorter_cache_duration(max_age, descriptor)});
       break;
     }
   }
@@ -182,6 +190,7 @@ Result<Entity> parse_metadata(std::string_view xml, Role role, std::string_view 
   if (entity.id.empty() || entity.id.size() > kMaxNameBytes)
     return refusal("the entityID is missing or too long");
   entity.valid_until = found.front().valid_until;
+  entity.max_age = std::max(found.front().max_age, kShortestCacheDuration);
   entity.has_signed_requests = descriptor.flag(is_idp ? "WantAuthnRequestsSigned" : "AuthnRequestsSigned");
   KITH_TRY_VOID(read_certificates(descriptor, entity));
   KITH_TRY_VOID(read_services(descriptor, entity));

@@ -36,9 +36,10 @@ struct Entity {
   std::vector<std::string> name_id_formats;
   bool has_signed_requests = false;  // WantAuthnRequestsSigned or AuthnRequestsSigned
   std::optional<WallTime> valid_until;
-  std::vector<Cipher> ciphers;       // listed with its first encryption certificate, the best first
-  std::string unusable_certificate;  // why a service provider that lists a signing certificate has none
-  std::vector<std::string> scopes;   // shibmd:Scope; only written
+  Duration max_age = Duration::max();  // its cacheDuration, at least a minute
+  std::vector<Cipher> ciphers;         // listed with its first encryption certificate, the best first
+  std::string unusable_certificate;    // why a service provider that lists a signing certificate has none
+  std::vector<std::string> scopes;     // shibmd:Scope; only written
 
   // With that binding if there is one, else any; null when it has none.
   const LogoutService* logout_service(Binding preferred) const;

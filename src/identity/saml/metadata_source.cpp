@@ -116,8 +116,10 @@ runtime::Task<Result<Entity>> MetadataSource::fetch() {
   for (bool has_waited = false;; has_waited = true) {
     {
       const std::lock_guard lock(last.mutex);
+      const Duration refresh =
+          std::min(location_.refresh, last.entity ? last.entity->max_age : Duration::max());
       const bool is_recent =
-          last.is_large ? asked - last.read_at < location_.refresh / 2 : has_waited && last.read_at >= asked;
+          last.is_large ? asked - last.read_at < refresh / 2 : has_waited && last.read_at >= asked;
       if (last.entity && is_recent && !has_expired(*last.entity, ports_.loop.wall_now()))
         co_return *last.entity;
       if (!last.is_reading && has_waited && last.failure) co_return *last.failure;

@@ -117,6 +117,36 @@ bool is_xml_id(std::string_view text) {
   return !text.empty() && text.size() <= kMaxIdBytes && std::ranges::all_of(text, is_name_character);
 }
 
+std::optional<Duration> parse_xs_duration(std::string_view text) {
+  struct Unit {
+    char letter;
+    bool is_of_time;
+    uint64_t seconds;
+  };
+  constexpr uint64_t kDay = 86'400, kYear = 365 * kDay, kCentury = 100 * kYear;
+  constexpr Unit kUnits[] = {{'Y', false, kYear}, {'M', false, 30 * kDay}, {'D', false, kDay},
+                             {'H', true, 3600},   {'M', true, 60},         {'S', true, 1}};
+  text = config::trim_space(text);
+  if (!text.starts_with('P') || text.ends_with('P') || text.ends_with('T')) return std::nullopt;
+  text.remove_prefix(1);
+  uint64_t seconds = 0;
+  bool is_in_time = false;
+  for (const Unit& unit : kUnits) {
+    if (unit.letter == 'H' && text.starts_with('T')) {
+      is_in_time = true;
+      text.remove_prefix(1);
+    }
+    const size_t end = text.find_first_not_of(unit.letter == 'S' ? "0123456789." : "0123456789");
+    if (unit.is_of_time != is_in_time || end == std::string_view::npos || text[end] != unit.letter) continue;
+    const std::optional<uint64_t> count = parse_u64(text.substr(0, std::min(end, text.find('.'))));
+    if (!count) return std::nullopt;
+    seconds = std::min(seconds + std::min(*count, kCentury) * unit.seconds, kCentury);
+    text.remove_prefix(end + 1);
+  }
+  if (!text.empty()) return std::nullopt;
+  return std::chrono::seconds(seconds);
+}
+
 std::optional<WallTime> parse_instant(std::string_view text) {
   using namespace std::chrono;
   text = config::trim_space(text);

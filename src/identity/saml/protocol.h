@@ -78,6 +78,9 @@ bool is_xml_id(std::string_view text);
 // xs:dateTime. One without a time zone is UTC (section 1.3.3).
 std::optional<WallTime> parse_instant(std::string_view text);
 std::string format_instant(WallTime time);
+// xs:duration, with 30 days to a month and without fractions of a second. nullopt also for a negative one.
+// One of over a century is a century.
+std::optional<Duration> parse_xs_duration(std::string_view text);
 inline WallTime shifted(WallTime time, Duration by) {
   return time + std::chrono::duration_cast<std::chrono::milliseconds>(by);
 }

@@ -80,7 +80,7 @@ void read_demand(Reader& in, std::optional<std::string>& demand, std::string& de
 Bytes PendingLogin::encode() const {
   Bytes bytes;
   Writer out(bytes);
-  for (const std::string* text : {&entity_id, &request_id, &consumer_url, &relay_state, &name_format})
+  for (const std::string* text : {&app_key, &request_id, &consumer_url, &relay_state, &name_format})
     out.string(*text);
   for (const bool flag : {is_forced, is_passive, was_sent_to_login}) out.u8(flag ? 1 : 0);
   out.varint(static_cast<uint64_t>(unix_ms(began)));
@@ -95,7 +95,7 @@ Result<PendingLogin> PendingLogin::decode(ByteView bytes) {
   Reader in(bytes);
   PendingLogin login;
   for (std::string* text :
-       {&login.entity_id, &login.request_id, &login.consumer_url, &login.relay_state, &login.name_format})
+       {&login.app_key, &login.request_id, &login.consumer_url, &login.relay_state, &login.name_format})
     *text = in.string(bytes.size());
   for (bool* flag : {&login.is_forced, &login.is_passive, &login.was_sent_to_login}) *flag = in.u8() == 1;
   login.began = from_unix_ms(static_cast<int64_t>(in.varint()));
@@ -119,7 +119,7 @@ Result<PendingLogin> read_authn_request(const Inbound& inbound, WallTime now) {
     return refusal("a response by the binding \"" + printable(binding) +
                    "\" is not supported: use HTTP-POST");
   PendingLogin login;
-  login.entity_id = inbound.registration->entity_id;
+  login.app_key = inbound.app->key;
   login.request_id = head.id;
   KITH_TRY(login.consumer_url, choose_consumer(request, *inbound.registration));
   login.relay_state = inbound.message.relay_state();

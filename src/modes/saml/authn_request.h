@@ -24,7 +24,7 @@ struct Demands {
 };
 
 struct PendingLogin {
-  std::string entity_id;
+  std::string app_key;
   std::string request_id;  // "" = the login began here
   std::string consumer_url;
   std::string relay_state;

@@ -1,6 +1,7 @@
 // Checks between the keys of `samlProvider:`, its apps and the rest of the configuration.
 
 #include <algorithm>
+#include <set>
 
 #include "config/checks.h"
 #include "gateway/keys.h"
@@ -27,10 +28,42 @@ void check_signing_key(config::Reader& reader, const std::string& path, const Si
     reader.error_at(path, "the certificate does not belong to the private key");
 }
 
-// Each URL that the provider serves, and each entity ID, may be given once.
+// The apps so far that have one entity ID.
+struct Namesakes {
+  std::string first;  // its path
+  bool has_metadata_url = false;
+  std::set<std::string> consumer_urls;
+};
+
+// Requests are told apart by their consumer URL, so a later app needs one of its own, or a link.
+void add_namesake(config::Reader& reader, const std::string& path, const ServiceProviderConfig& app,
+                  const Registration& registration, Namesakes& namesakes) {
+  bool is_reachable = !app.login_url.empty();
+  for (const ConsumerService& service : registration.consumer_services)
+    is_reachable = namesakes.consumer_urls.insert(service.url).second || is_reachable;
+  namesakes.has_metadata_url = namesakes.has_metadata_url || !app.metadata_url.empty();
+  if (namesakes.first.empty()) {
+    namesakes.first = path;
+    return;
+  }
+  const auto refuse = [&](const std::string& why) {
+    reader.error_at(path + ".audience", "is taken by " + namesakes.first + ".audience: " + why);
+  };
+  if (namesakes.has_metadata_url)
+    refuse("apps with metadata.url cannot share an entity ID");
+  else if (!is_reachable)
+    refuse("to share it, this app needs a consumer URL or an idpInitiatedLogin.loginURL of its own");
+  else if (registration.logout_service)
+    refuse(
+        "a logout names only the entity ID, so this app can have no logout service, in its keys or its "
+        "metadata");
+}
+
+// Each URL that the provider serves may be given once.
 void check_uniqueness(const gateway::Checks& checks, const std::string& path,
                       const ProviderConfig& provider) {
   std::map<std::string, std::string> taken;
+  std::map<std::string, Namesakes> by_entity_id;
   const auto take = [&](const std::string& value, const std::string& key) {
     const auto [first, fresh] = taken.emplace(value, key);
     if (!fresh) checks.reader.error_at(key, "is taken by " + first->second);
@@ -47,7 +80,8 @@ void check_uniqueness(const gateway::Checks& checks, const std::string& path,
     const std::string here = config::item("apps", i);
     take_path(app->login_url, here + ".idpInitiatedLogin.loginURL");
     const Result<Registration> known = static_registration(*app);
-    if (known && !known->entity_id.empty()) take("entity " + known->entity_id, here + ".audience");
+    if (known && !known->entity_id.empty())
+      add_namesake(checks.reader, here, *app, *known, by_entity_id[known->entity_id]);
   }
 }
 

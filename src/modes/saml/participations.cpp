@@ -85,11 +85,11 @@ Task<Result<std::optional<Participation>>> Participations::find(state::SessionKe
   co_return found;
 }
 
-Task<void> Participations::note_login(store::Key user, const std::string& entity_id) {
+Task<void> Participations::note_login(store::Key user, const std::string& app_key) {
   Bytes value(1, kRecordVersion);
   Writer out(value);
   out.u64(static_cast<uint64_t>(unix_ms(services_.loop.wall_now())));
-  auto writing = set(cache_key("user", user.view(), entity_id), std::move(value),
+  auto writing = set(cache_key("user", user.view(), app_key), std::move(value),
                      services_.provider.session_lifetime, state::AckLevel::local);
   const Result<void> written = co_await std::move(writing);
   if (!written)
@@ -110,7 +110,7 @@ Task<Result<json::array>> find_last_logins(const Provider& provider, runtime::Lo
     if (!in.ok() || version != kRecordVersion || time_ms > static_cast<uint64_t>(store::kMaxTimeMs)) continue;
     json::object login;
     login["app"] = entry.second.name;
-    login["entity_id"] = entry.first;
+    login["entity_id"] = entry.second.registration->entity_id;
     login["last_login"] = format_rfc3339(from_unix_ms(static_cast<int64_t>(time_ms)));
     logins.emplace_back(std::move(login));
   }

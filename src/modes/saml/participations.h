@@ -32,7 +32,7 @@ class Participations {
   Task<Result<void>> add(state::SessionKey session, const Participation& participation);
   Task<Result<std::optional<Participation>>> find(state::SessionKey session, const std::string& entity_id);
   // For find_last_logins(). A failure is only logged.
-  Task<void> note_login(store::Key user, const std::string& entity_id);
+  Task<void> note_login(store::Key user, const std::string& app_key);
   // The session in whose latest login to the application it got this index.
   Task<Result<std::optional<state::SessionKey>>> find_session(const std::string& entity_id,
                                                               const std::string& session_index);

@@ -79,6 +79,10 @@ const ConsumerService& Registration::default_consumer() const {
   return found != consumer_services.end() ? *found : consumer_services.front();
 }
 
+bool Registration::has_consumer(std::string_view url) const {
+  return std::ranges::count(consumer_services, url, &ConsumerService::url) > 0;
+}
+
 Result<Registration> make_registration(const ServiceProviderConfig& config, const Entity* metadata) {
   const Entity none;
   const Entity& described = metadata != nullptr ? *metadata : none;
@@ -127,8 +131,15 @@ Result<Registration> static_registration(const ServiceProviderConfig& config) {
   return make_registration(config, &entity);
 }
 
-const App* Provider::find_app(std::string_view entity_id) const {
-  const auto found = apps.find(entity_id);
+const App& App::with_consumer(std::string_view url) const {
+  if (registration->has_consumer(url)) return *this;
+  for (const App* app : namesakes)
+    if (app->registration->has_consumer(url)) return *app;
+  return *this;
+}
+
+const App* Provider::find_app(std::string_view key) const {
+  const auto found = apps.find(key);
   return found == apps.end() ? nullptr : &found->second;
 }
 
@@ -152,8 +163,12 @@ Result<std::shared_ptr<const Provider>> make_provider(const ProviderConfig& conf
     if (own == nullptr) continue;
     KITH_TRY(App app, make_app(common, *own));
     choose_signing_key(*provider, app);
-    std::string entity_id = app.registration->entity_id;
-    const App& added = provider->apps.emplace(std::move(entity_id), std::move(app)).first->second;
+    const auto first = provider->apps.find(app.registration->entity_id);
+    const bool is_namesake = first != provider->apps.end();
+    std::string key = is_namesake ? " " + app.name : app.registration->entity_id;
+    app.key = key;
+    const App& added = provider->apps.emplace(std::move(key), std::move(app)).first->second;
+    if (is_namesake) first->second.namesakes.push_back(&added);
     if (!added.login_path.empty()) provider->apps_by_login.emplace(added.login_path, &added);
   }
   return std::shared_ptr<const Provider>(std::move(provider));

@@ -22,6 +22,7 @@ struct Registration {
   Cipher cipher = Cipher::aes256_gcm;
 
   const ConsumerService& default_consumer() const;
+  bool has_consumer(std::string_view url) const;
 };
 // metadata may be null.
 Result<Registration> make_registration(const ServiceProviderConfig& config, const Entity* metadata);
@@ -30,13 +31,18 @@ Result<Registration> static_registration(const ServiceProviderConfig& config);
 
 struct App {
   std::string name;
+  // Names the app in requests in flight and in the cache: the entity ID, unless an earlier app has that.
+  std::string key{};
   gateway::AppConfig common;
   ServiceProviderConfig config;  // with allow_all where no authorization is given
   std::shared_ptr<const Registration> registration;
   std::shared_ptr<LastMetadata> last_metadata = std::make_shared<LastMetadata>();  // of metadata.url
-  std::string login_host, login_path;  // of idpInitiatedLogin.loginURL
-  Credential credential{};             // its own, or the provider's
+  std::string login_host, login_path;   // of idpInitiatedLogin.loginURL
+  Credential credential{};              // its own, or the provider's
+  std::vector<const App*> namesakes{};  // the later apps with its entity ID; none has single logout
 
+  // Of this app and its namesakes, the first that has the URL; else this one.
+  const App& with_consumer(std::string_view url) const;
   bool may_log_out() const { return registration->logout_service || !config.metadata_url.empty(); }
 };
 
@@ -46,12 +52,12 @@ struct Provider {
   std::string metadata_path, login_path, logout_path;
   std::string metadata;
   std::map<std::string, std::string, std::less<>> metadata_of_apps;  // by the query, app=NAME
-  std::map<std::string, App, std::less<>> apps;                      // by entity ID
+  std::map<std::string, App, std::less<>> apps;                      // by App::key
   std::map<std::string, const App*, std::less<>> apps_by_login;      // by App::login_path
   const state::Store* store = nullptr;
   Duration session_lifetime{};
 
-  const App* find_app(std::string_view entity_id) const;
+  const App* find_app(std::string_view key) const;
 };
 Result<std::shared_ptr<const Provider>> make_provider(const ProviderConfig& config,
                                                       const gateway::ModeSetup& setup);

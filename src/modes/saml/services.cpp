@@ -35,15 +35,15 @@ Services::Services(const gateway::ModeServices& services, const Provider& provid
       resume_lifetime_(services.routes.config.session.login_timeout + kResumeGrace),
       refused_(node.metrics->counter("saml_requests_refused_total",
                                      "Messages that the SAML provider refused with an error page.")) {
-  for (const auto& [entity_id, app] : provider.apps) {
+  for (const auto& [key, app] : provider.apps) {
     const ServiceProviderConfig& config = app.config;
     login_counter(app, "success");  // so that each app has a series from the start
     if (config.metadata_url.empty()) continue;
     std::shared_ptr<const crypto::TlsSlot> tls;
     if (node.tls && node.tls->contains(config.metadata_tls)) tls = node.tls->at(config.metadata_tls);
     sources_[&app] = std::make_unique<MetadataSource>(
-        MetadataLocation{config.metadata_url, "", entity_id, config.metadata_refresh, app.last_metadata,
-                         config.metadata_signer},
+        MetadataLocation{config.metadata_url, "", app.registration->entity_id, config.metadata_refresh,
+                         app.last_metadata, config.metadata_signer},
         Role::service_provider, node.ports, node.client, std::move(tls), worker, log);
   }
 }
@@ -64,7 +64,10 @@ Task<Result<Inbound>> Services::receive(RequestContext& context, const std::stri
   KITH_CO_TRY(inbound.message, co_await std::move(decoding));
   const std::string issuer = inbound.message.root().child(kAssertionNs, "Issuer").text();
   inbound.app = provider.find_app(issuer);
-  if (inbound.app == nullptr) co_return refusal("no app has the audience \"" + printable(issuer) + "\"");
+  if (inbound.app == nullptr || inbound.app->registration->entity_id != issuer)
+    co_return refusal("no app has the audience \"" + printable(issuer) + "\"");
+  if (const Element root = inbound.message.root(); root.name() == "AuthnRequest")
+    inbound.app = &inbound.app->with_consumer(root.attribute("AssertionConsumerServiceURL"));
   KITH_CO_TRY(inbound.registration, co_await registration_of(*inbound.app));
   if (inbound.message.is_signed() && !inbound.registration->trust.certificates.empty()) {
     const Result<void> verified = co_await verify(inbound);

@@ -48,10 +48,10 @@ class SignOn {
   Task<Result<void>> read_resumed() {
     KITH_CO_TRY(const Bytes bytes, services_.open_resumed(context_));
     KITH_CO_TRY(login_, PendingLogin::decode(bytes));
-    app_ = services_.provider.find_app(login_.entity_id);
+    app_ = services_.provider.find_app(login_.app_key);
     if (app_ == nullptr) co_return refusal("the app has been removed");
     KITH_CO_TRY(registration_, co_await services_.registration_of(*app_));
-    if (std::ranges::count(registration_->consumer_services, login_.consumer_url, &ConsumerService::url) == 0)
+    if (!registration_->has_consumer(login_.consumer_url))
       co_return refusal("the assertion consumer service has been removed");
     co_return Result<void>();
   }
@@ -59,7 +59,7 @@ class SignOn {
   Task<Result<void>> begin_here() {
     KITH_CO_TRY(registration_, co_await services_.registration_of(*app_));
     KITH_CO_TRY(const auto parameters, http::parse_form(context_.request().target.query));
-    login_.entity_id = registration_->entity_id;
+    login_.app_key = app_->key;
     login_.consumer_url = registration_->default_consumer().url;
     login_.relay_state = app_->config.relay_state;
     for (const auto& parameter : parameters)
@@ -256,7 +256,7 @@ class SignOn {
     statement.attributes = std::move(attributes);
     const store::Key scope = gateway::scope_of(identity::provider_of(*user), user->subject);
     if (registration_->logout_service) {
-      const Participation participation{login_.entity_id, statement.name, statement.session_index};
+      const Participation participation{registration_->entity_id, statement.name, statement.session_index};
       KITH_CO_TRY_VOID(co_await participations_.add(context_.session.known->key(), participation));
     }
     const Outgoing how = outgoing();
@@ -264,7 +264,7 @@ class SignOn {
     auto encoding = services_.worker.run<Navigation>(
         [&] { return encode_assertion(services_.provider, *app_, *registration_, how, head, statement); });
     KITH_CO_TRY(const Navigation navigation, co_await std::move(encoding));
-    co_await participations_.note_login(scope, login_.entity_id);
+    co_await participations_.note_login(scope, login_.app_key);
     context_.reason = "assertion issued";
     services_.count_login(*app_, "success");
     audit(*user, statement);

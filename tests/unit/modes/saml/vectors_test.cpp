@@ -63,7 +63,7 @@ struct SamlVectors : RecordedBytes {
 
 TEST_F(SamlVectors, OfALoginInFlight) {
   const auto login_fields = [](const PendingLogin& each) {
-    return std::tie(each.entity_id, each.request_id, each.consumer_url, each.relay_state, each.name_format,
+    return std::tie(each.app_key, each.request_id, each.consumer_url, each.relay_state, each.name_format,
                     each.is_forced, each.is_passive, each.began, each.was_sent_to_login, each.session);
   };
   PendingLogin login{"urn:travel", "_request", "https://travel.test/acs",       "back", "urn:a-format",
@@ -84,7 +84,7 @@ TEST_F(SamlDemandVectors, OfALoginInFlight) {
   PendingLogin login{"urn:travel", "_request", "https://travel.test/acs",       "back", "urn:a-format",
                      true,         false,      from_unix_ms(1'700'000'000'123), false,  {}};
   login.demands = {"urn:gold urn:silver", "minimum", "alice", "urn:a-format"};
-  is_message("login", login, [](const PendingLogin& each) { return std::tie(each.entity_id, each.demands); });
+  is_message("login", login, [](const PendingLogin& each) { return std::tie(each.app_key, each.demands); });
 }
 
 TEST_F(SamlVectors, OfAParticipation) {
