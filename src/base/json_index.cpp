@@ -8,6 +8,19 @@
 
 namespace kith {
 
+namespace {
+
+// Most strings differ from the word in their size or their first byte.
+inline bool spells(std::string_view escaped, std::string_view word) {
+  if (escaped.size() < word.size()) return false;
+  if (word.empty()) return escaped.empty();
+  if (escaped[0] != word[0] && escaped[0] != '\\') return false;
+  if (escaped.size() == word.size()) return escaped == word;
+  return escaped.find('\\') != std::string_view::npos && unescape(escaped) == word;
+}
+
+}  // namespace
+
 bool folds_to(Json key, std::string_view name) {
   const std::string_view spelt = key.escaped();
   if (spelt.size() < name.size() || spelt.size() > 6 * name.size()) return false;
@@ -24,27 +37,9 @@ std::string JsonIndex::problem() const {
   return std::string(problem_) + " (at byte " + std::to_string(problem_offset_) + ")";
 }
 
-std::string_view Json::raw() const {
-  if (index_ == nullptr) return "";
-  const JsonIndex::Node& node = index_->nodes_[at_];
-  return {index_->text_.data() + node.offset, node.size};
-}
-
-std::string_view Json::escaped() const {
-  const std::string_view quoted = raw();
-  return is_string() ? quoted.substr(1, quoted.size() - 2) : "";
-}
-
 std::string Json::text() const { return unescape(escaped()); }
 
-bool Json::operator==(std::string_view other) const {
-  if (!is_string()) return false;
-  const std::string_view inside = escaped();
-  if (inside.empty() || other.empty()) return inside.size() == other.size();
-  if (inside[0] != other[0] && inside[0] != '\\') return false;
-  if (inside.size() <= other.size()) return inside == other;
-  return inside.find('\\') != std::string_view::npos && unescape(inside) == other;
-}
+bool Json::operator==(std::string_view other) const { return is_string() && spells(inside_quotes(), other); }
 
 std::optional<double> Json::number() const {
   if (kind() != '-' && !is_digit(kind())) return std::nullopt;
@@ -66,7 +61,7 @@ Json Json::operator[](std::string_view name) const {
   Json found;
   if (!is_object()) return found;
   for (const Json member : *this) {
-    if (member.key() == name) found = member;
+    if (spells(member.key().inside_quotes(), name)) found = member;
   }
   return found;
 }

@@ -61,10 +61,14 @@ class Json {
   bool is_true() const { return kind() == 't'; }
   bool is_false() const { return kind() == 'f'; }
 
-  std::string_view raw() const;
+  std::string_view raw() const {
+    if (index_ == nullptr) return "";
+    const JsonIndex::Node& node = index_->nodes_[at_];
+    return {index_->text_.data() + node.offset, node.size};
+  }
   size_t offset() const { return index_ == nullptr ? 0 : index_->nodes_[at_].offset; }
   // A string between its quotes. Such pieces can be joined and written out again as they are.
-  std::string_view escaped() const;
+  std::string_view escaped() const { return is_string() ? inside_quotes() : ""; }
   // A string in UTF-8, with U+FFFD for a lone surrogate.
   std::string text() const;
   bool operator==(std::string_view other) const;
@@ -101,6 +105,10 @@ class Json {
   friend class JsonIndex;
   Json(const JsonIndex* index, uint32_t at) : index_(index), at_(at) {}
   char kind() const { return index_ == nullptr ? 'n' : index_->text_[offset()]; }
+  std::string_view inside_quotes() const {
+    const JsonIndex::Node& node = index_->nodes_[at_];
+    return {index_->text_.data() + node.offset + 1, node.size - 2};
+  }
 
   const JsonIndex* index_ = nullptr;
   uint32_t at_ = 0;

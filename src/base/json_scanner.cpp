@@ -119,7 +119,7 @@ class JsonScanner {
     return true;
   }
 
-  bool note(size_t start) {
+  [[gnu::always_inline]] bool note(size_t start) {
     if (depth_ >= noted_depth_) return true;
     auto& nodes = index_.nodes_;
     if (nodes.size() == kMaxJsonValues) return fail("has too many values");
@@ -128,7 +128,7 @@ class JsonScanner {
     return true;
   }
 
-  bool value() {
+  [[gnu::always_inline]] bool value() {
     const char c = peek();
     const size_t start = at_;
     if (c == '{' || c == '[') {
@@ -191,8 +191,22 @@ class JsonScanner {
     return digits();
   }
 
-  bool string() {
+  // Keys and most values end within one block.
+  [[gnu::always_inline]] bool string() {
     const size_t start = ++at_;
+    if (start + sizeof(ByteBlock) <= text_.size()) {
+      const ByteBlock block = load_block(text_.data() + start);
+      const uint64_t stops = bits_of((block == '"') | (block == '\\') | (block < ' '));
+      if (const size_t end = start + static_cast<size_t>(std::countr_zero(stops));
+          stops != 0 && text_[end] == '"') {
+        at_ = end + 1;
+        return true;
+      }
+    }
+    return long_string(start);
+  }
+
+  bool long_string(size_t start) {
     for (;;) {
       at_ = skip_plain_words(text_, at_);
       const auto c = static_cast<uint8_t>(current());
