@@ -37,12 +37,13 @@ constexpr std::string_view kDefaultRewritePrompt =
 struct PiiPattern {
   std::string_view kind, expression, replacement;
   Confirms confirms = nullptr;
+  bool Signs::*sign = &Signs::number;
 };
 
-// Longer numbers first, so that a card is not taken for a phone number and a rest.
+// Longer numbers first, so that a card is not taken for a phone number and a rest. No replacement has a sign.
 constexpr std::array<PiiPattern, 5> kPiiPatterns = {{
     {"email", R"([\pL\pN._%+\-]+@[\pL\pN\-]+(?:\.[\pL\pN\-]+)*\.\pL{2,})", "[EMAIL_REDACTED]",
-     is_email_address},
+     is_email_address, &Signs::at_sign},
     {"credit_card", R"(\b(?:\d{4}(?:[ \-]\d{4}){3}|\d{4}[ \-]\d{6}[ \-]\d{4,5})\b)", "[CARD_REDACTED]"},
     {"credit_card", R"(\b\d{13,19}\b)", "[CARD_REDACTED]", is_card_number},
     {"ssn", R"(\b\d{3}[\- ]\d{2}[\- ]\d{4}\b)", "[SSN_REDACTED]"},
@@ -72,8 +73,8 @@ Rewrites pii_patterns(const json::object& config) {
   Rewrites rewrites;
   for (const PiiPattern& pattern : kPiiPatterns)
     if (kinds.empty() || std::ranges::find(kinds, pattern.kind) != kinds.end())
-      rewrites.push_back(
-          {compile_pattern(pattern.expression), std::string(pattern.replacement), pattern.confirms});
+      rewrites.push_back({compile_pattern(pattern.expression), std::string(pattern.replacement),
+                          pattern.confirms, pattern.sign});
   return rewrites;
 }
 
@@ -102,7 +103,10 @@ class Scan {
   // label: the key of a JSON value. window: null, or the one that has this text.
   Passage run(std::string& text, std::string_view label = {}, TextWindow* window = nullptr) {
     Passage passage = Passage::unchanged;
+    std::optional<Signs> signs;
     for (const Guardrail::Rewrite& rewrite : rewrites_) {
+      if (rewrite.sign != nullptr && !signs) signs = signs_in(text);
+      if (rewrite.sign != nullptr && !((*signs).*rewrite.sign)) continue;
       if (!rewrite.pattern->ok()) failure_ = Error(Code::invalid, "a pattern does not compile");
       if (has_failed()) return Passage::blocked;
       const Passage own = blocks_ ? search(rewrite, text, window) : replace(rewrite, text, label, window);

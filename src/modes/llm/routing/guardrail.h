@@ -47,6 +47,7 @@ struct Guardrail {
     std::shared_ptr<const re2::RE2> pattern;
     std::string replacement;  // literal
     Confirms confirms = nullptr;
+    bool Signs::*sign = nullptr;  // without which it cannot match
   };
 
   explicit Guardrail(rows::RowPtr source);

@@ -3,7 +3,9 @@
 #include <re2/re2.h>
 
 #include <algorithm>
+#include <array>
 
+#include "base/byte_block.h"
 #include "base/text.h"
 
 namespace kith::modes::llm {
@@ -39,6 +41,27 @@ bool is_announced(const Found& found, const RE2& words) {
 }
 
 }  // namespace
+
+Signs signs_in(std::string_view text) {
+  constexpr size_t kStep = 64, kOverlap = 3;
+  uint64_t at_signs = 0, numbers = 0;
+  const auto look_at = [&](const char* bytes) {
+    uint64_t digits = 0, pluses = 0;
+#pragma GCC unroll 4
+    for (size_t i = 0; i < kStep; i += sizeof(ByteBlock)) {
+      const ByteBlock block = load_block(bytes + i);
+      digits |= bits_of((block >= '0') & (block <= '9')) << i;
+      pluses |= bits_of(block == '+') << i;
+      at_signs |= bits_of(block == '@');
+    }
+    numbers |= (digits & digits >> 1 & digits >> 2 & digits >> 3) | (pluses & digits >> 1);
+  };
+  for (; text.size() >= kStep; text.remove_prefix(kStep - kOverlap)) look_at(text.data());
+  std::array<char, kStep> rest{};
+  std::ranges::copy(text, rest.begin());
+  look_at(rest.data());
+  return {.at_sign = at_signs != 0, .number = numbers != 0};
+}
 
 bool is_card_number(const Found& found) {
   static const RE2 kUsual(R"((?:[456]\d|2[2-7]|35)\d{14}|3[47]\d{13}|3[068]\d{12})");

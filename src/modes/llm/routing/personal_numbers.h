@@ -11,6 +11,13 @@ struct Found {
 };
 using Confirms = bool (*)(const Found& found);
 
+// What a text must have for a pattern of pii_redact to match. Most texts have neither, and one pass tells.
+struct Signs {
+  bool at_sign = false;
+  bool number = false;  // four digits in a row, or a plus sign and a digit
+};
+Signs signs_in(std::string_view text);
+
 // Of digits without separators: they have an issuer's prefix and length, and a right check digit.
 bool is_card_number(const Found& found);
 // It is written as phone numbers are, or a word before it says that it is one.
