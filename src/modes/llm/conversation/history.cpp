@@ -22,8 +22,10 @@ bool History::may_need_mending(std::string_view body) {
       [body](std::string_view mark) { return has_literal(body, mark); });
 }
 
-History::History(dialects::Dialect dialect, std::string_view body) : dialect_(dialect), body_(body) {
-  if (index_.parse(body, kHistoryLevels)) reasoning_ = find_signed_reasoning(dialect, index_.root());
+History::History(dialects::Dialect dialect, std::string_view body)
+    : dialect_(dialect), body_(body), is_whole_(index_.parse(body)) {
+  if (is_whole_ || index_.parse(body, kHistoryLevels))
+    reasoning_ = find_signed_reasoning(dialect, index_.root());
 }
 
 std::string_view History::last_signer() const {

@@ -43,6 +43,8 @@ class History {
   History(const History&) = delete;
   History& operator=(const History&) = delete;
 
+  // The body with all its levels, which spares others a parse. Absent if it has too many values.
+  Json indexed() const { return is_whole_ ? index_.root() : Json(); }
   // Oldest first.
   std::span<SignedReasoning> reasoning() { return reasoning_; }
   // The last one that is known, or "".
@@ -55,6 +57,7 @@ class History {
   dialects::Dialect dialect_;
   std::string_view body_;
   JsonIndex index_;
+  bool is_whole_;
   std::vector<SignedReasoning> reasoning_;
 };
 

@@ -84,11 +84,15 @@ std::string without_fields(std::string body, Translation& translation) {
 }
 
 // One step of a translation: from a body to the next.
-std::string translate_step(std::string body, std::string (*step)(Json, Translation&),
+std::string translate_step(std::string_view body, std::string (*step)(Json, Translation&),
                            Translation& translation) {
   if (translation.error) return {};
   JsonIndex index;
-  body = without_fields(std::move(body), translation);
+  std::string shortened;
+  if (!translation.target.drop_fields.empty()) {
+    shortened = without_fields(std::string(body), translation);
+    body = shortened;
+  }
   if (index.parse(body)) return step(index.root(), translation);
   translation.error =
       ApiError{.message = "The request body " + index.problem() + ".", .code = "invalid_json"};
@@ -97,28 +101,39 @@ std::string translate_step(std::string body, std::string (*step)(Json, Translati
 
 std::string fitted(std::string body, Translation& translation) {
   JsonIndex index;
-  if (translation.error || !index.parse(body, 1)) return body;
+  if (translation.error) return body;
+  // The messages of a translated chat request are always looked at.
+  const bool is_whole = translation.target.dialect == Dialect::chat && index.parse(body);
+  if (!is_whole && !index.parse(body, 1)) return body;
   const std::vector<Request::Member> members = members_of(index.root());
   std::vector<MemberEdit> edits;
-  Fitting fitting(body, members, edits, translation.target, translation.out);
+  Fitting fitting(body, members, edits, translation.target, translation.out,
+                  is_whole ? index.root() : Json());
   fit_request(translation.target.dialect, fitting);
   if (edits.empty()) return body;
   return patch_members(body, members, edits);
 }
 
-std::string translate_body(std::string body, Translation& translation) {
+// The dialects differ, so there is one step or two, with chat between them.
+std::string translate_body(std::string_view given, Json indexed, Translation& translation) {
   const Dialect client = translation.request.dialect, provider = translation.target.dialect;
   if (translation.request.operation == Operation::embed) {
-    if (provider == Dialect::gemini)
-      return translate_step(std::move(body), embeddings_to_gemini, translation);
+    if (provider == Dialect::gemini) return translate_step(given, embeddings_to_gemini, translation);
     translation.refuse("model", "names a provider that has no embeddings");
     return {};
   }
-  if (client == Dialect::messages) body = translate_step(std::move(body), messages_to_chat, translation);
-  if (client == Dialect::responses) body = translate_step(std::move(body), responses_to_chat, translation);
-  if (provider == Dialect::messages) body = translate_step(std::move(body), chat_to_messages, translation);
-  if (provider == Dialect::gemini) body = translate_step(std::move(body), chat_to_gemini, translation);
-  if (provider == Dialect::responses) body = translate_step(std::move(body), chat_to_responses, translation);
+  std::string body;
+  const auto take = [&](std::string (*step)(Json, Translation&)) {
+    const bool is_indexed = indexed && translation.target.drop_fields.empty();
+    body = is_indexed ? step(indexed, translation) : translate_step(given, step, translation);
+    given = body;
+    indexed = {};
+  };
+  if (client == Dialect::messages) take(messages_to_chat);
+  if (client == Dialect::responses) take(responses_to_chat);
+  if (provider == Dialect::messages) take(chat_to_messages);
+  if (provider == Dialect::gemini) take(chat_to_gemini);
+  if (provider == Dialect::responses) take(chat_to_responses);
   return without_fields(fitted(std::move(body), translation), translation);
 }
 
@@ -134,7 +149,7 @@ void append_input_items(JsonWriter& json, Json input) {
 }  // namespace
 
 std::optional<ApiError> prepare_request(const Request& request, std::string_view body, const Target& target,
-                                        ProviderRequest& out) {
+                                        ProviderRequest& out, Json indexed) {
   out = {};
   out.stream = request.stream && !target.unstreamed;
   out.path = provider_path(target, request.operation, out.stream);
@@ -159,7 +174,7 @@ std::optional<ApiError> prepare_request(const Request& request, std::string_view
   }
   Translation translation{request, target, out};
   if (out.bridge.translates()) {
-    out.body = translate_body(std::string(body), translation);
+    out.body = translate_body(body, indexed, translation);
   } else {
     pass_through(request, body, target, out);
   }

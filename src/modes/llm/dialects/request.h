@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/json_index.h"
 #include "modes/llm/dialects/dialect.h"
 #include "modes/llm/traits/traits.h"
 
@@ -116,9 +117,9 @@ struct ProviderRequest {
 
 // `request` is the scan of this very body. The error is a 400 that names a field without an equivalent.
 // A streaming chat provider is always asked for usage. A translated request for a Messages provider needs the
-// header `anthropic-version: kAnthropicVersion`.
+// header `anthropic-version: kAnthropicVersion`. indexed: the body with all its levels, if the caller has it.
 std::optional<ApiError> prepare_request(const Request& request, std::string_view body, const Target& target,
-                                        ProviderRequest& out);
+                                        ProviderRequest& out, Json indexed = {});
 
 // The body of a Gemini client as a chat request for this model, in out.body. out.bridge takes the chat
 // response back to the client. The error is a 400.

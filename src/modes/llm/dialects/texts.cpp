@@ -14,6 +14,10 @@ namespace {
 constexpr size_t kMaxVisitedValues = 200'000;
 
 bool key_among(Json member, Names names) {
+  const std::string_view key = member.key().escaped();
+  // Such a key folds to itself.
+  if (std::ranges::all_of(key, [](char c) { return c >= '_' && c <= 'z'; }))
+    return std::ranges::find(names, key) != names.end();
   return std::any_of(names.begin(), names.end(),
                      [member](std::string_view name) { return folds_to(member.key(), name); });
 }
@@ -162,11 +166,12 @@ std::string decorated_instructions(Json existing, std::string_view prompt) {
 
 }  // namespace
 
-Result<std::vector<Text>> request_texts(Dialect /*dialect*/, std::string_view body) {
+Result<std::vector<Text>> request_texts(Dialect /*dialect*/, std::string_view body, Json indexed) {
   JsonIndex index;
-  if (!index.parse(body) || !index.root().is_object()) return unreadable_body(index, Side::client);
+  if (!indexed && index.parse(body)) indexed = index.root();
+  if (!indexed.is_object()) return unreadable_body(index, Side::client);
   TextCollector collector(true);
-  for (const Json member : index.root()) {
+  for (const Json member : indexed) {
     if (key_among(member, {"system", "instructions"})) collector.add(member, "system");
     if (key_among(member, {"messages", "input", "prediction"})) collector.add(member, "user");
     if (key_among(member, {"prompt"})) add_prompt(member, collector);

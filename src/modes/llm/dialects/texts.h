@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/json_index.h"
 #include "base/result.h"
 #include "modes/llm/dialects/dialect.h"
 
@@ -21,8 +22,8 @@ struct Text {
 // Instructions, messages, arguments and results of tools, and inputs to embed, in the order of the body.
 // Reasoning that a provider signed is left out, since it cannot be changed. Fails with denied when a
 // provider might take a text for another role's, or a block for another type, than the gateway does, and
-// when there are too many texts to check.
-Result<std::vector<Text>> request_texts(Dialect dialect, std::string_view body);
+// when there are too many texts to check. indexed: the body with all its levels, if the caller has it.
+Result<std::vector<Text>> request_texts(Dialect dialect, std::string_view body, Json indexed = {});
 // Text, refusals, reasoning and the arguments of tool calls.
 Result<std::vector<Text>> response_texts(Dialect dialect, std::string_view body);
 // The body that the texts came from, with those that were changed.

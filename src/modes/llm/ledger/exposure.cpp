@@ -69,6 +69,14 @@ uint64_t occurrences(std::string_view text, std::string_view part) {
   return count;
 }
 
+bool names_a_file(std::string_view json) {
+  const size_t first = find_literal(json, R"("file)");
+  return first != std::string_view::npos &&
+         std::ranges::any_of(std::initializer_list<std::string_view>{R"("file_id")", R"("file_url")",
+                                                                     R"("fileUri")", R"("file_uri")"},
+                             [&](std::string_view field) { return has_literal(json.substr(first), field); });
+}
+
 // Members whose name ends in "url" and whose value is an address on the web, and so not data.
 uint64_t count_links(std::string_view json) {
   constexpr std::string_view kName = R"(url")";
@@ -96,9 +104,10 @@ uint64_t image_tokens(Json options) {
 
 class Reading {
  public:
-  Reading(std::string_view json, uint64_t reserved_tokens, Exposure& out)
+  Reading(std::string_view json, uint64_t reserved_tokens, Exposure& out, Json indexed = {})
       : json_(json), reserved_tokens_(reserved_tokens), out_(out) {
-    if (index_.parse(json, 1) && index_.root().is_object()) root_ = index_.root();
+    if (!indexed && index_.parse(json, 1)) indexed = index_.root();
+    if (indexed.is_object()) root_ = indexed;
   }
 
   void read_generation() {
@@ -109,9 +118,8 @@ class Reading {
     if (out_.most_tool_calls == 0) out_.likely_tool_calls = out_.most_tool_calls = fewest_stated_calls_;
     out_.choices = std::min(out_.choices * prompts_, kMaxMultiple);
     out_.writes_long_cache = has_literal(json_, R"("1h")");
-    for (const std::string_view field : {R"("file_id")", R"("file_url")", R"("fileUri")", R"("file_uri")",
-                                         R"("cachedContent")", "application/pdf"})
-      has_unseen_input_ = has_unseen_input_ || has_literal(json_, field);
+    has_unseen_input_ = has_unseen_input_ || names_a_file(json_) ||
+                        has_literal(json_, R"("cachedContent")") || has_literal(json_, "application/pdf");
     const uint64_t links = count_links(json_);
     if (has_unseen_input_ || (links > 0 && has_literal(json_, R"("document")")))
       out_.most.input_tokens += kUnseenFileTokens;
@@ -375,9 +383,9 @@ class Reading {
 }  // namespace
 
 Exposure exposure_of(std::string_view json, std::string_view path, std::string_view upload,
-                     uint64_t reserved_tokens) {
+                     uint64_t reserved_tokens, Json indexed) {
   Exposure exposure;
-  Reading reading(json, reserved_tokens, exposure);
+  Reading reading(json, reserved_tokens, exposure, indexed);
   const std::string words = lower(path);
   if (has_literal(words, "batch") && !words.ends_with(":batchembedcontents")) {
     reading.read_batch();

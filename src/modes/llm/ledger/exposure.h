@@ -3,6 +3,7 @@
 // at its dearest, since a provider might read either.
 #pragma once
 
+#include "base/json_index.h"
 #include "modes/llm/prices/units.h"
 
 namespace kith::modes::llm::ledger {
@@ -26,8 +27,9 @@ struct Exposure {
 };
 
 // json: the body if it is JSON. path, upload: of a call whose API the gateway does not know, the path below
-// the provider and the body of any type. reserved_tokens: Config::reserved_output_tokens.
+// the provider and the body of any type. reserved_tokens: Config::reserved_output_tokens. indexed: the JSON,
+// if the caller has parsed it.
 Exposure exposure_of(std::string_view json, std::string_view path, std::string_view upload,
-                     uint64_t reserved_tokens);
+                     uint64_t reserved_tokens, Json indexed = {});
 
 }  // namespace kith::modes::llm::ledger

@@ -266,10 +266,10 @@ runtime::Task<std::optional<Refusal>> Ledger::admit(const Call& call, const Dema
   const uint64_t reserved_tokens = parts.config.reserved_output_tokens;
   // Reading it is another pass over the body.
   const bool needs_exposure = !demand.models.empty() && (!demand.path.empty() || parts.has_limits(call));
-  const Exposure exposure = demand.exposure != nullptr ? *demand.exposure
-                            : needs_exposure
-                                ? exposure_of(demand.body, demand.path, demand.upload, reserved_tokens)
-                                : Exposure();
+  const Exposure exposure =
+      demand.exposure != nullptr ? *demand.exposure
+      : needs_exposure ? exposure_of(demand.body, demand.path, demand.upload, reserved_tokens, demand.indexed)
+                       : Exposure();
   Estimate estimate(demand, exposure, reserved_tokens);
   ticket.usual_output = estimate.usual_output();
   if (exposure.is_presumed && !exposure.is_unbounded)

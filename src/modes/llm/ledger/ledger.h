@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/json_index.h"
 #include "gateway/mode.h"
 #include "metering/quota/hold.h"
 #include "modes/llm/dialects/dialect.h"
@@ -71,6 +72,7 @@ struct Demand {
   // Of a call that goes out as it came: its path below the provider, and its body of whatever type.
   std::string_view path{}, upload{};
   const Exposure* exposure = nullptr;  // of a batch whose requests were read before
+  Json indexed{};                      // the body, if the caller has parsed it
 };
 
 // What admit() has reserved. Destroying a ticket that was not settled releases it.

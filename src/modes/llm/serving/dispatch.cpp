@@ -272,7 +272,9 @@ std::optional<dialects::ApiError> Dispatcher::prepare(const Candidate& candidate
   has_sent_repeated_ids_ = mended.has_repeated_ids;
   has_sent_reasoning_ = mended.has_reasoning;
   if (mended.has_own_reasoning) target.drop_reasoning = false;
-  if (mended.body.empty()) return dialects::prepare_request(order_.request, order_.body, target, prepared);
+  if (mended.body.empty())
+    return dialects::prepare_request(order_.request, order_.body, target, prepared,
+                                     order_.history != nullptr ? order_.history->indexed() : Json());
   dialects::Request request = order_.request;
   JsonIndex index;
   if (index.parse(mended.body, 1)) request.members = dialects::members_of(index.root());

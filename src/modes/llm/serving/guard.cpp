@@ -150,13 +150,16 @@ Result<Passage> filter_due(const Guardrail& guardrail, HeldStream::Due& due) {
 // The texts are taken out of the body when a guardrail first needs them, and put back only if they changed.
 struct Guard::Pass {
   std::string& body;
+  Json indexed{};  // of the body as it came
   bool is_output = false;
   bool has_prompt = true;
   std::optional<Texts> texts;
   bool has_changed = false;
   std::string reason{};  // for blocking
+  bool has_rewritten = false;
 
   void flush() {
+    has_rewritten = has_rewritten || has_changed;
     if (texts && has_changed) body = dialects::with_texts(body, *texts);
     if (is_output && has_changed) body = dialects::without_copies_of_texts(body);
     texts.reset();
@@ -205,9 +208,9 @@ std::string Guard::output_version() const {
   return version;
 }
 
-runtime::Task<std::optional<ApiError>> Guard::check_request(dialects::Operation operation,
-                                                            std::string& body) {
-  return run({.body = body, .has_prompt = operation != dialects::Operation::embed});
+runtime::Task<std::optional<ApiError>> Guard::check_request(dialects::Operation operation, std::string& body,
+                                                            Json indexed) {
+  return run({.body = body, .indexed = indexed, .has_prompt = operation != dialects::Operation::embed});
 }
 
 runtime::Task<std::optional<ApiError>> Guard::check_response(std::string& body) {
@@ -228,6 +231,7 @@ runtime::Task<std::optional<ApiError>> Guard::run(Pass pass) {
     if (std::optional<ApiError> refusal = refusal_after(step, passage.error())) co_return refusal;
   }
   pass.flush();
+  has_rewritten_ = has_rewritten_ || pass.has_rewritten;
   co_return std::nullopt;
 }
 
@@ -278,13 +282,15 @@ runtime::Task<Result<Passage>> Guard::apply(const Guardrail& guardrail, Pass& pa
   if (guardrail.type == Guardrail::Type::system_prompt) {
     if (!pass.has_prompt) co_return Passage::unchanged;
     pass.flush();
+    pass.has_rewritten = true;
     KITH_CO_TRY(pass.body, dialects::with_system_prompt(visit_.dialect, pass.body, guardrail.prompt_mode,
                                                         guardrail.prompt));
     co_return Passage::unchanged;
   }
   if (!pass.texts) {
+    const Json indexed = pass.has_rewritten ? Json() : pass.indexed;
     KITH_CO_TRY(pass.texts, pass.is_output ? dialects::response_texts(visit_.dialect, pass.body)
-                                           : dialects::request_texts(visit_.dialect, pass.body));
+                                           : dialects::request_texts(visit_.dialect, pass.body, indexed));
   }
   if (guardrail.type == Guardrail::Type::llm_based_altering) {
     Rewriting rewriting(visit_, guardrail);

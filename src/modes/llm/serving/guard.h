@@ -24,10 +24,11 @@ class Guard {
   std::string output_version() const;
 
   // Both may rewrite the body, which is in the client's dialect. The error is a 400 when a guardrail blocks,
-  // and a 502 or 503 when one that fails closed cannot run.
+  // and a 502 or 503 when one that fails closed cannot run. indexed: as for request_texts().
   runtime::Task<std::optional<dialects::ApiError>> check_request(dialects::Operation operation,
-                                                                 std::string& body);
+                                                                 std::string& body, Json indexed = {});
   runtime::Task<std::optional<dialects::ApiError>> check_response(std::string& body);
+  bool has_rewritten() const { return has_rewritten_; }  // a body, in either of them
   // With a stream_window(): replaces the next events of the stream by those that may leave now.
   runtime::Task<std::optional<dialects::ApiError>> check_events(std::string& events, bool is_last);
   bool has_seen_the_end() const { return has_seen_the_end_; }
@@ -44,7 +45,7 @@ class Guard {
   Visit& visit_;
   std::vector<GuardrailStep> steps_;
   std::unique_ptr<HeldStream> held_;
-  bool has_seen_the_end_ = false;
+  bool has_seen_the_end_ = false, has_rewritten_ = false;
 };
 
 }  // namespace kith::modes::llm

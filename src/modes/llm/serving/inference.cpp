@@ -168,6 +168,7 @@ class Inference {
   runtime::Task<void> store(std::string id, std::string_view response);
   Refusal scan();
   std::string_view body() const { return continued_.empty() ? visit_.body : continued_; }
+  Json indexed() const { return history_ ? history_->indexed() : Json(); }  // of body()
   bool is_stored() const {
     return visit_.dialect == Dialect::responses && !compacts_ && (request_.store || request_.background);
   }
@@ -263,9 +264,8 @@ runtime::Task<Refusal> Inference::guard_request() {
     refusal = co_await follow_references(false);
     if (!refusal) refusal = co_await admit(true);
   }
-  history_.reset();
-  if (!refusal) refusal = co_await guard_->check_request(operation_, visit_.body);
-  if (!refusal) refusal = scan();
+  if (!refusal) refusal = co_await guard_->check_request(operation_, visit_.body, indexed());
+  if (!refusal && guard_->has_rewritten()) refusal = scan();
   co_return refusal;
 }
 
@@ -339,6 +339,7 @@ runtime::Task<Refusal> Inference::admit(bool consumes_tokens) {
   if (consumes_tokens && operation_ != Operation::count_tokens) models = models_of(plan_);
   ledger::Demand demand{
       .models = models, .body = body(), .max_tokens = request_.max_tokens, .choices = request_.choices};
+  demand.indexed = indexed();
   if (operation_ == Operation::embed) demand.max_tokens = 0;
   if (compacts_) demand.path = kCompactionPath;  // it has no limit on its output that could be lowered
   const bool has_earlier_turns = to_replay_ && !continued_.empty();

@@ -44,8 +44,11 @@ std::string_view Fitting::raw(std::string_view key) const {
 Json Fitting::get(std::string_view key, size_t levels) {
   std::string_view text = raw(key);
   if (text.empty()) return {};
+  const bool is_edited =
+      std::ranges::any_of(edits_, [key](const MemberEdit& edit) { return edit.key == key; });
+  if (indexed_ && !is_edited) return indexed_[key];
   Parsed& parsed = parsed_.emplace_front();
-  if (std::ranges::any_of(edits_, [key](const MemberEdit& edit) { return edit.key == key; })) {
+  if (is_edited) {
     parsed.edited = text;
     text = parsed.edited;
   }

@@ -17,9 +17,10 @@ namespace kith::modes::llm::dialects {
 // long conversation costs nothing unless a quirk concerns it.
 class Fitting {
  public:
+  // indexed: the body with all its levels, if the caller has it.
   Fitting(std::string_view body, const std::vector<Request::Member>& members, std::vector<MemberEdit>& edits,
-          const Target& target, ProviderRequest& out)
-      : body_(body), members_(members), edits_(edits), target_(target), out_(out) {}
+          const Target& target, ProviderRequest& out, Json indexed = {})
+      : body_(body), members_(members), edits_(edits), target_(target), out_(out), indexed_(indexed) {}
 
   const traits::Traits& model() const { return target_.traits; }
   bool has(traits::Quirk quirk) const { return model().has(quirk); }
@@ -56,6 +57,7 @@ class Fitting {
   std::vector<MemberEdit>& edits_;
   const Target& target_;
   ProviderRequest& out_;
+  Json indexed_;
   std::forward_list<Parsed> parsed_;
 };
 

@@ -11,6 +11,13 @@ namespace {
 
 bool is_system(Json message) { return is_one_of(message["role"], {"system", "developer"}); }
 
+bool has_later_system_message(Json messages) {
+  bool is_first = true;
+  for (const Json message : messages)
+    if (!std::exchange(is_first, false) && is_system(message)) return true;
+  return false;
+}
+
 void append_paragraphs(std::string& text, Json content) {
   const auto append = [&text](std::string_view escaped) {
     if (!escaped.empty()) text.append(text.empty() ? "" : "\\n\\n").append(escaped);
@@ -31,11 +38,13 @@ class ChatMessages {
     using namespace traits;
     constexpr uint32_t kConcerning = kNoDeveloperRole | kNoUserAfterTool | kNoReasoningBack |
                                      kReasoningField | kNeedsReasoningContent | kThoughtSignatures;
-    if (!one_system_ && instruction_.empty() && (fitting_.model().quirks & kConcerning) == 0) return;
+    const bool is_plain = instruction_.empty() && (fitting_.model().quirks & kConcerning) == 0;
+    if (is_plain && !one_system_) return;
     // Down to the signature in a call's extra_content.
     constexpr size_t kLevels = 6;
     const Json messages = fitting_.get("messages", kLevels);
-    if (!messages.is_array()) return;
+    if (!messages.is_array() || (is_plain && !has_later_system_message(messages))) return;
+    out_.reserve(messages.raw().size());
     json_.array();
     Json::Iterator at = write_system_prompt(messages);
     for (; at != messages.end(); ++at) add(*at);

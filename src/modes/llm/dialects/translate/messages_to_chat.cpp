@@ -19,6 +19,7 @@ class MessagesToChat {
         {"messages", "system", "max_tokens", "temperature", "top_p", "top_k", "tools", "tool_choice",
          "stop_sequences", "metadata", "thinking", "output_config", "output_format"},
         {"mcp_servers", "container"});
+    out_.reserve(body.raw().size() + body.raw().size() / 16);
     json_.object();
     translation_.write_chat_settings(json_);
     json_.array("messages");
