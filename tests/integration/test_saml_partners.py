@@ -1,6 +1,7 @@
 """SAML partners beyond the usual: federations, signed metadata, names in attributes, and keys and ciphers by app."""
 
 import re
+import signal
 import threading
 import time
 
@@ -226,6 +227,8 @@ class Applications(ProviderTest):
 
 
 class OneEntityId(ProviderTest):
+    is_link_first = False
+
     @classmethod
     def prepare(cls):
         cls.key, cls.sp = saml.KeyPair(cls.run_, "idp"), saml.KeyPair(cls.run_, "sp")
@@ -245,6 +248,9 @@ class OneEntityId(ProviderTest):
             tenant("south", requestVerification={"certificate": cls.sp.pem}),
             tenant("linked", **link),
         ]
+        if cls.is_link_first:
+            link["idpInitiatedLogin"] = {"loginURL": f"{ORIGIN}/east"}
+            config["apps"] = [config["apps"][-1], tenant("east", **link)]
 
     def ask_for(self, browser, name, **more):
         return self.ask(browser, "cloud", AssertionConsumerServiceURL=f"https://{name}.test/acs", **more)
@@ -274,3 +280,18 @@ class OneEntityId(ProviderTest):
         xml = saml.logout_request("urn:cloud", SLO, "alice", index)
         response = self.received(browser.go(browser.get(saml.redirect_url(SLO, xml))), ["query"])
         self.assertEqual((response.url, response.statuses()), ("https://east.test/slo", ["Success"]))
+
+    def rearrange(self, is_link_first):
+        type(self).is_link_first = is_link_first
+        for node in self.nodes:
+            node.write_config()
+            node.process.signal(signal.SIGHUP)
+        for node in self.nodes:
+            wait_until(lambda: (self.visitor([node]).get("/east").status != 404) == is_link_first, 20, "the reload")
+
+    def test_a_login_by_a_link_stays_with_its_app_when_the_apps_change_places(self):
+        browser = self.visitor()
+        form = browser.go(browser.get("/go"))
+        self.addCleanup(self.rearrange, False)
+        self.rearrange(True)
+        self.assertEqual(list(self.received(self.sign_in(browser, form)).claims()), ["linked"])

@@ -10,6 +10,8 @@ constexpr Duration kKeepMetadata = 24h * 30;
 constexpr Duration kAggregateTimeout = 2min;
 constexpr Duration kReadingPoll = 20ms;
 constexpr int kMaxMetadataRedirects = 3;
+constexpr Duration kShortestCacheDurationOfLarge =
+    10min;  // a reading takes seconds, and a login waits for it
 
 // What it leads to has to be as hard to forge as the URL that was configured.
 Result<http::Url> redirected(const http::Url& from, std::string_view location) {
@@ -116,8 +118,8 @@ runtime::Task<Result<Entity>> MetadataSource::fetch() {
   for (bool has_waited = false;; has_waited = true) {
     {
       const std::lock_guard lock(last.mutex);
-      const Duration refresh =
-          std::min(location_.refresh, last.entity ? last.entity->max_age : Duration::max());
+      const Duration max_age = last.entity ? last.entity->max_age : Duration::max();
+      const Duration refresh = std::min(location_.refresh, std::max(max_age, kShortestCacheDurationOfLarge));
       const bool is_recent =
           last.is_large ? asked - last.read_at < refresh / 2 : has_waited && last.read_at >= asked;
       if (last.entity && is_recent && !has_expired(*last.entity, ports_.loop.wall_now()))

@@ -48,8 +48,10 @@ class SignOn {
   Task<Result<void>> read_resumed() {
     KITH_CO_TRY(const Bytes bytes, services_.open_resumed(context_));
     KITH_CO_TRY(login_, PendingLogin::decode(bytes));
-    app_ = services_.provider.find_app(login_.app_key);
+    // A link names its app, also when the apps with one entity ID have changed places.
+    if (app_ == nullptr) app_ = services_.provider.find_app(login_.app_key);
     if (app_ == nullptr) co_return refusal("the app has been removed");
+    login_.app_key = app_->key;
     KITH_CO_TRY(registration_, co_await services_.registration_of(*app_));
     if (!registration_->has_consumer(login_.consumer_url))
       co_return refusal("the assertion consumer service has been removed");
