@@ -210,6 +210,15 @@ class Clouds(CloudTest):
                 )
         self.assertEqual(len(self.bedrock.requests), len(failures))
 
+    def test_a_stream_names_its_role_once_with_or_without_a_start(self):
+        rest = [{"contentBlockDelta": {"delta": {"text": "a"}}}, {"messageStop": {"stopReason": "end_turn"}}]
+        rest.append({"metadata": {"usage": {"inputTokens": 1, "outputTokens": 1}}})
+        for start in ([], [{"messageStart": {"role": "assistant"}}]):
+            self.bedrock.queue(Answer(events=start + rest))
+            reply = self.post("chat", simple_request("chat", AWS_NOVA, stream=True))
+            deltas = [choice["delta"] for chunk in events(reply)[:-1] for choice in chunk["choices"]]
+            self.assertEqual(deltas, [{"role": "assistant", "content": ""}, {"content": "a"}, {}])
+
     def test_a_stream_that_fails_later_ends_with_an_error_event(self):
         for model, dialect in ((AWS_CLAUDE, "messages"), (AWS_NOVA, "chat"), (AWS_NOVA, "messages")):
             for fault, words in (("error", "The model broke."), ("cut", "ended before"), ("reset", "ended before")):

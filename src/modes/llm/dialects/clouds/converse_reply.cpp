@@ -1,6 +1,8 @@
 // What Converse answers, whole or as a stream, in the chat dialect.
 #include "modes/llm/dialects/clouds/converse_reply.h"
 
+#include <utility>
+
 #include "http/event_stream.h"
 #include "modes/llm/dialects/clouds/clouds.h"
 #include "modes/llm/dialects/stream.h"
@@ -107,9 +109,10 @@ void ConverseChunks::add_event(std::string_view type, Json event, std::string& o
   if (has_stopped_ && has_usage_) return;
   std::string members;
   JsonWriter json(members);
-  if (type == "messageStart") {
+  // OpenAI's SDK needs the role, also where a proxy has left out messageStart.
+  if ((type.starts_with("message") || type.starts_with("contentBlock")) && !std::exchange(has_begun_, true))
     write_chunk(R"("role":"assistant","content":"")", out);
-  } else if (type == "contentBlockStart") {
+  if (type == "contentBlockStart") {
     end_block(out);
     is_in_call_ = is_client_call(event["start"]["toolUse"]);
     if (!is_in_call_) return;

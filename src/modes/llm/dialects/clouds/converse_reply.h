@@ -26,7 +26,8 @@ class ConverseChunks {
   std::string head_;                   // the members that every chunk begins with
   std::string reasoning_, signature_;  // of the open block, escaped
   uint64_t calls_ = 0, details_ = 0;
-  bool is_in_call_ = false, has_arguments_ = false, has_stopped_ = false, has_usage_ = false;
+  bool has_begun_ = false, is_in_call_ = false, has_arguments_ = false, has_stopped_ = false,
+       has_usage_ = false;
 };
 
 }  // namespace kith::modes::llm::dialects
