@@ -82,6 +82,15 @@ class SingleNode(unittest.TestCase):
             Api(self.api.port, None).send("GET", "/auth/me", headers={"X-API-Key": MASTER_KEY}).status, 200
         )
 
+    def test_each_endless_response_is_named_events(self):
+        endless = {
+            path
+            for path, item in self.api.get("/openapi.json")["paths"].items()
+            for kind in item.get("get", {}).get("responses", {}).get("200", {}).get("content", {})
+            if kind in ("text/event-stream", "application/x-ndjson") and not path.endswith("/export")
+        }
+        self.assertEqual(endless, {"/events", "/audit/log/events"})
+
     def test_responses_have_only_documented_fields(self):
         document = self.api.get("/openapi.json")
         for kind in KINDS:

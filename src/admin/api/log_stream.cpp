@@ -86,7 +86,7 @@ runtime::Task<ControlReply> stream_log(ControlPlane& plane, const LogKind& log, 
 }  // namespace
 
 void serve_log_stream(RouteTable& table, ControlPlane& plane, const LogKind& log) {
-  table.on(std::string("GET /v1/").append(log.name).append("/log/stream"),
+  table.on(std::string("GET /v1/").append(log.name).append("/log/events"),
            [&plane, &log](ControlRequest request) { return stream_log(plane, log, std::move(request)); });
 }
 

@@ -21,7 +21,7 @@ extern const LogKind kChangeLog;
 
 // GET /v1/NAME/log, and /v1/NAME/log/export for CSV. The kind outlives the table.
 void serve_log(RouteTable& table, ControlPlane& plane, const LogKind& log);
-// GET /v1/NAME/log/stream, with the same filters.
+// GET /v1/NAME/log/events, with the same filters.
 void serve_log_stream(RouteTable& table, ControlPlane& plane, const LogKind& log);
 
 struct LogPage {

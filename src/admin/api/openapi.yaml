@@ -219,10 +219,10 @@ paths:
           description: OK
           content: {application/json: {schema: {$ref: "#/components/schemas/AuditPage"}}}
         default: {$ref: "#/components/responses/Error"}
-  /audit/log/stream:
+  /audit/log/events:
     get:
       operationId: streamAuditLog
-      summary: The new entries of all members as server-sent events, for 15 minutes. It takes the filters of the log.
+      summary: The new entries of all members as server-sent events, for 15 minutes. It takes the filters of the log, and is also served as /audit/log/stream.
       x-role: operator
       responses:
         "200":
