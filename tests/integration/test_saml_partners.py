@@ -289,9 +289,10 @@ class OneEntityId(ProviderTest):
         for node in self.nodes:
             wait_until(lambda: (self.visitor([node]).get("/east").status != 404) == is_link_first, 20, "the reload")
 
-    def test_a_login_by_a_link_stays_with_its_app_when_the_apps_change_places(self):
-        browser = self.visitor()
-        form = browser.go(browser.get("/go"))
+    def test_a_login_stays_with_its_app_when_the_apps_change_places(self):
+        linked, east = self.visitor(), self.visitor()
+        forms = linked.go(linked.get("/go")), self.ask_for(east, "east")
         self.addCleanup(self.rearrange, False)
         self.rearrange(True)
-        self.assertEqual(list(self.received(self.sign_in(browser, form)).claims()), ["linked"])
+        responses = [self.received(self.sign_in(*one)) for one in zip((linked, east), forms)]
+        self.assertEqual([list(one.claims()) for one in responses], [["linked"], ["east"]])

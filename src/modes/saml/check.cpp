@@ -55,8 +55,8 @@ void add_namesake(config::Reader& reader, const std::string& path, const Service
     refuse("to share it, this app needs a consumer URL or an idpInitiatedLogin.loginURL of its own");
   else if (registration.logout_service)
     refuse(
-        "a logout names only the entity ID, so this app can have no logout service, in its keys or its "
-        "metadata");
+        "only the first app of an entity ID can have single logout, so give this one no logout service, in "
+        "logoutServiceURL or in its metadata");
 }
 
 // Each URL that the provider serves may be given once.

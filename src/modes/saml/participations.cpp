@@ -99,7 +99,7 @@ Task<void> Participations::note_login(store::Key user, const std::string& app_ke
 Task<Result<json::array>> find_last_logins(const Provider& provider, runtime::Loop& loop, store::Key user) {
   json::array logins;
   for (const auto& entry : provider.apps) {
-    auto reading = provider.store->cache.get(loop, cache_key("user", user.view(), entry.first), Dot(),
+    auto reading = provider.store->cache.get(loop, cache_key("user", user.view(), entry.second.key), Dot(),
                                              loop.now() + kStoreTimeout);
     const Result<std::optional<Bytes>> value = co_await std::move(reading);
     if (!value) co_return cache_failure(value.error());

@@ -139,7 +139,8 @@ const App& App::with_consumer(std::string_view url) const {
 }
 
 const App* Provider::find_app(std::string_view key) const {
-  const auto found = apps.find(key);
+  const auto is_named = [key](const auto& entry) { return entry.second.name == key.substr(1); };
+  const auto found = key.starts_with(' ') ? std::ranges::find_if(apps, is_named) : apps.find(key);
   return found == apps.end() ? nullptr : &found->second;
 }
 
@@ -168,7 +169,10 @@ Result<std::shared_ptr<const Provider>> make_provider(const ProviderConfig& conf
     std::string key = is_namesake ? " " + app.name : app.registration->entity_id;
     app.key = key;
     const App& added = provider->apps.emplace(std::move(key), std::move(app)).first->second;
-    if (is_namesake) first->second.namesakes.push_back(&added);
+    if (is_namesake) {
+      first->second.namesakes.push_back(&added);
+      first->second.key = " " + first->second.name;
+    }
     if (!added.login_path.empty()) provider->apps_by_login.emplace(added.login_path, &added);
   }
   return std::shared_ptr<const Provider>(std::move(provider));

@@ -31,7 +31,8 @@ Result<Registration> static_registration(const ServiceProviderConfig& config);
 
 struct App {
   std::string name;
-  // Names the app in requests in flight and in the cache: the entity ID, unless an earlier app has that.
+  // Names the app in logins in flight and in a user's last logins: the entity ID, or a space and its name if
+  // that is shared.
   std::string key{};
   gateway::AppConfig common;
   ServiceProviderConfig config;  // with allow_all where no authorization is given
@@ -52,8 +53,8 @@ struct Provider {
   std::string metadata_path, login_path, logout_path;
   std::string metadata;
   std::map<std::string, std::string, std::less<>> metadata_of_apps;  // by the query, app=NAME
-  std::map<std::string, App, std::less<>> apps;                      // by App::key
-  std::map<std::string, const App*, std::less<>> apps_by_login;      // by App::login_path
+  std::map<std::string, App, std::less<>> apps;                  // by entity ID; a later namesake by its key
+  std::map<std::string, const App*, std::less<>> apps_by_login;  // by App::login_path
   const state::Store* store = nullptr;
   Duration session_lifetime{};
 

@@ -48,7 +48,7 @@ class SignOn {
   Task<Result<void>> read_resumed() {
     KITH_CO_TRY(const Bytes bytes, services_.open_resumed(context_));
     KITH_CO_TRY(login_, PendingLogin::decode(bytes));
-    // A link names its app, also when the apps with one entity ID have changed places.
+    // A link names its app, also if another has been put before it with the same entity ID.
     if (app_ == nullptr) app_ = services_.provider.find_app(login_.app_key);
     if (app_ == nullptr) co_return refusal("the app has been removed");
     login_.app_key = app_->key;
