@@ -98,9 +98,18 @@ std::optional<std::string> decode_base64(std::string text, bool is_url) {
   const auto& digits = is_url ? kUrlSafe : kStandard;
   char* const bytes = text.data();  // decoded in place, since the result is shorter
   size_t size = 0;
-  uint32_t bits = 0;
-  for (size_t at = 0; at < end; ++at) {
-    const int8_t digit = digits[static_cast<uint8_t>(bytes[at])];
+  const auto digit_at = [&](size_t at) -> int32_t { return digits[static_cast<uint8_t>(bytes[at])]; };
+  size_t at = 0;
+  for (; at + 4 <= end; at += 4) {
+    const int32_t group =
+        digit_at(at) << 18 | digit_at(at + 1) << 12 | digit_at(at + 2) << 6 | digit_at(at + 3);
+    if (group < 0) return std::nullopt;
+    bytes[size++] = static_cast<char>(group >> 16);
+    bytes[size++] = static_cast<char>(group >> 8);
+    bytes[size++] = static_cast<char>(group);
+  }
+  for (uint32_t bits = 0; at < end; ++at) {
+    const int32_t digit = digit_at(at);
     if (digit < 0) return std::nullopt;
     bits = bits << 6 | static_cast<uint8_t>(digit);
     if (at % 4 != 0) bytes[size++] = static_cast<char>(bits >> (6 - 2 * (at % 4)));

@@ -1,6 +1,7 @@
 #include "identity/jose/strict_json.h"
 
-#include <unordered_set>
+#include <algorithm>
+#include <vector>
 
 #include "base/json_index.h"
 #include "base/text.h"
@@ -8,13 +9,18 @@
 namespace kith::identity::jose {
 namespace {
 
+constexpr size_t kUsualMembers = 16;
+
 bool has_repeated_name(Json container) {
-  std::unordered_set<std::string> names;
+  std::vector<std::string> names;
   for (const Json value : container) {
-    if (container.is_object() && !names.insert(value.key().text()).second) return true;
     if (!value.empty() && has_repeated_name(value)) return true;
+    if (!container.is_object()) continue;
+    if (names.empty()) names.reserve(kUsualMembers);
+    names.push_back(value.key().text());
   }
-  return false;
+  std::ranges::sort(names);
+  return std::ranges::adjacent_find(names) != names.end();
 }
 
 Error wrong_type(std::string_view name, std::string_view wanted) {
