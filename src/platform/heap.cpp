@@ -29,4 +29,11 @@ void tune_heap(char** argv) {
 
 void trim_heap() { ::malloc_trim(0); }
 
+void keep_no_large_blocks() {
+  constexpr int kLargeBlockBytes = 1 << 20;
+  // Setting one of the two stops glibc from adapting the other.
+  ::mallopt(M_MMAP_THRESHOLD, kLargeBlockBytes);
+  ::mallopt(M_TRIM_THRESHOLD, 2 * kLargeBlockBytes);
+}
+
 }  // namespace kith::platform

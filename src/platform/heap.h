@@ -17,4 +17,8 @@ void tune_heap(char** argv);
 // threads' allocations for milliseconds.
 void trim_heap();
 
+// From now on a block of 1 MiB or more goes back to the kernel when it is freed. glibc learns to keep
+// blocks of up to 32 MiB otherwise, in each thread's heap.
+void keep_no_large_blocks();
+
 }  // namespace kith::platform

@@ -6,10 +6,12 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "platform/heap.h"
+
 namespace kith::app {
 namespace {
 
-constexpr Duration kLook = 200ms, kLookClosely = 2s;
+constexpr Duration kLook = 200ms, kLookClosely = 2s, kBetweenTrims = 400ms;
 // A body is held two or three times, and for moments once more: while it is read, redacted or translated.
 constexpr uint64_t kUsualCopies = 3, kMostCopies = 4;
 
@@ -38,11 +40,22 @@ MemoryWatch::MemoryWatch(runtime::Loop& loop, uint64_t max_bytes, std::shared_pt
       is_short_(std::move(is_short)),
       bodies_(bodies),
       log_(std::move(log)) {
+  platform::keep_no_large_blocks();
   look();
 }
 
 void MemoryWatch::look() {
-  const uint64_t resident = resident_bytes();
+  uint64_t resident = resident_bytes();
+  // What one burst of bodies has freed may be of no use to the next, which would come on top of it.
+  const uint64_t taken = bodies_.taken_bytes();
+  const bool is_burst = std::max(taken, taken_at_trim_) - std::min(taken, taken_at_trim_) > max_bytes_ / 32;
+  if (resident > max_bytes_ / 2 && is_burst && loop_.now() >= next_trim_) {
+    platform::trim_heap();
+    resident = resident_bytes();
+    taken_at_trim_ = taken;
+    next_trim_ = loop_.now() + kBetweenTrims;
+    next_count_ = loop_.now();
+  }
   // Once short, it is until there is some room.
   const uint64_t most = *is_short_ ? max_bytes_ / 10 * 9 : max_bytes_;
   if (resident <= max_bytes_ / 2) {

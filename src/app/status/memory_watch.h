@@ -32,6 +32,8 @@ class MemoryWatch {
   uint64_t freed_bytes_ = 0;  // resident and not allocated, when that was last counted
   uint64_t other_bytes_ = 0;  // in use by all but request bodies
   MonoTime next_count_{};
+  MonoTime next_trim_{};
+  uint64_t taken_at_trim_ = 0;  // by bodies
   runtime::Timer timer_;
 };
 
