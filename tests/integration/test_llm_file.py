@@ -1,5 +1,6 @@
 """Aliases, combos, pools and providers' headers in the file, and the routes beside those of the dialects."""
 
+import http.client
 import json
 import subprocess
 
@@ -183,6 +184,34 @@ class File(GatewayTest):
         for api, body, headers in calls:
             self.assert_refused(self.send("POST", f"//v1/{api}", body, key, headers), 429, "budget_exceeded")
             self.assert_refused(self.send("POST", f"//v1/{api}", body, self.key(denied_models=["own"]), headers), 403)
+
+    def test_such_a_call_is_charged_before_its_client_has_the_last_byte(self):
+        # Reading the usage of a large response takes long enough for the client to be first.
+        usage = {"prompt_tokens": 1000, "total_tokens": 1000}
+        response = json.dumps({"results": [{"index": 0}] * 500_000, "usage": usage}).encode()
+        self.put("model-pricing", "dear", {"input_per_mtok": 1000})
+        for number in range(12):
+            key, body = self.key(user_path=f"/large{number}"), chat_body("dear")
+            self.west.queue(Answer(raw=response))
+            self.assertEqual(self.send("POST", "//p/west/beta/chat/completions", body, key).body, response)
+            self.assertEqual(self.admin.get(f"/usage/summary?user_path=/large{number}")["total_cost"], 1)
+
+    def test_a_passed_stream_is_charged_before_its_client_has_the_last_event(self):
+        self.put("model-pricing", "dear", {"input_per_mtok": 1000})
+        counted = {"choices": [], "usage": {"prompt_tokens": 1000, "total_tokens": 1000}}
+        self.west.queue(Answer(events=[counted, "[DONE]", "", ""], fault="hold"))
+        self.addCleanup(self.west.release)
+        client = http.client.HTTPConnection("127.0.0.1", self.admin.port, timeout=30)
+        self.addCleanup(client.close)
+        headers = {"Authorization": f"Bearer {self.key(user_path='/lingers')}", "Content-Type": "application/json"}
+        client.request(
+            "POST", "/p/west/beta/chat/completions", json.dumps(chat_body("dear") | {"stream": True}), headers
+        )
+        self.assertIn(b"data: [DONE]\n", iter(client.getresponse().readline, b""))
+        self.assertEqual(self.admin.get("/usage/summary?user_path=/lingers")["total_cost"], 1)
+        client.close()
+        self.west.release()
+        self.assertEqual(self.admin.get("/usage/summary?user_path=/lingers")["total_requests"], 1)
 
     def test_other_apis_go_by_alias_within_the_lists_of_the_key(self):
         key = self.key(allowed_models=["fast"])

@@ -313,22 +313,32 @@ class Passthrough {
     const std::string_view credential = provider_->credential();
     CredentialMask mask(credential.size() >= kShortestSecretCredential ? credential : "");
     http::RelayBuffer buffer(response_->body().left());
-    bool is_whole = false;
-    while (!is_whole) {
+    const uint64_t length = response_->head().content_length.value_or(UINT64_MAX);
+    bool is_whole = false, is_settled = false;
+    for (uint64_t size = 0; !is_whole;) {
       if (!sent) visit_.hangup.happen();
       const Result<ByteView> piece = co_await buffer.fill(response_->body());
       if (!piece) break;
       is_whole = piece->empty();
-      meter(as_text(*piece));
+      size += piece->size();
+      if (!is_settled) meter(as_text(*piece));
+      // The client takes this piece for the end, and its next call has to find this one charged.
+      const bool is_last = size >= length || (events_ && events_->ended());
+      if (is_last && sent && !visit_.hangup.has_happened() && !std::exchange(is_settled, true)) {
+        end_metering();
+        visit_.settle(response_->head().status);
+      }
       const ByteView masked = as_bytes(mask.pass(as_text(*piece)));
       if (sent) sent = co_await client.write(masked);
     }
-    end_metering();
-    if (visit_.hangup.has_happened() && !(is_whole && sent)) {
-      visit_.abandon();
-      co_return;
+    if (!is_settled) {
+      end_metering();
+      if (visit_.hangup.has_happened() && !(is_whole && sent)) {
+        visit_.abandon();
+        co_return;
+      }
+      visit_.settle(response_->head().status, is_whole ? "" : "provider_error");
     }
-    visit_.settle(response_->head().status, is_whole ? "" : "provider_error");
     if (is_whole && sent) sent = co_await client.finish();
     if (!is_whole || !sent) client.abort();  // a cut body must not look whole
   }
