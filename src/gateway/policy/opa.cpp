@@ -97,18 +97,18 @@ runtime::Task<OpaDecision> ask_opa(const Services& node, const OpaConfig& opa, c
   co_return decision;
 }
 
-json::object opa_http_input(const RequestContext& context, const json::storage_ptr& storage) {
+json::object opa_http_input(const RequestContext& context) {
   const http::RequestHead& request = context.request();
-  json::object headers(request.headers.size(), storage);
+  json::object headers(request.headers.size());
   for (const http::Header& header : request.headers) {
     if (header.is("Cookie")) continue;
-    const auto [place, is_first] = headers.emplace(canonical_header_name(header.name), json::string(storage));
+    const auto [place, is_first] = headers.emplace(canonical_header_name(header.name), json::string());
     json::string& joined = place->value().get_string().append(is_first ? "" : ", ");
     const bool is_ascii =
         std::ranges::all_of(header.value, [](char c) { return static_cast<uint8_t>(c) < 0x80; });
     joined.append(is_ascii ? header.value : std::string_view(config::as_utf8(header.value)));
   }
-  json::object input(4, storage);
+  json::object input(4);
   input["method"] = request.method;
   input["host"] = request.host;
   input["path"] = request.target.path;

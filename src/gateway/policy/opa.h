@@ -55,6 +55,6 @@ runtime::Task<OpaDecision> ask_opa(const Services& node, const OpaConfig& opa, c
 
 // For input.request.http: {method, host, path, headers}. A header is one string under its canonical name
 // ("Authorization", "X-Request-Id"). Cookies are left out.
-json::object opa_http_input(const RequestContext& context, const json::storage_ptr& storage = {});
+json::object opa_http_input(const RequestContext& context);
 
 }  // namespace kith::gateway

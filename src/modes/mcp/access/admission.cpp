@@ -1,7 +1,6 @@
 #include "modes/mcp/access/admission.h"
 
 #include <algorithm>
-#include <boost/json/monotonic_resource.hpp>
 
 #include "base/codec.h"
 #include "identity/jose/strict_json.h"
@@ -13,7 +12,6 @@ using CountLimit = store::Counters::Limit;
 
 constexpr Duration kStrictLimitPatience = 1s;
 constexpr size_t kMaxArgumentDepth = 64;
-constexpr size_t kUsualPolicyInputBytes = 4096;
 
 Decision decided(Decision::Verdict verdict, std::string_view reason, std::string message = "") {
   return {.verdict = verdict, .reason = reason, .message = std::move(message)};
@@ -90,7 +88,7 @@ CallLimits limits_for(const Call& call, const App& app, const Target& target) {
 
 json::value policy_input(const Principal& who, const App& app, const Target& target, std::string_view method,
                          json::object http, json::object arguments) {
-  json::value input(http.storage());
+  json::value input;
   json::object& request = input.emplace_object()["request"].emplace_object();
   request.reserve(3);
   request["http"] = std::move(http);
@@ -138,10 +136,8 @@ Task<Decision> judge(Call& call, const App& app, const Target& target) {
     if (!own.allows() || !opa.is_set()) co_return own;
   }
   if (!opa.is_set()) co_return decided(Verdict::allow, "no policy is set");
-  // The input is some fifty small values that end together.
-  json::monotonic_resource arena(kUsualPolicyInputBytes);
-  json::object http = call.context != nullptr ? gateway::opa_http_input(*call.context, &arena)
-                                              : json::object(call.http_input, &arena);
+  json::object http =
+      call.context != nullptr ? gateway::opa_http_input(*call.context) : json::object(call.http_input);
   const json::value input = policy_input(*call.principal, app, target, method_for_policy(call, target),
                                          std::move(http), std::move(arguments));
   gateway::OpaDecision decision = co_await gateway::ask_opa(call.services.node, opa, input);

@@ -5,7 +5,7 @@
 
 namespace kith::modes::mcp {
 
-// What a policy in Rego reads (docs/guides/mcp-policies.md). It has the storage of `http`.
+// What a policy in Rego reads (docs/guides/mcp-policies.md).
 json::value policy_input(const Principal& who, const App& app, const Target& target, std::string_view method,
                          json::object http, json::object arguments);
 
