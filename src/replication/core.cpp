@@ -59,6 +59,7 @@ void Core::seal() {
 void Core::recover(Recovered recovered, MonoTime now) {
   KITH_CHECK(peers_.empty() && own_seq_ == 0);
   had_input_ = true;
+  if (!recovered.records.empty()) keep_all_until_ = now + config_.ring.max_age;
   for (Record& record : recovered.records) ring_.put(std::move(record), now);
   for (auto& [origin, coverage] : recovered.applied) {
     if (coverage.empty() || origin == self_) continue;
@@ -110,6 +111,7 @@ void Core::drop(NodeId node, MonoTime now) {
   if (found == peers_.end()) return;
   const Replica replica = found->second.replica;
   peers_.erase(found);
+  keep_all_until_ = now + config_.ring.max_age;
   if (applied_.contains(replica)) departed_.push_back({replica, now});
   if (auto brought = brought_.find(node); brought != brought_.end()) {
     std::erase_if(brought->second, [&](const Replica& origin) { return !applied_.contains(origin); });
@@ -173,6 +175,7 @@ void Core::handle_timeout(MonoTime now) {
   next_tick_ = now + config_.exchange_interval;
   compare(now);
   ring_.expire(now);
+  if (now >= keep_all_until_) ring_.drop_unneeded([this](const Record& record) { return is_lacked(record); });
   if (now >= next_sums_) {
     next_sums_ = now + config_.compare_interval;
     choose_compared();
@@ -186,6 +189,15 @@ void Core::handle_timeout(MonoTime now) {
   settle_debts(now);
   retire_logs(now);
   check_caught_up();
+}
+
+// By a present peer. What it acknowledged of our log before it was sent, it still gets (own_ops_for).
+bool Core::is_lacked(const Record& record) const {
+  return std::ranges::any_of(peers_, [&](const auto& each) {
+    const Peer& peer = each.second;
+    if (record.origin == self_ && peer.next_own <= record.numbers.last) return true;
+    return peer.replica != record.origin && !replication::covers(peer.known, record.origin, record.numbers);
+  });
 }
 
 std::optional<Event> Core::poll_event() {

@@ -350,6 +350,7 @@ class Core {
   // core.cpp
   void seal();
   void drop(NodeId node, MonoTime now);
+  bool is_lacked(const Record& record) const;
   Peer* find(NodeId node);
   bool is_present(const Replica& replica) const;
   bool is_retired(const Replica& replica) const;
@@ -442,6 +443,7 @@ class Core {
   NodeId compared_;  // the last one that was told our sums
   Duration patience_;
   Ring ring_;
+  MonoTime keep_all_until_;  // for a peer that is away, of which nobody knows what it lacks
   Vector applied_;
   std::map<NodeId, Peer> peers_;
   std::map<Replica, Repair> repairs_;

@@ -24,6 +24,12 @@ void Ring::expire(MonoTime now) {
   while (!order_.empty() && now - order_.front().since > limits_.max_age) drop_oldest();
 }
 
+void Ring::drop_unneeded(const std::function<bool(const Record&)>& is_needed) {
+  while (bytes_ > limits_.max_bytes / 8 &&
+         !is_needed(*at_or_after(order_.front().last.origin, order_.front().last.seq)))
+    drop_oldest();
+}
+
 void Ring::drop_oldest() {
   const Dot last = order_.front().last;
   order_.pop_front();

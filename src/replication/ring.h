@@ -2,6 +2,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <map>
 
 #include "base/time.h"
@@ -23,6 +24,9 @@ class Ring {
   // The first record of this log with a write at or after seq, or null. Valid until the next put or expire.
   const Record* at_or_after(const Replica& origin, uint64_t seq) const;
   void expire(MonoTime now);
+  // Drops the oldest while nobody needs them, down to an eighth of the limit. That much stays for a peer
+  // that comes back without the end of its journal.
+  void drop_unneeded(const std::function<bool(const Record&)>& is_needed);
   size_t bytes() const { return bytes_; }  // with an estimate of the bookkeeping
 
  private:

@@ -58,6 +58,36 @@ TEST_F(SnapshotTest, APeerThatTakesNothingCostsNoMoreThanTheRing) {
   EXPECT_LT(a.core.counters().ops_sent, 100u);
 }
 
+TEST_F(SnapshotTest, WritesThatEveryPeerHasTakeAnEighthOfTheRing) {
+  found({&a, &b});
+  link(a, b);
+  settle({&a, &b});
+  for (uint8_t id = 1; id <= 5; ++id) {
+    a.write(id, Bytes(10, id), now);
+    pass({&a, &b}, 2s);
+  }
+  EXPECT_TRUE(a.store.states == b.store.states);
+  for (Node* each : {&a, &b}) EXPECT_LE(each->core.bytes_held(), small_ring().ring.max_bytes / 8);
+}
+
+TEST_F(SnapshotTest, WritesStayForAPeerThatIsAwayOrSlow) {
+  found({&a, &b});
+  link(a, b);
+  settle({&a, &b});
+  for (uint8_t id = 1; id <= 2; ++id) a.write(id, Bytes(300, id), now);
+  a.core.poll_transmit(node(2), Priority::repair);  // seals the record
+  a.core.handle_timeout(now += 2s);
+  EXPECT_GT(a.core.bytes_held(), 600u);
+  unlink(a, b);
+  pass({&a, &b}, 60s);
+  EXPECT_GT(a.core.bytes_held(), 600u);
+  const uint64_t snapshots = b.core.counters().snapshots_taken;
+  link(a, b);
+  pass({&a, &b}, 10s);
+  EXPECT_TRUE(a.store.states == b.store.states);
+  EXPECT_EQ(b.core.counters().snapshots_taken, snapshots);
+}
+
 TEST_F(SnapshotTest, QuestionsToAPeerThatTakesNothingEndAtOnceWhenTooManyWait) {
   link(a, b);
   for (int i = 0; i < 2000; ++i) a.core.pull(b.id(), StoreId::session, key(1), Dot{}, now);
