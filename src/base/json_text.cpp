@@ -3,6 +3,7 @@
 #include <charconv>
 #include <cstdint>
 
+#include "base/byte_block.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "base/utf8.h"
@@ -139,21 +140,36 @@ bool is_ambiguous(std::string_view object, std::span<const std::string_view> nam
 }
 
 std::string unescape(std::string_view escaped) {
-  std::string out;
-  out.reserve(escaped.size());
-  for (size_t at = 0; (at = escaped.find('\\')) != std::string_view::npos;) {
-    out.append(escaped.substr(0, at));
-    const char letter = escaped[at + 1];
-    escaped.remove_prefix(at + 2);
+  if (escaped.find('\\') == std::string_view::npos) return std::string(escaped);
+  // No escape is shorter than what it stands for, so there is always room for the rest of the input.
+  std::string out(escaped.size(), '\0');
+  char* to = out.data();
+  while (!escaped.empty()) {
+    if (escaped.size() >= sizeof(ByteBlock)) {
+      const ByteBlock block = load_block(escaped.data());
+      std::memcpy(to, &block, sizeof block);
+      const auto plain = static_cast<size_t>(std::countr_zero(bits_of(block == '\\') | 1U << sizeof block));
+      to += plain;
+      escaped.remove_prefix(plain);
+      if (plain == sizeof block) continue;
+    } else if (escaped.front() != '\\') {
+      *to++ = escaped.front();
+      escaped.remove_prefix(1);
+      continue;
+    }
+    const char letter = escaped[1];
+    escaped.remove_prefix(2);
     if (letter == 'n' || letter == '"') {
-      out += letter == 'n' ? '\n' : '"';
+      *to++ = letter == 'n' ? '\n' : '"';
     } else if (const size_t known = kEscapeLetters.find(letter); known != std::string_view::npos) {
-      out += kEscapedBytes[known];
+      *to++ = kEscapedBytes[known];
     } else if (letter == 'u') {
-      append_utf8(out, take_code_point(escaped));
+      std::string character;
+      append_utf8(character, take_code_point(escaped));
+      to += character.copy(to, character.size());
     }
   }
-  out.append(escaped);
+  out.resize(static_cast<size_t>(to - out.data()));
   return out;
 }
 

@@ -1,8 +1,9 @@
 #include "modes/llm/conversation/history.h"
 
 #include <algorithm>
+#include <array>
 
-#include "base/search.h"
+#include "base/byte_block.h"
 #include "modes/llm/conversation/reasoning.h"
 #include "modes/llm/conversation/tool_calls.h"
 
@@ -12,14 +13,28 @@ namespace {
 // Down to messages[].tool_calls[].extra_content.google.thought_signature.
 constexpr size_t kHistoryLevels = 7;
 
+// The end of a key or a type that only a tool loop or reasoning brings.
+bool ends_with_mark(std::string_view text) {
+  constexpr std::array<std::string_view, 8> kMarks = {"call_id",           "tool_calls", "tool_use",
+                                                      "ignature",          "reasoning",  "reasoning_details",
+                                                      "redacted_thinking", "compaction"};
+  return std::ranges::any_of(kMarks, [text](std::string_view mark) { return text.ends_with(mark); });
+}
+
 }  // namespace
 
+// A quote within a string follows a backslash, so a quote after a letter is rare in a long prompt.
 bool History::may_need_mending(std::string_view body) {
-  return std::ranges::any_of(
-      std::initializer_list<std::string_view>{"call_id\"", "tool_calls\"", "tool_use\"", "ignature\"",
-                                              "redacted_thinking\"", "reasoning\"", "reasoning_details\"",
-                                              "compaction\""},
-      [body](std::string_view mark) { return has_literal(body, mark); });
+  size_t at = 1;
+  for (; at + sizeof(ByteBlock) <= body.size(); at += sizeof(ByteBlock)) {
+    const char* const block = body.data() + at;
+    uint64_t quotes = bits_of((load_block(block) == '"') & (load_block(block - 1) >= 'a'));
+    for (; quotes != 0; quotes &= quotes - 1)
+      if (ends_with_mark(body.substr(0, at + static_cast<size_t>(std::countr_zero(quotes))))) return true;
+  }
+  for (; at < body.size(); ++at)
+    if (body[at] == '"' && ends_with_mark(body.substr(0, at))) return true;
+  return false;
 }
 
 History::History(dialects::Dialect dialect, std::string_view body)
@@ -27,6 +42,13 @@ History::History(dialects::Dialect dialect, std::string_view body)
   if (is_whole_ || index_.parse(body, kHistoryLevels))
     reasoning_ = find_signed_reasoning(dialect, index_.root());
 }
+
+History::History(dialects::Dialect dialect, std::string_view body, JsonIndex whole)
+    : dialect_(dialect),
+      body_(body),
+      index_(std::move(whole)),
+      is_whole_(true),
+      reasoning_(find_signed_reasoning(dialect, index_.root())) {}
 
 std::string_view History::last_signer() const {
   for (size_t at = reasoning_.size(); at-- > 0;)

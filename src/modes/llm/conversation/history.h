@@ -40,6 +40,8 @@ class History {
 
   // The body has passed the scan, and outlives this.
   History(dialects::Dialect dialect, std::string_view body);
+  // whole: the body with all its levels.
+  History(dialects::Dialect dialect, std::string_view body, JsonIndex whole);
   History(const History&) = delete;
   History& operator=(const History&) = delete;
 

@@ -45,6 +45,9 @@ struct Request {
 // case, which a provider might read differently. The caller limits the size.
 std::optional<ApiError> scan_request(Dialect dialect, Operation operation, std::string_view body,
                                      Request& out);
+// The same for a body that has been parsed.
+std::optional<ApiError> scan_request(Dialect dialect, Operation operation, std::string_view body,
+                                     const JsonIndex& index, Request& out);
 
 // Where one attempt goes. The views need to last for the call only.
 struct Target {

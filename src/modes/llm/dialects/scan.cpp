@@ -107,6 +107,12 @@ std::optional<ApiError> scan_request(Dialect dialect, Operation operation, std::
   JsonIndex index;
   if (!index.parse(body, 1))
     return ApiError{.message = "The request body " + index.problem() + ".", .code = "invalid_json"};
+  return scan_request(dialect, operation, body, index, out);
+}
+
+std::optional<ApiError> scan_request(Dialect dialect, Operation operation, std::string_view body,
+                                     const JsonIndex& index, Request& out) {
+  out = {.dialect = dialect, .operation = operation};
   if (!index.root().is_object())
     return ApiError{.message = "The request body must be a JSON object.", .code = "invalid_json"};
   out.members = members_of(index.root());

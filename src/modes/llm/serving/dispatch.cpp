@@ -137,7 +137,8 @@ class Dispatcher {
   const Order& order_;
   Reply& reply_;
   http::Progress progress_;
-  Reply earlier_;  // before the last call
+  traits::Traits traits_;  // of the candidate that is being tried
+  Reply earlier_;          // before the last call
   bool has_sent_reasoning_ = false, omits_reasoning_ = false;
   bool has_sent_repeated_ids_ = false, renames_ids_ = false;
 };
@@ -193,9 +194,9 @@ runtime::Task<Attempt> Dispatcher::try_candidate(const Candidate& candidate, Bre
   }
   const Dialect client = order_.request.dialect;
   omits_reasoning_ = renames_ids_ = false;
+  traits_ = provider.traits_of(candidate.model);
   const Dialect dialect = order_.is_pinned ? client
-                                           : dialects::choose_dialect(order_.request, order_.body,
-                                                                      provider.traits_of(candidate.model),
+                                           : dialects::choose_dialect(order_.request, order_.body, traits_,
                                                                       provider.config.dialects);
   Attempt attempt = co_await call(candidate, dialect);
   const bool may_translate = !order_.is_pinned && order_.request.previous_response_id.empty();
@@ -230,7 +231,7 @@ dialects::Target Dispatcher::target_for(const Candidate& candidate, Dialect dial
   const Provider& provider = *candidate.provider;
   dialects::Target target;
   target.dialect = dialect;
-  target.traits = provider.traits_of(candidate.model);
+  target.traits = traits_;
   target.model = candidate.model;
   target.drop_fields = provider.config.drop_fields;
   // With these OpenRouter turns to other models, which no list of the caller has judged.

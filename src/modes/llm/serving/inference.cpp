@@ -168,7 +168,7 @@ class Inference {
   runtime::Task<void> store(std::string id, std::string_view response);
   Refusal scan();
   std::string_view body() const { return continued_.empty() ? visit_.body : continued_; }
-  Json indexed() const { return history_ ? history_->indexed() : Json(); }  // of body()
+  Json indexed() const { return history_ ? history_->indexed() : whole_.root(); }  // of body()
   bool is_stored() const {
     return visit_.dialect == Dialect::responses && !compacts_ && (request_.store || request_.background);
   }
@@ -193,6 +193,8 @@ class Inference {
   CacheSlot cache_;
   bool is_admitted_ = false;
   Reply reply_;
+  bool has_history_ = false;
+  JsonIndex whole_;                   // from the scan, until history_ takes it
   std::unique_ptr<History> history_;  // of body(), until the call
   Heartbeat heartbeat_;
 };
@@ -211,12 +213,18 @@ runtime::Task<void> Inference::run() {
 // After each change of the body.
 Refusal Inference::scan() {
   history_.reset();
+  has_history_ = operation_ != Operation::embed && History::may_need_mending(body());
+  whole_ = {};
+  if (has_history_ && whole_.parse(body()))
+    return dialects::scan_request(visit_.dialect, operation_, body(), whole_, request_);
+  whole_ = {};  // a failed parse keeps its memory
   return dialects::scan_request(visit_.dialect, operation_, body(), request_);
 }
 
 runtime::Task<void> Inference::read_history() {
-  if (history_ || operation_ == Operation::embed || !History::may_need_mending(body())) co_return;
-  history_ = std::make_unique<History>(visit_.dialect, body());
+  if (history_ || !has_history_) co_return;
+  history_ = whole_.root() ? std::make_unique<History>(visit_.dialect, body(), std::exchange(whole_, {}))
+                           : std::make_unique<History>(visit_.dialect, body());
   if (visit_.has_other_providers()) co_await services_.signers.identify(history_->reasoning());
 }
 

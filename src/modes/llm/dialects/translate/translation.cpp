@@ -134,8 +134,12 @@ bool is_one_of(Json value, Names names) {
 }
 
 std::string item_path(std::string_view parent, std::string_view key, size_t index) {
-  std::string path(parent);
-  path.append(parent.empty() ? "" : ".").append(key).append("[").append(std::to_string(index)).append("]");
+  const std::string number = std::to_string(index);
+  std::string path;
+  path.reserve(parent.size() + key.size() + number.size() + 3);
+  if (!parent.empty()) path.append(parent).push_back('.');
+  path.append(key).push_back('[');
+  path.append(number).push_back(']');
   return path;
 }
 
