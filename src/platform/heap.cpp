@@ -21,6 +21,10 @@ void tune_heap(char** argv) {
     if (before.find(wish.substr(0, wish.find('='))) != before.npos) continue;
     tunables.append(tunables.empty() ? "" : ":").append(wish);
   }
+  // glibc keeps twice the largest block that it has unmapped. With bodies of 250 KB that is too little, and
+  // each request would get its pages from the kernel anew. A fixed threshold would end the learning.
+  void* const volatile block = std::malloc(4 << 20);
+  std::free(block);
   // A program with more rights than who starts it gets no tunables (ld.so(8)), and would ask for ever.
   if (tunables == before || ::getauxval(AT_SECURE) != 0) return;
   ::setenv(kVariable, tunables.c_str(), 1);
