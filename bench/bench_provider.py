@@ -180,6 +180,6 @@ def measure(bench: Any) -> list[Row]:
         row("token_rs256_cpu_us", "µs", rs256, "openssl speed", bare, goal=1.25),
         row("token_es256_cpu_us", "µs", es256, "oidc-provider", peer_es256, goal=0.2),
         row("introspection_cpu_us", "µs", introspection, "oidc-provider", peer_introspection, goal=0.2),
-        row("refresh_tokens_rss_mib", "MiB", refresh_tokens_mib(kith, grants), "without them", empty, limit=150),
+        row("refresh_tokens_rss_mib", "MiB", refresh_tokens_mib(kith, grants), "without them", empty, limit=110),
         row("proxied_p99_during_signatures_ms", "ms", busy, "without them", quiet, limit=25),
     ]
