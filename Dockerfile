@@ -9,7 +9,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates
     && root=/src bash -ec 'source tools/dev/packages.sh; need_packages "to build" "${build_packages[@]}" "${package_packages[@]}"'
 COPY . .
 ARG KITH_COMMIT=""
-# With these caches a later build compiles only what has changed.
+# With these caches a later build has the objects of the training program. The tuned ones depend on its new profile.
 RUN --mount=type=cache,target=/root/.cache/ccache --mount=type=cache,target=/root/.npm \
     ./dev package --only tarball \
     && mkdir /out && tar -xf build/packages/kith-*.tar.gz -C /out --strip-components=1

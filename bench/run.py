@@ -147,7 +147,7 @@ def names():
 
 def main():
     options = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    options.add_argument("--bin", type=pathlib.Path, default=ROOT / "build" / "release")
+    options.add_argument("--bin", type=pathlib.Path, default=ROOT / "build" / "tuned")
     options.add_argument("--list", action="store_true")
     options.add_argument("--small", action="store_true")
     options.add_argument("name", nargs="?", choices=names())

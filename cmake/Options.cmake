@@ -13,6 +13,7 @@ option(KITH_PLAIN_SCENARIOS "compile the code of scenarios without sanitizers; t
 set(KITH_OPTIMIZED_ROOMS "" CACHE STRING "rooms that are optimized in a build that is otherwise not")
 option(KITH_WERROR "treat warnings as errors" OFF)
 set(KITH_SANITIZE "" CACHE STRING "sanitizers, as given to -fsanitize=")
+set(KITH_PROFILE "" CACHE FILEPATH "counts of a training run, by which Clang optimizes")
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -52,6 +53,23 @@ endif()
 if(KITH_WERROR)
   # At -Og, g++ 12 takes each std::stop_source for uninitialized. A release build still warns of the rest.
   target_compile_options(kith_flags INTERFACE -Werror $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+endif()
+
+if(KITH_PROFILE)
+  # The copy is named by its content, so that other counts compile everything again.
+  file(MD5 ${KITH_PROFILE} sum)
+  configure_file(${KITH_PROFILE} profiles/${sum}.profdata COPYONLY)
+  add_compile_options(-fprofile-instr-use=${CMAKE_BINARY_DIR}/profiles/${sum}.profdata -ffunction-sections -fdata-sections
+                      -Wno-profile-instr-unprofiled -Wno-profile-instr-out-of-date)
+  # A few loops over bytes make most of the counts. By LLVM's own shares, code that runs once for each request
+  # would not be hot, and code that runs once at the start would not be cold.
+  foreach(share hot=999000 cold=999900)
+    add_compile_options("SHELL:-mllvm -profile-summary-cutoff-${share}")
+    add_link_options(-Wl,-mllvm,-profile-summary-cutoff-${share})
+  endforeach()
+  # What never runs stays on pages that are never read.
+  add_link_options(-Wl,--gc-sections,-z,keep-text-section-prefix)
+  add_link_options(-Wl,--as-needed -Wl,--thinlto-cache-dir=${CMAKE_BINARY_DIR}/lto)
 endif()
 
 # Linked privately, each changes the flags of one target.

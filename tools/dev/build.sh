@@ -8,7 +8,7 @@ export CCACHE_BASEDIR="$root" CCACHE_NOHASHDIR=1
 configure_preset() {
   local preset="$1" log="build/$1/configure.txt" tests=OFF
   installed libgtest-dev && tests=ON
-  [[ "$preset" == fuzz* || "$preset" == quick ]] && tests=OFF
+  [[ "$preset" =~ ^(fuzz|quick|training) ]] && tests=OFF
   mkdir -p "build/$preset"
   if ! cmake --preset "$preset" -DKITH_TESTS="$tests" >"$log" 2>&1; then
     cat "$log" >&2
@@ -35,6 +35,22 @@ build_preset() {
       return
   fi
   say "built in $((SECONDS - started)) s"
+}
+
+# build_tuned TARGET...: as the packages are built (docs/decisions/0044-builds.md). No two training runs count alike,
+# and new counts compile everything again, so a profile lasts until the program or the workload changes.
+build_tuned() {
+  local profile=build/training/kith.profdata
+  need_packages "to tune the program" "${tuning_packages[@]}"
+  KITH_COMMIT=training build_preset training kith || return
+  if [[ build/training/kith -nt "$profile" || tools/package/training.py -nt "$profile" ]]; then
+    say "training"
+    rm -rf build/training/counts
+    PYTHONPATH=tools python3 -m harness.loopback python3 -m package.training build/training/kith || return
+    # Without --sparse, code that the workload misses would be optimized for size.
+    llvm-profdata-19 merge --sparse -o "$profile" build/training/counts || return
+  fi
+  build_preset tuned "$@"
 }
 
 # Passes on ninja's status lines only at each tenth of the way, and everything else whole.

@@ -19,7 +19,9 @@
     node=nodejs npm=npm nginx=nginx-light apache2=apache2-bin caddy=caddy gunicorn=gunicorn wrk=wrk
     promtool=prometheus lua5.4=lua5.4 systemd-analyze=systemd faketime=faketime pebble=pebble
     "${saml_packages[@]}")
-  package_packages=(python3=python3 dpkg-dev binutils xz-utils liblzma-dev)
+  tuning_packages=("${quick_packages[@]}" libclang-rt-19-dev llvm-profdata-19=llvm-19 ld.lld-19=lld-19
+    python3=python3 openssl=openssl h2load=nghttp2-client)
+  package_packages=("${tuning_packages[@]}" dpkg-dev binutils xz-utils liblzma-dev)
   netns_packages=(python3=python3 ip=iproute2 nft=nftables)
   e2e_packages=(python3=python3 haproxy=haproxy nginx=nginx-light caddy=caddy node=nodejs npm=npm chromium=chromium
     openssl=openssl curl=curl apache2=apache2-bin libapache2-mod-auth-openidc redis-server=redis-server

@@ -192,7 +192,7 @@ part_files() {
   PYTHONPATH=tools python3 -m lint.syntax build/files
 }
 
-# g++ builds the packages, and its coroutines have faults that clang's have not (src/runtime/task.h).
+# g++ makes ./dev build, and its coroutines have faults that clang's have not (src/runtime/task.h).
 part_sanitized() {
   local status=0
   need_peers
@@ -222,8 +222,8 @@ part_worlds() {
 
 part_integration() {
   need_packages "for the integration tests" "${integration_packages[@]}" "${lint_packages[@]}"
-  build_preset release "${process_programs[@]}" || return
-  run_processes release tests/integration
+  build_tuned "${process_programs[@]}" || return
+  run_processes tuned tests/integration
 }
 
 # Root's alone: each node gets a network of its own. Elsewhere it is skipped, and says so.
@@ -236,22 +236,22 @@ part_netns() {
     echo '[{"name": "netns", "verdict": "skip", "seconds": 0}]' >"$results/$part.processes.json"
     return
   fi
-  build_preset release "${process_programs[@]}" || return
-  KITH_JOBS=1 run_processes release tests/netns
+  build_tuned "${process_programs[@]}" || return
+  KITH_JOBS=1 run_processes tuned tests/netns
 }
 
 part_e2e() {
   need_packages "for the end-to-end tests" "${e2e_packages[@]}"
-  build_preset release "${process_programs[@]}" || return
-  run_processes release tests/e2e
+  build_tuned "${process_programs[@]}" || return
+  run_processes tuned tests/e2e
 }
 
 part_packages() {
   need_packages "to package" "${package_packages[@]}"
   need_packages "to test the packages" lintian=lintian debootstrap ip=iproute2
-  build_preset release kith || return
+  build_tuned kith || return
   PYTHONPATH=tools python3 -m package || return
-  KITH_JOBS=1 run_processes release tests/packages
+  KITH_JOBS=1 run_processes tuned tests/packages
 }
 
 part_upgrade() {
@@ -266,6 +266,6 @@ part_upgrade() {
     [[ -f "$program" && -x "$program" ]] || die "$variable is not a program: $program"
     export "$variable=$(realpath "$program")"
   done
-  build_preset release "${process_programs[@]}" || return
-  run_processes release tests/upgrade
+  build_tuned "${process_programs[@]}" || return
+  run_processes tuned tests/upgrade
 }

@@ -7,7 +7,7 @@ Marked = TypeVar("Marked")
 
 
 def heavy(why: str) -> Callable[[Marked], Marked]:
-    """Marks a test or a class for `./dev test all`, where it runs on the release binary with nothing beside it.
+    """Marks a test or a class for `./dev test all`, where it runs on the packages' program with nothing beside it.
 
     For tests of load, memory and timing, long ones, and those whose peer comes from conda-forge.
     """

@@ -31,7 +31,7 @@ def make_packages(build: pathlib.Path, out: pathlib.Path, kinds: list[str]) -> l
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="./dev package", description="Makes the .deb and the tarball.")
-    parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build/release", help="a finished build")
+    parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build/tuned", help="a finished build")
     parser.add_argument("--out", type=pathlib.Path, default=ROOT / "build/packages", help="where the packages go")
     parser.add_argument("--only", choices=MAKERS, help="make just this one")
     options = parser.parse_args()

@@ -4,6 +4,7 @@ Every library is linked statically, except for glibc and OpenSSL 3. Their soname
 the system's OpenSSL knows the system's certificate authorities and gets its security updates.
 """
 
+import os
 import pathlib
 import re
 import shlex
@@ -20,7 +21,7 @@ def link_command(build: pathlib.Path) -> list[str]:
     """How the build links `kith`. It runs in the build folder."""
     if not (build / "build.ninja").exists():
         raise PackagingError(f"{build} is not a Ninja build folder")
-    words = shlex.split(run("ninja", "-C", build, "-t", "commands", "-s", "kith"))
+    words = shlex.split(run("ninja", "-C", build, "-t", "commands", "-s", "kith").replace("-Xlinker ", "-Wl,"))
     return [word for word in words if word not in (":", "&&") and "--dependency-file" not in word]
 
 
@@ -53,8 +54,8 @@ def archives_for(compiler: str, names: list[str]) -> list[pathlib.Path]:
 
 
 def link_portable(build: pathlib.Path, program: pathlib.Path) -> list[pathlib.Path]:
-    """Writes the program, and only reads the build folder. Returns the system's archives that went into it."""
-    command = link_command(build)
+    """Writes the program, and returns the system's archives that went into it. The build folder may be read-only."""
+    command = [word for word in link_command(build) if "thinlto-cache" not in word or os.access(build, os.W_OK)]
     compiler = command[0]
     command[command.index("-o") + 1] = str(program)
     names = [name for word in command if (name := library_name(word))]

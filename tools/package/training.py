@@ -1,0 +1,221 @@
+"""python3 -m package.training PROGRAM: the workload from which the packages' program gets its profile.
+
+It is what a cluster mostly does, against the mocks of the tests: proxied requests, tokens, tool calls and calls to
+models. Only the proportions count, so an unoptimized program will do. It shares no input with the benchmarks.
+"""
+
+import json
+import pathlib
+import re
+import sys
+from typing import Any
+
+from harness import mcp, oidc, process
+from harness.browser import Browser
+from harness.cluster import PASSWORD, Cluster, Node
+from harness.mcp_server import LEGACY, META, MODERN, McpServer, text_result
+from harness.model_gateway import CHAT, CLAUDE, GEMINI, OPENAI, PATHS, simple_request, start_gateway
+from harness.model_provider import Answer, ModelProvider
+from harness.mock_provider import WELL_KNOWN, MockProvider, Realm
+from harness.upstream import Upstream
+
+Json = dict[str, Any]
+BROWSER = {
+    "Accept": "text/html,application/xhtml+xml,*/*;q=0.8",
+    "Accept-Encoding": "gzip, br",
+    "Accept-Language": "en-GB,en;q=0.9",
+    "User-Agent": "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0",
+}
+POLICY = """package orchestrator
+default result["allowed"] := false
+token := io.jwt.decode(trim_prefix(input.request.http.headers.Authorization, "Bearer "))[1]
+result["allowed"] if {
+    token.team == "support"
+    input.request.mcp.tool.params.name in {"search", "read"}
+    contains(input.request.oauth.scope, "tickets")
+}
+"""
+PROSE = 'The customer wrote: "The parcel has not arrived."\nIt left the depot in Malmö on Monday, and is due today. '
+CODE = 'def total(items):\n\t"""Of the prices, in cents."""\n\treturn sum(item["price"] for item in items)\n\n'
+
+
+def load(run: process.Run, count: int, url: str, headers: Json, body: str | None = None, *options: str) -> None:
+    """All requests have to succeed, or the profile would be that of refusals."""
+    command = ["h2load", "-n", str(count), *(options or ("--h1", "-c8"))]
+    command += [word for name, value in headers.items() for word in ("-H", f"{name}: {value}")]
+    if body is not None:
+        command += ["-d", str(run.path("body", body))]
+    told = process.run_tool([*command, url], timeout=600)
+    if not re.search(rf"status codes: {count} 2xx", told):
+        raise process.Failure(f"{url}: {told}")
+
+
+def stop(nodes: list[Any]) -> None:
+    """A program writes its counts when it exits."""
+    for node in nodes:
+        if node.process.stop() != 0:
+            raise process.Failure(f"a node did not stop cleanly\n{node.process.tail()}")
+
+
+def train_proxy(run: process.Run, kith: pathlib.Path, secure: bool) -> None:
+    upstream = Upstream(run.ports.next())
+    cluster = Cluster(run, kith, "ab", upstream.url, prefix=f"proxy{secure:d}-", secure=secure).start()
+    for user in ("alice", "bob") * 50:
+        browser = Browser(cluster.origin).route(cluster.a.address)
+        browser.login("/echo", user, PASSWORD)
+    headers = {**BROWSER, "Cookie": browser.cookies.header("localhost", "/")}
+    origin = f"{'https' if secure else 'http'}://localhost:{cluster.b.http_port}"
+    load(run, 10_000, f"{origin}/echo/orders?page=2", headers)
+    load(run, 1000, f"{origin}/public/echo", BROWSER)
+    load(run, 1000, f"{origin}/upload", headers, PROSE * 10)
+    load(run, 300, f"{origin}/download?n=200000", headers)
+    for _ in range(5):
+        load(run, 200, f"{origin}/echo", headers, None, "--h1", "-c200")
+    if secure:
+        load(run, 5000, f"{origin}/echo/orders?page=2", headers, None, "-c4", "-m4")
+    stop(cluster.nodes)
+    upstream.close()
+
+
+def train_provider(run: process.Run, kith: pathlib.Path) -> None:
+    grants = {"grantTypes": ["client_credentials", "authorization_code", "refresh_token"]}
+    signed = {"type": "jwt", "signingAlgorithm": "ES256"}
+    apps = [oidc.client_app("opaque", **grants), oidc.client_app("jwt", accessToken=signed, **grants)]
+    provider = oidc.Provider(run, kith, "cluster", apps, balanced=False).start()
+    for name in ("opaque", "jwt"):
+        client, browser = oidc.RelyingParty(provider, name), provider.browser()
+        for _ in range(100):
+            tokens = client.login(browser, scope="openid profile email offline_access")
+            tokens = oidc.succeeded(client.refresh(tokens["refresh_token"]))
+        headers = {"Authorization": oidc.basic(name, oidc.SECRET), "Content-Type": "application/x-www-form-urlencoded"}
+        load(run, 3000, f"{provider.issuer}/oauth2/token", headers, "grant_type=client_credentials")
+        load(run, 3000, f"{provider.issuer}/oauth2/introspect", headers, f"token={tokens['access_token']}")
+        load(run, 1000, f"{provider.issuer}/oauth2/userinfo", {"Authorization": f"Bearer {tokens['access_token']}"})
+    stop(provider.nodes)
+
+
+def call_tool(run: process.Run, node: Node, realm: Realm, version: str, tool: str) -> None:
+    token = realm.token(aud=mcp.AUDIENCE, scope="openid tickets", team="support", client_id="assistant")
+    client = mcp.Client([node], token, version).initialize()
+    arguments = {"query": "late parcels", "open": True, "page": 1}
+    if client.text(tool, **arguments) != PROSE * 8:  # a refusal has the status 200 too
+        raise process.Failure(f"{tool} is refused")
+    params: Json = {"name": tool, "arguments": arguments}
+    headers = {"Content-Type": "application/json", "Accept": "application/json, text/event-stream"}
+    headers |= {"Authorization": f"Bearer {token}", "MCP-Protocol-Version": version}
+    if version == MODERN:
+        params["_meta"] = {META + "protocolVersion": MODERN, META + "clientCapabilities": {}}
+        headers |= {"Mcp-Method": "tools/call", "Mcp-Name": tool}
+    else:
+        headers["Mcp-Session-Id"] = client.session
+    body = json.dumps({"jsonrpc": "2.0", "id": 7, "method": "tools/call", "params": params})
+    load(run, 2500, f"http://127.0.0.1:{node.http_port}/mcp", headers, body)
+
+
+def train_mcp(run: process.Run, kith: pathlib.Path) -> None:
+    idp, server = MockProvider(run.ports.next()), McpServer(run.ports.next())
+    realm = idp.realm("staff")
+    realm.replies["token"] = lambda _: (
+        200,
+        {"access_token": realm.token(), "token_type": "Bearer", "expires_in": 600},
+        {},
+    )
+    server.tool("search", lambda _: text_result(PROSE * 8))
+    rules = [
+        {"tools": ["search"], "scopes": ["tickets"], "rules": [{"and": [{"equals": ["{{ token.team }}", "support"]}]}]}
+    ]
+    exchange = {"idp": "staff", "audience": "urn:tickets", "tools": [{"name": "search", "scopes": ["tickets"]}]}
+
+    def customize(config: Json, _: Node) -> None:
+        config["connectors"].append(realm.connector("staff", "http://localhost:8080"))
+        config["mcpProvider"] = mcp.provider_block(realm.url + WELL_KNOWN)
+        outbound = {"type": "tokenExchange", "tokenExchange": exchange}
+        config["apps"] = [
+            mcp.proxy_app("rego", server.url, {"opa": {"name": "tickets", "rego": POLICY}}, outbound),
+            mcp.proxy_app("rules", server.url, {"policies": rules}),
+        ]
+
+    cluster = Cluster(run, kith, "a", customize=customize, prefix="mcp-").start()
+    for version in (LEGACY, MODERN):
+        for tool in ("rego_search", "rules_search"):
+            call_tool(run, cluster.a, realm, version, tool)
+    stop(cluster.nodes)
+    server.close()
+    idp.close()
+
+
+def agent_request(dialect: str, model: str, turns: int) -> Json:
+    """A tool loop, in Messages or in chat."""
+    request = simple_request(dialect, model, PROSE)
+    schema = {"type": "object", "properties": {"file": {"type": "string"}}}
+    for turn in range(turns):
+        call_id, arguments = f"toolu_{turn:08}", {"file": f"shop/part{turn}.py"}
+        if dialect == "messages":
+            use = {"type": "tool_use", "id": call_id, "name": "view", "input": arguments}
+            result = {"type": "tool_result", "tool_use_id": call_id, "content": CODE * (1 + turn % 20)}
+            asking = {"role": "assistant", "content": [{"type": "text", "text": "I will read it."}, use]}
+            request["messages"] += [asking, {"role": "user", "content": [result]}]
+        else:
+            call = {"id": call_id, "type": "function", "function": {"name": "view", "arguments": json.dumps(arguments)}}
+            result = {"role": "tool", "tool_call_id": call_id, "content": CODE * (1 + turn % 20)}
+            request["messages"] += [{"role": "assistant", "content": None, "tool_calls": [call]}, result]
+    function = {"type": "function", "function": {"name": "view", "parameters": schema}}
+    return {**request, "tools": [{"name": "view", "input_schema": schema} if dialect == "messages" else function]}
+
+
+def train_llm(run: process.Run, kith: pathlib.Path) -> None:
+    mock = ModelProvider(run.ports.next())
+    mock.default = lambda _: Answer(text=PROSE * 3)
+    types = {"openai": "openai", "vllm": "vllm", "claude": "anthropic", "google": "gemini"}
+    nodes = start_gateway(run, kith, "xy", {"providers": {name: mock.config(kind) for name, kind in types.items()}})
+    admin = nodes[0].api
+    admin.call("PUT", "/model-pricing/gpt-5", {"input_per_mtok": 1, "output_per_mtok": 8})
+    admin.call("PUT", "/budgets/monthly", {"amount": 10**6})
+    admin.call("PUT", "/guardrails/pii", {"type": "pii_redact", "user_path": "/careful", "config": {}})
+    limits = {"requests_per_minute": 10**6, "tokens_per_minute": 10**10}
+    keys = [
+        admin.call("POST", "/auth-keys", {"name": path, "user_path": path, "rate_limits": limits})["value"]
+        for path in ("/team", "/careful")
+    ]
+
+    def call(count: int, dialect: str, body: Json, key: str = keys[0]) -> None:
+        headers = {"Authorization": f"Bearer {key}", "Content-Type": "application/json"}
+        if dialect == "messages":
+            headers["anthropic-version"] = "2023-06-01"
+        load(
+            run, count, f"http://127.0.0.1:{admin.port}{PATHS[dialect]}", headers, json.dumps(body, ensure_ascii=False)
+        )
+        mock.requests.clear()
+
+    for model in (OPENAI, CHAT):
+        call(3000, "chat", simple_request("chat", model, PROSE * 6, max_tokens=300))
+    for dialect in PATHS:
+        for model in (OPENAI, CHAT, CLAUDE, GEMINI):
+            for streams in (False, True):
+                call(200, dialect, simple_request(dialect, model, PROSE * 6, stream=streams))
+    for dialect in ("messages", "chat"):
+        for model in (CHAT, CLAUDE):
+            for key in keys:
+                call(60, dialect, agent_request(dialect, model, 60), key)
+    stop(nodes)
+    mock.close()
+
+
+def main() -> int:
+    process.terminate_as_exit()
+    kith = pathlib.Path(sys.argv[1]).resolve()
+    with process.Run() as run:
+        try:
+            train_proxy(run, kith, secure=False)
+            train_proxy(run, kith, secure=True)
+            train_provider(run, kith)
+            train_mcp(run, kith)
+            train_llm(run, kith)
+        except process.Failure as problem:
+            print(f"the training failed: {problem}\n{run.tails()}", file=sys.stderr)
+            return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
