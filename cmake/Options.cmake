@@ -61,6 +61,8 @@ if(KITH_PROFILE)
   configure_file(${KITH_PROFILE} profiles/${sum}.profdata COPYONLY)
   add_compile_options(-fprofile-instr-use=${CMAKE_BINARY_DIR}/profiles/${sum}.profdata -ffunction-sections -fdata-sections
                       -Wno-profile-instr-unprofiled -Wno-profile-instr-out-of-date)
+  # As in the preset training. Otherwise the standard library and the precompiled headers have no counts.
+  add_compile_options("SHELL:-mllvm -system-headers-coverage")
   # A few loops over bytes make most of the counts. By LLVM's own shares, code that runs once for each request
   # would not be hot, and code that runs once at the start would not be cold.
   foreach(share hot=999000 cold=999900)

@@ -50,6 +50,8 @@ build_tuned() {
     # Without --sparse, code that the workload misses would be optimized for size.
     llvm-profdata-19 merge --sparse -o "$profile" build/training/counts || return
   fi
+  build_preset tuned kith || return
+  python3 tools/package/order.py "$profile" build/tuned/kith build/tuned/order.txt || return
   build_preset tuned "$@"
 }
 
