@@ -72,7 +72,9 @@ void check_history(std::string_view body) {
   std::vector<std::string> digests;
   llm::collect_signatures(body, digests);
   for (const Dialect client : kDialects) {
-    const llm::History history(client, body);
+    kith::JsonIndex whole;
+    (void)whole.parse(body);
+    const llm::History history(client, body, std::move(whole));
     for (const llm::Recipient& recipient : {llm::Recipient{Dialect::messages, "a", "anthropic", "claude"},
                                             llm::Recipient{Dialect::chat, "m", "mistral", "mistral"}}) {
       const std::string mended = history.mend_for(recipient).body;

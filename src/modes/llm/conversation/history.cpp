@@ -37,18 +37,11 @@ bool History::may_need_mending(std::string_view body) {
   return false;
 }
 
-History::History(dialects::Dialect dialect, std::string_view body)
-    : dialect_(dialect), body_(body), is_whole_(index_.parse(body)) {
+History::History(dialects::Dialect dialect, std::string_view body, JsonIndex whole)
+    : dialect_(dialect), body_(body), index_(std::move(whole)), is_whole_(index_.root()) {
   if (is_whole_ || index_.parse(body, kHistoryLevels))
     reasoning_ = find_signed_reasoning(dialect, index_.root());
 }
-
-History::History(dialects::Dialect dialect, std::string_view body, JsonIndex whole)
-    : dialect_(dialect),
-      body_(body),
-      index_(std::move(whole)),
-      is_whole_(true),
-      reasoning_(find_signed_reasoning(dialect, index_.root())) {}
 
 std::string_view History::last_signer() const {
   for (size_t at = reasoning_.size(); at-- > 0;)

@@ -38,9 +38,8 @@ class History {
   // Far quicker than the constructor, and false for most requests that are no part of a tool loop.
   static bool may_need_mending(std::string_view body);
 
-  // The body has passed the scan, and outlives this.
-  History(dialects::Dialect dialect, std::string_view body);
-  // whole: the body with all its levels.
+  // The body has passed the scan, and outlives this. whole: the body with all its levels, or an index without
+  // a root if it has too many values.
   History(dialects::Dialect dialect, std::string_view body, JsonIndex whole);
   History(const History&) = delete;
   History& operator=(const History&) = delete;

@@ -223,8 +223,7 @@ Refusal Inference::scan() {
 
 runtime::Task<void> Inference::read_history() {
   if (history_ || !has_history_) co_return;
-  history_ = whole_.root() ? std::make_unique<History>(visit_.dialect, body(), std::exchange(whole_, {}))
-                           : std::make_unique<History>(visit_.dialect, body());
+  history_ = std::make_unique<History>(visit_.dialect, body(), std::exchange(whole_, {}));
   if (visit_.has_other_providers()) co_await services_.signers.identify(history_->reasoning());
 }
 
