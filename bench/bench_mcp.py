@@ -22,7 +22,7 @@ from typing import Any
 
 from harness import mcp, oidc
 from harness.cluster import Cluster, Node
-from harness.mcp_server import LEGACY, META, MODERN, Json, text_result
+from harness.mcp_server import LEGACY, MODERN, Json, text_result
 from harness.mock_provider import WELL_KNOWN, MockProvider, Realm
 from harness.process import Failure, Process, run_tool
 from harness.web_servers import nginx
@@ -96,15 +96,7 @@ def load_script(client: mcp.Client, tool: str) -> str:
     """For wrk. The call is made once first, since an error would have the status 200 too."""
     if client.text(tool, **ARGUMENTS) != "x" * 1024:
         raise Failure(f"{tool} is refused")
-    params: Json = {"name": tool, "arguments": ARGUMENTS}
-    headers = {"Content-Type": "application/json", "Accept": "application/json, text/event-stream"}
-    headers.update({"Authorization": f"Bearer {client.token}", "MCP-Protocol-Version": client.version})
-    if client.version == MODERN:
-        params["_meta"] = {META + "protocolVersion": MODERN, META + "clientCapabilities": {}}
-        headers.update({"Mcp-Method": "tools/call", "Mcp-Name": tool})
-    else:
-        headers["Mcp-Session-Id"] = client.session
-    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params})
+    headers, body = client.call_to_repeat(tool, ARGUMENTS)
     lines = [f'wrk.headers["{name}"] = "{value}"' for name, value in headers.items()]
     return "\n".join(['wrk.method = "POST"', f"wrk.body = [[{body}]]", *lines])
 

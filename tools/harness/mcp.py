@@ -128,6 +128,18 @@ class Client:
     def text(self, tool: str, **arguments: Any) -> str:
         return str(self.call(tool, **arguments)["content"][0]["text"])
 
+    def call_to_repeat(self, tool: str, arguments: Json) -> tuple[dict[str, str], str]:
+        """The headers and the body of a call, for a load generator."""
+        params: Json = {"name": tool, "arguments": arguments}
+        headers = {"Content-Type": "application/json", "Accept": "application/json, text/event-stream"}
+        headers.update({"Authorization": f"Bearer {self.token}", "MCP-Protocol-Version": self.version})
+        if self.version == MODERN:
+            params["_meta"] = {META + "protocolVersion": MODERN, META + "clientCapabilities": {}}
+            headers.update({"Mcp-Method": "tools/call", "Mcp-Name": tool})
+        else:
+            headers["Mcp-Session-Id"] = self.session
+        return headers, json.dumps({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params})
+
     def tools(self) -> list[str]:
         return [tool["name"] for tool in self.result("tools/list")["tools"]]
 

@@ -13,7 +13,7 @@ from typing import Any
 from harness import mcp, oidc, process
 from harness.browser import Browser
 from harness.cluster import PASSWORD, Cluster, Node
-from harness.mcp_server import LEGACY, META, MODERN, McpServer, text_result
+from harness.mcp_server import LEGACY, MODERN, McpServer, text_result
 from harness.model_gateway import CHAT, CLAUDE, GEMINI, OPENAI, PATHS, simple_request, start_gateway
 from harness.model_provider import Answer, ModelProvider
 from harness.mock_provider import WELL_KNOWN, MockProvider, Realm
@@ -100,15 +100,7 @@ def call_tool(run: process.Run, node: Node, realm: Realm, version: str, tool: st
     arguments = {"query": "late parcels", "open": True, "page": 1}
     if client.text(tool, **arguments) != PROSE * 8:  # a refusal has the status 200 too
         raise process.Failure(f"{tool} is refused")
-    params: Json = {"name": tool, "arguments": arguments}
-    headers = {"Content-Type": "application/json", "Accept": "application/json, text/event-stream"}
-    headers |= {"Authorization": f"Bearer {token}", "MCP-Protocol-Version": version}
-    if version == MODERN:
-        params["_meta"] = {META + "protocolVersion": MODERN, META + "clientCapabilities": {}}
-        headers |= {"Mcp-Method": "tools/call", "Mcp-Name": tool}
-    else:
-        headers["Mcp-Session-Id"] = client.session
-    body = json.dumps({"jsonrpc": "2.0", "id": 7, "method": "tools/call", "params": params})
+    headers, body = client.call_to_repeat(tool, arguments)
     load(run, 2500, f"http://127.0.0.1:{node.http_port}/mcp", headers, body)
 
 
