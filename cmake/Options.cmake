@@ -69,7 +69,7 @@ if(KITH_PROFILE)
     add_compile_options("SHELL:-mllvm -profile-summary-cutoff-${share}")
     add_link_options(-Wl,-mllvm,-profile-summary-cutoff-${share})
   endforeach()
-  # What never runs stays on pages that are never read.
+  # Hot code and cold code each lie together, and what nothing refers to is left out.
   add_link_options(-Wl,--gc-sections,-z,keep-text-section-prefix)
   add_link_options(-Wl,--as-needed -Wl,--thinlto-cache-dir=${CMAKE_BINARY_DIR}/lto)
 endif()
