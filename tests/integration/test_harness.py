@@ -1,12 +1,15 @@
 """What the harness promises the other tests."""
 
+import http.client
 import os
 import socket
 import subprocess
+import threading
 import unittest
 from unittest import mock
 
 from harness import loopback, peers
+from harness.browser import Browser
 from harness.process import Failure, Run, run_tool
 from harness.testing import ProcessTest
 
@@ -20,6 +23,32 @@ class Harness(ProcessTest):
         ):
             with self.subTest(report), self.assertRaisesRegex(Failure, report.removeprefix("==7==")), Run() as run:
                 run.process("node", ["echo", report]).start().wait_exit(30)
+
+    def browser_at(self, *responses):
+        """A browser at a server that writes these responses, each on a connection of its own."""
+        server = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+
+        def serve():
+            for response in responses:
+                with server.accept()[0] as connection, connection.makefile("rb") as request:
+                    while request.readline().strip():
+                        pass
+                    connection.sendall(response)
+
+        threading.Thread(target=serve, daemon=True).start()
+        browser = Browser("http://localhost").route(server.getsockname())
+        self.addCleanup(browser.close)
+        return browser
+
+    def test_a_cut_response_is_an_error_unless_the_session_has_ended(self):
+        session = {"Cookie": "session=1"}
+        for cut in b"", b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\na":
+            with self.subTest(cut):
+                ended = self.browser_at(cut, b"HTTP/1.1 401 Unauthorized\r\nContent-Length: 0\r\n\r\n")
+                self.assertEqual(ended.get("/", headers=session).status, 401)
+                live = self.browser_at(cut, b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
+                self.assertRaises(http.client.HTTPException, live.get, "/", headers=session)
+                self.assertRaises(http.client.HTTPException, self.browser_at(cut).get, "/")
 
     def test_a_peer_from_conda_forge_is_skipped_without_micromamba(self):
         with mock.patch.dict(os.environ, PATH="/nonexistent", XDG_CACHE_HOME=str(self.run_.dir)):

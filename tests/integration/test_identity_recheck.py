@@ -2,7 +2,6 @@
 configuration or an OpenID provider changes its mind."""
 
 import contextlib
-import http.client
 import json
 import select
 import time
@@ -73,11 +72,9 @@ class Person:
         self.open_mcp()
         return self
 
-    def status_at(self, node, path="/echo"):
-        return self.browser.route(node.address).get(path, headers=API).status
-
     def statuses(self, path="/echo"):
-        return {self.status_at(node, path) for node in self.test.provider.nodes}
+        nodes = self.test.provider.nodes
+        return {self.browser.route(node.address).get(path, headers=API).status for node in nodes}
 
     def refresh(self):
         response = self.web.refresh(self.tokens["refresh_token"])
@@ -86,17 +83,7 @@ class Person:
         return response
 
     def has_session(self):
-        return 200 in {self.status_after_any_cut(node) for node in self.test.provider.nodes}
-
-    def status_after_any_cut(self, node):
-        """A session that ends under a response cuts it, before or after its head has left. The node then refuses."""
-        try:
-            return self.status_at(node)
-        except (http.client.IncompleteRead, ConnectionError):
-            self.browser.close()
-        status = self.status_at(node)
-        self.test.assertEqual(status, 401, "a response was cut, and its session has not ended")
-        return status
+        return 200 in self.statuses()
 
     def has_socket(self):
         return not is_cut(self.socket)

@@ -150,6 +150,20 @@ class Browser:
             sent["Cookie"] = cookie
         if fresh:
             self._drop(origin)
+        try:
+            return self._exchange(origin, parts, method, url, target, body, sent)
+        except (http.client.IncompleteRead, http.client.RemoteDisconnected, ConnectionResetError):
+            self._drop(origin)
+            if method != "GET" or "Cookie" not in sent:
+                raise
+            # A session that ends under a response cuts it, before or after its head has left, and the node then
+            # refuses. Any other cut is a fault.
+            again = self._exchange(origin, parts, method, url, target, body, sent)
+            if again.status not in (302, 401, 403):
+                raise
+            return again
+
+    def _exchange(self, origin, parts, method, url, target, body, sent):
         reused = origin in self._connections
         try:
             answer = self._send(origin, parts, method, target, body, sent)
