@@ -63,6 +63,16 @@ class Lint(ProcessTest):
         self.write("tools/lint/exempt.txt", "src/half.cpp\nsrc/spaces.cpp\n")
         self.assert_clean()
 
+    def test_the_results_name_each_check_that_fails_with_its_first_finding(self):
+        results = self.run_.dir / "results.json"
+        self.assert_clean("--quick", "--results", str(results))
+        self.assertEqual(json.loads(results.read_text()), [])
+        self.write("src/spaces.cpp", "int   spaces = 3;\n")
+        self.assert_found([], "--quick", "--results", str(results))
+        [result] = json.loads(results.read_text())
+        self.assertEqual(result["verdict"], "FAILED")
+        self.assertRegex(result["name"], r"^clang-format: src/spaces.cpp:1:4: error: .*$")
+
     def test_a_clean_result_holds_in_another_clone_until_an_included_file_changes(self):
         self.assert_clean()
         self.tree = self.tree.rename(self.run_.dir / "clone")

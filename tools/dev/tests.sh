@@ -169,7 +169,7 @@ part_build() { build_preset debug all "${process_programs[@]}"; }
 
 part_programs() { need_peers && build_preset debug "${process_programs[@]}"; }
 
-part_lint() { cmd_lint; }
+part_lint() { cmd_lint --results "$results/$part.checks.json"; }
 
 part_unit() { run_ctest unit debug -R "$chosen_ctests" -LE scenario; }
 
@@ -182,7 +182,7 @@ part_processes() {
 
 # ---- What ./dev test all adds
 
-part_analyzer() { cmd_lint --analyzer; }
+part_analyzer() { cmd_lint --analyzer --results "$results/$part.checks.json"; }
 
 # In a batch a file also sees what its neighbours include.
 part_files() {

@@ -2,6 +2,7 @@
 
 import argparse
 import concurrent.futures
+import json
 import os
 import pathlib
 import subprocess
@@ -69,13 +70,14 @@ def stale_exemptions() -> str:
     return "".join(f"{EXEMPT}: {name} is gone. Remove its line, or change it if the file has moved.\n" for name in gone)
 
 
-def run(name: str, check: Check) -> bool:
+def run(name: str, check: Check) -> str:
+    """The check's name and the first line of what it found, or ""."""
     began = time.monotonic()
     found = check()
     print(
         f"{found}    {'FAILED' if found else 'ok':<6} {name} ({time.monotonic() - began:.1f} s)\n", end="", flush=True
     )
-    return not found
+    return f"{name}: {found.strip().partition(os.linesep)[0]}" if found else ""
 
 
 def options() -> argparse.Namespace:
@@ -84,6 +86,7 @@ def options() -> argparse.Namespace:
     depth.add_argument("--quick", action="store_true", help="everything but clang-tidy")
     depth.add_argument("--analyzer", action="store_true", help="only clang's static analyzer, which is slow")
     parser.add_argument("--fix", action="store_true", help="let the formatters rewrite the files")
+    parser.add_argument("--results", type=pathlib.Path, help="list the checks that fail there, for ./dev test")
     parser.add_argument("paths", nargs="*", type=pathlib.Path, help="only these files and folders")
     return parser.parse_args()
 
@@ -99,7 +102,7 @@ def main() -> int:
     names = [name for name in everything if name not in exempt]
     for name in sorted(exempt.intersection(paths)):
         print(f"    skip   {name}: {EXEMPT} lists it")
-    passed: list[bool] = []
+    outcomes: list[str] = []
     if not chosen.analyzer:
         if ending(names, *SCRIPTS, ".css", "/tsconfig.json"):
             npm_install(HERE)
@@ -109,11 +112,14 @@ def main() -> int:
         # Formatters first, for they may rewrite what the linters read.
         for checks in formatters(names, chosen.fix), {**linters(names, everything), "exempt files": stale_exemptions}:
             with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-                passed += pool.map(run, checks, checks.values())
+                outcomes += pool.map(run, checks, checks.values())
     if not chosen.quick:
         tidy, sources = Tidy(pathlib.Path("build/files"), chosen.analyzer), ending(names, ".h", ".cpp")
-        passed.append(run("clang-tidy", lambda: "".join(tidy.run(sources))))
-    return 0 if all(passed) else 1
+        outcomes.append(run("clang-tidy", lambda: "".join(tidy.run(sources))))
+    failed = [{"name": outcome, "verdict": "FAILED", "seconds": 0} for outcome in outcomes if outcome]
+    if chosen.results:
+        chosen.results.write_text(json.dumps(failed))
+    return 1 if failed else 0
 
 
 if __name__ == "__main__":
