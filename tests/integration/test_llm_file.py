@@ -213,6 +213,14 @@ class File(GatewayTest):
         self.west.release()
         self.assertEqual(self.admin.get("/usage/summary?user_path=/lingers")["total_requests"], 1)
 
+    def test_a_passed_stream_that_fails_is_recorded_as_the_providers_error(self):
+        for fault, error_type in (("error", "provider_error"), (None, "")):
+            self.west.queue(Answer(fault=fault))
+            body, path = chat_body("dear") | {"stream": True}, f"/passed/{fault}"
+            self.send("POST", "//p/west/beta/chat/completions", body, self.key(user_path=path))
+            (entry,) = self.admin.get(f"/audit/log?user_path={path}")["entries"]
+            self.assertEqual((entry["status_code"], entry.get("error_type", "")), (200, error_type))
+
     def test_other_apis_go_by_alias_within_the_lists_of_the_key(self):
         key = self.key(allowed_models=["fast"])
         for api in APIS:

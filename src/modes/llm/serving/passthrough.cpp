@@ -325,19 +325,21 @@ class Passthrough {
       // The client takes this piece for the end, and its next call has to find this one charged.
       const bool is_last = size >= length || (events_ && events_->ended());
       if (is_last && sent && !visit_.hangup.has_happened() && !std::exchange(is_settled, true)) {
+        const bool has_failed = has_stream_failed();
         end_metering();
-        visit_.settle(response_->head().status);
+        visit_.settle(response_->head().status, has_failed ? "provider_error" : "");
       }
       const ByteView masked = as_bytes(mask.pass(as_text(*piece)));
       if (sent) sent = co_await client.write(masked);
     }
     if (!is_settled) {
+      const bool has_failed = !is_whole || has_stream_failed();
       end_metering();
       if (visit_.hangup.has_happened() && !(is_whole && sent)) {
         visit_.abandon();
         co_return;
       }
-      visit_.settle(response_->head().status, is_whole ? "" : "provider_error");
+      visit_.settle(response_->head().status, has_failed ? "provider_error" : "");
     }
     if (is_whole && sent) sent = co_await client.finish();
     if (!is_whole || !sent) client.abort();  // a cut body must not look whole
@@ -364,6 +366,9 @@ class Passthrough {
     keeps_json_ = keeps_json_ && metered_.size() + piece.size() <= kMaxMeteredBytes;
     if (keeps_json_) metered_ += piece;
   }
+
+  // Before end_metering(), which takes a stream of an unknown API for one that lacks its last event.
+  bool has_stream_failed() const { return events_ && !events_->outcome().error.empty(); }
 
   void end_metering() {
     estimate_usage();
