@@ -281,6 +281,17 @@ class OneEntityId(ProviderTest):
         response = self.received(browser.go(browser.get(saml.redirect_url(SLO, xml))), ["query"])
         self.assertEqual((response.url, response.statuses()), ("https://east.test/slo", ["Success"]))
 
+    def test_a_logout_without_cookies_ends_the_session_of_a_login_to_a_namesake(self):
+        for has_first_app in (False, True):
+            browser, frame = self.visitor(), self.visitor()
+            self.received(self.sign_in(browser, self.ask_for(browser, "east" if has_first_app else "west")))
+            index = self.received(self.ask_for(browser, "west")).find("saml:AuthnStatement").get("SessionIndex")
+            xml = saml.logout_request("urn:cloud", SLO, "alice", index)
+            self.assertEqual(Message(frame.go(frame.get(saml.redirect_url(SLO, xml)))).statuses(), ["Success"])
+            for node in self.nodes:
+                thief = browser.copy().route(node.address)
+                wait_until(lambda: "SAMLResponse" not in thief.get("/go").text, 10, f"a logout at {node}")
+
     def rearrange(self, is_link_first):
         type(self).is_link_first = is_link_first
         for node in self.nodes:

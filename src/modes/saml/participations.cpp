@@ -73,6 +73,13 @@ Task<Result<void>> Participations::add(state::SessionKey session, const Particip
   co_return co_await std::move(writing);
 }
 
+Task<Result<void>> Participations::add_namesake(state::SessionKey session,
+                                                const Participation& participation) {
+  return set(cache_key("namesake", as_bytes(participation.session_index), participation.entity_id),
+             Bytes(session.bytes.begin(), session.bytes.end()), services_.provider.session_lifetime,
+             state::AckLevel::all);
+}
+
 Task<Result<std::optional<Participation>>> Participations::find(state::SessionKey session,
                                                                 const std::string& entity_id) {
   auto reading = get(cache_key("app", session.view(), entity_id));
@@ -122,7 +129,11 @@ Task<Result<std::optional<state::SessionKey>>> Participations::find_session(
   auto reading = get(cache_key("index", as_bytes(session_index)));
   KITH_CO_TRY(const std::optional<Bytes> value, co_await std::move(reading));
   std::optional<state::SessionKey> session = value ? state::SessionKey::from(*value) : std::nullopt;
-  if (!session) co_return session;
+  if (!session) {
+    auto looking = get(cache_key("namesake", as_bytes(session_index), entity_id));
+    KITH_CO_TRY(const std::optional<Bytes> namesake, co_await std::move(looking));
+    co_return namesake ? state::SessionKey::from(*namesake) : std::nullopt;
+  }
   KITH_CO_TRY(const std::optional<Participation> latest, co_await find(*session, entity_id));
   if (!latest || latest->session_index != session_index) session.reset();
   co_return session;

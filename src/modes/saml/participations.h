@@ -30,10 +30,12 @@ class Participations {
   explicit Participations(Services& services) : services_(services) {}
 
   Task<Result<void>> add(state::SessionKey session, const Participation& participation);
+  // A login to a later app of an entity ID. No logout is sent for it, but one that names it ends the session.
+  Task<Result<void>> add_namesake(state::SessionKey session, const Participation& participation);
   Task<Result<std::optional<Participation>>> find(state::SessionKey session, const std::string& entity_id);
   // For find_last_logins(). A failure is only logged.
   Task<void> note_login(store::Key user, const std::string& app_key);
-  // The session in whose latest login to the application it got this index.
+  // The session in whose latest login to the application, or in any to a namesake, it got this index.
   Task<Result<std::optional<state::SessionKey>>> find_session(const std::string& entity_id,
                                                               const std::string& session_index);
   Task<Result<void>> remove(state::SessionKey session, const std::string& entity_id);

@@ -257,9 +257,12 @@ class SignOn {
     KITH_CO_TRY(Statement statement, describe_user(format, *user));
     statement.attributes = std::move(attributes);
     const store::Key scope = gateway::scope_of(identity::provider_of(*user), user->subject);
+    const Participation participation{registration_->entity_id, statement.name, statement.session_index};
+    const App* first = services_.provider.find_app(participation.entity_id);
     if (registration_->logout_service) {
-      const Participation participation{registration_->entity_id, statement.name, statement.session_index};
       KITH_CO_TRY_VOID(co_await participations_.add(context_.session.known->key(), participation));
+    } else if (first != nullptr && first != app_ && first->may_log_out()) {
+      KITH_CO_TRY_VOID(co_await participations_.add_namesake(context_.session.known->key(), participation));
     }
     const Outgoing how = outgoing();
     const MessageHead head = head_of(how);
