@@ -146,7 +146,7 @@ std::string unescape(std::string_view escaped) {
   char* to = out.data();
   while (!escaped.empty()) {
     if (escaped.size() >= sizeof(ByteBlock)) {
-      const ByteBlock block = load_block(escaped.data());
+      const ByteBlock block = load_block(&escaped.front());
       std::memcpy(to, &block, sizeof block);
       const auto plain = static_cast<size_t>(std::countr_zero(bits_of(block == '\\') | 1U << sizeof block));
       to += plain;
