@@ -114,7 +114,8 @@ class GeminiToChat {
   };
 
   void refuse_own(std::string_view field) {
-    translation_.refuse(field, "is Gemini's own, and is passed on only below /p/PROVIDER");
+    translation_.refuse(field,
+                        "is Gemini's own, and is passed on only below /p/PROVIDER, of the type gemini");
   }
 
   void drop_others(Json object, std::string_view prefix, Names handled) {
