@@ -1,12 +1,13 @@
 """LLM gateway: CPU for a request and for a chunk, and memory for open streams
 
-For the first four rows Kith and NGINX each have one core, and 12 connections of wrk call without a pause. The load
+For the first six rows Kith and NGINX each have one core, and 12 connections of wrk call without a pause. The load
 and the provider, an NGINX with a fixed response, share the other core. Kith checks a managed key with a limit and a
 budget, and records usage and audit. NGINX parses nothing, so these rows compare unlike work.
 
 - chat_1k: a request with a prompt of 1 KiB, not streamed. With three nodes the calls go to one, and all three count.
 - agent_turn: a coding agent's conversation of 200 tool calls (251 KiB), translated from Messages to chat.
   agent_turn_guarded is the same under `pii_redact`. The text is ASCII source code, with nothing to redact.
+  The rows with 10x have 2,000 tool calls, against Kith with 200.
 
 The other rows are neither pinned nor saturated, so waking up is a part of each figure.
 Each gateway stands between a client with 8 connections and a mock of a chat provider, on loopback without TLS. Kith

@@ -103,6 +103,12 @@ def measure(bench: Any, row: Callable[..., Json]) -> list[Json]:
         kith_us, nginx_us = map(statistics.median, zip(*figures))
         return row(f"{name}_cpu_us", "µs", kith_us, "NGINX", nginx_us, goal=goal)
 
+    def grown(name: str, ours: Target) -> Json:
+        bodies = conversation(10 * TURNS), conversation(TURNS)
+        figures = [[ours.cpu_us("messages", body, seconds) for body in bodies] for _ in range(rounds)]
+        large_us, usual_us = map(statistics.median, zip(*figures))
+        return row(f"{name}_10x_cpu_us", "µs", large_us, "a tenth", usual_us, goal=11)
+
     three = start_pinned(bench, "xyz", origin)
     member = with_key(bench, three, "/plain")
     clustered = compared("chat_1k_three_nodes", 1.6, member, "chat", 0)
@@ -116,6 +122,8 @@ def measure(bench: Any, row: Callable[..., Json]) -> list[Json]:
         clustered,
         compared("agent_turn_translated", 4, plain, "messages", TURNS),
         compared("agent_turn_guarded", 10, guarded, "messages", TURNS),
+        grown("agent_turn_translated", plain),
+        grown("agent_turn_guarded", guarded),
     ]
     check_usage(one[0], plain, guarded)
     for process in (one[0].process, *servers):
