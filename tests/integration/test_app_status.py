@@ -75,6 +75,7 @@ class Status(ProcessTest):
         self.wait_for(made.b, "another configuration than this node's runs on a")
         api = Api(admin["a"])
         self.assertEqual(api.get("/status")["warnings"], self.warnings(made.a))
+        wait_until(lambda: api.get("/cluster/status")["leader"], 30, "a leader")
         self.assertIn("another configuration", api.get("/cluster/status")["reason"])
         lines = api.get("/metrics")["text"].splitlines()
         others = 'kith_cluster_members_with_other_config{cluster="main"} 1'

@@ -11,6 +11,7 @@ from harness.model_provider import ModelProvider
 from harness.process import wait_until
 from harness.testing import ProcessTest, program
 from llm_nodes import CHAT, NO_RETRIES, chat_body
+from test_llm_limits import wait_for_voters
 
 MODEL = "east/gpt-4o-mini"
 ACCEPT = "kith admin storage accept-loss"
@@ -238,6 +239,7 @@ class WithOthers(DamageTest):
         a = self.node()
         nodes = a, b, c = [a, self.node("b", a), self.node("c", a)]
         wait_for_cluster([node.start(ready=False) for node in nodes])
+        wait_for_voters(nodes)  # or c may be the only one, and take the majority with its file
         key = self.key(a, rate_limits={"requests_per_day": 2})["value"]
         self.assertEqual(self.chat(c, key).status, 200)
         paths = self.database(c), self.database(c, ".limits")

@@ -6,6 +6,7 @@ import random
 import re
 import string
 import subprocess
+import time
 import urllib.parse
 
 from harness import balancer
@@ -107,8 +108,14 @@ class Login(SharedClusterTest):
             page = sign_in(self.user, page) if "<form" in page.text else page
             self.assertEqual(page.json()["target"], target)
 
+    def open_alone(self, url):
+        """Logins are dated in milliseconds, and of two with one date either may be pushed out first."""
+        page = self.user.open(url)
+        time.sleep(0.002)
+        return page
+
     def test_a_login_that_was_pushed_out_begins_again_once(self):
-        first = self.user.open("/echo/first")
+        first = self.open_alone("/echo/first")
         for i in range(8):
             self.user.get(f"/echo/{i}")
         again = sign_in(self.user, first)
@@ -121,8 +128,8 @@ class Login(SharedClusterTest):
         self.assertEqual(sign_in(self.user, again).json()["target"], "/echo/first")
 
     def test_restarted_logins_that_push_each_other_out_go_back_to_their_links(self):
-        forms = [self.user.open(f"/echo/{i}") for i in range(8)]
-        restarted = [self.user.open(form.url) for form in forms[:3]]
+        forms = [self.open_alone(f"/echo/{i}") for i in range(8)]
+        restarted = [self.open_alone(form.url) for form in forms[:3]]
         page = self.user.get(restarted[0].url)
         self.assertEqual((page.status, links(page)), (200, {"Continue": "/echo/0"}))
         sign_in(self.user, restarted[2])
