@@ -15,10 +15,11 @@ constexpr bool kReuse = true;
 #endif
 
 constexpr size_t kStep = 32, kStepped = 64;  // size classes of 32 bytes up to 2 KiB ...
-constexpr size_t kDoubled = 5;               // ... then 4 to 64 KiB; what is larger goes to the heap
-constexpr size_t kClasses = kStepped + kDoubled;
-constexpr size_t kKeptStepped = 256 << 10,
-                 kKeptDoubled = 1 << 20;  // bytes per class: 21 MiB a thread at most
+constexpr size_t kStride = 512;              // ... of 512 up to 8 KiB, for the largest frames ...
+constexpr size_t kStrided = 12;
+constexpr size_t kDoubled = 3;  // ... then 16 to 64 KiB; what is larger goes to the heap
+constexpr size_t kClasses = kStepped + kStrided + kDoubled;
+constexpr size_t kLastStep = kStep * kStepped, kLastStride = kLastStep + kStride * kStrided;
 
 struct Free {
   Free* next;
@@ -32,21 +33,31 @@ struct Lists {
 constinit thread_local Lists lists{};
 
 constexpr size_t class_of(size_t size) {
-  if (size <= kStep * kStepped) return (size - 1) / kStep;
-  return kStepped + static_cast<size_t>(std::bit_width((size - 1) / (kStep * kStepped))) - 1;
+  if (size <= kLastStep) return (size - 1) / kStep;
+  if (size <= kLastStride) return kStepped + (size - kLastStep - 1) / kStride;
+  return kStepped + kStrided + static_cast<size_t>(std::bit_width((size - 1) / kLastStride)) - 1;
 }
 constexpr size_t bytes_of(size_t index) {
-  return index < kStepped ? (index + 1) * kStep : (kStep * kStepped) << (index - kStepped + 1);
+  if (index < kStepped) return (index + 1) * kStep;
+  if (index < kStepped + kStrided) return kLastStep + (index - kStepped + 1) * kStride;
+  return kLastStride << (index - kStepped - kStrided + 1);
 }
-static_assert(class_of(2048) == 63 && class_of(2049) == 64 && class_of(4096) == 64 && class_of(4097) == 65);
-static_assert(bytes_of(63) == 2048 && bytes_of(64) == 4096 && bytes_of(68) == 65536 &&
-              class_of(65537) == kClasses);
+// The bytes that a class keeps: 25 MiB a thread at most.
+constexpr size_t kept_of(size_t index) {
+  if (index < kStepped) return 256 << 10;
+  return index < kStepped + kStrided ? 512 << 10 : 1 << 20;
+}
+constexpr bool are_classes_tight() {
+  for (size_t i = 0; i < kClasses; ++i)
+    if (class_of(bytes_of(i)) != i || class_of(bytes_of(i) + 1) != i + 1) return false;
+  return true;
+}
+static_assert(are_classes_tight() && bytes_of(class_of(4097)) == 4608 && bytes_of(kClasses - 1) == 65536);
 
 // Opens the lists on a thread's first take and gives everything back when the thread ends.
 struct Keeper {
   Keeper() {
-    for (size_t i = 0; i < kClasses; ++i)
-      lists.room[i] = static_cast<uint32_t>((i < kStepped ? kKeptStepped : kKeptDoubled) / bytes_of(i));
+    for (size_t i = 0; i < kClasses; ++i) lists.room[i] = static_cast<uint32_t>(kept_of(i) / bytes_of(i));
   }
   ~Keeper() {
     for (size_t i = 0; i < kClasses; ++i) {
