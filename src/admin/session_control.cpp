@@ -341,6 +341,7 @@ class Sessions {
       ++found.live;
       for (const identity::Identity& who : held->identities) {
         if (filter.user.empty() || !filter.takes(who)) continue;
+        if (filter.naming == Naming::any_name_in_any_case && gateway::holds_only_attributes(who)) continue;
         ++found.people[{who.connector, who.subject}];
         found.providers[{who.connector, who.subject}] = provider_of(who);
       }

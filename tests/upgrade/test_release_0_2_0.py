@@ -16,6 +16,15 @@ class TheStateOfRelease020(KeptFiles, unittest.TestCase):
         return Node(scene, program(), with_state=True).start(), recorded("left.json")
 
 
+class AUserOfRelease020(unittest.TestCase):
+    def test_one_without_a_record_is_disabled_by_name_though_a_hook_has_added_to_the_session(self):
+        scene = self.enterContext(Scene())
+        self.run_, node = scene.run, Node(scene, program(), with_state=True).start()
+        disabled = node.command("users", "disable", "alice")
+        self.assertEqual(disabled.returncode, 0, disabled.stderr)
+        self.assertIsNone(node.who(recorded("left.json")["cookies"]))
+
+
 class AFreshNodeAfterRelease020(unittest.TestCase):
     maxDiff = None
 
