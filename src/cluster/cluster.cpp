@@ -243,10 +243,13 @@ void Cluster::start() {
 
 // ---------------------------------------------------------------- what DNS says
 
-void Cluster::found(const Multiaddr& address) {
-  bool is_seed = membership_.add_seed(address, membership::Core::SeedKind::found);
-  if (is_seed && discovering_) untried_.insert(address);
-  pump();
+void Cluster::found(const std::vector<Multiaddr>& addresses) {
+  absences_.named_together(addresses);
+  for (const Multiaddr& address : addresses) {
+    bool is_seed = membership_.add_seed(address, membership::Core::SeedKind::found);
+    if (is_seed && discovering_) untried_.insert(address);
+    pump();
+  }
 }
 
 void Cluster::first_answers() {

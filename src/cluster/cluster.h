@@ -202,7 +202,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   void send_forward(NodeId peer, ForwardType type, ByteView payload) override;
 
   // Discovery::Owner
-  void found(const Multiaddr& address) override;
+  void found(const std::vector<Multiaddr>& addresses) override;
   bool alone() override { return membership_.live_members() == 1; }
   void first_answers() override;
 

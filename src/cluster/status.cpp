@@ -82,7 +82,7 @@ json::array absent_rows(const Cluster& cluster) {
     out.push_back(std::move(row));
   }
   for (const auto& [address, dial] : absences.addresses()) {
-    if (told.contains(address)) continue;
+    if (told.contains(address) || absences.is_of_unused_family(address)) continue;
     json::object row = absent_row("", "", address, dial.why, dial.since);
     add_dial(row, dial);
     out.push_back(std::move(row));

@@ -59,6 +59,26 @@ void Absences::forget(const NodeId& node) {
   nodes_.erase(it);
 }
 
+void Absences::named_together(const std::vector<Multiaddr>& addresses) {
+  // Names are resolved again and again, so what still holds comes back.
+  if (named_with_.size() > kMaxAddresses) named_with_.clear();
+  const auto all = std::make_shared<const std::vector<Multiaddr>>(addresses);
+  for (const Multiaddr& address : addresses) named_with_[address] = all;
+}
+
+bool Absences::is_of_unused_family(const Multiaddr& address) const {
+  const auto named = named_with_.find(address);
+  if (named == named_with_.end()) return false;
+  bool is_other_used = false;
+  for (const Multiaddr& each : *named->second) {
+    const auto failed = addresses_.find(each);
+    if (failed != addresses_.end() && failed->second.why != word_of(DialOutcome::rejected)) continue;
+    if (each.kind == address.kind) return false;
+    is_other_used = true;
+  }
+  return is_other_used;
+}
+
 void Absences::dialled(const Multiaddr& address, DialOutcome outcome, WallTime now) {
   if (outcome == DialOutcome::connected || outcome == DialOutcome::duplicate ||
       outcome == DialOutcome::self) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -56,6 +57,9 @@ class Absences {
   void refused(const Refused& refusal, WallTime now);
   void gone(const NodeId& id, Node node);
   void forget(const NodeId& node);
+  void named_together(const std::vector<Multiaddr>& addresses);  // by one name in DNS
+  // Its name has addresses of IPv4 and IPv6, and only those of the other kind answer: nobody is missing here.
+  bool is_of_unused_family(const Multiaddr& address) const;
 
   const std::map<NodeId, Node>& nodes() const { return nodes_; }
   const std::map<Multiaddr, Address>& addresses() const { return addresses_; }
@@ -66,6 +70,7 @@ class Absences {
   std::map<NodeId, Node> nodes_;
   std::map<Multiaddr, Address> addresses_;
   std::map<InboundKey, Inbound> inbound_;
+  std::map<Multiaddr, std::shared_ptr<const std::vector<Multiaddr>>> named_with_;
 };
 
 }  // namespace kith::cluster

@@ -165,7 +165,7 @@ void Discovery::take(Name& name, const ChosenServices& chosen,
   note(lost, "whose target has no address");
   note(chosen.cut, "beyond the limit of 64");
   tell(name, std::move(addresses), std::move(notes));
-  for (const Multiaddr& address : in_order) owner_.found(address);
+  owner_.found(in_order);
 }
 
 void Discovery::tell(Name& name, std::set<Multiaddr> now, std::string notes) {

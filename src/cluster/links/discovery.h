@@ -39,8 +39,8 @@ class Discovery {
   class Owner {
    public:
     virtual ~Owner() = default;
-    // An address of the present answer, in the order to try them. Named again with each answer.
-    virtual void found(const Multiaddr& address) = 0;
+    // The addresses of one name's present answer, in the order to try them. Named again with each answer.
+    virtual void found(const std::vector<Multiaddr>& addresses) = 0;
     // Whether we know no other member: then DNS is asked more often.
     virtual bool alone() = 0;
     // Each name has been answered for the first time, after found().

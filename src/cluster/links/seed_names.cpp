@@ -49,7 +49,9 @@ runtime::Task<void> SeedNames::resolve(Multiaddr name, std::stop_token stop) {
   failing_.erase(name);
   if (found->size() < 2) co_return;  // the name itself is dialled
   if (found->size() > kMaxServiceTargets) found->resize(kMaxServiceTargets);
-  for (const IpAddress& address : *found) owner_.found(Multiaddr::from({address, name.port}));
+  std::vector<Multiaddr> addresses;
+  for (const IpAddress& address : *found) addresses.push_back(Multiaddr::from({address, name.port}));
+  owner_.found(addresses);
 }
 
 }  // namespace kith::cluster

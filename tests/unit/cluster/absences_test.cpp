@@ -34,6 +34,21 @@ TEST(Absences, a_member_that_goes_is_kept_with_its_reason_until_it_is_back) {
   EXPECT_TRUE(absences.addresses().empty());
 }
 
+TEST(Absences, nobody_is_missing_at_the_addresses_of_a_family_that_no_node_of_their_name_listens_on) {
+  Absences absences;
+  const Multiaddr a4{Multiaddr::Host::ip4, "10.0.0.1", 1}, b4{Multiaddr::Host::ip4, "10.0.0.2", 1};
+  const Multiaddr a6{Multiaddr::Host::ip6, "fd00::1", 1}, b6{Multiaddr::Host::ip6, "fd00::2", 1};
+  for (const Multiaddr& each : {a6, b6, b4}) absences.dialled(each, DialOutcome::refused, kNow);
+  EXPECT_FALSE(absences.is_of_unused_family(a6));
+  absences.named_together({a6, b6, a4, b4});
+  EXPECT_TRUE(absences.is_of_unused_family(a6) && absences.is_of_unused_family(b6));
+  EXPECT_FALSE(absences.is_of_unused_family(b4));
+  absences.dialled(a6, DialOutcome::rejected, kNow);  // somebody is there
+  EXPECT_FALSE(absences.is_of_unused_family(a6) || absences.is_of_unused_family(b6));
+  for (const Multiaddr& each : {a6, a4}) absences.dialled(each, DialOutcome::timeout, kNow);
+  for (const Multiaddr& each : {a6, b6, a4, b4}) EXPECT_FALSE(absences.is_of_unused_family(each));
+}
+
 TEST(Absences, an_address_keeps_the_last_outcome_and_the_number_of_tries_since_it_last_worked) {
   Absences absences;
   Multiaddr at = record(1).membership;
