@@ -37,11 +37,13 @@ class KeptState:
         cls.reports, cls.export = reports(cls.node), exported_rows(cls.node)
         cls.keys, cls.tokens = cls.left["keys"], cls.left["tokens"]
 
+    def assert_as_before(self, known, found, message=None):
+        self.assertEqual(as_far_as(known, found), known, message)
+
     def assert_reports(self, paths):
         for path in paths:
             with self.subTest(path):
-                known = self.left["reports"][path]
-                self.assertEqual(as_far_as(known, self.reports[path]), known)
+                self.assert_as_before(self.left["reports"][path], self.reports[path])
 
     def test_rows_spending_usage_and_the_audit_log_are_reported_as_before(self):
         self.assert_reports(SHARED_REPORTS)
@@ -89,7 +91,7 @@ class KeptState:
                 found = self.node.client("api" if name == "jwt" else "web").introspect(
                     self.tokens[name]["access_token"]
                 )
-                self.assertEqual(as_far_as(known, found), known, name)
+                self.assert_as_before(known, found, name)
                 live[name] = found["active"]
         self.assertEqual([name for name in live if live[name]], ["opaque", "jwt", "of the client"])
 

@@ -3,6 +3,7 @@
 import os
 import shutil
 import subprocess
+import time
 import unittest
 
 from harness import mcp, oidc
@@ -12,7 +13,7 @@ from harness.model_provider import Answer
 from harness.process import run_tool, wait_until
 from harness.testing import ProcessTest, program
 from harness.tiers import heavy
-from kept_0_2_0 import ALICE, KeptFiles, KeptState
+from kept_0_2_0 import ALICE, KeptFiles, KeptState, as_far_as
 from scene_0_2_0 import Node, Scene, join, recorded, released_program
 from use_0_2_0 import cookies_of, succeeded, use, write_rows
 
@@ -47,6 +48,7 @@ class TodayAfterACrashOfRelease020(KeptFiles, unittest.TestCase):
         node = Node(scene, released_program()).start()
         left = use(node)
         node.login("bob")  # it waits for the journal, which then has all that came before
+        time.sleep(2.5)  # the release saves its spending once a second, also what it has reported
         node.process.kill()
         return node.start(program()), left
 
@@ -75,6 +77,10 @@ class BackToRelease020(KeptFiles, unittest.TestCase):
         assert node.process.stop() == 0, node.process.tail()
         return node.start(released_program()), left
 
+    def assert_as_before(self, known, found, message=None):
+        """Here it is the release that answers, without the fields that were added since."""
+        self.assertEqual(found, as_far_as(found, known), message)
+
 
 @with_the_release
 class BesideRelease020(unittest.TestCase):
@@ -97,7 +103,10 @@ class BesideRelease020(unittest.TestCase):
             self.assertEqual(first.call_model(key["value"]).status, 401)
             row = {"type": "system_prompt", "config": {"content": first.name * 60_000}}  # it travels in pieces
             first.admin.call("PUT", "/guardrails/long", row)
-            wait_until(lambda: self.old.admin.digests() == self.new.admin.digests(), 20, "equal digests")
+            # Today's node has more kinds of rows.
+            wait_until(
+                lambda: self.old.admin.digests().items() <= self.new.admin.digests().items(), 20, "equal digests"
+            )
             self.assertEqual(second.admin.get("/guardrails/long")["config"]["content"], row["config"]["content"])
 
     def test_one_limit_one_budget_and_one_sum_of_usage(self):
@@ -242,6 +251,7 @@ class KeysChangeBesideRelease020(ProcessTest):
         self.assert_known(people[0], new)
         self.assert_known(people[1], old)
 
+        time.sleep(1)  # a member's release is known once it has twice refused to compare roots, which nothing shows
         replace = [program(), "roots", "replace", "-c", new.config_file]
         refused = subprocess.run(replace, capture_output=True, text=True, timeout=60)
         self.assertEqual((refused.returncode, "upgrade these members first" in refused.stderr), (1, True))
