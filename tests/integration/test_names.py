@@ -1,4 +1,5 @@
 """An application that moves to another address under the same name, as in Kubernetes and most clouds."""
+import subprocess
 import threading
 
 from harness.process import wait_until
@@ -15,7 +16,10 @@ class Names(ProcessTest):
         hosts = self.run_.path("hosts", "127.0.0.21 moving.test\n")
         made = self.make_cluster(names=("a",), upstream=f"http://moving.test:{port}")
         # A file of its own in the place of /etc/hosts, for the node alone; in a namespace that needs no root.
-        made.a.process.argv = ["unshare", "--user", "--map-root-user", "--mount", "sh", "-c",
+        unshare = ["unshare", "--user", "--map-root-user"]
+        if subprocess.run([*unshare, "true"], capture_output=True).returncode != 0:
+            unshare = ["unshare"]  # a chroot has no user namespaces, and its root needs none
+        made.a.process.argv = [*unshare, "--mount", "sh", "-c",
                                'mount --bind "$0" /etc/hosts && exec "$@"', str(hosts), *made.a.process.argv]
         made.start()
         over, failures = threading.Event(), []
