@@ -25,7 +25,8 @@ COMPLETION = {
     "usage": {"prompt_tokens": 250, "completion_tokens": 50, "total_tokens": 300},
 }
 ROOM_FOR_BODIES = "client_body_buffer_size 1m;"
-PROVIDER = "server {{ listen 127.0.0.1:{port}; default_type application/json; location / {{ return 200 '{body}'; }} }}"
+PROVIDER = """server {{ listen 127.0.0.1:{port}; client_max_body_size 0; default_type application/json;
+  location / {{ return 200 '{body}'; }} }}"""
 
 
 def conversation(turns: int) -> str:
