@@ -11,7 +11,6 @@ import collections
 import concurrent.futures
 import importlib.util
 import json
-import multiprocessing
 import os
 import pathlib
 import re
@@ -23,7 +22,7 @@ import unittest
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "tools"))
 
-from harness import loopback, peers, process, tiers  # noqa: E402
+from harness import loopback, peers, process, tiers, workers  # noqa: E402
 
 # No test expects this exit status, so a report cannot pass for a refusal.
 # Clang alone looks for uses after return by default, which costs each thread megabytes; the C++ tests do look for them.
@@ -140,28 +139,8 @@ def run_all(pieces, jobs):
     """Yields what run_piece returns for each."""
     if jobs == 1 or len(pieces) < 2:
         yield from map(run_piece, pieces)
-        return
-    # Forked, so that each has the pieces and only their numbers have to be told.
-    context = multiprocessing.get_context("fork")
-    places = context.SimpleQueue()
-    for place in range(jobs):
-        places.put(place)
-
-    def start():
-        process.terminate_as_exit()
-        process.Ports.take_part(places.get(), jobs)
-
-    Forked.pieces = pieces
-    with context.Pool(jobs, start) as pool:
-        yield from pool.imap_unordered(Forked.run, range(len(pieces)))
-
-
-class Forked:
-    pieces = []
-
-    @classmethod
-    def run(cls, number):
-        return run_piece(cls.pieces[number])
+    else:
+        yield from workers.in_workers(run_piece, pieces, jobs)
 
 
 class Durations:
