@@ -281,16 +281,31 @@ class OneEntityId(ProviderTest):
         response = self.received(browser.go(browser.get(saml.redirect_url(SLO, xml))), ["query"])
         self.assertEqual((response.url, response.statuses()), ("https://east.test/slo", ["Success"]))
 
-    def test_a_logout_without_cookies_ends_the_session_of_a_login_to_a_namesake(self):
-        for has_first_app in (False, True):
-            browser, frame = self.visitor(), self.visitor()
-            self.received(self.sign_in(browser, self.ask_for(browser, "east" if has_first_app else "west")))
-            index = self.received(self.ask_for(browser, "west")).find("saml:AuthnStatement").get("SessionIndex")
-            xml = saml.logout_request("urn:cloud", SLO, "alice", index)
-            self.assertEqual(Message(frame.go(frame.get(saml.redirect_url(SLO, xml)))).statuses(), ["Success"])
-            for node in self.nodes:
-                thief = browser.copy().route(node.address)
-                wait_until(lambda: "SAMLResponse" not in thief.get("/go").text, 10, f"a logout at {node}")
+    def log_out_in_a_frame(self, browser, login):
+        """The message that the frame brings to the first app, once the session has ended everywhere."""
+        frame, index = self.visitor(), login.find("saml:AuthnStatement").get("SessionIndex")
+        page = frame.go(frame.get(saml.redirect_url(SLO, saml.logout_request("urn:cloud", SLO, "alice", index))))
+        for node in self.nodes:
+            thief = browser.copy().route(node.address)
+            wait_until(lambda: "SAMLResponse" not in thief.get("/go").text, 10, f"a logout at {node}")
+        return Message(page)
+
+    def test_a_namesakes_logout_ends_the_session_also_after_further_logins(self):
+        for further_logins in (0, 2):
+            browser = self.visitor()
+            west = self.received(self.sign_in(browser, self.ask_for(browser, "west")))
+            for _ in range(further_logins):
+                self.received(self.sign_in(browser, self.ask_for(browser, "west", ForceAuthn="true")))
+            # A thread that has not seen the session yet would end it along with the former one.
+            for node in self.nodes * 10:
+                self.received(browser.copy().route(node.address).get("/go"))
+            self.assertEqual(self.log_out_in_a_frame(browser, west).statuses(), ["Success"])
+
+    def test_a_namesakes_logout_reaches_the_login_to_the_first_app(self):
+        browser, east = self.logged_in("cloud")
+        request = self.log_out_in_a_frame(browser, self.received(self.ask_for(browser, "west")))
+        self.assertEqual((request.name, request.url), ("LogoutRequest", "https://east.test/slo"))
+        self.assertEqual(request.find("samlp:SessionIndex").text, east.find("saml:AuthnStatement").get("SessionIndex"))
 
     def rearrange(self, is_link_first):
         type(self).is_link_first = is_link_first

@@ -353,6 +353,28 @@ class Logouts(ProviderTest):
         self.assertEqual(Message(page).statuses(), ["Success"])
         self.assert_ended(browser.copy())
 
+    def test_the_index_of_an_earlier_login_ends_the_session_and_the_app_is_told_of_the_latest(self):
+        for demands in ({}, {"ForceAuthn": "true"}):
+            browser, earlier = self.logged_in()
+            latest = Message(self.ask(browser, "plain"))
+            if demands:
+                latest = Message(self.sign_in(browser, self.ask(browser, "plain", **demands)))
+            frame = self.visitor()
+            page = frame.go(frame.get(saml.redirect_url(SLO, self.request_for("plain", earlier))))
+            self.assertEqual(Message(self.confirm(frame, page, "plain", latest)).statuses(), ["Success"])
+            self.assert_ended(browser.copy())
+
+    def test_an_index_ends_nothing_for_another_app_or_after_its_logout(self):
+        browser, plain = self.logged_in()
+        frame, logout = self.visitor(), saml.redirect_url(SLO, self.request_for("plain", plain))
+        frame.go(frame.get(saml.redirect_url(SLO, self.request_for("posted", plain))))
+        self.assertEqual(browser.get("/echo/local").status, 200)
+        frame.go(frame.get(logout))
+        self.assert_ended(browser.copy())
+        self.sign_in(browser, self.ask(browser, "plain"))
+        self.assertEqual(Message(frame.go(frame.get(logout))).name, "LogoutResponse")
+        self.assertEqual(browser.get("/echo/local").status, 200)
+
     def test_a_request_with_several_indexes_ends_all_their_sessions(self):
         for has_more_apps, statuses in ((False, ["Success"]), (True, ["Success", "PartialLogout"])):
             browsers, logins = zip(*(self.logged_in() for _ in range(3)))

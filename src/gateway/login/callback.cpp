@@ -212,7 +212,7 @@ runtime::Task<Result<std::string>> LoginFlow::create_session(RequestContext& con
   if (created->former && created->former->was_live)
     scope_.spawn(sessions_.follow(created->key, *created->former, scope_.stop_token()));
   if (created->former && participants_ != nullptr)
-    co_await participants_->session_replaced(created->former->key, created->key);
+    co_await participants_->session_replaced(created->former->key, created->key, created->former->was_live);
   co_return std::move(created->cookie);
 }
 

@@ -10,8 +10,9 @@ class SessionParticipants {
  public:
   virtual ~SessionParticipants() = default;
 
-  // A login has given the browser's session a new key.
-  virtual runtime::Task<void> session_replaced(state::SessionKey former, state::SessionKey successor) = 0;
+  // A login has given the browser's session a new key. was_live: the former one had not ended before.
+  virtual runtime::Task<void> session_replaced(state::SessionKey former, state::SessionKey successor,
+                                               bool was_live) = 0;
   // context.session has just been revoked. Returns where the browser goes so that it passes the session's
   // applications and then arrives at `last`, which is the result when there are none. A `last` without a URL
   // stands for the page that says that the user is logged out. if_partial, if it has a URL, takes the place

@@ -13,12 +13,14 @@ std::string partial_round_id(const std::string& id) { return id + "-partial"; }
 
 }  // namespace
 
-Task<void> SingleLogout::session_replaced(state::SessionKey former, state::SessionKey successor) {
+Task<void> SingleLogout::session_replaced(state::SessionKey former, state::SessionKey successor,
+                                          bool was_live) {
   const Result<std::vector<Participation>> taken = co_await participations_.take_all(former);
   Result<void> moved;
   if (!taken) moved = taken.error();
   for (size_t i = 0; moved && i < taken->size(); ++i)
     moved = co_await participations_.add(successor, (*taken)[i]);
+  if (moved && was_live) moved = co_await participations_.note_successor(former, successor);
   if (!moved)
     services_.log.warn("a logout will miss applications of the former session",
                        {{"error", moved.error().message()}});

@@ -8,6 +8,7 @@ namespace {
 
 constexpr uint8_t kRecordVersion = 1;
 constexpr Duration kRoundLifetime = 10min;
+constexpr int kMaxSuccessors = 100;  // logins in one browser since the one that a logout names
 // The browser's next request may reach any node, so a write waits this long for all of them. It stands
 // anyway.
 constexpr Duration kSpreadPatience = 500ms;
@@ -18,6 +19,10 @@ std::string cache_key(std::string_view kind, ByteView first, std::string_view se
   out.bytes(first);
   out.string(second);
   return state::key_in("/saml", std::string(kind) + ":" + base64url(crypto::sha256(text)));
+}
+
+std::string login_key(std::string_view entity_id, std::string_view session_index) {
+  return cache_key("login", as_bytes(session_index), entity_id);
 }
 
 void write_participation(Writer& out, const Participation& one) {
@@ -60,24 +65,41 @@ Task<Result<void>> Participations::set(std::string key, Bytes value, Duration li
   co_return Result<void>();
 }
 
+Task<Result<std::optional<state::SessionKey>>> Participations::get_session(std::string key) {
+  KITH_CO_TRY(const std::optional<Bytes> value, co_await get(std::move(key)));
+  co_return value ? state::SessionKey::from(*value) : std::nullopt;
+}
+
+Task<Result<void>> Participations::set_session(std::string key, state::SessionKey session,
+                                               state::AckLevel level) {
+  return set(std::move(key), Bytes(session.bytes.begin(), session.bytes.end()),
+             services_.provider.session_lifetime, level);
+}
+
 Task<Result<void>> Participations::add(state::SessionKey session, const Participation& participation) {
-  const Duration lifetime = services_.provider.session_lifetime;
-  auto indexing = set(cache_key("index", as_bytes(participation.session_index)),
-                      Bytes(session.bytes.begin(), session.bytes.end()), lifetime, state::AckLevel::local);
+  // Release 0.2.0 knows only this key.
+  auto indexing =
+      set_session(cache_key("index", as_bytes(participation.session_index)), session, state::AckLevel::local);
   KITH_CO_TRY_VOID(co_await std::move(indexing));
+  auto noting = set_session(login_key(participation.entity_id, participation.session_index), session,
+                            state::AckLevel::local);
+  KITH_CO_TRY_VOID(co_await std::move(noting));
   Bytes value(1, kRecordVersion);
   Writer out(value);
   write_participation(out, participation);
-  auto writing = set(cache_key("app", session.view(), participation.entity_id), std::move(value), lifetime,
-                     state::AckLevel::all);
+  auto writing = set(cache_key("app", session.view(), participation.entity_id), std::move(value),
+                     services_.provider.session_lifetime, state::AckLevel::all);
   co_return co_await std::move(writing);
 }
 
 Task<Result<void>> Participations::add_namesake(state::SessionKey session,
                                                 const Participation& participation) {
-  return set(cache_key("namesake", as_bytes(participation.session_index), participation.entity_id),
-             Bytes(session.bytes.begin(), session.bytes.end()), services_.provider.session_lifetime,
-             state::AckLevel::all);
+  return set_session(login_key(participation.entity_id, participation.session_index), session,
+                     state::AckLevel::all);
+}
+
+Task<Result<void>> Participations::note_successor(state::SessionKey former, state::SessionKey successor) {
+  return set_session(cache_key("successor", former.view()), successor, state::AckLevel::all);
 }
 
 Task<Result<std::optional<Participation>>> Participations::find(state::SessionKey session,
@@ -124,19 +146,25 @@ Task<Result<json::array>> find_last_logins(const Provider& provider, runtime::Lo
   co_return logins;
 }
 
-Task<Result<std::optional<state::SessionKey>>> Participations::find_session(
-    const std::string& entity_id, const std::string& session_index) {
-  auto reading = get(cache_key("index", as_bytes(session_index)));
-  KITH_CO_TRY(const std::optional<Bytes> value, co_await std::move(reading));
-  std::optional<state::SessionKey> session = value ? state::SessionKey::from(*value) : std::nullopt;
-  if (!session) {
-    auto looking = get(cache_key("namesake", as_bytes(session_index), entity_id));
-    KITH_CO_TRY(const std::optional<Bytes> namesake, co_await std::move(looking));
-    co_return namesake ? state::SessionKey::from(*namesake) : std::nullopt;
+Task<Result<std::optional<NamedSession>>> Participations::find_session(const std::string& entity_id,
+                                                                       const std::string& session_index) {
+  std::optional<NamedSession> named;
+  auto reading = get_session(cache_key("index", as_bytes(session_index)));
+  KITH_CO_TRY(std::optional<state::SessionKey> session, co_await std::move(reading));
+  if (session) {
+    KITH_CO_TRY(const std::optional<Participation> latest, co_await find(*session, entity_id));
+    if (latest && latest->session_index == session_index) named = NamedSession{*session, true};
+    if (named) co_return named;
   }
-  KITH_CO_TRY(const std::optional<Participation> latest, co_await find(*session, entity_id));
-  if (!latest || latest->session_index != session_index) session.reset();
-  co_return session;
+  auto looking = get_session(login_key(entity_id, session_index));
+  KITH_CO_TRY(session, co_await std::move(looking));
+  for (int followed = 0; session; ++followed) {
+    if (followed > kMaxSuccessors) co_return Error(Code::unavailable, "the session was replaced too often");
+    named = NamedSession{*session, false};
+    auto following = get_session(cache_key("successor", session->view()));
+    KITH_CO_TRY(session, co_await std::move(following));
+  }
+  co_return named;
 }
 
 Task<Result<void>> Participations::remove(state::SessionKey session, const std::string& entity_id) {

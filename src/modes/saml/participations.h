@@ -17,6 +17,11 @@ struct Participation {
   std::string session_index;
 };
 
+struct NamedSession {
+  state::SessionKey key;
+  bool is_participation = false;  // the login that names it is the one that a round would tell the entity of
+};
+
 // The applications that a browser visits after its session has ended.
 struct LogoutRound {
   state::SessionKey session;
@@ -32,12 +37,14 @@ class Participations {
   Task<Result<void>> add(state::SessionKey session, const Participation& participation);
   // A login to a later app of an entity ID. No logout is sent for it, but one that names it ends the session.
   Task<Result<void>> add_namesake(state::SessionKey session, const Participation& participation);
+  // From now on the indexes of the former session's logins name the successor.
+  Task<Result<void>> note_successor(state::SessionKey former, state::SessionKey successor);
   Task<Result<std::optional<Participation>>> find(state::SessionKey session, const std::string& entity_id);
   // For find_last_logins(). A failure is only logged.
   Task<void> note_login(store::Key user, const std::string& app_key);
-  // The session in whose latest login to the application, or in any to a namesake, it got this index.
-  Task<Result<std::optional<state::SessionKey>>> find_session(const std::string& entity_id,
-                                                              const std::string& session_index);
+  // The session in one of whose logins the entity got this index.
+  Task<Result<std::optional<NamedSession>>> find_session(const std::string& entity_id,
+                                                         const std::string& session_index);
   Task<Result<void>> remove(state::SessionKey session, const std::string& entity_id);
   // Removes all of the session's, and returns them.
   Task<Result<std::vector<Participation>>> take_all(state::SessionKey session);
@@ -50,6 +57,8 @@ class Participations {
 
  private:
   Task<Result<std::optional<Bytes>>> get(std::string key);
+  Task<Result<std::optional<state::SessionKey>>> get_session(std::string key);
+  Task<Result<void>> set_session(std::string key, state::SessionKey session, state::AckLevel level);
   Task<Result<void>> set(std::string key, Bytes value, Duration lifetime, state::AckLevel level);
   state::WriteTerms terms(state::AckLevel level) const;
 

@@ -2,6 +2,7 @@
 
 #include "modes/saml/single_logout.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -18,14 +19,12 @@ constexpr size_t kMaxLogoutRelayState = 800;  // it travels in the gateway's log
 
 // A session beside the one whose round the browser makes. Returns whether it had apps that are not told.
 Task<Result<bool>> end_without_round(Services& services, Participations& participations,
-                                     const RequestContext& context, state::SessionKey session,
-                                     const std::string& entity_id) {
+                                     const RequestContext& context, state::SessionKey session) {
   const auto revoked = co_await services.node.store.revoke(
       services.loop, session, state::EndReason::logout,
       shifted(context.now, services.provider.session_lifetime), context.routes.config.session.ack,
       services.loop.now() + kStoreTimeout);
   if (!revoked) co_return Error(Code::unavailable, "ending the session: " + revoked.error().message());
-  KITH_CO_TRY_VOID(co_await participations.remove(session, entity_id));
   KITH_CO_TRY(const std::vector<Participation> untold, co_await participations.take_all(session));
   co_return !untold.empty();
 }
@@ -113,13 +112,17 @@ Task<Result<void>> SingleLogout::accept_request(RequestContext& context, const I
   }
   // A cache that is down must not keep users from logging out: they are asked to confirm instead.
   for (const std::string& index : request.session_indexes) {
-    const Result<std::optional<state::SessionKey>> named =
+    const Result<std::optional<NamedSession>> named =
         co_await participations_.find_session(pending.entity_id, index);
-    if (named && *named && pending.session.is_zero()) pending.session = **named;
-    if (named && *named && **named != pending.session) pending.others.push_back(**named);
-    if (named) continue;
-    pending.is_unsure = true;
-    break;
+    pending.is_unsure = !named;
+    if (!named) break;
+    if (!*named) continue;
+    const state::SessionKey session = (*named)->key;
+    if (pending.session.is_zero()) pending.session = session;
+    if (session != pending.session && std::ranges::count(pending.others, session) == 0)
+      pending.others.push_back(session);
+    // The application is not told of the login that it names, but of a later one it is.
+    if ((*named)->is_participation) (void)co_await participations_.remove(session, pending.entity_id);
   }
   services_.count_logout(app, "requested");
   services_.log.info(
@@ -143,7 +146,7 @@ Task<Result<void>> SingleLogout::end_session(RequestContext& context, Pending& p
   bool is_partial = is_named && pending.is_unsure;
   for (const state::SessionKey& other : pending.others) {
     KITH_CO_TRY(const bool has_untold,
-                co_await end_without_round(services_, participations_, context, other, pending.entity_id));
+                co_await end_without_round(services_, participations_, context, other));
     is_partial = is_partial || has_untold;
   }
   pending.others.clear();
@@ -162,14 +165,16 @@ Task<Result<void>> SingleLogout::end_in_browser(RequestContext& context, Pending
   // The user's hand on the page that asks is as good.
   request.confirmed = is_proven || gateway::is_from_here(context.request(), context.client);
   request.confirm_url = services_.resume_target(context, pending.encode());
-  pending.session = context.session.known->key();
+  const bool is_named = !std::exchange(pending.session, context.session.known->key()).is_zero();
   pending.name.clear();
   pending.is_finished = true;
   const std::string& url = services_.provider.logout_url;
   request.return_url =
       url.substr(0, url.find('/', url.find("://") + 3)) + services_.resume_target(context, pending.encode());
-  // The application that asks is not visited. If this fails, so does the round.
-  if (request.confirmed) (void)co_await participations_.remove(pending.session, pending.entity_id);
+  // Without an index the application has ended all its logins, and is not visited. If this fails, so does the
+  // round.
+  if (request.confirmed && !is_named)
+    (void)co_await participations_.remove(pending.session, pending.entity_id);
   auto beginning = services_.logout.begin(context, std::move(request));
   co_await std::move(beginning);
   co_return Result<void>();
@@ -182,7 +187,6 @@ Task<Result<void>> SingleLogout::end_elsewhere(RequestContext& context, Pending&
       shifted(context.now, services_.provider.session_lifetime), context.routes.config.session.ack,
       services_.loop.now() + kStoreTimeout);
   if (!revoked) co_return Error(Code::unavailable, "ending the session: " + revoked.error().message());
-  KITH_CO_TRY_VOID(co_await participations_.remove(pending.session, pending.entity_id));
   pending.is_finished = true;
   Navigation last;
   last.url = services_.resume_target(context, pending.encode());

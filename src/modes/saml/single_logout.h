@@ -20,7 +20,7 @@ class SingleLogout final : public gateway::SessionParticipants {
   // The single logout service.
   Task<void> serve(RequestContext& context);
 
-  Task<void> session_replaced(state::SessionKey former, state::SessionKey successor) override;
+  Task<void> session_replaced(state::SessionKey former, state::SessionKey successor, bool was_live) override;
   Task<Navigation> visit_before(RequestContext& context, Navigation last, Navigation if_partial) override;
 
  private:

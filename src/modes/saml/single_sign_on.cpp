@@ -257,12 +257,12 @@ class SignOn {
     KITH_CO_TRY(Statement statement, describe_user(format, *user));
     statement.attributes = std::move(attributes);
     const store::Key scope = gateway::scope_of(identity::provider_of(*user), user->subject);
-    const Participation participation{registration_->entity_id, statement.name, statement.session_index};
-    const App* first = services_.provider.find_app(participation.entity_id);
-    if (registration_->logout_service) {
-      KITH_CO_TRY_VOID(co_await participations_.add(context_.session.known->key(), participation));
-    } else if (first != nullptr && first != app_ && first->may_log_out()) {
-      KITH_CO_TRY_VOID(co_await participations_.add_namesake(context_.session.known->key(), participation));
+    if (registration_->logout_service || logs_out_by_namesake()) {
+      const Participation participation{registration_->entity_id, statement.name, statement.session_index};
+      const state::SessionKey session = context_.session.known->key();
+      auto adding = registration_->logout_service ? participations_.add(session, participation)
+                                                  : participations_.add_namesake(session, participation);
+      KITH_CO_TRY_VOID(co_await std::move(adding));
     }
     const Outgoing how = outgoing();
     const MessageHead head = head_of(how);
@@ -276,6 +276,11 @@ class SignOn {
     auto posting = gateway::answer_navigation(context_, navigation);
     co_await std::move(posting);
     co_return Result<void>();
+  }
+
+  bool logs_out_by_namesake() const {
+    const App* first = services_.provider.find_app(registration_->entity_id);
+    return first != nullptr && first != app_ && first->may_log_out();
   }
 
   Task<Result<void>> refuse_transient_name(const identity::Identity& user) {
