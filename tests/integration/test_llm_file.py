@@ -221,6 +221,32 @@ class File(GatewayTest):
             (entry,) = self.admin.get(f"/audit/log?user_path={path}")["entries"]
             self.assertEqual((entry["status_code"], entry.get("error_type", "")), (200, error_type))
 
+    def passed(self, name, path, raw, is_stream=True):
+        """(the audit entry, the usage) of a call below /p/ that the provider answers with 200 and these bytes."""
+        self.west.queue(Answer(raw=raw, events=[{}]))
+        body = {"model": "dear", "input": "Hi"} if "responses" in path else chat_body("dear")
+        body["stream"] = is_stream
+        self.assertEqual(self.send("POST", f"//p/west/{path}", body, self.key(user_path=f"/{name}")).body, raw)
+        (entry,) = self.admin.get(f"/audit/log?user_path=/{name}")["entries"]
+        return entry, self.admin.get(f"/usage/summary?user_path=/{name}")
+
+    def test_a_passed_call_fails_however_the_provider_says_so(self):
+        text = b'data: {"id":"c","choices":[{"index":0,"delta":{"content":"hi"}}]}\n\n'
+        error = b'{"error":{"message":"boom"}}'
+        failed = b'data: {"type":"response.failed","response":{"id":"r","status":"failed","error":null}}\n\n'
+        for name, path, raw, said in (
+            ("unended", "beta/generations", text + b"data: " + error + b"\n", "boom"),
+            ("unexplained", "responses/x/responses", failed, "reported an error"),
+            ("cut", "beta/chat/completions", text, "ended before"),
+        ):
+            with self.subTest(name):
+                entry, usage = self.passed(name, path, raw)
+                self.assertEqual((entry["error_type"], usage["failed_requests"]), ("provider_error", 1))
+                self.assertIn(said, entry["error_message"])
+        entry, usage = self.passed("whole", "beta/chat/completions", error, is_stream=False)
+        self.assertEqual((entry["error_type"], usage["total_input_tokens"]), ("provider_error", 0))
+        self.assertFalse(self.passed("unknown", "beta/generations", text)[0].get("error_type"))
+
     def test_other_apis_go_by_alias_within_the_lists_of_the_key(self):
         key = self.key(allowed_models=["fast"])
         for api in APIS:

@@ -66,6 +66,7 @@ class StreamRelay::Impl {
   }
 
   bool ended() const { return ended_; }
+  bool has_error_event() const { return has_error_event_; }
 
   Outcome outcome() const {
     Outcome outcome = meter_.outcome(bridge_.estimated_input_tokens);
@@ -114,6 +115,7 @@ class StreamRelay::Impl {
   }
 
   void handle_error(const http::ServerSentEvent& event, Json data, std::string& out) {
+    has_error_event_ = true;
     ApiError error = reported_error(data);
     if (!unexplained_failure_.empty()) {
       explain_failure(error, out);
@@ -249,6 +251,7 @@ class StreamRelay::Impl {
   size_t fed_bytes_ = 0;
   bool at_end_ = false;
   bool ended_ = false;
+  bool has_error_event_ = false;
 };
 
 StreamRelay::StreamRelay(Bridge bridge, std::string_view credential)
@@ -260,6 +263,7 @@ StreamRelay::~StreamRelay() = default;
 void StreamRelay::feed(std::string_view bytes, std::string& out) { impl_->feed(bytes, out); }
 void StreamRelay::finish(std::string& out, std::string_view reason) { impl_->finish(out, reason); }
 bool StreamRelay::ended() const { return impl_->ended(); }
+bool StreamRelay::has_error_event() const { return impl_->has_error_event(); }
 Outcome StreamRelay::outcome() const { return impl_->outcome(); }
 std::string_view StreamRelay::final_response() const { return impl_->final_response(); }
 

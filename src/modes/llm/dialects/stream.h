@@ -29,6 +29,8 @@ class StreamRelay {
 
   // The terminal event or an error event is in `out`, and further events are ignored.
   bool ended() const;
+  // The provider itself has sent an error event, so outcome().error is not just a missing end.
+  bool has_error_event() const;
   // Valid at any time. Before the provider's final counts, as when the client hangs up, usage is an estimate.
   Outcome outcome() const;
   // For a Responses client after the terminal event: the whole response object, to store. Else empty.

@@ -42,6 +42,11 @@ void keep_last_response(std::string& body) {
   body = std::string(last);
 }
 
+bool is_error_body(std::string_view body) {
+  JsonIndex index;
+  return body.size() <= kMaxErrorBytes && index.parse(body, 1) && index.root()["error"];
+}
+
 // With these fields OpenRouter turns to other models than the one that shows.
 bool names_other_models(std::string_view body) {
   JsonIndex index;
@@ -325,21 +330,20 @@ class Passthrough {
       // The client takes this piece for the end, and its next call has to find this one charged.
       const bool is_last = size >= length || (events_ && events_->ended());
       if (is_last && sent && !visit_.hangup.has_happened() && !std::exchange(is_settled, true)) {
-        const bool has_failed = has_stream_failed();
         end_metering();
-        visit_.settle(response_->head().status, has_failed ? "provider_error" : "");
+        settle();
       }
       const ByteView masked = as_bytes(mask.pass(as_text(*piece)));
       if (sent) sent = co_await client.write(masked);
     }
     if (!is_settled) {
-      const bool has_failed = !is_whole || has_stream_failed();
       end_metering();
       if (visit_.hangup.has_happened() && !(is_whole && sent)) {
         visit_.abandon();
         co_return;
       }
-      visit_.settle(response_->head().status, has_failed ? "provider_error" : "");
+      if (!is_whole && failure_.empty()) failure_ = "The provider's response broke off.";
+      settle();
     }
     if (is_whole && sent) sent = co_await client.finish();
     if (!is_whole || !sent) client.abort();  // a cut body must not look whole
@@ -367,19 +371,37 @@ class Passthrough {
     if (keeps_json_) metered_ += piece;
   }
 
-  // Before end_metering(), which takes a stream of an unknown API for one that lacks its last event.
-  bool has_stream_failed() const { return events_ && !events_->outcome().error.empty(); }
+  // Whether a whole stream has the last event of its dialect. Those of other APIs end as they like.
+  bool is_api_of_dialect() const {
+    switch (bridge_.provider) {
+      case dialects::Dialect::chat: return path_.ends_with("/completions");
+      case dialects::Dialect::messages: return path_.ends_with("/messages");
+      case dialects::Dialect::responses: return path_.ends_with("/responses");
+      default: return false;
+    }
+  }
 
   void end_metering() {
     estimate_usage();
     if (events_) {
       events_->finish(metered_);
-      visit_.outcome.usage = events_->outcome().usage;
+      dialects::Outcome outcome = events_->outcome();
+      visit_.outcome.usage = std::move(outcome.usage);
+      if (events_->has_error_event() || is_api_of_dialect()) failure_ = std::move(outcome.error);
     } else if (keeps_json_) {
       if (bridge_.provider == dialects::Dialect::gemini) keep_last_response(metered_);
-      if (const auto outcome = dialects::convert_response(bridge_, metered_))
+      if (const auto outcome = dialects::convert_response(bridge_, metered_)) {
         visit_.outcome.usage = outcome->usage;
+      } else if (is_error_body(metered_)) {
+        visit_.outcome.usage.reset();
+        failure_ = std::move(metered_);
+        provider_->redact(failure_);
+      }
     }
+  }
+
+  void settle() {
+    visit_.settle(response_->head().status, failure_.empty() ? "" : "provider_error", failure_);
   }
 
   void estimate_usage() {
@@ -402,6 +424,7 @@ class Passthrough {
   std::optional<dialects::StreamRelay> events_;
   bool keeps_json_ = false;
   std::string metered_;
+  std::string failure_;  // what went wrong in a response with a status of success
 };
 
 }  // namespace
