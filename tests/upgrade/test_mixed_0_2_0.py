@@ -251,7 +251,6 @@ class KeysChangeBesideRelease020(ProcessTest):
         self.assert_known(people[0], new)
         self.assert_known(people[1], old)
 
-        time.sleep(1)  # a member's release is known once it has twice refused to compare roots, which nothing shows
         replace = [program(), "roots", "replace", "-c", new.config_file]
         refused = subprocess.run(replace, capture_output=True, text=True, timeout=60)
         self.assertEqual((refused.returncode, "upgrade these members first" in refused.stderr), (1, True))

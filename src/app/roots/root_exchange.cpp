@@ -95,6 +95,16 @@ std::vector<std::string> RootExchange::outdated() const {
   return names;
 }
 
+bool RootExchange::knows_releases() const {
+  return std::ranges::all_of(cluster_.membership().members(), [this](const membership::Member& member) {
+    const auto found = peers_.find(member.record.id);
+    if (found == peers_.end()) return member.self;
+    const Peer& peer = found->second;
+    return peer.incarnation == member.record.incarnation &&
+           (peer.holder || peer.refusals >= kRefusalsOfOutdated);
+  });
+}
+
 bool RootExchange::has_saved_seals() const {
   return std::ranges::any_of(peers_, [this](const auto& entry) {
     const Peer& peer = entry.second;

@@ -32,6 +32,7 @@ class RootExchange {
   bool has_caught_up() const { return has_caught_up_.load(); }
   bool is_busy() const;                                  // tend() is due within milliseconds
   std::vector<std::string> outdated() const;             // members of a release without root secrets
+  bool knows_releases() const;                           // of every member, whether it is outdated
   bool has_seen_disk() const { return has_seen_disk_; }  // on any other member, ever
   bool has_saved_seals() const;  // whether a member's disk has this node's sealing roots
   // Members that have not saved what this node has, and nodes that are gone without having left.

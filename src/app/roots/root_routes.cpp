@@ -79,6 +79,7 @@ runtime::Task<admin::ControlReply> replace_roots(admin::RouteTable& table, RootC
                                                  admin::ControlRequest request) {
   const Result<Roots::Replacement> how = replacement_of(request, control.config);
   if (!how) co_return admin::failure_of(how.error());
+  co_await control.roots.learn_releases();
   const Result<std::vector<std::string>> replaced = control.roots.replace(*how);
   if (!replaced) co_return admin::failure_of(replaced.error());
   control.log.info("the root secrets are to be replaced", {{"actor", request.caller.name},

@@ -14,6 +14,7 @@ namespace {
 constexpr Duration kTendRoots = 250ms, kTendRootsWhenBusy = 10ms;
 constexpr Duration kRootsClockSkew = 24h;
 constexpr Duration kRetrySavingRoots = 2s;
+constexpr Duration kRootsReleasePatience = 2s;
 constexpr Duration kRootsConfirmPatience = 5s;  // long enough for links that are made anew with another key
 
 void add_key(std::vector<crypto::Secret>& keys, const crypto::Secret& key) {
@@ -324,6 +325,14 @@ bool Roots::has_link_by_former_key(const cluster::Cluster& cluster) const {
   for (const crypto::Secret& psk : listed->second)
     if (psk.size() == mesh::kPskSize) in_use.erase(mesh::MeshKey::derive(psk).id);
   return !in_use.empty();
+}
+
+// Not for ever: a member that keeps silent must not prevent a replacement.
+runtime::Task<void> Roots::learn_releases() {
+  const MonoTime deadline = ports_.loop.now() + kRootsReleasePatience;
+  const auto knows = [](const auto& entry) { return entry.second->knows_releases(); };
+  while (!std::ranges::all_of(exchanges_, knows) && ports_.loop.now() < deadline && !scope_.stopping())
+    (void)co_await runtime::sleep(ports_.loop, kTendRootsWhenBusy);
 }
 
 Result<std::vector<std::string>> Roots::replace(Replacement how) {

@@ -58,6 +58,8 @@ class Roots {
     Duration publish{};  // until the new roots sign; 0: at once
     Duration keep{};     // from then until the old ones end
   };
+  // Before replace(): waits a moment for members that have just come, until their release is known.
+  runtime::Task<void> learn_releases();
   // In this node's clusters, and on each of their members for what it shares with nobody. Fails with
   // conflict while a member is of a release without roots, unless somebody is still linked by a former key;
   // returns the names of such members then. Fails with unavailable before the node is ready.
