@@ -75,6 +75,15 @@ class FromDnsmasq(DiscoveryTest):
             self.assertEqual(node.find_log("no answer from DNS"), [])
         self.assert_none_lost(cluster.nodes)
 
+    def test_a_target_that_is_down_is_missed_though_only_it_has_an_ipv6_address(self):
+        server = dns.Dnsmasq(self.run_)
+        cluster = self.discovered(server.port, names=("a", "b"))
+        records, hosts = self.records(cluster.nodes)
+        server.start(records, hosts | {host_of(cluster.b): ["::1"]})
+        cluster.a.start()
+        missed = [f"/ip6/::1/tcp/{cluster.b.membership_port}"]
+        wait_until(lambda: [row["membership"] for row in cluster.a.members()["not_members"]] == missed, 20, "b missed")
+
     def test_while_dns_is_down_the_members_stay_and_afterwards_a_new_one_is_found(self):
         server = dns.Dnsmasq(self.run_)
         cluster = self.discovered(server.port)

@@ -147,16 +147,16 @@ void Discovery::take(Name& name, const ChosenServices& chosen,
                      const std::vector<std::vector<IpAddress>>& found) {
   std::set<Multiaddr> addresses;
   size_t lost = 0;
-  std::vector<Multiaddr> in_order;
+  std::vector<std::vector<Multiaddr>> targets;
   for (size_t i = 0; i < chosen.records.size() && i < found.size(); ++i) {
-    size_t before = in_order.size();
+    std::vector<Multiaddr>& in_order = targets.emplace_back();
     for (const IpAddress& ip : found[i]) {
       if (!can_be_dialled(ip)) continue;
       in_order.push_back(Multiaddr::from({ip, chosen.records[i].port}));
     }
-    if (in_order.size() == before) ++lost;
+    if (in_order.empty()) ++lost;
+    addresses.insert(in_order.begin(), in_order.end());
   }
-  addresses.insert(in_order.begin(), in_order.end());
   std::string notes;
   auto note = [&](size_t count, const char* what) {
     if (count > 0) notes += (notes.empty() ? "" : ", ") + std::to_string(count) + " " + what;
@@ -165,7 +165,7 @@ void Discovery::take(Name& name, const ChosenServices& chosen,
   note(lost, "whose target has no address");
   note(chosen.cut, "beyond the limit of 64");
   tell(name, std::move(addresses), std::move(notes));
-  owner_.found(in_order);
+  for (const std::vector<Multiaddr>& of_target : targets) owner_.found(of_target);
 }
 
 void Discovery::tell(Name& name, std::set<Multiaddr> now, std::string notes) {

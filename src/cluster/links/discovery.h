@@ -39,7 +39,7 @@ class Discovery {
   class Owner {
    public:
     virtual ~Owner() = default;
-    // The addresses of one name's present answer, in the order to try them. Named again with each answer.
+    // The present addresses of one host's name, in the order to try them. Named again with each answer.
     virtual void found(const std::vector<Multiaddr>& addresses) = 0;
     // Whether we know no other member: then DNS is asked more often.
     virtual bool alone() = 0;
