@@ -43,7 +43,8 @@ runtime::Task<Report> report_logins(const LoginLog& log, const json::object& que
   const std::string_view outcome = find_string(query, "outcome"), connector = find_string(query, "connector");
   const std::string_view subject = find_string(query, "subject"), search = find_string(query, "search");
   const auto has_it = [search](std::string_view text) {
-    return !std::ranges::search(text, search, [](char a, char b) { return lower(a) == lower(b); }).empty();
+    return std::search(text.begin(), text.end(), search.begin(), search.end(),
+                       [](char a, char b) { return lower(a) == lower(b); }) != text.end();
   };
   const auto wanted = [&](const LoginLog::Facts& facts) {
     if (!outcome.empty() && outcome != name_of_outcome(facts.outcome)) return false;

@@ -28,7 +28,8 @@ bool may_contain(std::string_view body, std::string_view lower_text) {
   uint8_t bits = 0;
   for (const char c : body) bits |= static_cast<uint8_t>(c);
   if (bits < 0x80 && lower_text.find(' ') == std::string_view::npos)
-    return !std::ranges::search(body, lower_text, [](char a, char b) { return lower(a) == b; }).empty();
+    return std::search(body.begin(), body.end(), lower_text.begin(), lower_text.end(),
+                       [](char a, char b) { return lower(a) == b; }) != body.end();
   return fold_case(body).find(lower_text) != std::string::npos;
 }
 
