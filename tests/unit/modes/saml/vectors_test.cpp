@@ -41,7 +41,7 @@ auto fields(const Participation& each) {
 }
 
 struct SamlVectors : RecordedBytes {
-  SamlVectors() : RecordedBytes("saml_provider.v1.txt") {
+  explicit SamlVectors(const char* file = "saml_provider.v1.txt") : RecordedBytes(file) {
     provider.store = &store;
     provider.session_lifetime = 24h;
   }
@@ -90,12 +90,33 @@ TEST_F(SamlDemandVectors, OfALoginInFlight) {
 TEST_F(SamlVectors, OfAParticipation) {
   EXPECT_TRUE(finished(participations.add(session, travel)));
   cache.has_written("index");
+  EXPECT_TRUE(cache.next_write().key.starts_with("/saml:login:"));  // which release 0.2.0 did not write
   cache.has_written("app");
   const auto found = finished(participations.find(session, travel.entity_id));
   const auto named = finished(participations.find_session(travel.entity_id, travel.session_index));
-  ASSERT_TRUE(found && *found && named);
+  ASSERT_TRUE(found && *found && named && *named);
   EXPECT_EQ(fields(**found), fields(travel));
-  EXPECT_EQ(*named, session);
+  EXPECT_EQ((*named)->key, session);
+  EXPECT_TRUE((*named)->is_participation);
+}
+
+struct SamlLoginVectors : SamlVectors {
+  SamlLoginVectors() : SamlVectors("saml_provider_logins.v1.txt") {}
+};
+
+TEST_F(SamlLoginVectors, OfALoginWhoseSessionWasReplaced) {
+  const auto successor = filled<state::SessionKey>(0x22);
+  EXPECT_TRUE(finished(participations.add_namesake(session, travel)));
+  cache.has_written("login");
+  EXPECT_TRUE(finished(participations.note_successor(session, successor)));
+  cache.has_written("successor");
+  const auto named = finished(participations.find_session(travel.entity_id, travel.session_index));
+  ASSERT_TRUE(named && *named);
+  EXPECT_EQ((*named)->key, successor);
+  EXPECT_FALSE((*named)->is_participation);
+
+  cache.entries[text("successor key")] = bytes("login");  // its own successor
+  EXPECT_FALSE(finished(participations.find_session(travel.entity_id, travel.session_index)));
 }
 
 TEST_F(SamlVectors, OfARoundOfLogouts) {
