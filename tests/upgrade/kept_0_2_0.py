@@ -49,7 +49,7 @@ class KeptState:
         self.assert_reports(SHARED_REPORTS)
 
     def test_every_row_is_exported_as_before_with_tombstones_and_stamps(self):
-        self.assert_as_before(self.left["export"], self.export)
+        self.assertEqual(as_far_as(self.left["export"], self.export), self.left["export"])
 
     def test_keys_and_their_limits_decide_as_before(self):
         statuses = {name: self.node.call_model(key).status for name, key in self.keys.items()}
@@ -81,7 +81,7 @@ class KeptState:
         self.assertEqual(self.node.who(self.left["cookies"]), ALICE)
 
     def test_the_same_keys_sign(self):
-        self.assert_as_before(self.left["jwks"], self.node.client().jwks())
+        self.assertEqual(as_far_as(self.left["jwks"], self.node.client().jwks()), self.left["jwks"])
         self.assertEqual(assertion_key(self.node, self.left["cookies"]), self.left["assertion key"])
 
     def test_access_tokens_are_live_or_revoked_as_before(self):
@@ -151,7 +151,7 @@ class KeptState:
         known = self.left["ldap entries"]
         self.assertEqual([entry["mail"] for entry in known.values()], [["alice@example.test"]])
         for attribute, value in (("uid", "alice"), ("mail", "Alice@example.test")):
-            self.assert_as_before(known, self.node.ldap_search(attribute, value))
+            self.assertEqual(as_far_as(known, self.node.ldap_search(attribute, value)), known)
 
 
 class KeptFiles(KeptState):
