@@ -6,6 +6,7 @@
 #include "admin/api/every_node.h"
 #include "admin/api/parameters.h"
 #include "base/text.h"
+#include "base/text_search.h"
 #include "config/typing.h"
 
 namespace kith::admin {
@@ -42,10 +43,7 @@ json::object describe_login(const LoginLog::Entry& entry) {
 runtime::Task<Report> report_logins(const LoginLog& log, const json::object& query) {
   const std::string_view outcome = find_string(query, "outcome"), connector = find_string(query, "connector");
   const std::string_view subject = find_string(query, "subject"), search = find_string(query, "search");
-  const auto has_it = [search](std::string_view text) {
-    return std::search(text.begin(), text.end(), search.begin(), search.end(),
-                       [](char a, char b) { return lower(a) == lower(b); }) != text.end();
-  };
+  const auto has_it = [search](std::string_view text) { return icontains(text, search); };
   const auto wanted = [&](const LoginLog::Facts& facts) {
     if (!outcome.empty() && outcome != name_of_outcome(facts.outcome)) return false;
     if (!connector.empty() && connector != facts.connector) return false;

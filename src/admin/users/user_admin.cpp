@@ -4,6 +4,7 @@
 
 #include "admin/access/tokens.h"
 #include "base/text.h"
+#include "base/text_search.h"
 #include "base/utf8.h"
 #include "config/typing.h"
 #include "identity/ldap/names.h"
@@ -27,9 +28,7 @@ bool may_contain(std::string_view body, std::string_view lower_text) {
   // Every record is looked at, and most can be searched without a folded copy.
   uint8_t bits = 0;
   for (const char c : body) bits |= static_cast<uint8_t>(c);
-  if (bits < 0x80 && lower_text.find(' ') == std::string_view::npos)
-    return std::search(body.begin(), body.end(), lower_text.begin(), lower_text.end(),
-                       [](char a, char b) { return lower(a) == b; }) != body.end();
+  if (bits < 0x80 && lower_text.find(' ') == std::string_view::npos) return icontains(body, lower_text);
   return fold_case(body).find(lower_text) != std::string::npos;
 }
 

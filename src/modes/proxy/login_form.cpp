@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/text.h"
+#include "base/text_search.h"
 
 namespace kith::modes::proxy {
 namespace {
@@ -76,12 +77,7 @@ HtmlTag take_tag(std::string_view& html) {
   }
 }
 
-void skip_script(std::string_view& html) {
-  const std::string_view end = "</script";
-  const auto* found = std::search(html.begin(), html.end(), end.begin(), end.end(),
-                                  [](char a, char b) { return lower(a) == b; });
-  take_until(html, static_cast<size_t>(found - html.begin()));
-}
+void skip_script(std::string_view& html) { take_until(html, ifind(html, "</script")); }
 
 }  // namespace
 
