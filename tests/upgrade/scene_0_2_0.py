@@ -146,18 +146,24 @@ class Node:
 
     def saml_logout(self, browser, app, login):
         """The app asks for a logout. Returns the message with which the browser is sent on."""
-        request = saml.logout_request(
-            f"urn:{app}", f"{ORIGIN}/saml/slo", login["name"], login["index"], IssueInstant=self._saml_instant()
+        return self._send_to_logout_service(browser, self._logout_request(app, login))
+
+    def post_saml_logout(self, app, login):
+        """The app's page posts its request, without cookies. Returns the redirect that is to fetch them."""
+        return self.browser().request("POST", "/saml/slo", saml.post_form(self._logout_request(app, login)))
+
+    def _logout_request(self, app, login):
+        return saml.logout_request(
+            f"urn:{app}", f"{ORIGIN}/saml/slo", login["name"], login["index"], IssueInstant=self.saml_instant()
         )
-        return self._send_to_logout_service(browser, request)
 
     def confirm_saml_logout(self, browser, app, request_id):
         """The app responds to a LogoutRequest. Returns the message with which the browser is sent on."""
-        fields = {"Destination": f"{ORIGIN}/saml/slo", "InResponseTo": request_id, "IssueInstant": self._saml_instant()}
+        fields = {"Destination": f"{ORIGIN}/saml/slo", "InResponseTo": request_id, "IssueInstant": self.saml_instant()}
         response = saml.message("LogoutResponse", f"urn:{app}", saml.status(), **fields)
         return self._send_to_logout_service(browser, response)
 
-    def _saml_instant(self):
+    def saml_instant(self):
         return saml.instant(self.scene.clock.shift)
 
     def _send_to_logout_service(self, browser, xml):

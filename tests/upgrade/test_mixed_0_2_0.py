@@ -6,7 +6,7 @@ import subprocess
 import time
 import unittest
 
-from harness import mcp, oidc
+from harness import mcp, oidc, saml
 from harness.admin import MASTER_KEY
 from harness.cluster import new_psk
 from harness.model_provider import Answer
@@ -14,7 +14,7 @@ from harness.process import run_tool, wait_until
 from harness.testing import ProcessTest, program
 from harness.tiers import heavy
 from kept_0_2_0 import ALICE, KeptFiles, KeptState, as_far_as
-from scene_0_2_0 import Node, Scene, join, recorded, released_program
+from scene_0_2_0 import PASSWORD, Node, Scene, join, recorded, released_program
 from use_0_2_0 import cookies_of, succeeded, use, write_rows
 
 INVALID_CREDENTIALS = 49
@@ -168,6 +168,37 @@ class BesideRelease020(unittest.TestCase):
             response = first.confirm_saml_logout(browser.route(first.address), "payroll", request.id)
             self.assertEqual((response.url, response.statuses()), ("https://travel.test/slo", ["Success"]))
             wait_until(lambda: (first.who(cookies), second.who(cookies)) == (None, None), 10, "the session's end")
+
+    def test_a_posted_saml_logout_that_the_other_finishes_does_not_visit_its_own_app(self):
+        for first, second in self.directions:
+            cookies = cookies_of(first.login("alice", "/echo/portal/first"))
+            self.assertEqual(second.who(cookies), ALICE)
+            onward = first.post_saml_logout("travel", first.saml_login(cookies, "travel")).header("Location")
+            browser = second.browser(cookies)
+            response = saml.Message(oidc.follow(browser, browser.get(onward)))
+            self.assertEqual((response.name, response.statuses()), ("LogoutResponse", ["Success"]))
+            wait_until(lambda: (first.who(cookies), second.who(cookies)) == (None, None), 10, "the session's end")
+
+    def test_a_saml_logout_of_the_releases_login_can_be_repeated(self):
+        cookies = cookies_of(self.old.login("alice", "/echo/portal/first"))
+        travel = self.old.saml_login(cookies, "travel")
+        self.new.post_saml_logout("travel", travel)
+        self.assertEqual(self.new.who(cookies), ALICE)
+        self.assertEqual(self.new.saml_logout(self.new.browser(), "travel", travel).statuses(), ["Success"])
+        wait_until(lambda: self.new.who(cookies) is None, 10, "the session's end")
+
+    def test_a_saml_logout_ends_the_session_that_the_release_has_put_in_place_of_the_named_one(self):
+        browser = self.new.login("alice", "/echo/portal/first")
+        earlier = self.new.saml_login(cookies_of(browser), "travel")
+        demand = saml.message("AuthnRequest", "urn:travel", ForceAuthn="true", IssueInstant=self.old.saml_instant())
+        browser.route(self.old.address).login(
+            saml.redirect_url(f"{browser.origin}/saml/sso", demand), "alice", PASSWORD
+        )
+        cookies = cookies_of(browser)
+        self.assertNotIn(None, [self.new.who(cookies) for _ in range(10)])
+        request = self.new.saml_logout(self.new.browser(cookies), "travel", earlier)
+        self.assertEqual((request.name, request.url), ("LogoutRequest", "https://travel.test/slo"))
+        wait_until(lambda: self.new.who(cookies) is None, 10, "the session's end")
 
     def test_a_credential_of_the_ldap_facade_binds_once(self):
         for (first, second), user in zip(self.directions, ("bob", "carol")):

@@ -20,7 +20,10 @@ Task<void> SingleLogout::session_replaced(state::SessionKey former, state::Sessi
   if (!taken) moved = taken.error();
   for (size_t i = 0; moved && i < taken->size(); ++i)
     moved = co_await participations_.add(successor, (*taken)[i]);
-  if (moved && was_live) moved = co_await participations_.note_successor(former, successor);
+  if (was_live) {
+    const Result<void> noted = co_await participations_.note_successor(former, successor);
+    if (moved) moved = noted;
+  }
   if (!moved)
     services_.log.warn("a logout will miss applications of the former session",
                        {{"error", moved.error().message()}});

@@ -175,6 +175,14 @@ Task<Result<void>> Participations::remove(state::SessionKey session, const std::
   co_return Result<void>();
 }
 
+Task<Result<void>> Participations::withdraw(state::SessionKey session, const std::string& entity_id,
+                                            const std::string& session_index) {
+  // A login at a node of 0.2.0 has not left this key.
+  auto noting = set_session(login_key(entity_id, session_index), session, state::AckLevel::local);
+  KITH_CO_TRY_VOID(co_await std::move(noting));
+  co_return co_await remove(session, entity_id);
+}
+
 Task<Result<std::vector<Participation>>> Participations::take_all(state::SessionKey session) {
   std::vector<Participation> taken;
   for (const auto& entry : services_.provider.apps) {

@@ -46,6 +46,9 @@ class Participations {
   Task<Result<std::optional<NamedSession>>> find_session(const std::string& entity_id,
                                                          const std::string& session_index);
   Task<Result<void>> remove(state::SessionKey session, const std::string& entity_id);
+  // Removes the participation, whose index goes on naming the session, so that a logout can be repeated.
+  Task<Result<void>> withdraw(state::SessionKey session, const std::string& entity_id,
+                              const std::string& session_index);
   // Removes all of the session's, and returns them.
   Task<Result<std::vector<Participation>>> take_all(state::SessionKey session);
 

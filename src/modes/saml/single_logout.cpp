@@ -16,6 +16,8 @@ namespace kith::modes::saml {
 namespace {
 
 constexpr size_t kMaxLogoutRelayState = 800;  // it travels in the gateway's logout cookie
+// The stages of a request on its way. 0.2.0 reads all but kFinished as accepted.
+constexpr uint8_t kAcceptedByRelease020 = 0, kFinished = 1, kAccepted = 2;
 
 // A session beside the one whose round the browser makes. Returns whether it had apps that are not told.
 Task<Result<bool>> end_without_round(Services& services, Participations& participations,
@@ -41,13 +43,15 @@ struct SingleLogout::Pending {
   bool is_finished = false;               // only the response is left to send
   bool is_unsure = false;                 // the cache could not say which session the SessionIndex names
   std::vector<state::SessionKey> others;  // that further SessionIndex elements name
+  bool is_of_0_2_0 = false;               // whose node has left the named logins for the next step to remove
 
   Bytes encode() const {
     Bytes bytes;
     Writer out(bytes);
     for (const std::string* text : {&entity_id, &request_id, &relay_state, &name}) out.string(*text);
     out.id(session);
-    for (const bool flag : {is_finished, is_unsure}) out.u8(flag ? 1 : 0);
+    out.u8(is_finished ? kFinished : kAccepted);
+    out.u8(is_unsure ? 1 : 0);
     for (const state::SessionKey& other : others) out.id(other);
     return bytes;
   }
@@ -58,7 +62,10 @@ struct SingleLogout::Pending {
     for (std::string* text : {&pending.entity_id, &pending.request_id, &pending.relay_state, &pending.name})
       *text = in.string(bytes.size());
     pending.session = in.id<state::SessionKey>();
-    for (bool* flag : {&pending.is_finished, &pending.is_unsure}) *flag = in.u8() == 1;
+    const uint8_t stage = in.u8();
+    pending.is_finished = stage == kFinished;
+    pending.is_of_0_2_0 = stage == kAcceptedByRelease020;
+    pending.is_unsure = in.u8() == 1;
     while (in.ok() && in.remaining() > 0) pending.others.push_back(in.id<state::SessionKey>());
     if (!in.ok()) return refusal("the request is of another version");
     return pending;
@@ -78,6 +85,11 @@ Task<Result<void>> SingleLogout::receive(RequestContext& context) {
     KITH_CO_TRY(const Bytes bytes, services_.open_resumed(context));
     KITH_CO_TRY(Pending pending, Pending::decode(bytes));
     if (pending.is_finished) co_return co_await respond(context, pending);
+    if (pending.is_of_0_2_0 && !pending.session.is_zero()) {
+      (void)co_await participations_.remove(pending.session, pending.entity_id);
+      for (const state::SessionKey& other : pending.others)
+        (void)co_await participations_.remove(other, pending.entity_id);
+    }
     co_return co_await end_session(context, pending);
   }
   // Applications that know no single logout send the browser here without a message.
@@ -122,7 +134,8 @@ Task<Result<void>> SingleLogout::accept_request(RequestContext& context, const I
     if (session != pending.session && std::ranges::count(pending.others, session) == 0)
       pending.others.push_back(session);
     // The application is not told of the login that it names, but of a later one it is.
-    if ((*named)->is_participation) (void)co_await participations_.remove(session, pending.entity_id);
+    if ((*named)->is_participation)
+      (void)co_await participations_.withdraw(session, pending.entity_id, index);
   }
   services_.count_logout(app, "requested");
   services_.log.info(
@@ -140,6 +153,16 @@ Task<Result<void>> SingleLogout::accept_request(RequestContext& context, const I
 // Only the application and the user know a SessionIndex, so it proves a request as a signature does.
 Task<Result<void>> SingleLogout::end_session(RequestContext& context, Pending& pending) {
   const bool is_named = !pending.session.is_zero();
+  // A login at a node of 0.2.0 notes no successor, but the browser's session knows the one that it replaced.
+  if (context.session.live && context.session.holds) {
+    const std::optional<gateway::FormerSession>& former = context.session.holds->former;
+    const auto follow = [&](state::SessionKey& named) {
+      if (former && former->was_live && former->key == named) named = context.session.known->key();
+    };
+    follow(pending.session);
+    for (state::SessionKey& other : pending.others) follow(other);
+    std::erase(pending.others, pending.session);
+  }
   // The browser makes one round, which is that of its own session if the request names it.
   if (context.session.live && std::erase(pending.others, context.session.known->key()) > 0)
     pending.others.push_back(std::exchange(pending.session, context.session.known->key()));
