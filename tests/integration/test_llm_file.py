@@ -236,7 +236,7 @@ class File(GatewayTest):
         failed = b'data: {"type":"response.failed","response":{"id":"r","status":"failed","error":null}}\n\n'
         for name, path, raw, said in (
             ("unended", "beta/generations", text + b"data: " + error + b"\n", "boom"),
-            ("unexplained", "responses/x/responses", failed, "reported an error"),
+            ("unexplained", "beta/responses", failed, "reported an error"),
             ("cut", "beta/chat/completions", text, "ended before"),
         ):
             with self.subTest(name):
@@ -245,7 +245,39 @@ class File(GatewayTest):
                 self.assertIn(said, entry["error_message"])
         entry, usage = self.passed("whole", "beta/chat/completions", error, is_stream=False)
         self.assertEqual((entry["error_type"], usage["total_input_tokens"]), ("provider_error", 0))
-        self.assertFalse(self.passed("unknown", "beta/generations", text)[0].get("error_type"))
+        failed = b'{"id":"r","status":"failed","output":[],' + error[1:]
+        for name, path in (("object", "beta/responses"), ("served", "responses")):
+            entry, usage = self.passed(name, path, failed, is_stream=False)
+            self.assertEqual((entry["error_type"], usage["total_input_tokens"]), ("provider_error", 0))
+
+    def test_a_passed_call_that_only_looks_strange_has_not_failed(self):
+        for name, path, raw, is_stream in (
+            ("unknown", "beta/generations", b'data: {"id":"c"}\n\n', True),
+            ("large", "beta/chat/completions", b"data: " + b"a" * (33 << 20) + b"\n\n", True),
+            ("job", "jobs/generations", b'{"id":"ftjob-1","error":{"code":null,"message":null}}', False),
+        ):
+            with self.subTest(name):
+                self.assertFalse(self.passed(name, path, raw, is_stream)[0].get("error_type"))
+
+    def test_a_passed_call_that_fails_is_free_unless_something_came_first(self):
+        error, image = b'{"error":{"message":"boom"}}', b'data: {"type":"image_generation.partial_image"}\n\n'
+        text = b'{"candidates":[{"content":{"parts":[{"text":"hi"}]}}]}'
+        drawing = {"model": "gpt-image-1", "prompt": "A pear", "n": 4}
+        asking = {"contents": [{"role": "user", "parts": [{"text": "Hi"}]}]}
+        gemini = self.provider(self.west, "gemini") + "/v1beta/models/gemini-2.5-flash:streamGenerateContent"
+        for name, path, body, raw, is_charged in (
+            ("body", "west/images/generations", drawing, error, False),
+            ("event", "west/images/generations", drawing | {"stream": True}, b"data: " + error + b"\n\n", False),
+            ("late", "west/images/generations", drawing | {"stream": True}, image + b"data: " + error + b"\n\n", True),
+            ("array", gemini, asking, b"[" + error + b"]", False),
+            ("broken", gemini, asking, b"[" + text + b"," + error + b"]", True),
+        ):
+            with self.subTest(name):
+                kind = "text/event-stream" if body.get("stream") else "application/json"
+                self.west.queue(Answer(raw=raw, events=[{}], headers={"Content-Type": kind}))
+                self.assertEqual(self.send("POST", f"//p/{path}", body, self.key(user_path=f"/{name}")).body, raw)
+                usage = self.admin.get(f"/usage/summary?user_path=/{name}")
+                self.assertEqual((usage["failed_requests"], bool(usage["total_cost"])), (1, is_charged))
 
     def test_other_apis_go_by_alias_within_the_lists_of_the_key(self):
         key = self.key(allowed_models=["fast"])

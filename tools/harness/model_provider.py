@@ -267,6 +267,9 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             return self.send_json({"totalTokens": 43})
         model_checks.check_gemini(body, model)
         streams = method == "streamGenerateContent"
+        if streams and "alt=sse" not in self.path and self.provider.queued and self.provider.queued[0].raw:
+            self.next_answer(body)  # an array of responses, which only a test writes
+            return
         need(self.path.endswith("?alt=sse") if streams else method == "generateContent", "unknown method")
         if answer := self.next_answer(body | {"stream": streams}):
             response = model_replies.gemini(answer, model, next(self.provider.numbers))

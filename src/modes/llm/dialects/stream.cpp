@@ -67,6 +67,7 @@ class StreamRelay::Impl {
 
   bool ended() const { return ended_; }
   bool has_error_event() const { return has_error_event_; }
+  bool began_with_error() const { return has_error_event_ && !has_other_event_; }
 
   Outcome outcome() const {
     Outcome outcome = meter_.outcome(bridge_.estimated_input_tokens);
@@ -90,6 +91,7 @@ class StreamRelay::Impl {
     Meter::Event kind = meter_.read_event(data);
     if (event.type == "error") kind = Meter::Event::error;
     if (kind == Meter::Event::error) return handle_error(event, data, out);
+    has_other_event_ = true;
     if (builder_) return translate(kind, data, out);
     if (bridge_.client == Dialect::responses) {
       if (const auto number = data["sequence_number"].count()) next_sequence_number_ = *number + 1;
@@ -252,6 +254,7 @@ class StreamRelay::Impl {
   bool at_end_ = false;
   bool ended_ = false;
   bool has_error_event_ = false;
+  bool has_other_event_ = false;
 };
 
 StreamRelay::StreamRelay(Bridge bridge, std::string_view credential)
@@ -264,6 +267,7 @@ void StreamRelay::feed(std::string_view bytes, std::string& out) { impl_->feed(b
 void StreamRelay::finish(std::string& out, std::string_view reason) { impl_->finish(out, reason); }
 bool StreamRelay::ended() const { return impl_->ended(); }
 bool StreamRelay::has_error_event() const { return impl_->has_error_event(); }
+bool StreamRelay::began_with_error() const { return impl_->began_with_error(); }
 Outcome StreamRelay::outcome() const { return impl_->outcome(); }
 std::string_view StreamRelay::final_response() const { return impl_->final_response(); }
 

@@ -22,7 +22,7 @@ constexpr Duration kLookForLostCounts = 50ms;
 // What the provider has counted, and for the rest what the request asked for.
 std::optional<Usage> with_presumed(const Outcome& outcome, const Usage& presumed) {
   const bool was_taken = outcome.status / 100 == 2 || outcome.status == 499 || outcome.status == 504;
-  if (!outcome.usage && !was_taken) return std::nullopt;
+  if (outcome.usage ? outcome.usage->is_refused : !was_taken) return std::nullopt;
   const bool is_batch = presumed.tier.service_tier == "batch";
   Usage usage = is_batch ? presumed : outcome.usage.value_or(Usage{.estimated = true});
   usage.estimated = usage.estimated || is_batch;

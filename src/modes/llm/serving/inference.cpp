@@ -440,8 +440,9 @@ runtime::Task<void> Inference::respond_whole() {
   http::ResponseHead head = make_head(reply_.status, is_stream);
   visit_.outcome.response_id = reply_.outcome.id;
   visit_.outcome.response_body = reply_.body;
-  visit_.settle(reply_.status, is_success ? "" : "provider_error",
-                is_success ? "" : std::string_view(reply_.body));
+  const bool is_answer = is_success && !has_failed(reply_.outcome);
+  visit_.settle(reply_.status, is_answer ? "" : "provider_error",
+                is_answer ? "" : std::string_view(reply_.body));
   if (!is_success && visit_.context.exchange.started()) reply_.body = visit_.error_as_events(reply_.body);
   auto sending = visit_.send(std::move(head), reply_.body);
   co_await std::move(sending);

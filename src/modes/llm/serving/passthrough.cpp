@@ -11,6 +11,7 @@
 #include "modes/llm/dialects/stream.h"
 #include "modes/llm/serving/dispatch.h"
 #include "modes/llm/serving/endpoints.h"
+#include "modes/llm/serving/failure.h"
 #include "modes/llm/serving/guard.h"
 #include "modes/llm/serving/objects/object_rows.h"
 #include "modes/llm/serving/passthrough_call.h"
@@ -33,18 +34,19 @@ std::string query_for_provider(std::string_view query) {
   return kept;
 }
 
-// Without alt=sse Gemini streams an array of responses, of which the last has the final counts.
-void keep_last_response(std::string& body) {
+// Without alt=sse Gemini streams an array of responses, of which the last has the final counts. Returns
+// whether others came before it.
+bool keep_last_response(std::string& body) {
   JsonIndex index;
-  if (!index.parse(body, 1) || !index.root().is_array()) return;
+  if (!index.parse(body, 1) || !index.root().is_array()) return false;
   std::string_view last;
-  for (const Json response : index.root()) last = response.raw();
+  size_t count = 0;
+  for (const Json response : index.root()) {
+    last = response.raw();
+    ++count;
+  }
   body = std::string(last);
-}
-
-bool is_error_body(std::string_view body) {
-  JsonIndex index;
-  return body.size() <= kMaxErrorBytes && index.parse(body, 1) && index.root()["error"];
+  return count > 1;
 }
 
 // With these fields OpenRouter turns to other models than the one that shows.
@@ -352,8 +354,8 @@ class Passthrough {
   // The response is read on the side, in its own dialect, for its usage alone.
   void begin_metering() {
     if (call_.model.empty()) return;
-    bridge_.provider =
-        path_.starts_with("/responses") ? dialects::Dialect::responses : provider_->main_dialect();
+    const bool is_responses = path_.starts_with("/responses") || path_.ends_with("/responses");
+    bridge_.provider = is_responses ? dialects::Dialect::responses : provider_->main_dialect();
     if (reply_.candidate != nullptr) bridge_.provider = dialects::Dialect::chat;  // of a model API
     bridge_.client = bridge_.provider;
     bridge_.estimated_input_tokens = is_json_request() ? dialects::estimate_tokens(visit_.body.size()) : 0;
@@ -384,20 +386,35 @@ class Passthrough {
   void end_metering() {
     estimate_usage();
     if (events_) {
-      events_->finish(metered_);
-      dialects::Outcome outcome = events_->outcome();
-      visit_.outcome.usage = std::move(outcome.usage);
-      if (events_->has_error_event() || is_api_of_dialect()) failure_ = std::move(outcome.error);
+      meter_end_of_stream(*events_);
     } else if (keeps_json_) {
-      if (bridge_.provider == dialects::Dialect::gemini) keep_last_response(metered_);
-      if (const auto outcome = dialects::convert_response(bridge_, metered_)) {
-        visit_.outcome.usage = outcome->usage;
-      } else if (is_error_body(metered_)) {
-        visit_.outcome.usage.reset();
-        failure_ = std::move(metered_);
-        provider_->redact(failure_);
-      }
+      meter_json();
     }
+  }
+
+  void meter_end_of_stream(dialects::StreamRelay& events) {
+    // An event that is too large for the meter ends it too, and the client gets the stream all the same.
+    const bool lacks_its_end = !events.ended() && is_api_of_dialect();
+    events.finish(metered_);
+    dialects::Outcome outcome = events.outcome();
+    // The meter does not see what other APIs generate, so any event before the error may hold some.
+    if (!is_api_of_dialect())
+      outcome.usage.is_refused = outcome.usage.is_refused && events.began_with_error();
+    visit_.outcome.usage = std::move(outcome.usage);
+    if (events.has_error_event() || lacks_its_end) failure_ = std::move(outcome.error);
+  }
+
+  void meter_json() {
+    const bool has_answered = bridge_.provider == dialects::Dialect::gemini && keep_last_response(metered_);
+    const Result<dialects::Outcome> outcome = dialects::convert_response(bridge_, metered_);
+    std::optional<dialects::Usage>& usage = visit_.outcome.usage;
+    if (outcome) usage = outcome->usage;
+    const InnerError inner = find_inner_error(metered_);
+    // Other objects, such as a fine-tuning job, have a member `error` from the start.
+    if (inner.status == 0 || (outcome && !outcome->id.empty() && !inner.is_response)) return;
+    if (usage) usage->is_refused = usage->estimated && !has_answered;
+    failure_ = std::move(metered_);
+    provider_->redact(failure_);
   }
 
   void settle() {
