@@ -84,6 +84,21 @@ class FromDnsmasq(DiscoveryTest):
         missed = [f"/ip6/::1/tcp/{cluster.b.membership_port}"]
         wait_until(lambda: [row["membership"] for row in cluster.a.members()["not_members"]] == missed, 20, "b missed")
 
+    def test_a_target_of_both_families_that_has_left_has_one_row(self):
+        server = dns.Dnsmasq(self.run_)
+        cluster = self.discovered(server.port, names=("a", "b"))
+        records, hosts = self.records(cluster.nodes)
+        server.start(records, {host: ["127.0.0.1", "::1"] for host in hosts})
+        cluster.start()
+        self.wait_one_cluster(cluster.nodes)
+        cluster.b.stop()
+
+        def rows_once_dialled():
+            rows = cluster.a.members()["not_members"]
+            return rows if any(row["name"] == "b" and row.get("dial") for row in rows) else None
+
+        self.assertEqual([row["name"] for row in wait_until(rows_once_dialled, 30, "a dial of b")], ["b"])
+
     def test_while_dns_is_down_the_members_stay_and_afterwards_a_new_one_is_found(self):
         server = dns.Dnsmasq(self.run_)
         cluster = self.discovered(server.port)

@@ -72,7 +72,10 @@ bool Absences::is_of_unused_family(const Multiaddr& address) const {
   bool is_other_used = false;
   for (const Multiaddr& each : *named->second) {
     const auto failed = addresses_.find(each);
-    if (failed != addresses_.end() && failed->second.why != word_of(DialOutcome::rejected)) continue;
+    const bool answers = failed == addresses_.end() || failed->second.why == word_of(DialOutcome::rejected);
+    // A node that has gone has its own row.
+    const auto was_here = [&each](const auto& known) { return known.second.address == each; };
+    if (!answers && std::none_of(nodes_.begin(), nodes_.end(), was_here)) continue;
     if (each.kind == address.kind) return false;
     is_other_used = true;
   }
