@@ -265,4 +265,5 @@ class WithoutTheLlmGateway(ProcessTest):
         self.assertIn(b"countletters", image)
         # Sanitizers embed the names of types, files and variables. These are budgets of time, events and memory.
         image = re.sub(rb"http::readbudget|bodybudget|(?:read|body)_budget\.|eventbus::budget| budget:\d+ ", b"", image)
+        image = re.sub(rb"'(?:const )?struct (?:read)?budget'|'budget \[2\]'", b"", image)  # g++ names no scopes
         self.assertEqual(re.findall(rb"(?:guardrail|price|pricing|budget)[ -~]{0,40}", image), [])
