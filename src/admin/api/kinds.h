@@ -44,8 +44,8 @@ struct Viewing {
 enum class TeamUse : uint8_t { none, read, write };
 
 // Every function may be null.
-struct RowKind {
-  rows::Kind kind;                // docs/formats/rows.md lists the numbers that are taken
+struct RowKind {    // NOLINT(clang-analyzer-optin.performance.Padding): in the order that kinds are written
+  rows::Kind kind;  // docs/formats/rows.md lists the numbers that are taken
   std::string_view name;          // "auth_key": in exports, metrics and the audit log
   std::string_view path;          // "auth-keys"
   std::string_view schema;        // "AuthKey"

@@ -20,7 +20,7 @@ inline constexpr size_t kMaxValues = 100;  // of one attribute, but for members
 // An error of the client, with a scimType of RFC 7644 section 3.12 as the first word of its message.
 Error mistake(std::string_view scim_type, std::string detail);
 
-struct Attribute {
+struct Attribute {  // NOLINT(clang-analyzer-optin.performance.Padding): in the order that the tables read
   enum class Type : uint8_t { text, exact_text, boolean, complex };
   enum class Use : uint8_t { stored, read_only, dropped };
 

@@ -72,7 +72,8 @@ Result<void> Database::lock(bool is_to_write) {
     return Error(Code::invalid, path_ + " is a folder; name a file in it", Side::config);
   const std::string name = path_ + ".lock";
   platform::Fd file(::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  const int why = errno == ENOENT && folder ? folder.value() : errno;
+  int why = file.get() < 0 ? errno : 0;
+  if (why == ENOENT && folder) why = folder.value();
   if (file.get() < 0) file = platform::Fd(::open(name.c_str(), O_RDONLY | O_CLOEXEC));
   if (file.get() < 0) {
     // A path that never worked is a mistake in the configuration.

@@ -7,7 +7,7 @@
 
 namespace kith::modes::llm {
 
-struct AuroraSetting {
+struct AuroraSetting {  // NOLINT(clang-analyzer-optin.performance.Padding): in the table's order
   enum class Fate : uint8_t {
     moved,    // to `target`
     flag,     // likewise, where 1 and 0 are flags too
