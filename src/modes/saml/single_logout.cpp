@@ -86,9 +86,14 @@ Task<Result<void>> SingleLogout::receive(RequestContext& context) {
     KITH_CO_TRY(Pending pending, Pending::decode(bytes));
     if (pending.is_finished) co_return co_await respond(context, pending);
     if (pending.is_of_0_2_0 && !pending.session.is_zero()) {
-      (void)co_await participations_.remove(pending.session, pending.entity_id);
-      for (const state::SessionKey& other : pending.others)
-        (void)co_await participations_.remove(other, pending.entity_id);
+      std::vector<state::SessionKey> named = pending.others;
+      named.push_back(pending.session);
+      for (const state::SessionKey& session : named) {
+        const Result<std::optional<Participation>> own =
+            co_await participations_.find(session, pending.entity_id);
+        if (own && *own)
+          (void)co_await participations_.withdraw(session, pending.entity_id, (*own)->session_index);
+      }
     }
     co_return co_await end_session(context, pending);
   }
