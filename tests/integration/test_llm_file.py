@@ -250,6 +250,17 @@ class File(GatewayTest):
             entry, usage = self.passed(name, path, failed, is_stream=False)
             self.assertEqual((entry["error_type"], usage["total_input_tokens"]), ("provider_error", 0))
 
+    def test_a_passed_call_pays_for_the_text_before_its_error(self):
+        failed = {"finish_reason": "error", "error": {"code": 502, "message": "boom"}}
+        for name, choices in (
+            ("text", [failed | {"text": "So far"}]),
+            ("thought", [failed | {"message": {"reasoning": "So far"}}]),
+            ("second", [failed, {"message": {"content": "So far"}}]),
+        ):
+            with self.subTest(name):
+                raw = json.dumps({"id": "c", "choices": choices}).encode()
+                self.assertGreater(self.passed(name, "beta/chat/completions", raw, False)[1]["total_input_tokens"], 0)
+
     def test_a_passed_call_that_only_looks_strange_has_not_failed(self):
         for name, path, raw, is_stream in (
             ("unknown", "beta/generations", b'data: {"id":"c"}\n\n', True),

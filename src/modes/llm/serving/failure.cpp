@@ -124,12 +124,18 @@ InnerError find_inner_error(std::string_view body) {
   if (body.size() > kMaxBytes || !says_any(body, {"\"error\"", "\"base_resp\""}) ||
       !index.parse(body, kFailureLevels))
     return {};
-  const Json root = index.root(), usage = root["usage"], message = root["choices"].first()["message"];
+  const Json root = index.root(), usage = root["usage"];
   const bool has_output = !root["output"].empty() || !root["content"].empty() ||
-                          !root["candidates"].empty() || !message["content"].escaped().empty() ||
-                          !message["tool_calls"].empty() || usage["completion_tokens"].count() > 0U ||
+                          !root["candidates"].empty() || usage["completion_tokens"].count() > 0U ||
                           usage["output_tokens"].count() > 0U;
   if (has_output) return {};
+  for (const Json choice : root["choices"]) {
+    const Json message = choice["message"];
+    if (!message["tool_calls"].empty()) return {};
+    for (const Json text :
+         {choice["text"], message["content"], message["reasoning"], message["reasoning_content"]})
+      if (!text.escaped().empty()) return {};
+  }
   return {status_of_inner_error(root), root["id"] && (root["output"].is_array() || !root["choices"].empty())};
 }
 
