@@ -85,16 +85,7 @@ Task<Result<void>> SingleLogout::receive(RequestContext& context) {
     KITH_CO_TRY(const Bytes bytes, services_.open_resumed(context));
     KITH_CO_TRY(Pending pending, Pending::decode(bytes));
     if (pending.is_finished) co_return co_await respond(context, pending);
-    if (pending.is_of_0_2_0 && !pending.session.is_zero()) {
-      std::vector<state::SessionKey> named = pending.others;
-      named.push_back(pending.session);
-      for (const state::SessionKey& session : named) {
-        const Result<std::optional<Participation>> own =
-            co_await participations_.find(session, pending.entity_id);
-        if (own && *own)
-          (void)co_await participations_.withdraw(session, pending.entity_id, (*own)->session_index);
-      }
-    }
+    if (pending.is_of_0_2_0 && !pending.session.is_zero()) co_await withdraw_requester(pending);
     co_return co_await end_session(context, pending);
   }
   // Applications that know no single logout send the browser here without a message.
@@ -106,6 +97,18 @@ Task<Result<void>> SingleLogout::receive(RequestContext& context) {
   KITH_CO_TRY(const Inbound inbound, co_await services_.receive(context, services_.provider.logout_url));
   if (inbound.message.root().name() == "LogoutResponse") co_return co_await accept_response(context, inbound);
   co_return co_await accept_request(context, inbound);
+}
+
+// A node of 0.2.0 accepts a request without this step, and the round would visit the application that asked.
+Task<void> SingleLogout::withdraw_requester(const Pending& pending) {
+  std::vector<state::SessionKey> named = pending.others;
+  named.push_back(pending.session);
+  for (const state::SessionKey& session : named) {
+    const Result<std::optional<Participation>> own =
+        co_await participations_.find(session, pending.entity_id);
+    if (own && *own)
+      (void)co_await participations_.withdraw(session, pending.entity_id, (*own)->session_index);
+  }
 }
 
 Task<Result<void>> SingleLogout::accept_request(RequestContext& context, const Inbound& inbound) {

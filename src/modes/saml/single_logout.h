@@ -27,6 +27,7 @@ class SingleLogout final : public gateway::SessionParticipants {
   struct Pending;
 
   Task<Result<void>> receive(RequestContext& context);
+  Task<void> withdraw_requester(const Pending& pending);
   Task<Result<void>> accept_request(RequestContext& context, const Inbound& inbound);
   Task<Result<void>> end_session(RequestContext& context, Pending& pending);
   Task<Result<void>> end_in_browser(RequestContext& context, Pending& pending, bool is_proven);
