@@ -237,6 +237,7 @@ class File(GatewayTest):
         for name, path, raw, said in (
             ("unended", "beta/generations", text + b"data: " + error + b"\n", "boom"),
             ("unexplained", "beta/responses", failed, "reported an error"),
+            ("nested", "responses/x/responses", failed, "reported an error"),
             ("cut", "beta/chat/completions", text, "ended before"),
         ):
             with self.subTest(name):
@@ -259,7 +260,19 @@ class File(GatewayTest):
         ):
             with self.subTest(name):
                 raw = json.dumps({"id": "c", "choices": choices}).encode()
-                self.assertGreater(self.passed(name, "beta/chat/completions", raw, False)[1]["total_input_tokens"], 0)
+                entry, usage = self.passed(name, "beta/chat/completions", raw, False)
+                self.assertGreater(usage["total_input_tokens"], 0)
+                self.assertEqual((entry["error_type"], usage["failed_requests"]), ("provider_error", 1))
+
+    def test_a_stream_whose_finish_reason_is_an_error_has_failed_and_is_charged(self):
+        text = b'data: {"id":"c","choices":[{"index":0,"delta":{"content":"hi"}}]}\n\n'
+        raw = text + b'data: {"id":"c","choices":[{"index":0,"delta":{},"finish_reason":"error"}]}\n\ndata: [DONE]\n\n'
+        for name, path in (("inference", "chat/completions"), ("passthrough", "beta/chat/completions")):
+            with self.subTest(name):
+                entry, usage = self.passed(name, path, raw)
+                self.assertEqual((entry["error_type"], usage["failed_requests"]), ("provider_error", 1))
+                self.assertIn("finish reason", entry["error_message"])
+                self.assertGreater(usage["total_input_tokens"], 0)
 
     def test_a_passed_call_that_only_looks_strange_has_not_failed(self):
         for name, path, raw, is_stream in (

@@ -139,4 +139,8 @@ InnerError find_inner_error(std::string_view body) {
   return {status_of_inner_error(root), root["id"] && (root["output"].is_array() || !root["choices"].empty())};
 }
 
+bool has_failed(const dialects::Outcome& outcome) {
+  return outcome.finish_reason == "failed" || outcome.finish_reason == "error";
+}
+
 }  // namespace kith::modes::llm

@@ -6,6 +6,7 @@
 #include "base/json_index.h"
 #include "base/time.h"
 #include "http/headers.h"
+#include "modes/llm/dialects/response.h"
 
 namespace kith::modes::llm {
 
@@ -41,5 +42,11 @@ struct InnerError {
   bool is_response = false;  // it is still one of its API, such as a Responses object that has failed
 };
 InnerError find_inner_error(std::string_view body);
+
+// Responses and some chat servers report a failure by the finish reason, also after they have generated text.
+bool has_failed(const dialects::Outcome& outcome);
+
+// What is recorded of such a stream, which has no message of its own.
+inline constexpr std::string_view kEndedInFailure = "The provider gave an error as its finish reason.";
 
 }  // namespace kith::modes::llm

@@ -59,11 +59,6 @@ uint64_t total_tokens_of(std::string response) {
   return outcome ? outcome->usage.total_tokens() : 0;
 }
 
-// Responses and some chat servers report a failure with the status 200.
-bool has_failed(const dialects::Outcome& outcome) {
-  return outcome.finish_reason == "failed" || outcome.finish_reason == "error";
-}
-
 void release(std::string& text) { std::string().swap(text); }
 
 // A background response goes on at its provider, and its client need never come back for the counts. So
@@ -499,7 +494,8 @@ runtime::Task<void> Inference::respond_stream() {
       note_provider_error(services_, provider, visit_.context.request_id,
                           ledger::without_quotations(result.error, visit_.body));
   }
-  visit_.settle(reply_.status, is_whole ? "" : "provider_error", result.error);
+  const std::string_view failure = is_whole && has_failed(result) ? kEndedInFailure : result.error;
+  visit_.settle(reply_.status, is_whole && failure.empty() ? "" : "provider_error", failure);
   co_await pump.finish();
 }
 

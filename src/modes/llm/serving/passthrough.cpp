@@ -6,6 +6,7 @@
 
 #include "base/json_index.h"
 #include "base/text.h"
+#include "base/text_search.h"
 #include "http/read_body.h"
 #include "http/relay_buffer.h"
 #include "modes/llm/dialects/stream.h"
@@ -221,9 +222,7 @@ class Passthrough {
     return std::nullopt;
   }
 
-  bool runs_api(std::string_view word) const {
-    return call_.runs_a_model && lower(path_).find(word) != std::string::npos;
-  }
+  bool runs_api(std::string_view word) const { return call_.runs_a_model && icontains(path_, word); }
   bool is_about_responses() const { return !visit_.body.empty() && runs_api("/responses"); }
 
   // /responses/compact and /responses/input_tokens read the conversation that the id names.
@@ -402,6 +401,7 @@ class Passthrough {
       outcome.usage.is_refused = outcome.usage.is_refused && events.began_with_error();
     visit_.outcome.usage = std::move(outcome.usage);
     if (events.has_error_event() || lacks_its_end) failure_ = std::move(outcome.error);
+    if (failure_.empty() && is_api_of_dialect() && has_failed(outcome)) failure_ = kEndedInFailure;
   }
 
   void meter_json() {
@@ -411,8 +411,9 @@ class Passthrough {
     if (outcome) usage = outcome->usage;
     const InnerError inner = find_inner_error(metered_);
     // Other objects, such as a fine-tuning job, have a member `error` from the start.
-    if (inner.status == 0 || (outcome && !outcome->id.empty() && !inner.is_response)) return;
-    if (usage) usage->is_refused = usage->estimated && !has_answered;
+    const bool is_refused = inner.status != 0 && (!outcome || outcome->id.empty() || inner.is_response);
+    if (!is_refused && !(outcome && is_api_of_dialect() && has_failed(*outcome))) return;
+    if (usage && is_refused) usage->is_refused = usage->estimated && !has_answered;
     failure_ = std::move(metered_);
     provider_->redact(failure_);
   }
