@@ -1,4 +1,5 @@
 // Completes `telemetry:` from the variables that the OpenTelemetry specification defines for every SDK.
+#include "base/text_search.h"
 #include "http/chars.h"
 #include "http/message.h"
 #include "telemetry/collector_tls.h"
@@ -95,7 +96,7 @@ class Variables {
   void take_exporter(const std::string& signal, const Entry& fresh, std::vector<Entry>& entries) const {
     const std::string chosen = get(signal + "_EXPORTER");
     if (iequals(chosen, "none") || iequals(get("SDK_DISABLED"), "true")) return entries.clear();
-    if (!chosen.empty() && lower(chosen).find("otlp") == std::string::npos) return;
+    if (!chosen.empty() && !icontains(chosen, "otlp")) return;
     const std::string path = "/v1/" + lower(signal);
     std::string endpoint = get("EXPORTER_OTLP_" + signal + "_ENDPOINT");
     if (const std::string base = get("EXPORTER_OTLP_ENDPOINT"); endpoint.empty() && !base.empty())
@@ -197,7 +198,7 @@ void complete(TelemetryConfig& telemetry, config::Reader& reader) {
   }
   if (!telemetry.processors.empty()) {
     variables.expect("BSP_EXPORT_TIMEOUT", "", "OTEL_EXPORTER_OTLP_TIMEOUT limits an export");
-    if (lower(variables.get("PROPAGATORS")).find("tracecontext") == std::string::npos)
+    if (!icontains(variables.get("PROPAGATORS"), "tracecontext"))
       variables.expect("PROPAGATORS", "", "traces are carried by traceparent alone");
   }
   variables.expect("LOGS_EXPORTER", "none", "logs go to the standard streams, and not by OTLP");

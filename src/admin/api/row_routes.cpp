@@ -7,6 +7,7 @@
 #include "admin/api/pieces.h"
 #include "admin/api/routes.h"
 #include "base/text.h"
+#include "base/text_search.h"
 #include "identity/jose/strict_json.h"
 
 namespace kith::admin {
@@ -18,14 +19,14 @@ constexpr size_t kMaxInlineRequest = 16 << 10;  // a longer body is parsed in th
 
 struct Selection {
   Caller caller;
-  std::string search;  // in lower case
+  std::string search;
   std::optional<bool> active;
   size_t offset = 0, limit = SIZE_MAX;
 };
 
 FieldCheck read_selection(const ControlRequest& request, Selection& selection) {
   selection.caller = request.caller;
-  selection.search = lower(request.get("search"));
+  selection.search = request.get("search");
   for (const auto& [name, value] :
        {std::pair("offset", &selection.offset), std::pair("limit", &selection.limit)}) {
     if (request.get(name).empty()) continue;
@@ -48,9 +49,7 @@ bool is_selected(const RowKind& kind, Viewing& viewing, const rows::Row& row, co
                                : row.state == rows::State::live && fields["enabled"] != json::value(false);
     if (is_active != *selection.active) return false;
   }
-  auto matches = [&](std::string_view text) {
-    return lower(text).find(selection.search) != std::string::npos;
-  };
+  auto matches = [&](std::string_view text) { return icontains(text, selection.search); };
   return matches(row.id) || matches(find_string(fields, "name")) ||
          matches(find_string(fields, "description")) || matches(find_string(fields, "created_by"));
 }

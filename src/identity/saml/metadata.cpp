@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "base/text_search.h"
 #include "config/typing.h"
 #include "identity/saml/signature.h"
 
@@ -172,8 +173,7 @@ Result<Entity> parse_metadata(std::string_view xml, Role role, std::string_view 
   const std::string party = is_idp ? "identity provider" : "service provider";
   if (entity_id.empty() && xml.size() > kMetadataLimits.max_bytes)
     return refusal("the metadata is larger than 4 MiB: name an entity ID in it");
-  if (lower(xml.substr(0, 200)).find("html") != std::string::npos &&
-      xml.find("EntityDescriptor") == std::string_view::npos)
+  if (icontains(xml.substr(0, 200), "html") && xml.find("EntityDescriptor") == std::string_view::npos)
     return refusal("it is an HTML page, not metadata");
   KITH_TRY(const Document document, parse_trusted_part(xml, entity_id, signer));
   const std::vector<Candidate> found =

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/text.h"
+#include "base/text_search.h"
 #include "base/utf8.h"
 #include "identity/ldap/names.h"
 
@@ -15,9 +16,7 @@ constexpr size_t kMaxRangedValues = 1'000'000;  // as many as one response may h
 constexpr std::string_view kRangeOption = ";range=";
 
 // Where the option begins, or npos.
-size_t find_range_option(const std::string& name) {
-  return name.find(';') == std::string::npos ? std::string::npos : lower(name).find(kRangeOption);
-}
+size_t find_range_option(const std::string& name) { return ifind(name, kRangeOption); }
 
 bool is_ranged(const Attribute& attribute) { return find_range_option(attribute.name) != std::string::npos; }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "base/text_search.h"
 #include "modes/llm/admin/routes.h"
 #include "modes/llm/admin/teams.h"
 #include "modes/llm/rows/budgets.h"
@@ -89,9 +90,8 @@ runtime::Task<ControlReply> budget_status(Metering& metering, ControlRequest req
   if (auto error = read_count(request, "limit", 1, kMaxBudgetPage, limit)) co_return error->reply();
   if (auto error = read_count(request, "offset", 0, INT32_MAX, offset)) co_return error->reply();
   BudgetRows found = sorted_budgets(metering, request.caller);
-  const std::string search = lower(request.get("search"));
-  std::erase_if(
-      found, [&search](const rows::RowPtr& row) { return lower(row->id).find(search) == std::string::npos; });
+  const std::string search(request.get("search"));
+  std::erase_if(found, [&search](const rows::RowPtr& row) { return !icontains(row->id, search); });
   const auto total = static_cast<int64_t>(found.size());
   runtime::Task<ControlReply> describing = describe_budgets(
       metering,

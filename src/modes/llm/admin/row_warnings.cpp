@@ -1,6 +1,7 @@
 #include "modes/llm/admin/row_warnings.h"
 
 #include "base/text.h"
+#include "base/text_search.h"
 #include "gateway/routes.h"
 #include "modes/llm/admin/aurora_bodies.h"
 #include "modes/llm/config.h"
@@ -48,7 +49,7 @@ void warn_of_price(admin::Draft& draft) {
   const json::object own = model ? state::fields_of(*model) : json::object();
   const bool has_output =
       draft.fields.contains("output_per_mtok") || object_at(own, "pricing").contains("output_per_mtok");
-  const bool writes_nothing = lower(draft.id).find("embed") != std::string::npos;
+  const bool writes_nothing = icontains(draft.id, "embed");
   if (draft.fields.contains("input_per_mtok") && !has_output && !writes_nothing)
     add_warning(draft, "without output_per_mtok, output is free unless the catalog has a price for it");
 }

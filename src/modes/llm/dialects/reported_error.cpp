@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/text.h"
+#include "base/text_search.h"
 #include "base/utf8.h"
 #include "modes/llm/dialects/meter.h"
 #include "modes/llm/dialects/translate/translation.h"
@@ -95,7 +96,7 @@ void name_overflow(Dialect client, ApiError& error) {
   error.status = 400;
   if (client != Dialect::messages) {
     error.code = kOverflowCode;
-  } else if (lower(error.message).find(kOverflowWords) == std::string::npos) {
+  } else if (!icontains(error.message, kOverflowWords)) {
     error.message = std::string(kOverflowWords).append(": ").append(error.message);
   }
 }

@@ -5,6 +5,7 @@
 
 #include "base/json_index.h"
 #include "base/text.h"
+#include "base/text_search.h"
 #include "modes/llm/prices/biller.h"
 #include "modes/llm/routing/fields.h"
 
@@ -48,8 +49,7 @@ void add_file_ids(Json value, bool names_files, std::vector<std::string>& ids) {
     ids.push_back(value.text());
   if (!value.is_object() && !value.is_array()) return;
   for (const Json inner : value) {
-    const bool is_named =
-        value.is_array() ? names_files : lower(inner.key().text()).find("file") != std::string::npos;
+    const bool is_named = value.is_array() ? names_files : icontains(inner.key().text(), "file");
     add_file_ids(inner, is_named, ids);
   }
 }

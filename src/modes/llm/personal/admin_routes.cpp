@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "base/text_search.h"
 #include "modes/llm/personal/key_rows.h"
 #include "modes/llm/personal/person.h"
 #include "modes/llm/prices/price.h"
@@ -30,7 +31,7 @@ runtime::Task<ControlReply> list_personal_keys(Metering& meter, ControlRequest r
   std::vector<rows::RowPtr> found = all.list(kPersonalKeyKind);
   std::erase_if(found, [](const rows::RowPtr& row) { return !PersonalKey::is_id(row->id); });
   std::ranges::sort(found, {}, [](const rows::RowPtr& row) { return std::string_view(row->id); });
-  const std::string search = lower(request.get("search"));
+  const std::string search(request.get("search"));
   json::array items;
   int64_t total = 0;
   for (const rows::RowPtr& row : found) {
@@ -40,7 +41,7 @@ runtime::Task<ControlReply> list_personal_keys(Metering& meter, ControlRequest r
     // A holder has all claims of a person, so only those are unpacked that are needed.
     const std::string user = is_on_page || !search.empty() ? user_of_owner(all, key.owner()) : "";
     const std::string words = row->id + "\n" + user + "\n" + std::string(find_string(key.fields, "name"));
-    if (lower(words).find(search) == std::string::npos) continue;
+    if (!icontains(words, search)) continue;
     ++total;
     if (!is_on_page) continue;
     json::object view = key.view(kLongestKeyLife);

@@ -4,6 +4,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "base/text.h"
+#include "base/text_search.h"
 #include "gateway/login_notes.h"
 #include "gateway/policy/access.h"
 #include "gateway/router.h"
@@ -143,7 +144,7 @@ runtime::Task<void> route_passthrough(Visit& visit, const Address& address) {
   }
   constexpr std::string_view kResponses = "/responses/";
   // Anywhere in the path, since a base_url may end before the version.
-  const size_t at = lower(rest).find(kResponses);
+  const size_t at = ifind(rest, kResponses);
   if (at != std::string::npos && (request.method != "POST" || rest.ends_with("/cancel")))
     return serve_stored_response(visit, rest.substr(at + kResponses.size()));
   return serve_passthrough(visit, *provider, rest);

@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "base/text.h"
+#include "base/text_search.h"
 #include "gateway/policy/policy.h"
 #include "http/chars.h"
 #include "modes/mcp/protocol/message.h"
@@ -36,7 +37,7 @@ bool has_dots_as_segment(const std::string& reading) {
   std::ranges::replace_if(
       text, [](char c) { return c == '?' || c == '#' || c == ';'; }, '/');
   return text.find("/../") != std::string::npos || text.find("/./") != std::string::npos ||
-         lower(reading).find("%2e") != std::string::npos;
+         icontains(reading, "%2e");
 }
 
 // The names of claims may hold dots themselves, and the longest that exists is taken.

@@ -1,6 +1,7 @@
 #include "modes/mcp/upstream/link.h"
 
 #include "base/text.h"
+#include "base/text_search.h"
 #include "http/chars.h"
 #include "modes/mcp/protocol/roots.h"
 
@@ -99,8 +100,7 @@ Task<bool> has_forgotten_session(Call& call, const App& app, const Outgoing& req
   if (request.method.empty() && message == nullptr) co_return false;
   const bool is_answer = message != nullptr && (is_string(message->id) || is_number(message->id));
   if (incoming.status() == 404 && !is_answer) co_return true;
-  if (incoming.status() == 400 && lower(incoming.body()).find("session") == std::string::npos)
-    co_return false;
+  if (incoming.status() == 400 && !icontains(incoming.body(), "session")) co_return false;
   Outgoing ping;
   ping.method = "ping";
   ping.link = request.link;

@@ -3,6 +3,7 @@
 #include <cstdlib>
 
 #include "base/text.h"
+#include "base/text_search.h"
 #include "http/client/outbound_proxy.h"
 #include "identity/jose/strict_json.h"
 #include "identity/oidc/metadata.h"
@@ -153,7 +154,7 @@ Task<Result<ClientMetadata>> fetch_client_document(Services& services, const Req
     co_return bad_document("The application's metadata document cannot be fetched.");
   }
   KITH_CO_TRY(ClientMetadata metadata, read_document(answer->body, id, terms.config.registration));
-  if (lower(answer->cache_control).find("no-store") != std::string::npos) co_return metadata;
+  if (icontains(answer->cache_control, "no-store")) co_return metadata;
   ClientDocuments::Entry entry;
   entry.metadata = metadata;
   entry.expires = services.loop.now() + kDocumentLifetime;
