@@ -2,7 +2,8 @@
 
 For the first six rows Kith and NGINX each have one core, and 12 connections of wrk call without a pause. The load
 and the provider, an NGINX with a fixed response, share the other core. Kith checks a managed key with a limit and a
-budget, and records usage and audit. NGINX parses nothing, so these rows compare unlike work.
+budget, records usage and audit, and writes its access log. NGINX parses and logs nothing, so these rows compare
+unlike work.
 
 - chat_1k: a request with a prompt of 1 KiB, not streamed. With three nodes the calls go to one, and all three count.
 - agent_turn: a coding agent's conversation of 200 tool calls (251 KiB), translated from Messages to chat.

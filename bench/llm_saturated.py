@@ -105,8 +105,9 @@ def measure(bench: Any, row: Callable[..., Json]) -> list[Json]:
         return row(f"{name}_cpu_us", "µs", kith_us, "NGINX", nginx_us, goal=goal)
 
     def grown(name: str, ours: Target) -> Json:
-        bodies = conversation(10 * TURNS), conversation(TURNS)
-        figures = [[ours.cpu_us("messages", body, seconds) for body in bodies] for _ in range(rounds)]
+        # The calls that wrk leaves at its end cost CPU and are not counted, so both sides need as many calls.
+        loads = (conversation(10 * TURNS), 10 * seconds), (conversation(TURNS), seconds)
+        figures = [[ours.cpu_us("messages", *load) for load in loads] for _ in range(rounds)]
         large_us, usual_us = map(statistics.median, zip(*figures))
         return row(f"{name}_10x_cpu_us", "µs", large_us, "a tenth", usual_us, goal=11)
 
