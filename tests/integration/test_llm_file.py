@@ -256,13 +256,18 @@ class File(GatewayTest):
         for name, choices in (
             ("text", [failed | {"text": "So far"}]),
             ("thought", [failed | {"message": {"reasoning": "So far"}}]),
-            ("second", [failed, {"message": {"content": "So far"}}]),
+            ("second", [failed, {"message": {"content": "So far"}, "finish_reason": "stop"}]),
         ):
             with self.subTest(name):
                 raw = json.dumps({"id": "c", "choices": choices}).encode()
                 entry, usage = self.passed(name, "beta/chat/completions", raw, False)
                 self.assertGreater(usage["total_input_tokens"], 0)
-                self.assertEqual((entry["error_type"], usage["failed_requests"]), ("provider_error", 1))
+                self.assertEqual((entry["error_message"], usage["failed_requests"]), ("boom", 1))
+
+    def test_a_passed_stream_whose_first_choice_fails_without_text_is_free(self):
+        choice = b'{"delta":{},"finish_reason":"error","error":{"code":502}}'
+        _, usage = self.passed("empty", "beta/chat/completions", b'data: {"id":"c","choices":[%s]}\n\n' % choice)
+        self.assertEqual((usage["failed_requests"], usage["total_input_tokens"]), (1, 0))
 
     def test_a_stream_whose_finish_reason_is_an_error_has_failed_and_is_charged(self):
         text = b'data: {"id":"c","choices":[{"index":0,"delta":{"content":"hi"}}]}\n\n'

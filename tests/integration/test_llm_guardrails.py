@@ -150,7 +150,8 @@ class Guardrails(GatewayTest):
         self.assert_refused(self.send("POST", CHAT, many), 503, "guardrail_failed")
         self.west.queue(Answer(status=429))
         self.assert_refused(self.chat(MODEL), 503, "guardrail_failed")
-        for answer in (Answer(cut_by_limit=True), Answer(text=""), Answer(status=400), Answer(status=529)):
+        half = Answer(raw=b'{"id":"c","choices":[{"message":{"content":"first half"},"finish_reason":"error"}]}')
+        for answer in (Answer(cut_by_limit=True), half, Answer(text=""), Answer(status=400), Answer(status=529)):
             self.west.queue(answer)
             self.assert_refused(self.chat(MODEL), 502, "guardrail_failed")
         self.assertEqual(self.east.requests, [])

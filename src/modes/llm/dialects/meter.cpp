@@ -82,7 +82,9 @@ Meter::Event Meter::read_chat(Json chunk) {
   for (const Json choice : choices) {
     const Json delta = choice["delta"];
     output_bytes_ += generated_bytes(delta ? delta : choice["message"]) + choice["text"].escaped().size();
-    read_finish_reason(choice["finish_reason"]);
+    // A choice that has failed is not made good by another one.
+    has_error_ = has_error_ || choice["finish_reason"] == "error";
+    if (outcome_.finish_reason != "error") read_finish_reason(choice["finish_reason"]);
   }
   counts_.read_openai(chunk);
   if (usage.empty()) return Event::content;
@@ -164,6 +166,8 @@ std::string error_message_of(Json error) {
                              error["message"], error["Message"], error["detail"]}) {
     if (message.is_string()) return message.text();
   }
+  for (const Json choice : error["choices"])
+    if (const Json message = choice["error"]["message"]; message.is_string()) return message.text();
   return {};
 }
 

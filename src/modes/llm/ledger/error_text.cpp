@@ -17,7 +17,7 @@ constexpr size_t kSharedRunBytes = 8;  // a shorter run is in most prompts by ch
 
 std::string message_in(std::string_view error) {
   JsonIndex index;
-  if (!index.parse(error, 4)) return std::string(error);
+  if (!index.parse(error, 5)) return std::string(error);
   std::string message = dialects::error_message_of(index.root());
   // As FastAPI reports a body that fails its checks, beside the whole input.
   return message.empty() ? index.root()["detail"].first()["msg"].text() : message;

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "modes/llm/serving/discovery.h"
 #include "modes/llm/serving/dispatch.h"
+#include "modes/llm/serving/failure.h"
 #include "modes/llm/serving/guardrail_service.h"
 
 namespace kith::modes::llm {
@@ -93,7 +94,7 @@ class Rewriting {
     co_await dispatch(visit_, order, reply);
     ledger::Outcome outcome;
     outcome.status = reply.error ? reply.error->status : reply.status;
-    if (!reply.is_success()) outcome.error_type = "provider_error";
+    if (!reply.is_success() || has_failed(reply.outcome)) outcome.error_type = "provider_error";
     if (reply.candidate != nullptr) outcome.model = model_of(*reply.candidate);
     outcome.usage = reply.usage;
     visit_.services.ledger.settle(call, ticket, outcome);
@@ -102,6 +103,7 @@ class Rewriting {
     if (!reply.is_success())
       co_return Error(may_be_callers_doing(outcome.status) && !is_breaker_open ? Code::limit : Code::protocol,
                       "its model failed with status " + std::to_string(outcome.status), Side::upstream);
+    if (has_failed(reply.outcome)) co_return Error(Code::limit, "its model broke off", Side::upstream);
     co_return take_answer(reply.body, text);
   }
 
