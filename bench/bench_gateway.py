@@ -7,7 +7,8 @@ otherwise. Figures are medians of the rounds, and CPU is the scheduler's account
 
 - tls: TLS 1.3 with ECDSA P-256, on established connections.
 - handshake: sequential connections, each with a full X25519 handshake and one request. Kith also issues a ticket.
-- p99: h2load sends at 70 % of the highest rate that wrk finds for the slower of the two proxies.
+- p99: h2load sends at 70 % of the highest rate that wrk has just found for the slowest proxy. If one does not keep
+  up, the round is repeated for all.
 - idle connection: the growth of the process over 2,000 connections that carried one request each.
 - apache: mod_auth_openidc with sessions in Redis does the same job as Kith. The CPU of both servers counts.
 """
@@ -19,6 +20,8 @@ import resource
 import socket
 import statistics
 import time
+from collections.abc import Sequence
+from typing import Any
 
 from gateway_proxies import LOAD_CORE, Stage
 from harness import front
@@ -48,7 +51,7 @@ class Load:
 
 
 def p99_us(bench, proxy, rate, seconds):
-    """Of all requests at a fixed rate, in µs from sending one to the end of its answer."""
+    """Of all requests at a fixed rate, in µs from sending one to the end of its answer. None if the rate is missed."""
     log = bench.run.dir / "h2load.log"
     log.unlink(missing_ok=True)
     command = ["taskset", "-c", LOAD_CORE, "h2load", "--h1", "-t1", f"-c{CONNECTIONS}", f"-D{seconds}",
@@ -58,8 +61,19 @@ def p99_us(bench, proxy, rate, seconds):
     run_tool(command + [proxy.url()], timeout=seconds + 60)
     times = sorted(int(took) for _, status, took in map(str.split, log.read_text().splitlines()) if status == "200")
     if len(times) < 0.9 * rate * seconds:
-        raise Failure(f"{proxy.name} answered {len(times)} of {rate * seconds:.0f} requests")
+        bench.say(f"{proxy.name} answered {len(times)} of {rate * seconds:.0f} requests")
+        return None
     return times[len(times) * 99 // 100]
+
+
+def p99_round(bench: Any, proxies: Sequence[Any], seconds: int) -> list[int]:
+    """A shared machine changes its speed, so each round finds its own rate, and again if that is too high by then."""
+    for _ in range(3):
+        rate = 0.7 * min(Load(proxy, 1).rate for proxy in proxies)
+        figures = [p99_us(bench, proxy, rate, seconds) for proxy in proxies]
+        if None not in figures:
+            return figures
+    raise Failure("three times in a row, a proxy did not keep up with 70 % of its own rate")
 
 
 def tls_cpu_us(stage, proxy, seconds):
@@ -142,8 +156,8 @@ def measure(bench):
     row("cpu_us_per_request_tls", "µs", in_turns(lambda proxy: tls_cpu_us(stage, proxy, seconds)), 0.95)
     row("cpu_us_per_tls_handshake", "µs", in_turns(lambda proxy: handshake_cpu_us(proxy, seconds)), 1.0)
     row("cpu_us_per_request_64k", "µs", in_turns(lambda proxy: Load(proxy, seconds, path="/big").cpu_us), 1.0)
-    rate = 0.7 * min(statistics.median(one.rate for one in loads) for loads in plain.values())
-    row("p99_us_at_70_percent", "µs", in_turns(lambda proxy: p99_us(bench, proxy, rate, seconds)), 1.0)
+    latencies = [p99_round(bench, proxies, seconds) for _ in range(rounds)]
+    row("p99_us_at_70_percent", "µs", dict(zip(proxies, zip(*latencies))), 1.0)
     row("bytes_per_idle_tls_connection", "B", {proxy: [idle_bytes(proxy)] for proxy in proxies}, 1.0)
     row("requests_per_cpu_second_vs_apache_oidc_redis", "1/s",
         in_turns(lambda proxy: 1e6 / Load(proxy, seconds).cpu_us, (stage.kith, stage.apache)), 25, "higher")
