@@ -112,7 +112,8 @@ def measure_ldap(bench: Any) -> list[Row]:
     turns = []
     for number in range(rounds + 1):  # the first fills the caches of both
         turns.append([step() for step in steps])
-        bench.say(f"round {number}: {json.dumps([round(value, 1) for value in turns[-1]])} µs")
+        order = "bind and search, each at Kith, slapd and Kith with ten times the users"
+        bench.say(f"round {number}: {json.dumps([round(value, 1) for value in turns[-1]])} µs ({order})")
     medians = [float(statistics.median(values)) for values in zip(*turns[1:])]
     bind, peer_bind, large_bind, search, peer_search, large_search = medians
     first = kith.cpu_us([ldap.bind_request(f"uid=strong{n},{USERS}", PASSWORD) for n in range(STRONG_USERS)], 0)

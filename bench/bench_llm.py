@@ -20,7 +20,8 @@ three has a database. CPU is the scheduler's account of all threads. Figures are
 - stream_chunk: a stream of 220 chunks less one of 20, divided by 200. The chunks are 2 ms apart.
 - translated_chunk: the same for a Messages client of that chat provider.
 - open_stream: the growth of resident memory with 5,000 streams that the provider holds open, for each.
-- usage_report: the dashboard's reports over 3 million records, which `./dev bench llm_usage` measures alone.
+- usage_report: the slowest of the dashboard's reports over 3 million records, and with growth the one that grows most
+  from 300,000. `./dev bench llm_usage` measures them alone.
 """
 
 import contextlib

@@ -126,7 +126,7 @@ def measure_calls(bench: Any, realm: Realm, token: str) -> list[float]:
     for number in range(rounds):
         turn = [call_cpu_us(bench, peer, port, scripts[0], seconds)]
         turn += [call_cpu_us(bench, node.process, node.http_port, script, seconds) for script in scripts]
-        bench.say(f"round {number + 1}: {[round(value, 1) for value in turn]} µs")
+        bench.say(f"round {number + 1}: {[round(value, 1) for value in turn]} µs (NGINX, Rego, modern, rules)")
         turns.append(turn)
     node.stop()
     with node.process.log.open() as log:

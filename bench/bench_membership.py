@@ -8,7 +8,7 @@ worst round.
 - join: from the restarted node's first log line until the last member has it.
 - hang: SIGSTOP, until the last member knows.
 - pause: SIGSTOP for 1, 2 and 5 s. A false death is a node declared gone for a pause of 1 s; back is the time from SIGCONT
-  until it is a member everywhere.
+  until it is a member everywhere. memberlist never declares it gone, so those rows have no ratio.
 - steady: 10 quiet seconds, per node. Bytes are counted in a network namespace and include IP headers.
 """
 import ctypes

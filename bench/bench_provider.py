@@ -163,7 +163,8 @@ def measure(bench: Any) -> list[Row]:
         turn = [kith.token_cpu_us(seconds, "rs256"), bare_signature_us(seconds)]
         turn += [server.token_cpu_us(seconds, "es256") for server in (kith, peer)]
         turn += [server.introspection_cpu_us(seconds) for server in (kith, peer)]
-        bench.say(f"round {number + 1}: {json.dumps([round(value) for value in turn])} µs")
+        order = "RS256, ES256 and introspection, each before its peer"
+        bench.say(f"round {number + 1}: {json.dumps([round(value) for value in turn])} µs ({order})")
         turns.append(turn)
     medians = [float(statistics.median(values)) for values in zip(*turns)]
     rs256, bare, es256, peer_es256, introspection, peer_introspection = medians

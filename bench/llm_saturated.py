@@ -99,7 +99,7 @@ def measure(bench: Any, row: Callable[..., Json]) -> list[Json]:
     def compared(name: str, goal: float, ours: Target, dialect: str, turns: int) -> Json:
         body = conversation(turns)
         figures = [[target.cpu_us(dialect, body, seconds) for target in (ours, peer)] for _ in range(rounds)]
-        bench.say(f"{name}, {len(body) >> 10} KiB: {[[round(us) for us in pair] for pair in figures]} µs")
+        bench.say(f"{name}, {len(body) >> 10} KiB: {[[round(us) for us in pair] for pair in figures]} µs (Kith, NGINX)")
         bench.say(f"the core was busy for {ours.busy:.0%} of the time with Kith, and {peer.busy:.0%} with NGINX")
         kith_us, nginx_us = map(statistics.median, zip(*figures))
         return row(f"{name}_cpu_us", "µs", kith_us, "NGINX", nginx_us, goal=goal)

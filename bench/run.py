@@ -93,6 +93,10 @@ def number(value):
     return f"{value:,.0f}" if abs(value) >= 1000 else f"{value:.3g}"
 
 
+def has_peer(row: dict) -> bool:
+    return row["peer_name"] not in ("none", "–")
+
+
 def plot(title, rows):
     """Two bars for each row, each pair scaled by its larger one. Plain SVG."""
     height = 54 + 62 * len(rows)
@@ -123,14 +127,15 @@ def document(name, about, rows, grows):
     """Replaces NAME's part of docs/benchmarks.md, or adds it."""
     title, _, text = about.strip().partition("\n")
     lines = [f"<!-- {name} -->", f"## {title}", "", text.strip(), "",
-             f"Measured on {rows[0]['date']}: {rows[0]['machine']}, commit {rows[0]['commit']}. Command: `./dev bench {name}`.", "",
+             f"Measured on {rows[0]['date']}: {rows[0]['machine']}, the program of commit {rows[0]['commit']}. Command: `./dev bench {name}`.", "",
              f"![{title}](../bench/results/{name}.svg)", "",
              *([f"![How it grows](../bench/results/{name}-growth.svg)", ""] if grows else []),
              "| | unit | kith | peer | | ratio | goal | reached |", "|---|---|---:|---:|---|---:|---:|---|"]
     for row in rows:
         ratio = "–" if row["ratio"] is None else row["ratio"]
-        lines.append(f"| {row['name']} | {row['unit']} | {number(row['ours'])} | {number(row['peer'])} | "
-                     f"{row['peer_name']} | {ratio} | {goal(row)} | {reached(row)} |")
+        peer = f"{number(row['peer'])} | {row['peer_name']}" if has_peer(row) else "– | –"
+        lines.append(f"| {row['name']} | {row['unit']} | {number(row['ours'])} | "
+                     f"{peer} | {ratio} | {goal(row)} | {reached(row)} |")
     part = "\n".join(lines + [f"<!-- end of {name} -->"])
     path = ROOT / "docs" / "benchmarks.md"
     whole = path.read_text() if path.exists() else (
@@ -178,8 +183,11 @@ def main():
     if not chosen.small:
         document(chosen.name, module.__doc__, rows, bool(bench.curves))
     for row in rows:
-        print(f"{row['name']:<44} {number(row['ours']):>9} {row['unit']}  {row['peer_name']} {number(row['peer'])}  "
-              f"ratio {row['ratio']}  goal {goal(row)}  reached: {reached(row)}")
+        peer = f"{row['peer_name']} {number(row['peer'])}  ratio {row['ratio'] or '–'}  " if has_peer(row) else ""
+        print(f"{row['name']:<44} {number(row['ours']):>9} {row['unit']}  {peer}"
+              f"goal {goal(row)}  reached: {reached(row)}")
+    if chosen.small:
+        print("A small run may leave out peers, and its figures mean little. They are in build/bench.")
     return 0
 
 
