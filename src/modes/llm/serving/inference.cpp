@@ -12,6 +12,7 @@
 #include "modes/llm/ledger/error_text.h"
 #include "modes/llm/serving/dispatch.h"
 #include "modes/llm/serving/endpoints.h"
+#include "modes/llm/serving/failure.h"
 #include "modes/llm/serving/guard.h"
 #include "modes/llm/serving/objects/object_rows.h"
 #include "modes/llm/serving/response_cache.h"

@@ -1,6 +1,7 @@
 // Metering: counts that the limits file has lost, and what makes up for them.
 #include <algorithm>
 
+#include "admin/api/parameters.h"
 #include "base/text.h"
 #include "modes/llm/usage/metering.h"
 
