@@ -215,6 +215,8 @@ class Gitea(RecipeTest):
             git clone -q {url} ../clone"""
         )
         self.assertEqual((self.run_.path("clone") / name).read_bytes(), content)
+        # Gitea's pages learn of a first push from a queue, and answer 404 until then.
+        wait_until(lambda: not bob.get("/api/v1/repos/bob/notes", headers=headers).json()["empty"], 30, "the push")
         self.assertEqual(bob.get("/bob/notes/raw/branch/main/" + urllib.parse.quote(name)).body, content)
         claimed = {"X-WEBAUTH-USER": "bob"}
         refs = self.visitor(self.origin).get("/bob/notes.git/info/refs?service=git-upload-pack", headers=claimed)
