@@ -26,9 +26,9 @@ json::object Metering::pack_loss() const {
 // A node that has counts, or has had a loss, knows more than the backup does.
 void Metering::take_loss(const json::object& packed) {
   if (loss_.since_ms != 0 || quotas_->table().size() != 0 || loss_scope_.stopping()) return;
-  loss_ = {.since_ms = std::clamp<int64_t>(integer_at(packed, "lost_ms"), 1, admin::kLatestMs),
-           .spent_ms = integer_at(packed, "lost_spent_ms"),
-           .until_ms = integer_at(packed, "lost_until_ms"),
+  loss_ = {.since_ms = std::clamp<int64_t>(admin::integer_at(packed, "lost_ms"), 1, admin::kLatestMs),
+           .spent_ms = admin::integer_at(packed, "lost_spent_ms"),
+           .until_ms = admin::integer_at(packed, "lost_until_ms"),
            .cause = std::string(admin::kLostInBackup)};
   lost_until_ms_ = loss_.until_ms;
   loss_scope_.spawn(save_loss());
