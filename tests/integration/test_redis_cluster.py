@@ -164,6 +164,7 @@ class DecidedOnce(RedisTest):
     def test_counters_go_up_and_down_and_keep_their_time(self):
         clients = self.clients()
         clients[0].ok("SET", self.key(), 1000, "EX", 1000)
+        self.wait_answer(clients, ["GET", self.key()], b"1000")  # else it is concurrent with the others' commands
 
         def change(client, words):
             return client.pipeline([words] * 60)
