@@ -151,8 +151,7 @@ def measure(bench):
 
     for proxy in proxies:
         Load(proxy, 1)
-    plain = in_turns(lambda proxy: Load(proxy, seconds))
-    row("cpu_us_per_request_plain", "µs", {who: [one.cpu_us for one in loads] for who, loads in plain.items()}, 1.0)
+    row("cpu_us_per_request_plain", "µs", in_turns(lambda proxy: Load(proxy, seconds).cpu_us), 1.0)
     row("cpu_us_per_request_tls", "µs", in_turns(lambda proxy: tls_cpu_us(stage, proxy, seconds)), 0.95)
     row("cpu_us_per_tls_handshake", "µs", in_turns(lambda proxy: handshake_cpu_us(proxy, seconds)), 1.0)
     row("cpu_us_per_request_64k", "µs", in_turns(lambda proxy: Load(proxy, seconds, path="/big").cpu_us), 1.0)
