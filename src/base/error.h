@@ -30,6 +30,13 @@ enum class Code : uint8_t {
 
 enum class Side : uint8_t { us, config, client, peer, upstream };
 
+// Tells apart the errors of one code, where a caller acts on the difference. The room that reports it
+// declares it as an `inline constexpr`, and its address is its identity. No caller looks at the wording of a
+// message.
+struct Cause {
+  std::string_view name;
+};
+
 std::string_view to_string(Code code);
 std::string_view to_string(Side side);
 
@@ -48,9 +55,16 @@ class [[nodiscard]] Error {
     return std::move(*this);
   }
 
+  Error&& because(const Cause& cause) && {
+    cause_ = &cause;
+    return std::move(*this);
+  }
+  bool is(const Cause& cause) const { return cause_ == &cause; }
+
  private:
   Code code_;
   Side side_;
+  const Cause* cause_ = nullptr;
   std::string message_;
 };
 

@@ -3,6 +3,7 @@
 
 #include <boost/json/value.hpp>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 
@@ -20,5 +21,15 @@ Result<json::value> parse_json(std::string_view text, const JsonLimits& limits =
 // A member: null when absent; as text: "" when absent or of another type.
 const json::value* find(const json::object& object, std::string_view key);
 std::string_view find_string(const json::object& object, std::string_view key);
+
+// Typed members: null or nullopt when absent, of another type, or outside the type's range.
+const json::object* find_object(const json::object& object, std::string_view key);
+const json::array* find_array(const json::object& object, std::string_view key);
+std::optional<bool> find_bool(const json::object& object, std::string_view key);
+std::optional<int64_t> find_int(const json::object& object, std::string_view key);  // not 1.0
+std::optional<uint64_t> find_uint(const json::object& object, std::string_view key);
+std::optional<double> find_double(const json::object& object, std::string_view key);  // any number
+// The strings of an array. Its other items are left out.
+std::vector<std::string> find_strings(const json::object& object, std::string_view key);
 
 }  // namespace kith
