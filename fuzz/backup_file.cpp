@@ -23,16 +23,16 @@ std::string take_line(std::string_view& text) {
 
 Result<void> make_file(const std::string& path, std::string_view lines) {
   const std::string manifest = take_line(lines), head = take_line(lines), data(lines);
-  KITH_TRY(const auto connection, admin::connect_to(path, SQLITE_OPEN_READWRITE));
-  KITH_TRY_VOID(admin::execute(connection.get(), R"(
+  KITH_TRY(const auto connection, storage::connect_to(path, SQLITE_OPEN_READWRITE));
+  KITH_TRY_VOID(storage::execute(connection.get(), R"(
     PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF;
     CREATE TABLE backup_manifest (digest, manifest); CREATE TABLE backup_pages (number, head, digest, data))"));
   const std::string of_manifest = hex(crypto::sha256(as_bytes(manifest)));
   const std::string of_page = hex(crypto::sha256({as_bytes(head), as_bytes(data)}));
-  KITH_TRY_VOID(admin::execute_with(connection.get(), "INSERT INTO backup_manifest VALUES (?, ?)",
-                                    of_manifest, manifest));
-  return admin::execute_with(connection.get(), "INSERT INTO backup_pages VALUES (1, ?, ?, ?)", head, of_page,
-                             as_bytes(data));
+  KITH_TRY_VOID(storage::execute_with(connection.get(), "INSERT INTO backup_manifest VALUES (?, ?)",
+                                      of_manifest, manifest));
+  return storage::execute_with(connection.get(), "INSERT INTO backup_pages VALUES (1, ?, ?, ?)", head,
+                               of_page, as_bytes(data));
 }
 
 void read_file(const std::string& path) {

@@ -2,14 +2,14 @@
 // log. Nothing outside of them is read.
 #include <algorithm>
 
-#include "admin/storage/salvage.h"
 #include "base/check.h"
+#include "storage/salvage.h"
 
 using namespace kith;
 
 namespace {
 
-admin::FileImage image_of(std::string_view bytes) {
+storage::FileImage image_of(std::string_view bytes) {
   return {bytes.size(), [bytes](uint64_t offset, std::span<uint8_t> out) {
             KITH_CHECK(offset + out.size() <= bytes.size());
             std::copy_n(bytes.begin() + static_cast<ptrdiff_t>(offset), out.size(), out.begin());
@@ -24,9 +24,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view input = as_text(ByteView(data, size));
   const std::string_view file = input.substr(0, input.find(kSeparator));
   const std::string_view log = input.substr(std::min(input.size(), file.size() + kSeparator.size()));
-  admin::salvage(image_of(file), image_of(log), [size](const admin::SalvagedRecord& record) {
+  storage::salvage(image_of(file), image_of(log), [size](const storage::SalvagedRecord& record) {
     std::string copied;
-    for (const admin::SalvagedRecord::Field& field : record.fields) copied += field.bytes;
+    for (const storage::SalvagedRecord::Field& field : record.fields) copied += field.bytes;
     KITH_CHECK(copied.size() <= size);
   });
   return 0;

@@ -15,6 +15,6 @@ std::string_view openapi_yaml() {
 endfunction()
 
 # Only a whole program defines the files that dashboard.cpp serves.
-kith_room(admin ROOMS gateway cluster redis rows platform
+kith_room(admin ROOMS gateway cluster redis storage
   PRIVATE_LIBS PkgConfig::sqlite3 ZLIB::ZLIB ${re2_LINK_LIBRARIES} ALONE event_control.cpp dashboard.cpp)
 kith_openapi(kith_admin kith::admin api/openapi.yaml)

@@ -19,10 +19,10 @@ Result<std::unique_ptr<ControlPlane>> ControlPlane::open(ControlPlaneConfig conf
                                                          const Extensions& extensions, runtime::Ports& ports,
                                                          Log log) {
   const StorageBlock& storage = config.storage;
-  RowStore::Options options{storage.path, {}, storage.audit_retention};
+  storage::RowStore::Options options{storage.path, {}, storage.audit_retention};
   std::unique_ptr<ControlPlane> plane(
       new ControlPlane(std::move(config), std::move(node_name), extensions, ports, log));
-  auto store = RowStore::open(std::move(options), ports, log.named("storage"));
+  auto store = storage::RowStore::open(std::move(options), ports, log.named("storage"));
   if (!store) return std::move(store).error().within("storage.sqlite.path (SQLITE_PATH)");
   plane->store_ = std::move(*store);
   return plane;
@@ -34,7 +34,7 @@ Result<void> ControlPlane::attach(cluster::Cluster* cluster, RouteTable& table, 
   routes_ = std::move(routes);
   requests_ = std::move(requests);
   if (cluster != nullptr) {
-    replicator_ = std::make_unique<Replicator>(
+    replicator_ = std::make_unique<storage::Replicator>(
         *store_, *cluster, ports_.loop, std::chrono::seconds(config_.cluster.heartbeat_seconds),
         [this] { return node_info(); }, log_.named("rows"));
     cluster->calls().answer(cluster::Service::audit,
@@ -120,7 +120,7 @@ void ControlPlane::collect(metrics::Samples& out) const {
               replicator_->repaired_rows());
 }
 
-void ControlPlane::announce(const AuditEntry& entry) {
+void ControlPlane::announce(const storage::AuditEntry& entry) {
   log_.info("audit", {{"actor", entry.actor},
                       {"client_ip", entry.client_ip},
                       {"action", entry.action},
@@ -132,7 +132,7 @@ void ControlPlane::announce(const AuditEntry& entry) {
 
 runtime::Task<Result<json::object>> ControlPlane::write(std::vector<rows::RowPtr> rows, Caller caller,
                                                         std::string action, std::string target) {
-  const AuditEntry entry = store_->audit_entry(caller.name, caller.client_ip, action, target);
+  const storage::AuditEntry entry = store_->audit_entry(caller.name, caller.client_ip, action, target);
   runtime::Task<Result<void>> writing = store_->write(rows, entry);
   KITH_CO_TRY_VOID(co_await std::move(writing));
   std::vector<std::string> waiting_for;
@@ -148,7 +148,7 @@ runtime::Task<Result<json::object>> ControlPlane::write(std::vector<rows::RowPtr
 }
 
 runtime::Task<void> ControlPlane::audit(Caller caller, std::string action, std::string target) {
-  const AuditEntry entry = store_->audit_entry(caller.name, caller.client_ip, action, target);
+  const storage::AuditEntry entry = store_->audit_entry(caller.name, caller.client_ip, action, target);
   announce(entry);
   // The store logs a failure, and the log has the entry then.
   runtime::Task<Result<void>> writing = store_->write({}, entry);

@@ -4,8 +4,8 @@
 
 #include "admin/config.h"
 #include "admin/extension.h"
-#include "admin/storage/replicator.h"
 #include "state/stores.h"
+#include "storage/replicator.h"
 
 namespace kith::admin {
 
@@ -36,8 +36,8 @@ class ControlPlane {
   bool is_ready() const { return (!replicator_ || replicator_->is_ready()) && !is_restoring_; }
   const ControlPlaneConfig& config() const { return config_; }
   const ApiSpec& spec() const { return spec_; }
-  RowStore& store() { return *store_; }
-  const RowStore& store() const { return *store_; }
+  storage::RowStore& store() { return *store_; }
+  const storage::RowStore& store() const { return *store_; }
   const RowKinds& kinds() const { return kinds_; }
   json::object view(const rows::Row& row) const;  // of a known kind, as the API shows it
   WallTime now() const { return ports_.loop.wall_now(); }
@@ -45,7 +45,7 @@ class ControlPlane {
   runtime::Ports& ports() const { return ports_; }
 
   cluster::Cluster* cluster() const { return cluster_; }
-  Replicator* replicator() const { return replicator_.get(); }             // null without a cluster
+  storage::Replicator* replicator() const { return replicator_.get(); }    // null without a cluster
   Losses& losses() const { return *losses_; }                              // once attached
   Backups& backups() const { return *backups_; }                           // from Extension::attach on
   void set_restoring(bool is_restoring) { is_restoring_ = is_restoring; }  // the node is not ready meanwhile
@@ -92,7 +92,7 @@ class ControlPlane {
                Log log);
   runtime::Task<Result<Bytes>> report(Bytes request);
   runtime::Task<Report> report_changes(const json::object& query);
-  void announce(const AuditEntry& entry);
+  void announce(const storage::AuditEntry& entry);
 
   const ControlPlaneConfig config_;
   const std::string node_name_;
@@ -101,9 +101,9 @@ class ControlPlane {
   const Extensions extensions_;
   const RowKinds kinds_{extensions_};
   const ApiSpec spec_{extensions_};
-  std::unique_ptr<RowStore> store_;
+  std::unique_ptr<storage::RowStore> store_;
   cluster::Cluster* cluster_ = nullptr;
-  std::unique_ptr<Replicator> replicator_;
+  std::unique_ptr<storage::Replicator> replicator_;
   std::vector<std::unique_ptr<Service>> services_;
   Losses* losses_ = nullptr;  // one of them
   state::ServicesByType services_by_type_;

@@ -36,7 +36,7 @@ Losses::Losses(ControlPlane& plane, RouteTable& table) : plane_(plane), log_(pla
   add({.name = "rows",
        .look = [this] { return lost_rows(); },
        .accept = [this] { return accept_lost_rows(); },
-       .pack = [this] { return RowWitness{.loss = plane_.store().loss()}.to_json(); },
+       .pack = [this] { return storage::RowWitness{.loss = plane_.store().loss()}.to_json(); },
        .take = [this](const json::object& packed,
                       bool is_database) { take_lost_rows(packed, is_database); }});
   watch([this] { return other_databases_concern(); });
@@ -87,7 +87,7 @@ void Losses::look_for_members() {
 // ---------------------------------------------------------------- telling
 
 std::optional<Losses::Loss> Losses::lost_rows() const {
-  const RowLoss& lost = plane_.store().loss();
+  const storage::RowLoss& lost = plane_.store().loss();
   if (lost.kinds.empty()) return std::nullopt;
   Loss loss{lost.since_ms, plane_.store().path(), lost.cause, ""};
   const bool is_all = lost.kinds.size() == rows::kKindCount - 1;
@@ -159,24 +159,24 @@ void Losses::tell_members(json::object& node_info) const {
 
 // An empty node makes up for nothing. It is about to copy what is left, so it takes the loss with it.
 void Losses::note_member(const json::object& info, const rows::Digests& digests, bool is_pulled) {
-  RowStore& store = plane_.store();
-  const uint64_t lost_there = unsigned_of(find(info, "lost_kinds"));
+  storage::RowStore& store = plane_.store();
+  const uint64_t lost_there = storage::unsigned_of(find(info, "lost_kinds"));
   const auto is_lost_there = [lost_there](rows::Kind kind) {
     return (lost_there >> static_cast<size_t>(kind) & 1U) != 0;
   };
   if (is_pulled) {
     if (store.shut_kinds() == 0 || !has_managed_rows(digests)) return;
-    const auto is_made_up = [&](rows::Kind kind, const Tally& expected) {
-      return !is_lost_there(kind) && expected.progress <= tally_of(store.table(), kind).progress;
+    const auto is_made_up = [&](rows::Kind kind, const storage::Tally& expected) {
+      return !is_lost_there(kind) && expected.progress <= storage::tally_of(store.table(), kind).progress;
     };
     store.reopen(is_made_up, "a member had their rows");
     return;
   }
-  const auto since_ms = static_cast<int64_t>(unsigned_of(find(info, "lost_ms")));
+  const auto since_ms = static_cast<int64_t>(storage::unsigned_of(find(info, "lost_ms")));
   if ((lost_there & ~store.shut_kinds()) == 0 || since_ms == accepted_ms_ ||
       has_managed_rows(store.table().digests()))
     return;
-  RowLoss loss{since_ms, "it is a copy of a damaged member's", {}};
+  storage::RowLoss loss{since_ms, "it is a copy of a damaged member's", {}};
   for (size_t number = 1; number < rows::kKindCount; ++number)
     if (const auto kind = static_cast<rows::Kind>(number); is_lost_there(kind) && !store.is_shut(kind))
       loss.kinds[kind] = {};
@@ -205,8 +205,8 @@ void Losses::take(const json::object& packed, bool is_database) {
 }
 
 void Losses::take_lost_rows(const json::object& packed, bool is_database) {
-  RowStore& store = plane_.store();
-  RowLoss loss = RowWitness::of(packed).loss;
+  storage::RowStore& store = plane_.store();
+  storage::RowLoss loss = storage::RowWitness::of(packed).loss;
   if (loss.since_ms == accepted_ms_) return;
   loss.since_ms = std::clamp<int64_t>(loss.since_ms, 1, kLatestMs);
   loss.cause = kLostInBackup;
@@ -221,7 +221,7 @@ void Losses::take_lost_rows(const json::object& packed, bool is_database) {
 
 runtime::Task<Result<void>> Losses::accept_lost_rows() {
   accepted_ms_ = plane_.store().loss().since_ms;
-  plane_.store().reopen([](rows::Kind, const Tally&) { return true; }, "their loss was accepted");
+  plane_.store().reopen([](rows::Kind, const storage::Tally&) { return true; }, "their loss was accepted");
   return plane_.store().checkpoint();
 }
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "admin/control_plane.h"
-#include "admin/storage/other_databases.h"
+#include "admin/other_databases.h"
 
 namespace kith::admin {
 

@@ -13,7 +13,7 @@ namespace {
 
 constexpr size_t kMaxQueryBytes = cluster::Calls::kMaxRequest;  // one may carry a page of a backup
 
-json::object change_entry(const AuditEntry& change) {
+json::object change_entry(const storage::AuditEntry& change) {
   json::object entry;
   entry["id"] = change.id;
   entry["timestamp"] = format_rfc3339(from_unix_ms(change.time_ms));
@@ -51,7 +51,7 @@ runtime::Task<Reports> ControlPlane::gather(json::object query, Duration patienc
       if (peer.is_member && peer.keeps_rows)
         readers.spawn(collect_report(cluster_->calls().ask(id, cluster::Service::audit, message, deadline),
                                      peer.node_id(), reports));
-    for (const Replicator::Peer* peer : replicator_->gone())
+    for (const storage::Replicator::Peer* peer : replicator_->gone())
       reports.missing_nodes.emplace_back(peer->node_id());
   }
   readers.spawn(collect_report(report(message), node_id(), reports));
@@ -95,14 +95,14 @@ runtime::Task<Report> ControlPlane::report_changes(const json::object& query) {
     co_return made;
   const int64_t to_ms = std::clamp<int64_t>(integer_at(query, "to_ms", INT64_MAX), 0, kLatestMs);
   const auto limit = static_cast<size_t>(std::clamp<int64_t>(integer_at(query, "limit"), 1, kMaxLogPage / 2));
-  AuditQuery asked{audit_id_at(static_cast<uint64_t>(to_ms) << 16), std::string(find_string(query, "search")),
-                   limit + 1};
+  storage::AuditQuery asked{storage::audit_id_at(static_cast<uint64_t>(to_ms) << 16),
+                            std::string(find_string(query, "search")), limit + 1};
   if (const std::string_view before = find_string(query, "before"); !before.empty() && before < asked.before)
     asked.before = before;
-  runtime::Task<Result<std::vector<AuditEntry>>> reading = store_->read_audit(std::move(asked));
-  KITH_CO_TRY(std::vector<AuditEntry> changes, co_await std::move(reading));
+  runtime::Task<Result<std::vector<storage::AuditEntry>>> reading = store_->read_audit(std::move(asked));
+  KITH_CO_TRY(std::vector<storage::AuditEntry> changes, co_await std::move(reading));
   const int64_t from_ms = integer_at(query, "from_ms");
-  std::erase_if(changes, [from_ms](const AuditEntry& change) { return change.time_ms < from_ms; });
+  std::erase_if(changes, [from_ms](const storage::AuditEntry& change) { return change.time_ms < from_ms; });
   json::array entries;
   for (size_t i = 0; i < std::min(limit, changes.size()); ++i) entries.push_back(change_entry(changes[i]));
   json::object& list = made["changes"].emplace_object();

@@ -31,7 +31,7 @@ enum class Service : uint8_t {
   lend_count = 6,      // likewise
   forget = 7,          // told: Cluster::forget
   clock = 8,           // told: clock_watch.h
-  rows = 9,            // asked: src/admin/storage/replicator.h
+  rows = 9,            // asked: src/storage/replicator.h
   audit = 10,          // asked: src/admin/api/audit_routes.cpp
   members = 12,        // told: former_members.h
   revocations = 13,    // asked: src/admin/confirmation.h

@@ -35,7 +35,7 @@ Result<std::optional<NodeId>> find_named_node(const ControlPlane& plane, const s
   std::vector<std::optional<NodeId>> meant;
   if (name == plane.node_id() || (plane.cluster() != nullptr && name == plane.cluster()->id().hex()))
     meant.emplace_back();
-  if (Replicator* replicator = plane.replicator()) {
+  if (storage::Replicator* replicator = plane.replicator()) {
     replicator->refresh();
     for (const auto& [id, peer] : replicator->peers())
       if (peer.is_member && (name == peer.node_id() || name == id.hex())) meant.emplace_back(id);

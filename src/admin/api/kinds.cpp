@@ -12,7 +12,7 @@ namespace kith::admin {
 
 bool RowKind::hides(std::string_view field) const {
   return (!hidden_field.empty() && field == hidden_field) ||
-         (!sealed_field.empty() && field == sealed_name(sealed_field));
+         (!sealed_field.empty() && field == storage::sealed_name(sealed_field));
 }
 
 RowKinds::RowKinds(const Extensions& extensions) {

@@ -5,7 +5,7 @@
 #include <any>
 
 #include "admin/api/spec.h"
-#include "admin/storage/row_store.h"
+#include "storage/row_store.h"
 
 namespace kith::gateway {
 struct GatewayConfig;

@@ -190,7 +190,7 @@ class RowRoutes {
   }
 
   FieldCheck seal(Draft& draft) const {
-    const std::string field(kind_.sealed_field), stored = sealed_name(field);
+    const std::string field(kind_.sealed_field), stored = storage::sealed_name(field);
     if (!draft.fields.contains(field)) {
       keep_stored(draft, stored);
       return std::nullopt;

@@ -56,7 +56,7 @@ json::object describe_member(ControlPlane& plane, const membership::Member& memb
     node["rows_lag_ms"] = 0;
     return node;
   }
-  const Replicator::Peer& peer = plane.replicator()->peers().at(member.record.id);
+  const storage::Replicator::Peer& peer = plane.replicator()->peers().at(member.record.id);
   json::object node = describe_node(member.record, peer.info, peer.heard);
   if (member.link != membership::Member::Link::unreachable || peer.is_linked) node["status"] = "online";
   if (member.rtt > 0ns) node["rtt_ms"] = static_cast<double>(member.rtt / 1us) / 1000;
@@ -77,7 +77,7 @@ std::vector<json::object> list_nodes(ControlPlane& plane) {
     nodes.push_back(describe_member(plane, member));
     nodes.back()["leader"] = cluster->leadership().runs() && leader == member.record.id;
   }
-  for (const Replicator::Peer* peer : plane.replicator()->gone()) {
+  for (const storage::Replicator::Peer* peer : plane.replicator()->gone()) {
     nodes.push_back(describe_node(peer->record, peer->info, peer->heard));
     nodes.back()["state"] = cluster->absences().nodes().at(peer->record.id).why;
   }
@@ -144,7 +144,7 @@ ControlReply cluster_status(ControlPlane& plane) {
 }
 
 ControlReply storage_status(const ControlPlane& plane) {
-  const RowStore& store = plane.store();
+  const storage::RowStore& store = plane.store();
   rows::Digests digests = store.table().digests();
   for (const RowKind* kind : plane.kinds().all()) digests.emplace(kind->kind, 0);
   json::object kinds;

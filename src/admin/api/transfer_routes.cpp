@@ -100,7 +100,7 @@ Plan plan_reseal(const ControlPlane& plane, const RowKind& kind, WallTime now) {
     const auto sealed = plane.store().seal(row->kind, row->id, kind.sealed_field, *key);
     if (!sealed) return refused_plan(failure_of(sealed.error()));
     json::object fields = state::fields_of(*row);
-    fields[sealed_name(kind.sealed_field)] = *sealed;
+    fields[storage::sealed_name(kind.sealed_field)] = *sealed;
     plan.rows.push_back(std::make_shared<const rows::Row>(
         rows::next_version(row.get(), row->kind, row->id, row->state, stored_text(fields), now)));
   }

@@ -102,14 +102,14 @@ std::string Backups::mesh_id() const {
 Backups::Members Backups::members() const {
   Members found;
   found.present.push_back({std::nullopt, plane_.node_id(), mesh_id()});
-  Replicator* replicator = plane_.replicator();
+  storage::Replicator* replicator = plane_.replicator();
   if (replicator == nullptr) return found;
   replicator->refresh();
   for (const auto& [id, peer] : replicator->peers()) {
     if (peer.is_member && peer.keeps_rows) found.present.push_back({id, peer.node_id(), id.hex()});
     if (peer.is_member && !peer.keeps_rows) found.without_rows.push_back(peer.node_id());
   }
-  for (const Replicator::Peer* peer : replicator->gone()) found.absent.push_back(peer->node_id());
+  for (const storage::Replicator::Peer* peer : replicator->gone()) found.absent.push_back(peer->node_id());
   return found;
 }
 

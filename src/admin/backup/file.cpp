@@ -37,7 +37,7 @@ std::string digest_of(std::string_view head, std::string_view data) {
 }
 
 Result<void> check_structure(sqlite3* connection) {
-  KITH_TRY(Statement check, Statement::prepare(connection, "PRAGMA quick_check(1)"));
+  KITH_TRY(storage::Statement check, storage::Statement::prepare(connection, "PRAGMA quick_check(1)"));
   KITH_TRY_VOID(check.step());
   if (check.text(0) != "ok") return Error(Code::protocol, "SQLite finds it malformed");
   return {};
@@ -54,12 +54,12 @@ Result<PageHead> parse_head(const std::string& text) {
 }  // namespace
 
 Result<BackupFile> BackupFile::create(const std::string& database, const std::string& path) {
-  KITH_TRY_VOID(Database::copy(database, path));
-  auto connection = connect_to(path, SQLITE_OPEN_READWRITE);
+  KITH_TRY_VOID(storage::Database::copy(database, path));
+  auto connection = storage::connect_to(path, SQLITE_OPEN_READWRITE);
   if (!connection) return unwritten_backup(connection.error());
   // Without a journal: a file that is not finished is thrown away.
-  const auto begun =
-      execute(connection->get(), std::string("PRAGMA journal_mode = OFF; BEGIN;") + kDropBackupTables + R"(
+  const auto begun = storage::execute(
+      connection->get(), std::string("PRAGMA journal_mode = OFF; BEGIN;") + kDropBackupTables + R"(
     CREATE TABLE backup_manifest (digest TEXT NOT NULL, manifest TEXT NOT NULL);
     CREATE TABLE backup_pages (
       number INTEGER PRIMARY KEY, head TEXT NOT NULL, digest TEXT NOT NULL, data BLOB NOT NULL))");
@@ -76,8 +76,9 @@ Result<void> BackupFile::append(const PageHead& head, const json::array& items, 
   std::string data = json::serialize(items);
   if (head.is_sealed) data = as_text(crypto::aead_seal(key, nonce, as_bytes(data), as_bytes(head_text)));
   const std::string digest = digest_of(head_text, data);
-  const auto written = execute_with(connection_.get(), "INSERT INTO backup_pages VALUES (?, ?, ?, ?)",
-                                    ++pages_, head_text, digest, as_bytes(data));
+  const auto written =
+      storage::execute_with(connection_.get(), "INSERT INTO backup_pages VALUES (?, ?, ?, ?)", ++pages_,
+                            head_text, digest, as_bytes(data));
   if (!written) return unwritten_backup(written.error());
   return {};
 }
@@ -85,11 +86,12 @@ Result<void> BackupFile::append(const PageHead& head, const json::array& items, 
 Result<void> BackupFile::finish(json::object manifest) {
   const auto write = [&]() -> Result<void> {
     manifest["format"] = kFormat;
-    KITH_TRY(manifest["rows"], query_number(connection_.get(), "SELECT count(*) FROM admin_rows"));
+    KITH_TRY(manifest["rows"], storage::query_number(connection_.get(), "SELECT count(*) FROM admin_rows"));
     manifest["pages"] = pages_;
     const std::string text = json::serialize(manifest), digest = digest_of("", text);
-    KITH_TRY_VOID(execute_with(connection_.get(), "INSERT INTO backup_manifest VALUES (?, ?)", digest, text));
-    return execute(connection_.get(), "COMMIT");
+    KITH_TRY_VOID(
+        storage::execute_with(connection_.get(), "INSERT INTO backup_manifest VALUES (?, ?)", digest, text));
+    return storage::execute(connection_.get(), "COMMIT");
   };
   if (const auto written = write(); !written) return unwritten_backup(written.error());
   connection_.reset();
@@ -97,7 +99,7 @@ Result<void> BackupFile::finish(json::object manifest) {
 }
 
 Result<BackupFile> BackupFile::open(const std::string& path) {
-  auto connection = connect_to(path, SQLITE_OPEN_READONLY);
+  auto connection = storage::connect_to(path, SQLITE_OPEN_READONLY);
   if (!connection) return unreadable_backup(connection.error());
   BackupFile file(path, std::move(*connection));
   if (const auto read = file.read_manifest(); !read)
@@ -106,11 +108,11 @@ Result<BackupFile> BackupFile::open(const std::string& path) {
 }
 
 Result<void> BackupFile::read_manifest() {
-  KITH_TRY(const int64_t tables, query_number(connection_.get(), kCountBackupTables));
+  KITH_TRY(const int64_t tables, storage::query_number(connection_.get(), kCountBackupTables));
   if (tables == 0) return {};
   if (tables == 1) return damaged_backup("a table is missing");
-  KITH_TRY(Statement select,
-           Statement::prepare(connection_.get(), "SELECT digest, manifest FROM backup_manifest"));
+  KITH_TRY(storage::Statement select,
+           storage::Statement::prepare(connection_.get(), "SELECT digest, manifest FROM backup_manifest"));
   KITH_TRY(const bool has_row, select.step());
   const std::string text = has_row ? select.text(1) : "";
   auto parsed = parse_json(text);
@@ -127,7 +129,7 @@ Result<void> BackupFile::read_manifest() {
 Result<std::vector<rows::RowPtr>> BackupFile::verify() {
   if (const auto checked = check_structure(connection_.get()); !checked)
     return unreadable_backup(checked.error());
-  auto rows = Database::read_rows(path_);
+  auto rows = storage::Database::read_rows(path_);
   if (!rows) return unreadable_backup(rows.error());
   // A node that was started on the file may have added some.
   if (std::cmp_less(rows->size(), integer_at(manifest_, "rows"))) return damaged_backup("rows are missing");
@@ -136,7 +138,7 @@ Result<std::vector<rows::RowPtr>> BackupFile::verify() {
 }
 
 Result<BackupFile::Stored> BackupFile::read_page(int64_t number) {
-  auto select = Statement::prepare(
+  auto select = storage::Statement::prepare(
       connection_.get(),
       "SELECT head, digest, data FROM backup_pages WHERE number = ? AND length(data) <= ?");
   if (!select) return unreadable_backup(select.error());
@@ -151,7 +153,8 @@ Result<BackupFile::Stored> BackupFile::read_page(int64_t number) {
 }
 
 Result<PageHead> BackupFile::head(int64_t number) {
-  auto select = Statement::prepare(connection_.get(), "SELECT head FROM backup_pages WHERE number = ?");
+  auto select =
+      storage::Statement::prepare(connection_.get(), "SELECT head FROM backup_pages WHERE number = ?");
   if (!select) return unreadable_backup(select.error());
   select->bind(number);
   const Result<bool> has_row = select->step();
@@ -174,13 +177,13 @@ Result<json::array> BackupFile::items(int64_t number, const crypto::Secret& key)
 }
 
 bool BackupFile::has_pages(const std::string& path) {
-  const auto connection = connect_to(path, SQLITE_OPEN_READONLY);
-  return connection && query_number(connection->get(), kCountBackupTables).value_or(0) > 0;
+  const auto connection = storage::connect_to(path, SQLITE_OPEN_READONLY);
+  return connection && storage::query_number(connection->get(), kCountBackupTables).value_or(0) > 0;
 }
 
 Result<void> BackupFile::drop_pages(const std::string& path) {
-  KITH_TRY(const Database::Connection connection, connect_to(path, SQLITE_OPEN_READWRITE));
-  return execute(connection.get(), std::string("BEGIN IMMEDIATE;") + kDropBackupTables + "COMMIT");
+  KITH_TRY(const storage::Database::Connection connection, storage::connect_to(path, SQLITE_OPEN_READWRITE));
+  return storage::execute(connection.get(), std::string("BEGIN IMMEDIATE;") + kDropBackupTables + "COMMIT");
 }
 
 }  // namespace kith::admin

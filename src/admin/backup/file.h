@@ -4,8 +4,8 @@
 // A file that cannot be used fails with invalid, in words for its owner; a disk that refuses fails with io.
 #pragma once
 
-#include "admin/storage/sqlite.h"
 #include "crypto/aead.h"
+#include "storage/sqlite.h"
 
 namespace kith::admin {
 
@@ -46,13 +46,13 @@ class BackupFile {
   struct Stored {
     std::string head, data;
   };
-  BackupFile(std::string path, Database::Connection connection)
+  BackupFile(std::string path, storage::Database::Connection connection)
       : path_(std::move(path)), connection_(std::move(connection)) {}
   Result<void> read_manifest();
   Result<Stored> read_page(int64_t number);
 
   std::string path_;
-  Database::Connection connection_;
+  storage::Database::Connection connection_;
   json::object manifest_;
   int64_t pages_ = 0;
 };

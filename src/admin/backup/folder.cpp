@@ -19,7 +19,7 @@ constexpr size_t kMaxListedBackups = 2000;  // a member's list has to fit into o
 
 Result<void> sync_path(const std::string& path) {
   const platform::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (file.get() < 0 || ::fsync(file.get()) != 0) return errno_error(path);
+  if (file.get() < 0 || ::fsync(file.get()) != 0) return storage::errno_error(path);
   return {};
 }
 
@@ -68,10 +68,10 @@ Result<std::string> BackupFolder::read(const std::string& name, uint64_t offset)
   const std::string path = path_of(name);
   if (path.empty()) return Error(Code::not_found, "there is no backup " + printable(name));
   const platform::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (file.get() < 0) return errno_error(path);
+  if (file.get() < 0) return storage::errno_error(path);
   std::string piece(kPieceBytes, '\0');
   const ssize_t count = ::pread(file.get(), piece.data(), piece.size(), static_cast<off_t>(offset));
-  if (count < 0) return errno_error(path);
+  if (count < 0) return storage::errno_error(path);
   piece.resize(static_cast<size_t>(count));
   return piece;
 }
@@ -81,7 +81,7 @@ Result<bool> BackupFolder::remove(const std::string& name) const {
   const bool had_partial = ::unlink(partial_path(name).c_str()) == 0;
   const std::string path = path_of(name);
   if (path.empty()) return had_partial;
-  if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_error(path);
+  if (::unlink(path.c_str()) != 0 && errno != ENOENT) return storage::errno_error(path);
   return true;
 }
 
@@ -105,14 +105,14 @@ Result<void> BackupFolder::append(const std::string& name, uint64_t offset, std:
   const int flags = O_WRONLY | O_APPEND | O_CLOEXEC | (offset == 0 ? O_CREAT : 0);
   const platform::Fd file(::open(path.c_str(), flags, 0600));
   struct stat status {};
-  if (file.get() < 0 && (errno != ENOENT || offset == 0)) return errno_error(path);
-  if (file.get() >= 0 && ::fstat(file.get(), &status) != 0) return errno_error(path);
+  if (file.get() < 0 && (errno != ENOENT || offset == 0)) return storage::errno_error(path);
+  if (file.get() >= 0 && ::fstat(file.get(), &status) != 0) return storage::errno_error(path);
   if (std::cmp_not_equal(status.st_size, offset))
     return Error(Code::conflict, "this node has " + std::to_string(status.st_size) + " bytes of " + name +
                                      ": send all pieces to one node, in order");
   while (!bytes.empty()) {
     const ssize_t count = ::write(file.get(), bytes.data(), bytes.size());
-    if (count < 0 && errno != EINTR) return errno_error(path);
+    if (count < 0 && errno != EINTR) return storage::errno_error(path);
     if (count > 0) bytes.remove_prefix(static_cast<size_t>(count));
   }
   return {};
@@ -121,7 +121,7 @@ Result<void> BackupFolder::append(const std::string& name, uint64_t offset, std:
 Result<void> BackupFolder::publish(const std::string& name) const {
   const std::string partial = partial_path(name), path = (path_ / (name + ".db")).string();
   KITH_TRY_VOID(sync_path(partial));
-  if (::rename(partial.c_str(), path.c_str()) != 0) return errno_error(path);
+  if (::rename(partial.c_str(), path.c_str()) != 0) return storage::errno_error(path);
   return sync_path(path_.string());
 }
 

@@ -52,7 +52,7 @@ runtime::Task<void> write_status(UserStore& store, UserStatus status, DisableCau
   std::vector<rows::RowPtr> written;
   written.push_back(std::make_shared<const rows::Row>(rows::next_version(
       former.get(), kUserStatuses, std::move(id), rows::State::live, encode_status(status), now)));
-  AuditEntry entry = store.rows().audit_entry(
+  storage::AuditEntry entry = store.rows().audit_entry(
       status.actor, "", status.is_disabled ? "user.disabled" : "user.enabled", hex(as_bytes(key)));
   return store.write(std::move(written), std::move(entry), confirmation);
 }

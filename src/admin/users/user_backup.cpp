@@ -19,7 +19,7 @@ std::optional<rows::Row> user_row_in(const json::value& item) {
   const json::array* fields = item.if_array();
   if (fields == nullptr || fields->size() != 6 || !fields->at(4).is_string() || !fields->at(5).is_string())
     return std::nullopt;
-  const auto number = [fields](size_t at) { return unsigned_of(&fields->at(at)); };
+  const auto number = [fields](size_t at) { return storage::unsigned_of(&fields->at(at)); };
   const std::optional<Bytes> id = unhex(fields->at(4).get_string());
   const std::optional<Bytes> body = unbase64(fields->at(5).get_string());
   if (!id || !body || number(0) >= rows::kKindCount || number(1) > std::numeric_limits<uint32_t>::max())
@@ -71,7 +71,7 @@ class UserPart final : public BackupPart {
     }
     if (news.empty()) co_return count;
     Confirmation confirmation;  // a member that lacks them is named for the rows, too
-    AuditEntry entry = store_.rows().audit_entry("backup", "", "users.restored", traits().name);
+    storage::AuditEntry entry = store_.rows().audit_entry("backup", "", "users.restored", traits().name);
     runtime::Task<void> writing = store_.write(std::move(news), std::move(entry), confirmation);
     co_await std::move(writing);
     if (!confirmation.is_at_level) co_return Error(Code::io, "the users cannot be saved");

@@ -8,31 +8,32 @@ namespace {
 constexpr Duration kUsersHeartbeat = 30s;
 constexpr std::array kUserKinds = {kUserRecords, kUserSubjects, kUserStatuses};
 
-RowLoss loss_of_users(int64_t since_ms, std::string cause, uint64_t kinds) {
-  RowLoss loss{since_ms, std::move(cause), {}};
+storage::RowLoss loss_of_users(int64_t since_ms, std::string cause, uint64_t kinds) {
+  storage::RowLoss loss{since_ms, std::move(cause), {}};
   for (const rows::Kind kind : kUserKinds)
     if ((kinds >> static_cast<size_t>(kind) & 1U) != 0) loss.kinds[kind] = {};
   return loss;
 }
 
-std::unique_ptr<RowStore> open_users(const UserStore::Options& options, runtime::Ports& ports,
-                                     const Log& log) {
-  using Opened = Result<std::unique_ptr<RowStore>>;
-  RowStore::Options file;
+std::unique_ptr<storage::RowStore> open_users(const UserStore::Options& options, runtime::Ports& ports,
+                                              const Log& log) {
+  using Opened = Result<std::unique_ptr<storage::RowStore>>;
+  storage::RowStore::Options file;
   file.path = options.path;
   file.audit_retention = options.audit_retention;
   file.file_key = options.key.value_or(crypto::Secret());
   file.is_quiet = true;
-  Opened opened = options.key ? RowStore::open(std::move(file), ports, log) : Opened(options.key.error());
+  Opened opened =
+      options.key ? storage::RowStore::open(std::move(file), ports, log) : Opened(options.key.error());
   if (opened) return std::move(*opened);
   log.error("the users are kept in memory only", {{"error", opened.error().message()}});
-  std::unique_ptr<RowStore> in_memory = RowStore::open({}, ports, log).value();
+  std::unique_ptr<storage::RowStore> in_memory = storage::RowStore::open({}, ports, log).value();
   if (options.is_out_of_reach || ports.files.exists(options.path))
     in_memory->shut(loss_of_users(unix_ms(ports.loop.wall_now()), opened.error().message(), ~uint64_t{0}));
   return in_memory;
 }
 
-runtime::Task<void> push_users(Replicator& replicator, std::vector<rows::RowPtr> rows,
+runtime::Task<void> push_users(storage::Replicator& replicator, std::vector<rows::RowPtr> rows,
                                Confirmation& confirmation) {
   runtime::Task<std::vector<std::string>> spreading = replicator.spread(std::move(rows));
   const std::vector<std::string> names = co_await std::move(spreading);
@@ -44,7 +45,7 @@ runtime::Task<void> push_users(Replicator& replicator, std::vector<rows::RowPtr>
 UserStore::UserStore(Options options, runtime::Ports& ports, Log log)
     : options_(std::move(options)), loop_(ports.loop), rows_(open_users(options_, ports, log)) {
   for (cluster::Cluster* cluster : options_.clusters) {
-    replicators_.push_back(std::make_unique<Replicator>(
+    replicators_.push_back(std::make_unique<storage::Replicator>(
         *rows_, *cluster, loop_, kUsersHeartbeat, [this] { return node_info(); }, log,
         cluster::Service::users));
     replicators_.back()->on_summary([this](const json::object& info, const rows::Digests& digests,
@@ -108,7 +109,7 @@ runtime::Task<void> UserStore::spread(std::vector<rows::RowPtr> rows, Confirmati
   co_await pushes.close();
 }
 
-runtime::Task<void> UserStore::write(std::vector<rows::RowPtr> rows, AuditEntry entry,
+runtime::Task<void> UserStore::write(std::vector<rows::RowPtr> rows, storage::AuditEntry entry,
                                      Confirmation& confirmation) {
   // The store has to see a shut kind's row before the table does, or it would pass for a lost one.
   for (const rows::RowPtr& row : rows)
@@ -138,7 +139,7 @@ std::optional<Losses::Loss> UserStore::loss() const {
 
 runtime::Task<Result<void>> UserStore::accept_loss() {
   accepted_ms_ = rows_->loss().since_ms;
-  rows_->reopen([](rows::Kind, const Tally&) { return true; }, "their loss was accepted");
+  rows_->reopen([](rows::Kind, const storage::Tally&) { return true; }, "their loss was accepted");
   return rows_->checkpoint();
 }
 
@@ -153,12 +154,12 @@ json::object UserStore::node_info() const {
 // As with administrative rows (losses.cpp): an empty member makes up for nothing, and an empty node takes the
 // loss along with what is left.
 void UserStore::note_member(const json::object& info, const rows::Digests& digests, bool is_pulled) {
-  const uint64_t lost_there = unsigned_of(find(info, "lost_kinds"));
+  const uint64_t lost_there = storage::unsigned_of(find(info, "lost_kinds"));
   if (is_pulled) {
     if (rows_->shut_kinds() == 0 || digests.empty()) return;
-    const auto is_made_up = [&](rows::Kind kind, const Tally& expected) {
+    const auto is_made_up = [&](rows::Kind kind, const storage::Tally& expected) {
       return (lost_there >> static_cast<size_t>(kind) & 1U) == 0 &&
-             expected.progress <= tally_of(table(), kind).progress;
+             expected.progress <= storage::tally_of(table(), kind).progress;
     };
     rows_->reopen(is_made_up, "a member had their rows");
     return;
@@ -169,10 +170,10 @@ void UserStore::note_member(const json::object& info, const rows::Digests& diges
 // Unless this node has users of its own.
 void UserStore::take_over_loss(const json::object& info, std::string cause) {
   const auto since_ms =
-      static_cast<int64_t>(std::min(unsigned_of(find(info, "lost_ms")), rows::kMaxStamp >> 16));
+      static_cast<int64_t>(std::min(storage::unsigned_of(find(info, "lost_ms")), rows::kMaxStamp >> 16));
   if (since_ms == accepted_ms_ || !table().digests().empty()) return;
-  const uint64_t kinds = unsigned_of(find(info, "lost_kinds")) & ~rows_->shut_kinds();
-  const RowLoss loss = loss_of_users(since_ms, std::move(cause), kinds);
+  const uint64_t kinds = storage::unsigned_of(find(info, "lost_kinds")) & ~rows_->shut_kinds();
+  const storage::RowLoss loss = loss_of_users(since_ms, std::move(cause), kinds);
   if (!loss.kinds.empty()) rows_->shut(loss);
 }
 

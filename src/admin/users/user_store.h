@@ -11,8 +11,8 @@
 
 #include "admin/confirmation.h"
 #include "admin/losses.h"
-#include "admin/storage/replicator.h"
 #include "admin/users/user_rows.h"
+#include "storage/replicator.h"
 
 namespace kith::admin {
 
@@ -40,8 +40,9 @@ class UserStore {
   void write_soon(rows::Row row);
 
   // Synced to the disk with an audit entry, and confirmed by the members. `confirmation` outlives the task.
-  runtime::Task<void> write(std::vector<rows::RowPtr> rows, AuditEntry entry, Confirmation& confirmation);
-  RowStore& rows() { return *rows_; }
+  runtime::Task<void> write(std::vector<rows::RowPtr> rows, storage::AuditEntry entry,
+                            Confirmation& confirmation);
+  storage::RowStore& rows() { return *rows_; }
   const std::vector<cluster::Cluster*>& clusters() const { return options_.clusters; }
 
   std::optional<Losses::Loss> loss() const;
@@ -59,8 +60,8 @@ class UserStore {
 
   const Options options_;
   runtime::Loop& loop_;
-  std::unique_ptr<RowStore> rows_;
-  std::vector<std::unique_ptr<Replicator>> replicators_;  // as options_.clusters
+  std::unique_ptr<storage::RowStore> rows_;
+  std::vector<std::unique_ptr<storage::Replicator>> replicators_;  // as options_.clusters
   int64_t accepted_ms_ = 0;  // of the last loss that was accepted, which a member may still report
   std::mutex mutex_;
   std::vector<rows::RowPtr> waiting_;  // in the table, and neither saved nor pushed

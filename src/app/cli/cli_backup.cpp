@@ -7,10 +7,10 @@
 #include <fstream>
 #include <iostream>
 
-#include "admin/storage/sqlite.h"
 #include "app/cli/cli_node.h"
 #include "base/text.h"
 #include "http/message.h"
+#include "storage/sqlite.h"
 
 namespace kith::app {
 namespace {
@@ -63,7 +63,7 @@ std::string outlook_text(const json::object& plan) {
 Result<void> write_all(int fd, std::string_view bytes, const std::string& path) {
   while (!bytes.empty()) {
     const ssize_t count = ::write(fd, bytes.data(), bytes.size());
-    if (count < 0 && errno != EINTR) return admin::errno_error(path);
+    if (count < 0 && errno != EINTR) return storage::errno_error(path);
     if (count > 0) bytes.remove_prefix(static_cast<size_t>(count));
   }
   return {};
@@ -103,7 +103,7 @@ class BackupClient {
     KITH_TRY(const std::string keys, former_keys());
     std::ifstream file;
     if (options_.file != "-") file.open(options_.file, std::ios::binary);
-    if (options_.file != "-" && !file) return admin::errno_error(options_.file);
+    if (options_.file != "-" && !file) return storage::errno_error(options_.file);
     std::array<uint8_t, 8> random{};
     shell_.entropy.fill(random);
     const std::string path = path_of("upload-" + hex(random));
@@ -144,12 +144,12 @@ class BackupClient {
   Result<void> download_to_file(const std::string& path) {
     std::string partial = options_.file + ".partial-XXXXXX";
     const platform::Fd file(::mkostemp(partial.data(), O_CLOEXEC));
-    if (file.get() < 0) return admin::errno_error(options_.file);
+    if (file.get() < 0) return storage::errno_error(options_.file);
     const auto write = [&]() -> Result<void> {
       const auto take = [&](std::string_view bytes) { return write_all(file.get(), bytes, options_.file); };
       KITH_TRY_VOID(body_of(download_from_node(socket_, path + "/download", take, timeout())));
       if (::fsync(file.get()) != 0 || ::rename(partial.c_str(), options_.file.c_str()) != 0)
-        return admin::errno_error(options_.file);
+        return storage::errno_error(options_.file);
       return {};
     };
     Result<void> written = write();

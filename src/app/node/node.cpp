@@ -117,7 +117,7 @@ bool Node::fresh() const {
 }
 
 bool Node::degraded() const {
-  const admin::Replicator* rows = plane_ ? plane_->replicator() : nullptr;
+  const storage::Replicator* rows = plane_ ? plane_->replicator() : nullptr;
   if (rows != nullptr && rows->is_ready() && rows->is_degraded()) return true;
   return std::any_of(clusters_.begin(), clusters_.end(), [](const auto& cluster) {
     return cluster->degraded() || cluster->refusal() != mesh::Refusal::none;

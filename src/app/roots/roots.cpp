@@ -42,7 +42,7 @@ ConfiguredKeys configured_keys(const Config& config, const std::vector<cluster::
   ConfiguredKeys keys;
   keys.storage = plane.storage.key;
   keys.old = plane.storage.old_keys;
-  if (!plane.server.master_key.empty()) keys.of_master = admin::sealing_key_of(plane.server.master_key);
+  if (!plane.server.master_key.empty()) keys.of_master = storage::sealing_key_of(plane.server.master_key);
   for (const cluster::ClusterConfig& entry : config.clusters) {
     add_key(keys.journals, entry.journal.key);
     add_keys(keys.old_journals, entry.journal.old_keys);
@@ -89,7 +89,7 @@ uint64_t Roots::revision() const {
   return sum;
 }
 
-void Roots::attach(cluster::Cluster& cluster, admin::RowStore* rows) {
+void Roots::attach(cluster::Cluster& cluster, storage::RowStore* rows) {
   Holding& holding = holdings_[cluster.name()];
   holding.cluster = &cluster;
   holding.cookie_keys = cluster.keys().cookie_keys();
@@ -104,9 +104,9 @@ void Roots::attach(cluster::Cluster& cluster, admin::RowStore* rows) {
   if (rows != nullptr) take_rows(*rows, holding);
 }
 
-void Roots::attach_alone(admin::RowStore& rows) { take_rows(rows, holdings_[""]); }
+void Roots::attach_alone(storage::RowStore& rows) { take_rows(rows, holdings_[""]); }
 
-void Roots::take_rows(admin::RowStore& rows, Holding& holding) {
+void Roots::take_rows(storage::RowStore& rows, Holding& holding) {
   rows_ = &rows;
   holding_of_rows_ = &holding;
   take(snapshot());
@@ -413,7 +413,7 @@ Result<crypto::Secret> Roots::unwrap(std::string_view wrapped,
     for (const Root& root : holding.seals.roots()) add_key(keys, root.secret);
   for (const std::string& text : former_keys) {
     if (text.empty()) continue;
-    add_key(keys, admin::sealing_key_of(crypto::Secret(text)));
+    add_key(keys, storage::sealing_key_of(crypto::Secret(text)));
     add_key(keys, crypto::Secret(unhex(text).value_or(Bytes())));
     add_key(keys, crypto::Secret(unbase64(text).value_or(Bytes())));
   }

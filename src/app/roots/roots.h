@@ -9,12 +9,12 @@
 #include <memory>
 #include <optional>
 
-#include "admin/storage/row_store.h"
 #include "app/configuration/config.h"
 #include "app/roots/root_exchange.h"
 #include "app/roots/root_ring.h"
 #include "app/roots/roots_file.h"
 #include "metrics/cells.h"
+#include "storage/row_store.h"
 
 namespace kith::app {
 
@@ -42,8 +42,8 @@ class Roots {
 
   // Before start(); what is given outlives the use of this. The cluster's cookie keys are its roots from now
   // on. rows: null unless this is the cluster that shares them.
-  void attach(cluster::Cluster& cluster, admin::RowStore* rows);
-  void attach_alone(admin::RowStore& rows);
+  void attach(cluster::Cluster& cluster, storage::RowStore* rows);
+  void attach_alone(storage::RowStore& rows);
   // For a node that shares its cookies with nobody. former: the key of the program before it, or empty.
   std::shared_ptr<const state::CookieKeys> own_cookie_keys(const crypto::Secret& former);
 
@@ -109,7 +109,7 @@ class Roots {
   void tend_cluster(const std::string& name, Holding& holding);
   void publish_cookie_keys(Holding& holding);
   void publish_sealing_keys();
-  void take_rows(admin::RowStore& rows, Holding& holding);
+  void take_rows(storage::RowStore& rows, Holding& holding);
   bool has_link_by_former_key(const cluster::Cluster& cluster) const;
   std::string file_text(const SavedRoots& saved) const;
   void note_saved(uint64_t saved_revision, const Result<void>& written);
@@ -123,7 +123,7 @@ class Roots {
   Log log_;
   std::map<std::string, Holding> holdings_;  // by the name of the cluster; "": the node's own
   std::map<const cluster::Cluster*, const RootExchange*> exchanges_;  // unchanged after start()
-  admin::RowStore* rows_ = nullptr;
+  storage::RowStore* rows_ = nullptr;
   Holding* holding_of_rows_ = nullptr;
   crypto::Secret saved_seal_;  // the latest replacement of the sealing root that a disk is known to have
   FoundRoots found_;

@@ -25,7 +25,7 @@ void SealWatch::watch() {
 // Before the plane is ready, rows may be here whose keys are still on their way.
 void SealWatch::look() {
   if (!plane_.is_ready()) return;
-  const admin::RowStore& store = plane_.store();
+  const storage::RowStore& store = plane_.store();
   uint64_t revision = 0;
   for (const admin::RowKind* kind : plane_.kinds().all())
     if (!kind->sealed_field.empty()) revision += store.revision(kind->kind);

@@ -4,12 +4,12 @@
 #include <array>
 #include <boost/json/serialize.hpp>
 
-#include "admin/storage/witness.h"
 #include "app/versions/shared_part.h"
 #include "base/text.h"
 #include "config/typing.h"
 #include "crypto/hash.h"
 #include "runtime/awaited.h"
+#include "storage/witness.h"
 
 namespace kith::app {
 namespace {
@@ -175,7 +175,7 @@ runtime::Task<Result<json::object>> Agreement::rehearse(std::vector<Member>& ask
                       Side::config);
   }
   if (plane_.cluster() != nullptr) {
-    for (const admin::Replicator::Peer* peer : plane_.replicator()->gone())
+    for (const storage::Replicator::Peer* peer : plane_.replicator()->gone())
       warnings.insert(peer->node_id() + " is away, and has not checked it; it takes it when it is back");
   }
   asked = std::move(others);
@@ -214,7 +214,7 @@ runtime::Task<Result<void>> Agreement::commit(std::vector<Member>& asked, const 
   json::object failures;
   for (const Member& member : asked) {
     const bool has_answered = !member.is_gone && member.answer.has_value();
-    if (has_answered && admin::unsigned_of(find(*member.answer, "running")) >= version.number) continue;
+    if (has_answered && storage::unsigned_of(find(*member.answer, "running")) >= version.number) continue;
     waiting_for.insert(member.name);
     if (has_answered && member.answer->contains("problem"))
       failures[member.name] = find_string(*member.answer, "problem");
@@ -284,7 +284,7 @@ runtime::Task<Result<json::object>> Agreement::answer(json::object question) {
     co_return json::object();
   }
   if (op != "check" && op != "await") co_return Error(Code::protocol, "unknown question", Side::peer);
-  const uint64_t number = admin::unsigned_of(find(question, "number"));
+  const uint64_t number = storage::unsigned_of(find(question, "number"));
   runtime::Task<Result<json::object>> answering =
       op == "check" ? answer_check(std::move(question)) : answer_await(number);
   co_return co_await std::move(answering);
@@ -292,7 +292,8 @@ runtime::Task<Result<json::object>> Agreement::answer(json::object question) {
 
 // A reservation ends with its version's arrival. A member that lacks earlier versions may agree all the same.
 json::object Agreement::answer_reserve(const json::object& question) {
-  const uint64_t number = admin::unsigned_of(find(question, "number")), current = versions_.current_number();
+  const uint64_t number = storage::unsigned_of(find(question, "number")),
+                 current = versions_.current_number();
   if (number <= current) return refusal_with("version " + std::to_string(current) + " is current by now");
   const std::string_view token = find_string(question, "token");
   if (token.empty()) return {};

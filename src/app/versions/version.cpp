@@ -2,10 +2,10 @@
 
 #include <boost/json/serialize.hpp>
 
-#include "admin/storage/witness.h"
 #include "base/text.h"
 #include "gateway/session/deflate.h"
 #include "state/rows.h"
+#include "storage/witness.h"
 
 namespace kith::app {
 namespace {
@@ -26,7 +26,7 @@ std::optional<PackedContent> PackedContent::of(const json::object& fields) {
   const json::value* is_files = find(fields, "files");
   if (is_files != nullptr && is_files->is_bool() && is_files->get_bool()) return std::nullopt;
   return PackedContent{std::string(find_string(fields, "content")),
-                       admin::unsigned_of(find(fields, "content_bytes"))};
+                       storage::unsigned_of(find(fields, "content_bytes"))};
 }
 
 Result<PackedContent> pack_content(const VersionContent& content) {
@@ -73,7 +73,8 @@ ConfigVersion ConfigVersion::of(const rows::Row& row) {
                         .actor = std::string(find_string(fields, "actor")),
                         .comment = std::string(find_string(fields, "comment")),
                         .content = PackedContent::of(fields)};
-  if (const json::value* restored = find(fields, "restores")) version.restores = admin::unsigned_of(restored);
+  if (const json::value* restored = find(fields, "restores"))
+    version.restores = storage::unsigned_of(restored);
   return version;
 }
 

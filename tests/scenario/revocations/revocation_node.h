@@ -9,8 +9,8 @@
 #include <filesystem>
 
 #include "admin/confirmation.h"
-#include "admin/storage/replicator.h"
 #include "scenario/cluster_node.h"
+#include "storage/replicator.h"
 
 namespace kith {
 
@@ -42,7 +42,7 @@ class RevocationNode {
   sim::Host& host() { return node_.host; }
   // While it runs.
   cluster::Cluster& cluster() { return *node_.cluster; }
-  admin::RowStore& store() { return *store_; }
+  storage::RowStore& store() { return *store_; }
   runtime::Loop& loop() { return node_.ports->loop; }
   runtime::Scope& requests() { return *requests_; }
 
@@ -105,7 +105,7 @@ class RevocationNode {
   // Each gives what `confirmed` would say, or nothing when the write was refused. As ControlPlane::write.
   runtime::Task<std::optional<bool>> write(rows::Row row) {
     std::vector<rows::RowPtr> written = {std::make_shared<const rows::Row>(std::move(row))};
-    admin::AuditEntry entry = store_->audit_entry("test", "", "write", written.front()->id);
+    storage::AuditEntry entry = store_->audit_entry("test", "", "write", written.front()->id);
     runtime::Task<Result<void>> writing = store_->write(written, std::move(entry));
     const Result<void> saved = co_await std::move(writing);
     if (!saved) co_return std::nullopt;
@@ -172,10 +172,10 @@ class RevocationNode {
     runtime::Ports& ports = *node_.ports;
     const Log log = node_.sink ? Log(node_.sink, "rows") : Log();
     store_ =
-        admin::RowStore::open({.path = folder_ / "database" / "kith.db", .pool = &ports.pool}, ports, log)
+        storage::RowStore::open({.path = folder_ / "database" / "kith.db", .pool = &ports.pool}, ports, log)
             .value();
     const auto info = [this] { return json::object{{"node_id", name()}}; };
-    replicator_ = std::make_unique<admin::Replicator>(*store_, cluster, ports.loop, 10s, info, log);
+    replicator_ = std::make_unique<storage::Replicator>(*store_, cluster, ports.loop, 10s, info, log);
     confirmer_ = std::make_unique<admin::Confirmer>(
         admin::Confirmer::Parts{.loop = ports.loop, .clusters = {&cluster}, .sessions = &cluster});
     requests_ = std::make_unique<runtime::Scope>();
@@ -195,8 +195,8 @@ class RevocationNode {
   sim::World& world_;
   ClusterNode node_;
   const std::filesystem::path folder_;
-  std::unique_ptr<admin::RowStore> store_;
-  std::unique_ptr<admin::Replicator> replicator_;
+  std::unique_ptr<storage::RowStore> store_;
+  std::unique_ptr<storage::Replicator> replicator_;
   std::unique_ptr<admin::Confirmer> confirmer_;
   std::unique_ptr<runtime::Scope> requests_;
   std::map<std::string, std::string> old_files_;

@@ -22,7 +22,7 @@ bool has_empty_text(const json::object& fields, std::string_view name) {
 
 // The sealed key is kept by the write itself.
 void keep_former_fields(admin::Draft& draft) {
-  const std::string sealed = admin::sealed_name("api_key");
+  const std::string sealed = storage::sealed_name("api_key");
   for (const auto& field : state::fields_of(*draft.former))
     if (field.key() != sealed) draft.fields.emplace(field.key(), field.value());
 }

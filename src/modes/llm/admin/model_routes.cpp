@@ -274,13 +274,13 @@ ControlReply guardrail_types(const admin::ApiSpec& spec) {
   return list_reply(types);
 }
 
-ControlReply guardrail_names(const admin::RowStore& store) {
+ControlReply guardrail_names(const storage::RowStore& store) {
   std::set<std::string> names;
   for (const rows::RowPtr& row : store.list(kGuardrailKind)) names.insert(row->id);
   return list_reply(json::array(names.begin(), names.end()));
 }
 
-ControlReply model_categories(const admin::RowStore& store, const admin::ApiSpec& spec) {
+ControlReply model_categories(const storage::RowStore& store, const admin::ApiSpec& spec) {
   std::map<std::string, size_t> counts;
   for (const rows::RowPtr& row : store.list(kModelKind)) {
     json::object fields = state::fields_of(*row);

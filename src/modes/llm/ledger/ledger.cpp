@@ -130,7 +130,7 @@ admin::ControlPlane* Ledger::plane() const {
 
 std::optional<Refusal> Ledger::refuse_if_shut(bool needs_auth_keys, bool needs_other_rows) {
   if (parts_->meter == nullptr) return std::nullopt;
-  const admin::RowStore& store = parts_->meter->plane().store();
+  const storage::RowStore& store = parts_->meter->plane().store();
   if (store.shut_kinds() == 0) return std::nullopt;
   const auto is_shut = [&store](rows::Kind kind) { return store.is_shut(kind); };
   const bool lacks_keys = needs_auth_keys && is_shut(kAuthKeyKind);

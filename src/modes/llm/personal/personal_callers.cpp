@@ -33,7 +33,7 @@ runtime::Task<void> write_holder_aside(runtime::Loop& loop, admin::ControlPlane&
 }
 
 // Else they would work for whoever comes under the holder's subject next.
-PersonalChange end_keys_of(const admin::RowStore& all, const rows::RowPtr& holder_row,
+PersonalChange end_keys_of(const storage::RowStore& all, const rows::RowPtr& holder_row,
                            const identity::Identity& who, WallTime now) {
   PersonalChange change;
   for (const PersonalKey& one : keys_of_owner(all, owner_name(who.connector, who.subject)))
@@ -110,7 +110,7 @@ runtime::Task<PersonalCallers::Found> PersonalCallers::find_key(const gateway::R
   const std::shared_ptr<const Caller> nobody;
   const Metering* meter = stores_.service<Metering>();
   if (meter == nullptr) co_return nobody;
-  const admin::RowStore& all = meter->plane().store();
+  const storage::RowStore& all = meter->plane().store();
   for (const http::Header& header : context.request().headers) {
     const std::string_view value = credential_in(header);
     if (!value.starts_with(kAuthKeyPrefix)) continue;

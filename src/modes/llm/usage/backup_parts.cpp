@@ -91,16 +91,16 @@ bool is_request_record(const json::value& item) {
 // The cursor is the last id that was read and the last that is to be, so traffic cannot keep the reading
 // going.
 Result<json::object> read_records(const std::string& path, const std::string& cursor) {
-  KITH_TRY(const auto connection, admin::connect_to(path, SQLITE_OPEN_READONLY));
-  KITH_TRY(int64_t last, admin::query_number(connection.get(), "SELECT max(id) FROM requests"));
+  KITH_TRY(const auto connection, storage::connect_to(path, SQLITE_OPEN_READONLY));
+  KITH_TRY(int64_t last, storage::query_number(connection.get(), "SELECT max(id) FROM requests"));
   int64_t after = 0;
   if (const auto ids = split(cursor, ' '); ids.size() == 2) {
     after = static_cast<int64_t>(parse_u64(ids[0]).value_or(0));
     last = static_cast<int64_t>(parse_u64(ids[1]).value_or(0));
   }
-  KITH_TRY(admin::Statement select,
-           admin::Statement::prepare(connection.get(),
-                                     "SELECT * FROM requests WHERE id > ? AND id <= ? ORDER BY id"));
+  KITH_TRY(storage::Statement select,
+           storage::Statement::prepare(connection.get(),
+                                       "SELECT * FROM requests WHERE id > ? AND id <= ? ORDER BY id"));
   select.bind(after, last);
   json::object page;
   json::array records;
@@ -123,9 +123,9 @@ Result<json::object> find_held_records(const std::string& path, const json::obje
   const json::value* asked = find(query, "records");
   if (asked == nullptr || !asked->is_array())
     return Error(Code::protocol, "no records are named", Side::peer);
-  KITH_TRY(const auto connection, admin::connect_to(path, SQLITE_OPEN_READONLY));
-  KITH_TRY(admin::Statement select,
-           admin::Statement::prepare(
+  KITH_TRY(const auto connection, storage::connect_to(path, SQLITE_OPEN_READONLY));
+  KITH_TRY(storage::Statement select,
+           storage::Statement::prepare(
                connection.get(), "SELECT duration_us, request_id FROM requests WHERE id >= ? AND id < ?"));
   json::array held;
   for (size_t i = 0; i < asked->get_array().size(); ++i) {
@@ -145,12 +145,12 @@ Result<json::object> find_held_records(const std::string& path, const json::obje
 }
 
 Result<json::object> sum_records_since(const std::string& path, const json::object& query) {
-  KITH_TRY(const auto connection, admin::connect_to(path, SQLITE_OPEN_READONLY));
-  KITH_TRY(
-      admin::Statement select,
-      admin::Statement::prepare(connection.get(),
-                                "SELECT count(*), CAST(1e9 * total(input_cost + output_cost) AS INTEGER) "
-                                "FROM requests WHERE id >= ? AND in_usage AND has_tokens AND NOT is_cached"));
+  KITH_TRY(const auto connection, storage::connect_to(path, SQLITE_OPEN_READONLY));
+  KITH_TRY(storage::Statement select,
+           storage::Statement::prepare(
+               connection.get(),
+               "SELECT count(*), CAST(1e9 * total(input_cost + output_cost) AS INTEGER) "
+               "FROM requests WHERE id >= ? AND in_usage AND has_tokens AND NOT is_cached"));
   select.bind(std::clamp<int64_t>(integer_at(query, "from_ms"), 0, admin::kLatestMs) << kRequestIdShift);
   KITH_TRY_VOID(select.step());
   return json::object{{"calls", select.number(0)}, {"nanodollars", select.number(1)}};

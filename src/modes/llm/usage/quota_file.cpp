@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 
-#include "admin/storage/salvage.h"
 #include "crypto/hash.h"
+#include "storage/salvage.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -16,7 +16,7 @@ constexpr std::array kQuotaMigrations = {R"(
     version INTEGER NOT NULL, used INTEGER NOT NULL, held INTEGER NOT NULL, claimed INTEGER NOT NULL,
     PRIMARY KEY (ends_ms, limit_id, life)) WITHOUT ROWID;
 )"};
-constexpr admin::SqliteSchema kQuotaSchema{0x6b697471, kQuotaMigrations};  // "kitq"
+constexpr storage::SqliteSchema kQuotaSchema{0x6b697471, kQuotaMigrations};  // "kitq"
 
 // No migration, so that release 0.2.0 still opens the file. Each of its transactions voids the sum.
 constexpr const char* kQuotaSetup = R"(
@@ -55,7 +55,7 @@ std::optional<SlotEntry> slot_of_columns(std::string_view limit_id, Column numbe
   return entry.is_valid() ? std::optional(entry) : std::nullopt;
 }
 
-Result<SlotEntries> read_slots(admin::Statement& select) {
+Result<SlotEntries> read_slots(storage::Statement& select) {
   SlotEntries entries;
   for (;;) {
     KITH_TRY(const bool has_row, select.step());
@@ -67,14 +67,14 @@ Result<SlotEntries> read_slots(admin::Statement& select) {
 }
 
 // In a file that SQLite finds sound, a table that cannot be queried is damage too.
-Result<admin::Statement> prepare_quota_query(sqlite3* connection, const char* sql) {
-  auto prepared = admin::Statement::prepare(connection, sql);
+Result<storage::Statement> prepare_quota_query(sqlite3* connection, const char* sql) {
+  auto prepared = storage::Statement::prepare(connection, sql);
   if (!prepared) return Error(Code::protocol, prepared.error().message());
   return prepared;
 }
 
 Result<void> read_quotas(sqlite3* connection, metering::SavedQuotas& saved, uint64_t& transactions) {
-  KITH_TRY(admin::Statement voter, prepare_quota_query(connection, "SELECT id, roster FROM voter"));
+  KITH_TRY(storage::Statement voter, prepare_quota_query(connection, "SELECT id, roster FROM voter"));
   KITH_TRY(const bool has_voter, voter.step());
   if (!has_voter) return {};
   saved.voter = static_cast<uint64_t>(voter.number(0));
@@ -82,11 +82,11 @@ Result<void> read_quotas(sqlite3* connection, metering::SavedQuotas& saved, uint
   Reader in(as_bytes(roster));
   saved.roster = metering::Roster::read(in);
   if (!in.done()) return Error(Code::protocol, "the roster is malformed");
-  KITH_TRY(admin::Statement slots, prepare_quota_query(connection, "SELECT * FROM slots"));
+  KITH_TRY(storage::Statement slots, prepare_quota_query(connection, "SELECT * FROM slots"));
   KITH_TRY(saved.entries, read_slots(slots));
-  KITH_TRY(const bool has_tally, admin::has_table(connection, "tally"));
+  KITH_TRY(const bool has_tally, storage::has_table(connection, "tally"));
   if (!has_tally) return {};
-  KITH_TRY(admin::Statement tally,
+  KITH_TRY(storage::Statement tally,
            prepare_quota_query(connection, "SELECT transactions, sum NOT NULL, sum FROM tally"));
   KITH_TRY_VOID(tally.step());
   transactions = static_cast<uint64_t>(tally.number(0));
@@ -97,14 +97,14 @@ Result<void> read_quotas(sqlite3* connection, metering::SavedQuotas& saved, uint
 
 // The sum so far. Of slots that another release has written, nothing says when they last grew.
 Result<void> read_tally(sqlite3* connection, QuotaFile::Witness& witness, WallTime now) {
-  KITH_TRY(admin::Statement tally,
-           admin::Statement::prepare(connection, "SELECT sum FROM tally WHERE sum NOT NULL"));
+  KITH_TRY(storage::Statement tally,
+           storage::Statement::prepare(connection, "SELECT sum FROM tally WHERE sum NOT NULL"));
   KITH_TRY(const bool has_sum, tally.step());
   if (has_sum) {
     witness.sum = static_cast<uint64_t>(tally.number(0));
     return {};
   }
-  KITH_TRY(admin::Statement slots, admin::Statement::prepare(connection, "SELECT * FROM slots"));
+  KITH_TRY(storage::Statement slots, storage::Statement::prepare(connection, "SELECT * FROM slots"));
   KITH_TRY(const SlotEntries all, read_slots(slots));
   witness.sum = sum_of_slots(all);
   witness.spent_ms = unix_ms(now);
@@ -114,11 +114,11 @@ Result<void> read_tally(sqlite3* connection, QuotaFile::Witness& witness, WallTi
 Result<void> write_slots(sqlite3* connection, const SlotEntries& entries, QuotaFile::Witness& witness,
                          WallTime now) {
   const auto number = [](uint64_t value) { return static_cast<int64_t>(value); };
-  KITH_TRY(admin::Statement select,
-           admin::Statement::prepare(connection,
-                                     "SELECT * FROM slots WHERE ends_ms = ? AND limit_id = ? AND life = ?"));
-  KITH_TRY(admin::Statement replace,
-           admin::Statement::prepare(connection, "REPLACE INTO slots VALUES (?, ?, ?, ?, ?, ?, ?)"));
+  KITH_TRY(storage::Statement select,
+           storage::Statement::prepare(
+               connection, "SELECT * FROM slots WHERE ends_ms = ? AND limit_id = ? AND life = ?"));
+  KITH_TRY(storage::Statement replace,
+           storage::Statement::prepare(connection, "REPLACE INTO slots VALUES (?, ?, ?, ?, ?, ?, ?)"));
   for (const auto& [window, life, slot] : entries) {
     select.bind(window.ends_ms, window.limit.view(), number(life));
     KITH_TRY(const SlotEntries former, read_slots(select));
@@ -133,9 +133,9 @@ Result<void> write_slots(sqlite3* connection, const SlotEntries& entries, QuotaF
 }
 
 Result<void> remove_slots(sqlite3* connection, metering::Expired expired, QuotaFile::Witness& witness) {
-  KITH_TRY(admin::Statement remove,
-           admin::Statement::prepare(connection,
-                                     "DELETE FROM slots WHERE ends_ms >= ? AND ends_ms < ? RETURNING *"));
+  KITH_TRY(storage::Statement remove,
+           storage::Statement::prepare(connection,
+                                       "DELETE FROM slots WHERE ends_ms >= ? AND ends_ms < ? RETURNING *"));
   for (const auto& [from_ms, before_ms] :
        {std::pair(expired.from_ms, expired.spared_ms()),
         std::pair(std::max(expired.from_ms, expired.spared_ms() + 2), expired.before_ms)}) {
@@ -144,9 +144,9 @@ Result<void> remove_slots(sqlite3* connection, metering::Expired expired, QuotaF
     witness.sum -= sum_of_slots(removed);
   }
   witness.expired = expired;
-  KITH_TRY(const int64_t first_ms, admin::query_number(connection, "SELECT min(ends_ms) FROM slots"));
+  KITH_TRY(const int64_t first_ms, storage::query_number(connection, "SELECT min(ends_ms) FROM slots"));
   witness.expired_ms = first_ms != 0 ? first_ms : expired.before_ms;
-  KITH_TRY(witness.until_ms, admin::query_number(connection, "SELECT max(ends_ms) FROM slots"));
+  KITH_TRY(witness.until_ms, storage::query_number(connection, "SELECT max(ends_ms) FROM slots"));
   return {};
 }
 
@@ -157,16 +157,19 @@ Result<void> write_quotas(sqlite3* connection, const metering::SavedQuotas& chan
   Writer out(roster);
   changes.roster.write(out);
   witness.voter = changes.voter;
-  KITH_TRY_VOID(admin::execute_with(connection, "REPLACE INTO voter VALUES (1, ?, ?)",
-                                    static_cast<int64_t>(changes.voter), ByteView(roster)));
+  KITH_TRY_VOID(storage::execute_with(connection, "REPLACE INTO voter VALUES (1, ?, ?)",
+                                      static_cast<int64_t>(changes.voter), ByteView(roster)));
   KITH_TRY_VOID(write_slots(connection, changes.entries, witness, now));
   KITH_TRY_VOID(remove_slots(connection, changes.expired, witness));
-  return admin::execute_with(connection, "REPLACE INTO tally VALUES (1, ?, ?)",
-                             static_cast<int64_t>(++witness.transactions), static_cast<int64_t>(witness.sum));
+  return storage::execute_with(connection, "REPLACE INTO tally VALUES (1, ?, ?)",
+                               static_cast<int64_t>(++witness.transactions),
+                               static_cast<int64_t>(witness.sum));
 }
 
 QuotaFile::Witness quota_witness_of(const json::object& statement) {
-  const auto number = [&statement](std::string_view key) { return admin::unsigned_of(find(statement, key)); };
+  const auto number = [&statement](std::string_view key) {
+    return storage::unsigned_of(find(statement, key));
+  };
   const auto time = [&number](std::string_view key) { return static_cast<int64_t>(number(key)); };
   return {.transactions = number("transactions"),
           .sum = number("sum"),
@@ -209,7 +212,7 @@ Result<metering::SavedQuotas> QuotaFile::load(WallTime now) {
   if (statement) witness_ = quota_witness_of(*statement);
   metering::SavedQuotas saved;
   uint64_t transactions = 0;
-  const bool has_log = admin::size_of_file(admin::log_path_of(path())) > 0;
+  const bool has_log = storage::size_of_file(storage::log_path_of(path())) > 0;
   Result<void> read;
   if (file_.exists())
     read = file_.inspect([&](sqlite3* connection) { return read_quotas(connection, saved, transactions); });
@@ -232,7 +235,7 @@ Result<metering::SavedQuotas> QuotaFile::load(WallTime now) {
 
 SlotEntries QuotaFile::salvage_slots(bool has_witness, const std::string& cause, WallTime now) {
   std::map<std::pair<metering::Window, metering::Life>, metering::Slot> latest;
-  admin::salvage(path(), admin::log_path_of(path()), [&](const admin::SalvagedRecord& record) {
+  storage::salvage(path(), storage::log_path_of(path()), [&](const storage::SalvagedRecord& record) {
     if (!record.has_types("ibiiiii")) return;
     const auto entry =
         slot_of_columns(record.fields[1].bytes, [&record](uint8_t at) { return record.fields[at].integer; });

@@ -4,8 +4,8 @@
 // count shows, and so does a file that is older than it should be.
 #pragma once
 
-#include "admin/storage/side_file.h"
 #include "metering/quota/sync.h"
+#include "storage/side_file.h"
 
 namespace kith::modes::llm {
 
@@ -45,8 +45,8 @@ class QuotaFile {
  private:
   std::vector<metering::SlotEntry> salvage_slots(bool has_witness, const std::string& cause, WallTime now);
 
-  admin::SideFile file_;
-  admin::WitnessFile witness_file_;
+  storage::SideFile file_;
+  storage::WitnessFile witness_file_;
   Log log_;
   Witness witness_;
   bool is_witness_outdated_ = false;

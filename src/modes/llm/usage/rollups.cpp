@@ -237,12 +237,12 @@ const char* roll_up_labels_sql() {
 }
 
 Result<bool> roll_up_earlier_hours(sqlite3* connection) {
-  KITH_TRY(const int64_t end, admin::query_number(connection, "SELECT hour FROM usage_sums_from"));
+  KITH_TRY(const int64_t end, storage::query_number(connection, "SELECT hour FROM usage_sums_from"));
   if (end == 0) return false;
   const std::string before = "hour < " + std::to_string(end);
   const std::string find_begin =
       "SELECT hour FROM usage_hours WHERE " + before + " ORDER BY hour DESC LIMIT 1 OFFSET 20000";
-  KITH_TRY(const int64_t begin, admin::query_number(connection, ("SELECT (" + find_begin + ")").c_str()));
+  KITH_TRY(const int64_t begin, storage::query_number(connection, ("SELECT (" + find_begin + ")").c_str()));
   const std::string rest = joined(
       {"FROM usage_hours WHERE hour >= ", std::to_string(begin), " AND ", before, " GROUP BY 3, 4, 5, 6, 7"});
   const std::string amounts = each_measure([](const Measure& one) {
@@ -251,32 +251,32 @@ Result<bool> roll_up_earlier_hours(sqlite3* connection) {
   std::string sql = "UPDATE usage_sums_from SET hour = " + std::to_string(begin) + ";";
   for (const Rollup& rollup : {kByModel, kByCaller})
     sql += add_to(rollup, "hour", joined({names_of(rollup, ""), ", is_cached", amounts}), rest);
-  KITH_TRY_VOID(admin::execute(connection, sql));
+  KITH_TRY_VOID(storage::execute(connection, sql));
   return begin > 0;
 }
 
 Result<bool> expire_sums(sqlite3* connection, int64_t before_hour) {
   KITH_TRY_VOID(
-      admin::execute_with(connection,
-                          "DELETE FROM usage_hours WHERE hour < ?1 AND hour <= "
-                          "coalesce((SELECT hour FROM usage_hours ORDER BY hour LIMIT 1 OFFSET 4000), ?1)",
-                          before_hour));
+      storage::execute_with(connection,
+                            "DELETE FROM usage_hours WHERE hour < ?1 AND hour <= "
+                            "coalesce((SELECT hour FROM usage_hours ORDER BY hour LIMIT 1 OFFSET 4000), ?1)",
+                            before_hour));
   if (sqlite3_changes(connection) > 0) return true;
   for (const Rollup& rollup : {kByModel, kByCaller, kByEndUser, kByTag})
     for (const int64_t hours : rollup.spans)
-      KITH_TRY_VOID(admin::execute_with(connection,
-                                        "DELETE FROM usage_sums WHERE kind = ? AND hours = ? AND hour <= ?",
-                                        rollup.kind, hours, before_hour - hours));
+      KITH_TRY_VOID(storage::execute_with(connection,
+                                          "DELETE FROM usage_sums WHERE kind = ? AND hours = ? AND hour <= ?",
+                                          rollup.kind, hours, before_hour - hours));
   return false;
 }
 
 Result<std::string> source_of_sums(sqlite3* connection, const SumsWanted& wanted) {
   const bool has_labels = wanted.columns.contains("end_user") || wanted.columns.contains("tag");
   // A disk that takes no writes may hold a file without them.
-  KITH_TRY(const bool has_rollups, admin::has_table(connection, "usage_sums_from"));
+  KITH_TRY(const bool has_rollups, storage::has_table(connection, "usage_sums_from"));
   if (has_rollups) {
-    KITH_TRY(const int64_t whole_from, admin::query_number(connection, "SELECT hour FROM usage_sums_from"));
-    KITH_TRY(const int64_t last_hour, admin::query_number(connection, "SELECT max(hour) FROM usage_hours"));
+    KITH_TRY(const int64_t whole_from, storage::query_number(connection, "SELECT hour FROM usage_sums_from"));
+    KITH_TRY(const int64_t last_hour, storage::query_number(connection, "SELECT max(hour) FROM usage_hours"));
     for (const Rollup& rollup : {kByModel, kByCaller, kByEndUser, kByTag}) {
       const bool is_of_labels = rollup.columns[1].empty();
       if (is_of_labels != has_labels || (!has_labels && whole_from > 0)) continue;

@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "admin/storage/sqlite.h"
+#include "storage/sqlite.h"
 
 namespace kith::modes::llm {
 

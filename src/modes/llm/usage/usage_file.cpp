@@ -4,12 +4,12 @@
 #include <bit>
 #include <span>
 
-#include "admin/storage/salvage.h"
-#include "admin/storage/sweeps.h"
 #include "base/codec.h"
 #include "modes/llm/dialects/json_writer.h"
 #include "modes/llm/prices/biller.h"
 #include "modes/llm/usage/rollups.h"
+#include "storage/salvage.h"
+#include "storage/sweeps.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -40,7 +40,7 @@ constexpr std::array kUsageMigrations = {R"(
   CREATE TABLE expiry (usage_id INTEGER NOT NULL, audit_id INTEGER NOT NULL);
   INSERT INTO expiry VALUES (0, 0);
 )"};
-constexpr admin::SqliteSchema kUsageSchema{0x6b697475, kUsageMigrations};  // "kitu"
+constexpr storage::SqliteSchema kUsageSchema{0x6b697475, kUsageMigrations};  // "kitu"
 
 // Adds the rows with ids above ?2 and up to ?3 to the sums, or with ?1 = -1 takes them out.
 constexpr const char* kRollUp = R"(
@@ -65,24 +65,24 @@ constexpr const char* kRollUp = R"(
 )";
 
 Result<void> add_to_sums(sqlite3* connection, int64_t sign, int64_t after, int64_t last) {
-  KITH_TRY_VOID(admin::execute_with(connection, kRollUp, sign, after, last));
-  return admin::execute_with(connection, roll_up_labels_sql(), sign, after, last);
+  KITH_TRY_VOID(storage::execute_with(connection, kRollUp, sign, after, last));
+  return storage::execute_with(connection, roll_up_labels_sql(), sign, after, last);
 }
 
-Result<admin::Statement> prepare_request_insert(sqlite3* connection, std::string sql) {
+Result<storage::Statement> prepare_request_insert(sqlite3* connection, std::string sql) {
   sql += " INTO requests VALUES (?";
   for (int i = 0; i < kRecordNumbers + 2 + kRecordTexts; ++i) sql += ",?";
   sql += ")";
-  return admin::Statement::prepare(connection, sql.c_str());
+  return storage::Statement::prepare(connection, sql.c_str());
 }
 
 // Records have no checksum. One with a number that no call reaches would make the sums overflow.
-bool looks_like_request(const admin::SalvagedRecord& record) {
+bool looks_like_request(const storage::SalvagedRecord& record) {
   constexpr int64_t kMaxNumber = int64_t{1} << 40;
   if (!record.rowid || *record.rowid <= 0 || record.fields.size() != 1 + kRecordNumbers + 2 + kRecordTexts)
     return false;
   for (size_t i = 1; i < record.fields.size(); ++i) {
-    const admin::SalvagedRecord::Field& field = record.fields[i];
+    const storage::SalvagedRecord::Field& field = record.fields[i];
     const std::string_view types = i <= kRecordNumbers ? "i" : (i <= kRecordNumbers + 2 ? "nir" : "t");
     if (types.find(field.type) == std::string_view::npos || field.integer < 0 || field.integer > kMaxNumber)
       return false;
@@ -92,14 +92,14 @@ bool looks_like_request(const admin::SalvagedRecord& record) {
 
 // The sums are made anew from the records. Those that the file has already are later ones, or rescued.
 Result<void> rescue_records(sqlite3* connection, const std::string& damaged) {
-  KITH_TRY(admin::Statement insert, prepare_request_insert(connection, "INSERT OR IGNORE"));
-  KITH_TRY(const int64_t first_id, admin::query_number(connection, "SELECT min(id) FROM requests"));
+  KITH_TRY(storage::Statement insert, prepare_request_insert(connection, "INSERT OR IGNORE"));
+  KITH_TRY(const int64_t first_id, storage::query_number(connection, "SELECT min(id) FROM requests"));
   const int64_t last_id = first_id > 0 ? first_id - 1 : INT64_MAX;
   Result<bool> inserted = false;
-  admin::salvage(damaged, damaged + "-wal", [&](const admin::SalvagedRecord& record) {
+  storage::salvage(damaged, damaged + "-wal", [&](const storage::SalvagedRecord& record) {
     if (!inserted || !looks_like_request(record) || record.rowid > last_id) return;
     insert.bind(record.rowid.value_or(0));
-    for (const admin::SalvagedRecord::Field& field : std::span(record.fields).subspan(1)) {
+    for (const storage::SalvagedRecord::Field& field : std::span(record.fields).subspan(1)) {
       switch (field.type) {
         case 'i': insert.add(field.integer); break;
         case 't': insert.add(field.bytes); break;
@@ -109,7 +109,7 @@ Result<void> rescue_records(sqlite3* connection, const std::string& damaged) {
     inserted = insert.step();
   });
   if (!inserted) return inserted.error();
-  KITH_TRY_VOID(admin::execute(connection, "UPDATE expiry SET usage_id = 0, audit_id = 0"));
+  KITH_TRY_VOID(storage::execute(connection, "UPDATE expiry SET usage_id = 0, audit_id = 0"));
   return add_to_sums(connection, 1, int64_t{0}, last_id);
 }
 
@@ -125,22 +125,22 @@ struct IdRun {
 
 // An id is also its record's time. So records from a clock that was ahead must not push later ones there.
 Result<IdRun> find_id_run(sqlite3* connection, int64_t wanted) {
-  KITH_TRY(admin::Statement select, admin::Statement::prepare(connection, R"(
+  KITH_TRY(storage::Statement select, storage::Statement::prepare(connection, R"(
     SELECT coalesce((SELECT max(id) FROM requests WHERE id < ?1), 0),
       coalesce((SELECT min(id) FROM requests WHERE id >= ?1), ?2))"));
   select.bind(wanted + IdRun::kSlack, int64_t{INT64_MAX});
   KITH_TRY_VOID(select.step());
   const IdRun run{select.number(0), select.number(0), select.number(1)};
   KITH_TRY_VOID(
-      admin::execute_with(connection,
-                          "UPDATE expiry SET usage_id = min(usage_id, ?1), audit_id = min(audit_id, ?1) "
-                          "WHERE max(usage_id, audit_id) > ?1",
-                          std::max(run.former, wanted - 1)));
+      storage::execute_with(connection,
+                            "UPDATE expiry SET usage_id = min(usage_id, ?1), audit_id = min(audit_id, ?1) "
+                            "WHERE max(usage_id, audit_id) > ?1",
+                            std::max(run.former, wanted - 1)));
   return run;
 }
 
 Result<void> insert_records(sqlite3* connection, ByteView packed) {
-  KITH_TRY(admin::Statement insert, prepare_request_insert(connection, "INSERT"));
+  KITH_TRY(storage::Statement insert, prepare_request_insert(connection, "INSERT"));
   IdRun run;
   const auto roll_up = [&]() -> Result<void> {
     if (run.last == run.former) return {};
@@ -166,11 +166,11 @@ Result<void> insert_records(sqlite3* connection, ByteView packed) {
 
 // Another node may have given the same id to another request, so each takes the next of its millisecond.
 Result<void> restore_records(sqlite3* connection, const json::array& records) {
-  KITH_TRY(admin::Statement insert, prepare_request_insert(connection, "INSERT"));
-  KITH_TRY(admin::Statement roll_up, admin::Statement::prepare(connection, kRollUp));
-  KITH_TRY(admin::Statement roll_up_labels, admin::Statement::prepare(connection, roll_up_labels_sql()));
-  KITH_TRY(admin::Statement next_id,
-           admin::Statement::prepare(
+  KITH_TRY(storage::Statement insert, prepare_request_insert(connection, "INSERT"));
+  KITH_TRY(storage::Statement roll_up, storage::Statement::prepare(connection, kRollUp));
+  KITH_TRY(storage::Statement roll_up_labels, storage::Statement::prepare(connection, roll_up_labels_sql()));
+  KITH_TRY(storage::Statement next_id,
+           storage::Statement::prepare(
                connection, "SELECT coalesce(max(id) + 1, ?1) FROM requests WHERE id >= ?1 AND id < ?2"));
   int64_t lowest = INT64_MAX;
   for (const json::value& record : records) {
@@ -191,20 +191,20 @@ Result<void> restore_records(sqlite3* connection, const json::array& records) {
       }
     }
     KITH_TRY_VOID(insert.step());
-    for (admin::Statement* sums : {&roll_up, &roll_up_labels}) {
+    for (storage::Statement* sums : {&roll_up, &roll_up_labels}) {
       sums->bind(int64_t{1}, id - 1, id);
       KITH_TRY_VOID(sums->step());
     }
     lowest = std::min(lowest, id - 1);
   }
-  return admin::execute_with(
+  return storage::execute_with(
       connection, "UPDATE expiry SET usage_id = min(usage_id, ?1), audit_id = min(audit_id, ?1)", lowest);
 }
 
 // The id of the last of the next few thousand rows between these two; `after` when there is none.
 Result<int64_t> end_of_chunk(sqlite3* connection, int64_t after, int64_t before) {
-  KITH_TRY(admin::Statement select,
-           admin::Statement::prepare(
+  KITH_TRY(storage::Statement select,
+           storage::Statement::prepare(
                connection,
                "SELECT coalesce(max(id), ?1) FROM "
                "(SELECT id FROM requests WHERE id > ?1 AND id < ?2 ORDER BY id LIMIT 4000)"));
@@ -228,14 +228,14 @@ constexpr Expiry kAuditExpiry{
     "workflow_id = '', error_message = '', request_body = '', response_body = '' WHERE id > ? AND id <= ?"};
 
 Result<bool> expire_chunk(sqlite3* connection, const Expiry& expiry, int64_t before_ms) {
-  KITH_TRY(const int64_t mark, admin::query_number(connection, expiry.read_mark));
+  KITH_TRY(const int64_t mark, storage::query_number(connection, expiry.read_mark));
   KITH_TRY(const int64_t end, end_of_chunk(connection, mark, before_ms << kRequestIdShift));
   if (end == mark) return false;
   if (&expiry == &kUsageExpiry)
-    KITH_TRY_VOID(admin::execute_with(connection, roll_up_labels_sql(), int64_t{-1}, mark, end));
-  KITH_TRY_VOID(admin::execute_with(connection, expiry.remove, mark, end));
-  KITH_TRY_VOID(admin::execute_with(connection, expiry.strip, mark, end));
-  KITH_TRY_VOID(admin::execute_with(connection, expiry.write_mark, end));
+    KITH_TRY_VOID(storage::execute_with(connection, roll_up_labels_sql(), int64_t{-1}, mark, end));
+  KITH_TRY_VOID(storage::execute_with(connection, expiry.remove, mark, end));
+  KITH_TRY_VOID(storage::execute_with(connection, expiry.strip, mark, end));
+  KITH_TRY_VOID(storage::execute_with(connection, expiry.write_mark, end));
   return true;
 }
 
@@ -262,7 +262,7 @@ std::string response_text(std::string_view id, const CallLabels* labels) {
 }
 
 Result<void> reprice_rows(sqlite3* connection, UsageFile::Repricing& job, int64_t end) {
-  KITH_TRY(admin::Statement select, admin::Statement::prepare(connection, R"(
+  KITH_TRY(storage::Statement select, storage::Statement::prepare(connection, R"(
     SELECT id, provider_name, provider_type, model, cost_source, input_tokens, cache_read_tokens,
       cache_write_tokens, cache_write_1h_tokens, input_audio_tokens, output_tokens, reasoning_tokens,
       output_audio_tokens
@@ -270,8 +270,8 @@ Result<void> reprice_rows(sqlite3* connection, UsageFile::Repricing& job, int64_
       AND ?3 IN ('', model, provider_name || '/', provider_name || '/' || model)
       AND (?4 IN ('', '/', user_path) OR instr(user_path, ?4 || '/') = 1))"));
   KITH_TRY(
-      admin::Statement update,
-      admin::Statement::prepare(
+      storage::Statement update,
+      storage::Statement::prepare(
           connection, "UPDATE requests SET input_cost = ?, output_cost = ?, cost_source = ? WHERE id = ?"));
   select.bind(job.after_id, end, job.selector, job.user_path);
   for (;;) {
@@ -344,7 +344,7 @@ Result<void> UsageFile::migrate(WallTime now) {
 }
 
 Result<void> UsageFile::repair(WallTime now) {
-  KITH_TRY_VOID(file_.load(admin::check_integrity, now));
+  KITH_TRY_VOID(file_.load(storage::check_integrity, now));
   return file_.load([](sqlite3*) { return Result<void>(); }, now);
 }
 
@@ -366,7 +366,7 @@ Result<bool> UsageFile::expire(Retention retention, WallTime now, Duration since
   bool has_more = false;
   const auto work = [&](sqlite3* connection) -> Result<void> {
     KITH_TRY(const bool is_clock_believed,
-             admin::may_sweep(connection, "SELECT max(id) >> 16 FROM requests", now, since_last));
+             storage::may_sweep(connection, "SELECT max(id) >> 16 FROM requests", now, since_last));
     if (!is_clock_believed) return {};
     KITH_TRY(const bool has_usage, expire_chunk(connection, kUsageExpiry, cutoff_ms(retention.usage_days)));
     KITH_TRY(const bool has_audit, expire_chunk(connection, kAuditExpiry, cutoff_ms(retention.audit_days)));

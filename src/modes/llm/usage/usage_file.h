@@ -2,10 +2,10 @@
 // its usage record and its audit entry, and their sums by the hour. Every call blocks.
 #pragma once
 
-#include "admin/storage/side_file.h"
 #include "modes/llm/prices/biller.h"
 #include "modes/llm/traits/traits.h"
 #include "modes/llm/usage/record.h"
+#include "storage/side_file.h"
 
 namespace kith::modes::llm {
 
@@ -42,10 +42,10 @@ class UsageFile {
   };
   Result<bool> reprice(Repricing& job, WallTime now);
 
-  const admin::SideFile& file() const { return file_; }
+  const storage::SideFile& file() const { return file_; }
 
  private:
-  admin::SideFile file_;
+  storage::SideFile file_;
 };
 
 }  // namespace kith::modes::llm

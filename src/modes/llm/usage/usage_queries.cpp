@@ -74,9 +74,10 @@ class Conditions {
   }
 
   // This outlives the statement's steps.
-  Result<admin::Statement> prepare(sqlite3* connection, const std::string& head,
-                                   const std::string& tail) const {
-    KITH_TRY(admin::Statement statement, admin::Statement::prepare(connection, (head + sql_ + tail).c_str()));
+  Result<storage::Statement> prepare(sqlite3* connection, const std::string& head,
+                                     const std::string& tail) const {
+    KITH_TRY(storage::Statement statement,
+             storage::Statement::prepare(connection, (head + sql_ + tail).c_str()));
     for (const json::value& parameter : parameters_) {
       if (parameter.is_string()) {
         statement.add(std::string_view(parameter.get_string()));
@@ -106,9 +107,9 @@ int64_t last_id_before(std::string_view before, std::string_view suffix) {
   return id <= 0 || suffix < before.substr(16) ? id : id - 1;
 }
 
-json::object entry_of(admin::Statement& row, std::string_view suffix) {
+json::object entry_of(storage::Statement& row, std::string_view suffix) {
   json::object entry;
-  entry["id"] = admin::audit_id_at(static_cast<uint64_t>(row.number(0))).append(suffix);
+  entry["id"] = storage::audit_id_at(static_cast<uint64_t>(row.number(0))).append(suffix);
   entry["timestamp"] = format_rfc3339(from_unix_ms(row.number(0) >> kRequestIdShift));
   for (int column = 1; column < row.columns(); ++column) {
     const std::string_view name = row.name(column);
@@ -125,7 +126,7 @@ json::object entry_of(admin::Statement& row, std::string_view suffix) {
 }
 
 Result<int64_t> count_requests(sqlite3* connection, const Conditions& conditions, const std::string& from) {
-  KITH_TRY(admin::Statement count,
+  KITH_TRY(storage::Statement count,
            conditions.prepare(connection, "SELECT count(*) FROM (SELECT 1" + from, " LIMIT 100000)"));
   KITH_TRY_VOID(count.step());
   return count.number(0);
@@ -158,10 +159,10 @@ Result<json::object> read_usage_totals(const std::string& path, const json::obje
   for (const std::string_view label : {"end_user", "tag"})
     if (const json::value* value = find(equal_of(query), label))
       conditions.add(std::string(label).append(" = ?"), *value);
-  KITH_TRY(const admin::Database::Connection connection, admin::connect_to(path, SQLITE_OPEN_READONLY));
+  KITH_TRY(const storage::Database::Connection connection, storage::connect_to(path, SQLITE_OPEN_READONLY));
   KITH_TRY(const std::string source, source_of_sums(connection.get(), wanted));
   // What was taken out of a sum of costs again may leave a rounding error below zero.
-  KITH_TRY(admin::Statement select,
+  KITH_TRY(storage::Statement select,
            conditions.prepare(
                connection.get(),
                "SELECT " + columns +
@@ -211,12 +212,12 @@ Result<json::object> read_request_log(const std::string& path, const json::objec
   // SQLite seeks by one upper bound only.
   conditions.add("id <= ?", std::min((time_at(query, "to_ms", kLatestMs) << kRequestIdShift) - 1,
                                      last_id_before(find_string(query, "before"), suffix)));
-  KITH_TRY(const admin::Database::Connection connection, admin::connect_to(path, SQLITE_OPEN_READONLY));
+  KITH_TRY(const storage::Database::Connection connection, storage::connect_to(path, SQLITE_OPEN_READONLY));
   json::object report;
   if (integer_at(query, "counts") != 0) {
     KITH_TRY(report["total"], count_requests(connection.get(), conditions, from));
   }
-  KITH_TRY(admin::Statement select,
+  KITH_TRY(storage::Statement select,
            conditions.prepare(connection.get(), "SELECT " + columns + from, " ORDER BY id DESC"));
   const auto limit =
       static_cast<size_t>(std::clamp<int64_t>(integer_at(query, "limit"), 1, admin::kMaxLogPage));

@@ -43,7 +43,7 @@ std::string key_hash(std::string_view value) { return hex(crypto::sha256(as_byte
 
 // What damage has taken may be a deactivation.
 rows::RowPtr find_key_row(const state::Rows& rows, std::string_view id) {
-  const auto* store = dynamic_cast<const admin::RowStore*>(&rows);
+  const auto* store = dynamic_cast<const storage::RowStore*>(&rows);
   return store != nullptr && store->is_shut(kAgentKeyKind) ? nullptr : rows.find(kAgentKeyKind, id);
 }
 

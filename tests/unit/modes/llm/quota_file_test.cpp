@@ -43,8 +43,9 @@ class QuotaFileTest : public testing::Test {
   }
   void run_sql(const std::string& sql) {
     file_.reset();
-    const admin::Database::Connection connection = admin::connect_to(path(), SQLITE_OPEN_READWRITE).value();
-    ASSERT_TRUE(admin::execute(connection.get(), sql));
+    const storage::Database::Connection connection =
+        storage::connect_to(path(), SQLITE_OPEN_READWRITE).value();
+    ASSERT_TRUE(storage::execute(connection.get(), sql));
   }
   bool is_lost() const { return file_->loss().since_ms != 0; }
 

@@ -194,7 +194,7 @@ ObjectCall::Refusal ObjectCall::find_page(bool of_batches, Page& page) const {
   for (const char* name : {"after", "after_id", "page", "before_id"})
     if (!options[name].empty()) after = options[name];
   // It may be a tombstone, since clients delete while they list.
-  const admin::RowStore& store = services.ledger.plane()->store();
+  const storage::RowStore& store = services.ledger.plane()->store();
   const rows::RowPtr cursor = after.empty() ? nullptr : store.table().find(kObjectKind, after).row;
   if (!after.empty() && !cursor) return no_such_object(after);
   NameSet only_ids;

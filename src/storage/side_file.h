@@ -4,9 +4,9 @@
 
 #include <functional>
 
-#include "admin/storage/sqlite.h"
+#include "storage/sqlite.h"
 
-namespace kith::admin {
+namespace kith::storage {
 
 class SideFile {
  public:
@@ -51,4 +51,4 @@ class SideFile {
   bool is_ready_ = false;
 };
 
-}  // namespace kith::admin
+}  // namespace kith::storage

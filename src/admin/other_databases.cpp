@@ -1,11 +1,11 @@
-#include "admin/storage/other_databases.h"
+#include "admin/other_databases.h"
 
 #include <algorithm>
 #include <filesystem>
 
-#include "admin/storage/sqlite.h"
 #include "config/typing.h"
 #include "http/message.h"
+#include "storage/sqlite.h"
 
 namespace kith::admin {
 namespace {
@@ -15,10 +15,10 @@ constexpr size_t kMaxOtherDatabases = 5;  // in one message
 // Its node may be running, so only the witness is read. Release 0.2.0 has none, and no state folder either,
 // which tells it from a node that is just creating its files.
 bool may_have_rows(const std::string& path) {
-  const std::optional<json::object> statement = WitnessFile(path).read(Log());
-  if (size_of_file(path) == 0) return false;
+  const std::optional<json::object> statement = storage::WitnessFile(path).read(Log());
+  if (storage::size_of_file(path) == 0) return false;
   std::error_code ignored;
-  return statement ? !RowWitness::of(*statement).held.empty()
+  return statement ? !storage::RowWitness::of(*statement).held.empty()
                    : !std::filesystem::exists(path + ".state", ignored);
 }
 

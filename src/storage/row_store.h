@@ -9,14 +9,14 @@
 
 #include <deque>
 
-#include "admin/storage/database.h"
 #include "platform/pool.h"
 #include "runtime/scope.h"
 #include "runtime/sync.h"
 #include "state/cookie_keys.h"
 #include "state/rows.h"
+#include "storage/database.h"
 
-namespace kith::admin {
+namespace kith::storage {
 
 inline std::string sealed_name(std::string_view field) { return "sealed_" + std::string(field); }
 // What seals rows where no other key is configured.
@@ -124,4 +124,4 @@ class RowStore final : public state::Rows {
   std::string audit_suffix_;  // tells this process's entries from those of other nodes
 };
 
-}  // namespace kith::admin
+}  // namespace kith::storage

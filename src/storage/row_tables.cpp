@@ -1,16 +1,16 @@
-#include "admin/storage/row_tables.h"
+#include "storage/row_tables.h"
 
 #include <sqlite3.h>
 
 #include <algorithm>
 #include <array>
 
-#include "admin/storage/salvage.h"
 #include "config/typing.h"
 #include "crypto/aead.h"
 #include "crypto/hash.h"
+#include "storage/salvage.h"
 
-namespace kith::admin {
+namespace kith::storage {
 namespace {
 
 // Rows are clustered by position, the order in which peers send them, so a joining node appends.
@@ -174,4 +174,4 @@ Result<void> write_checkpoint(sqlite3* connection, int64_t number) {
   return execute_with(connection, "REPLACE INTO checkpoints VALUES (1, ?)", number);
 }
 
-}  // namespace kith::admin
+}  // namespace kith::storage

@@ -8,11 +8,11 @@
 #include <map>
 #include <set>
 
-#include "admin/storage/row_store.h"
 #include "cluster/cluster.h"
 #include "rows/pull.h"
+#include "storage/row_store.h"
 
-namespace kith::admin {
+namespace kith::storage {
 
 class Replicator {
  public:
@@ -105,4 +105,4 @@ class Replicator {
   runtime::Scope scope_;
 };
 
-}  // namespace kith::admin
+}  // namespace kith::storage

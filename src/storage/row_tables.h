@@ -1,10 +1,10 @@
 // The tables of the rows' database (docs/formats/rows.md). Errors are as in sqlite.h.
 #pragma once
 
-#include "admin/storage/sqlite.h"
 #include "crypto/secret.h"
+#include "storage/sqlite.h"
 
-namespace kith::admin {
+namespace kith::storage {
 
 const SqliteSchema& rows_schema();
 
@@ -27,4 +27,4 @@ Result<void> insert_audit(sqlite3* connection, std::span<const AuditEntry> entri
 Result<int64_t> read_checkpoint(sqlite3* connection);
 Result<void> write_checkpoint(sqlite3* connection, int64_t number);
 
-}  // namespace kith::admin
+}  // namespace kith::storage

@@ -8,17 +8,17 @@
 #include <string>
 #include <vector>
 
-#include "admin/storage/tally.h"
-#include "admin/storage/witness.h"
 #include "base/log.h"
 #include "base/result.h"
 #include "crypto/secret.h"
 #include "platform/fd.h"
 #include "rows/table.h"
+#include "storage/tally.h"
+#include "storage/witness.h"
 
 struct sqlite3;
 
-namespace kith::admin {
+namespace kith::storage {
 
 struct AuditEntry {
   std::string id;  // sorts by time, and is unique in the cluster
@@ -93,4 +93,4 @@ class Database {
   bool is_new_ = false, has_foreign_log_ = false, is_witness_outdated_ = false;
 };
 
-}  // namespace kith::admin
+}  // namespace kith::storage

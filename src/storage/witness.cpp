@@ -1,14 +1,14 @@
-#include "admin/storage/witness.h"
+#include "storage/witness.h"
 
 #include <fcntl.h>
 
 #include <boost/json/serialize.hpp>
 
-#include "admin/storage/sqlite.h"
 #include "base/text.h"
 #include "crypto/hash.h"
+#include "storage/sqlite.h"
 
-namespace kith::admin {
+namespace kith::storage {
 namespace {
 
 constexpr size_t kChecksumDigits = 64;
@@ -92,4 +92,4 @@ Result<void> WitnessFile::replace(const json::object& statement) {
   return is_new ? Result<void>() : write(statement);
 }
 
-}  // namespace kith::admin
+}  // namespace kith::storage

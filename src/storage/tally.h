@@ -11,7 +11,7 @@
 #include "base/json.h"
 #include "rows/table.h"
 
-namespace kith::admin {
+namespace kith::storage {
 
 struct Tally {
   uint64_t digest = 0;                 // as rows::Table's; in a loss, 0 is unknown
@@ -49,4 +49,4 @@ struct RowWitness {
 // there every difference counts.
 Tallies lost_kinds(const Tallies& held, const Tallies& found, bool is_damaged);
 
-}  // namespace kith::admin
+}  // namespace kith::storage

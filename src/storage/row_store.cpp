@@ -1,4 +1,4 @@
-#include "admin/storage/row_store.h"
+#include "storage/row_store.h"
 
 #include <algorithm>
 
@@ -8,7 +8,7 @@
 #include "crypto/aead.h"
 #include "crypto/hash.h"
 
-namespace kith::admin {
+namespace kith::storage {
 namespace {
 
 constexpr size_t kMaxDatabaseJobs = 64;    // one transaction, and reads of the audit log
@@ -330,4 +330,4 @@ runtime::Task<void> RowStore::expire_audit() {
   }
 }
 
-}  // namespace kith::admin
+}  // namespace kith::storage

@@ -1,8 +1,8 @@
-#include "admin/storage/sweeps.h"
+#include "storage/sweeps.h"
 
 #include <cstdlib>
 
-namespace kith::admin {
+namespace kith::storage {
 namespace {
 
 constexpr int64_t kLongestStepMs = 86'400'000, kBelievedAfterMs = 86'400'000;
@@ -47,4 +47,4 @@ Result<bool> may_sweep(sqlite3* connection, const char* newest_sql, WallTime now
   return is_believed;
 }
 
-}  // namespace kith::admin
+}  // namespace kith::storage

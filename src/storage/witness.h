@@ -13,7 +13,7 @@
 #include "base/log.h"
 #include "platform/fd.h"
 
-namespace kith::admin {
+namespace kith::storage {
 
 class WitnessFile {
  public:
@@ -39,4 +39,4 @@ class WitnessFile {
 // 0 unless it is a whole number that is not negative.
 uint64_t unsigned_of(const json::value* value);
 
-}  // namespace kith::admin
+}  // namespace kith::storage

@@ -5,13 +5,13 @@
 #include <span>
 #include <string>
 
-#include "admin/storage/database.h"
 #include "base/bytes.h"
 #include "base/json.h"
+#include "storage/database.h"
 
 struct sqlite3_stmt;
 
-namespace kith::admin {
+namespace kith::storage {
 
 Error sqlite_error(sqlite3* connection);
 Error errno_error(const std::string& path);
@@ -90,4 +90,4 @@ std::string damaged_name(const std::string& path, WallTime now);
 // Closes the file and gives it that name, which it returns.
 Result<std::string> move_aside(const std::string& path, Database::Connection& connection, WallTime now);
 
-}  // namespace kith::admin
+}  // namespace kith::storage

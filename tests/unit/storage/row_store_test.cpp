@@ -1,6 +1,6 @@
 // What the request path gets from state::Rows.
 
-#include "admin/storage/row_store.h"
+#include "storage/row_store.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 
 #include "platform/runtime.h"
 
-namespace kith::admin {
+namespace kith::storage {
 namespace {
 
 using rows::Kind;
@@ -66,4 +66,4 @@ TEST_F(RowStoreTest, a_value_unseals_only_in_its_own_row) {
 }
 
 }  // namespace
-}  // namespace kith::admin
+}  // namespace kith::storage

@@ -1,6 +1,6 @@
 // What damage to the rows' files costs, and that a crash costs nothing.
 
-#include "admin/storage/database.h"
+#include "storage/database.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 
 #include "../../vectors/recorded.h"
 
-namespace kith::admin {
+namespace kith::storage {
 namespace {
 
 namespace fs = std::filesystem;
@@ -288,4 +288,4 @@ TEST_F(WitnessVectors, a_slot_is_written_and_read_as_recorded) {
 }
 
 }  // namespace
-}  // namespace kith::admin
+}  // namespace kith::storage

@@ -1,10 +1,10 @@
-#include "admin/storage/tally.h"
+#include "storage/tally.h"
 
 #include <algorithm>
 
-#include "admin/storage/witness.h"
+#include "storage/witness.h"
 
-namespace kith::admin {
+namespace kith::storage {
 namespace {
 
 // In the order of rows::wins. No sum overflows below 2^32 rows.
@@ -99,4 +99,4 @@ Tallies lost_kinds(const Tallies& held, const Tallies& found, bool is_damaged) {
   return lost;
 }
 
-}  // namespace kith::admin
+}  // namespace kith::storage

@@ -1,4 +1,4 @@
-#include "admin/storage/salvage.h"
+#include "storage/salvage.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -11,7 +11,7 @@
 #include "base/codec.h"
 #include "platform/fd.h"
 
-namespace kith::admin {
+namespace kith::storage {
 namespace {
 
 constexpr size_t kDefaultPageBytes = 4096, kLeastPageBytes = 512;
@@ -167,4 +167,4 @@ void salvage(const std::string& path, const std::string& log_path, const Salvage
   salvage(image_of(file), image_of(log), visit);
 }
 
-}  // namespace kith::admin
+}  // namespace kith::storage

@@ -14,7 +14,7 @@
 
 #include "base/bytes.h"
 
-namespace kith::admin {
+namespace kith::storage {
 
 struct SalvagedRecord {
   struct Field {
@@ -40,4 +40,4 @@ void salvage(const FileImage& file, const FileImage& log, const SalvageVisit& vi
 // Either may be missing. Closing a file drops this process's locks on it, so SQLite must not have it open.
 void salvage(const std::string& path, const std::string& log_path, const SalvageVisit& visit);
 
-}  // namespace kith::admin
+}  // namespace kith::storage

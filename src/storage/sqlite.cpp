@@ -1,4 +1,4 @@
-#include "admin/storage/sqlite.h"
+#include "storage/sqlite.h"
 
 #include <fcntl.h>
 #include <sqlite3.h>
@@ -11,7 +11,7 @@
 #include "base/utf8.h"
 #include "http/message.h"
 
-namespace kith::admin {
+namespace kith::storage {
 namespace {
 
 constexpr int kBusyTimeoutMs = 2000;  // an operator's sqlite3 may hold a lock for a moment
@@ -244,4 +244,4 @@ Result<std::string> move_aside(const std::string& path, Database::Connection& co
   return aside;
 }
 
-}  // namespace kith::admin
+}  // namespace kith::storage

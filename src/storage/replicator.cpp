@@ -1,9 +1,9 @@
-#include "admin/storage/replicator.h"
+#include "storage/replicator.h"
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 
-namespace kith::admin {
+namespace kith::storage {
 namespace {
 
 constexpr Duration kTick = 200ms, kTickWhileJoining = 20ms;
@@ -321,4 +321,4 @@ runtime::Task<std::vector<std::string>> Replicator::spread(std::vector<rows::Row
   co_return waiting_for;
 }
 
-}  // namespace kith::admin
+}  // namespace kith::storage

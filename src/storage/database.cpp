@@ -1,4 +1,4 @@
-#include "admin/storage/database.h"
+#include "storage/database.h"
 
 #include <fcntl.h>
 #include <sqlite3.h>
@@ -7,10 +7,10 @@
 
 #include <filesystem>
 
-#include "admin/storage/row_tables.h"
-#include "admin/storage/sweeps.h"
+#include "storage/row_tables.h"
+#include "storage/sweeps.h"
 
-namespace kith::admin {
+namespace kith::storage {
 namespace {
 
 constexpr size_t kSalvagedEntriesAtOnce = 4096;
@@ -329,4 +329,4 @@ Result<std::vector<rows::RowPtr>> Database::read_rows(const std::string& path) {
   return found;
 }
 
-}  // namespace kith::admin
+}  // namespace kith::storage

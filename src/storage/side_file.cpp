@@ -1,11 +1,11 @@
-#include "admin/storage/side_file.h"
+#include "storage/side_file.h"
 
 #include <sqlite3.h>
 #include <sys/stat.h>
 
 #include <filesystem>
 
-namespace kith::admin {
+namespace kith::storage {
 
 bool SideFile::exists() const {
   struct stat status {};
@@ -85,4 +85,4 @@ Result<void> SideFile::inspect(const Work& work) const {
   return work(connection.get());
 }
 
-}  // namespace kith::admin
+}  // namespace kith::storage

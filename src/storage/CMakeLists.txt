@@ -1,0 +1,1 @@
+kith_room(storage ROOMS cluster rows platform PRIVATE_LIBS PkgConfig::sqlite3)
