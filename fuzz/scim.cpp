@@ -2,14 +2,14 @@
 // is JSON, and a user who was accepted can be read back.
 #include <boost/json/serialize.hpp>
 
-#include "admin/scim/edit.h"
-#include "admin/scim/filter.h"
-#include "admin/scim/protocol.h"
 #include "base/bytes.h"
 #include "base/check.h"
+#include "users/scim/edit.h"
+#include "users/scim/filter.h"
+#include "users/scim/protocol.h"
 
 using namespace kith;
-using namespace kith::admin::scim;
+using namespace kith::users::scim;
 
 namespace {
 

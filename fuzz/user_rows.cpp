@@ -1,12 +1,12 @@
 // A user's record or status, as a member or a backup may send it. What is read is written and read again the
 // same, and a record has the same names without its groups.
-#include "admin/users/user_rows.h"
+#include "users/user_rows.h"
 
 #include "base/check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace kith;
-  using namespace kith::admin;
+  using namespace kith::users;
   const std::string_view body = as_text(ByteView(data, size));
   if (const std::optional<UserStatus> status = decode_status(body)) {
     const std::string written = encode_status(*status);

@@ -11,7 +11,7 @@ namespace kith::admin {
 
 class Losses;
 class Backups;
-class UserRecords;
+class KnownUsers;
 
 using Report = Result<json::object>;
 struct Reports {
@@ -56,8 +56,8 @@ class ControlPlane {
   void watch_members(std::function<std::string()> concern) { members_concern_ = std::move(concern); }
   std::string members_concern() const { return members_concern_ ? members_concern_() : ""; }
   // Before start(). They outlive every request, and are for any thread. Null until then.
-  void set_users(const UserRecords& users) { users_ = &users; }
-  const UserRecords* users() const { return users_; }
+  void set_users(const KnownUsers& users) { users_ = &users; }
+  const KnownUsers* users() const { return users_; }
   void collect(metrics::Samples& out) const;
 
   // Saves the rows together with an audit entry, and spreads them. Returns the fields `confirmed` and
@@ -110,7 +110,7 @@ class ControlPlane {
   std::map<std::string, std::vector<Reporter>, std::less<>> reporters_;
   Backups* backups_ = nullptr;  // one of the services
   std::atomic<bool> is_restoring_{false};
-  const UserRecords* users_ = nullptr;
+  const KnownUsers* users_ = nullptr;
   PresentRoutes routes_;
   std::function<uint64_t()> requests_;
   std::function<std::string()> members_concern_;

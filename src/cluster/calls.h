@@ -38,8 +38,8 @@ enum class Service : uint8_t {
   roots = 14,          // asked: src/app/roots/root_exchange.h
   subscribers = 16,    // asked: src/redis/server/pubsub.h
   all_counts = 17,     // asked: shared_counters.h
-  users = 18,          // asked: src/admin/users/user_store.h
-  user_reports = 19,   // asked: src/admin/users/user_control.h
+  users = 18,          // asked: src/users/user_store.h
+  user_reports = 19,   // asked: src/users/user_control.h
   configuration = 20,  // told: src/app/status/config_digests.h
 };
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "admin/access/known_users.h"
 #include "admin/access/roles.h"
-#include "admin/users/user_records.h"
 #include "base/text.h"
 #include "gateway/recheck/user_checks.h"
 
@@ -11,7 +11,7 @@ namespace kith::admin {
 namespace {
 
 // As much of the login as a directory needs to find the user again.
-identity::Identity identity_of_maker(const Person& person, const std::optional<UserRecord>& user,
+identity::Identity identity_of_maker(const Person& person, const std::optional<KnownUsers::Maker>& user,
                                      WallTime seen) {
   identity::Identity who;
   who.connector = person.connector;
@@ -64,7 +64,7 @@ runtime::Task<Result<void>> check_maker(const ControlPlane& plane, const Caller&
   if (!token || std::ranges::any_of(context.routes.config.connectors, is_provisioned))
     co_return Result<void>();
   gateway::Identities identities;
-  identities.push_back(identity_of_maker(person, plane.users()->record(person.provider, person.subject),
+  identities.push_back(identity_of_maker(person, plane.users()->maker(person.provider, person.subject),
                                          from_unix_ms(token->created_ms)));
   auto checking = context.user_checks->check(identities, state::SessionKey(), gateway::Patience::request);
   const gateway::UserChecks::Outcome outcome = co_await std::move(checking);

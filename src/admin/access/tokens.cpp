@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <array>
 
+#include "admin/access/known_users.h"
 #include "admin/access/makers.h"
 #include "admin/access/roles.h"
 #include "admin/api/parameters.h"
 #include "admin/team_kind.h"
-#include "admin/users/user_records.h"
 #include "base/text.h"
 #include "crypto/hash.h"
 
@@ -66,11 +66,9 @@ std::string_view person_refusal(const ControlPlane& plane, Person person, const 
   who.connector = person.provider;
   who.subject = person.subject;
   if (plane.users()->is_disabled(who)) return "was made by a user who is disabled";
-  if (std::optional<UserRecord> user = plane.users()->record(person.provider, person.subject, true)) {
+  if (const std::optional<KnownUsers::Maker> user = plane.users()->maker(person.provider, person.subject)) {
     if (user->is_gone) return "was made by a user who is gone";
     if (access.role_claim == "groups") {
-      for (std::string& group : plane.users()->provisioned_groups(*user))
-        user->groups.push_back(std::move(group));
       std::erase_if(person.role_values, [&user](const std::string& value) {
         return std::ranges::count(user->groups, value) == 0;
       });
@@ -274,16 +272,15 @@ Result<Caller> caller_of_token(const ControlPlane& plane, std::string_view value
   return caller;
 }
 
-runtime::Task<Result<void>> revoke_tokens_of(ControlPlane& plane, const UserStatus& status) {
-  std::vector<rows::RowPtr> revoked =
-      tokens_of_user(plane, status.connector, status.subject, status.is_by_name);
+runtime::Task<Result<void>> revoke_tokens(ControlPlane& plane, std::vector<rows::RowPtr> revoked,
+                                          std::string actor_name, std::string maker) {
   for (rows::RowPtr& row : revoked)
     row = std::make_shared<const rows::Row>(
         rows::next_version(row.get(), kTokenKind, row->id, rows::State::deactivated, row->body, plane.now()));
   if (revoked.empty()) co_return Result<void>();
   Caller actor;
-  actor.name = status.actor;
-  std::string target = std::to_string(revoked.size()) + " of " + status.connector + ":" + status.subject;
+  actor.name = std::move(actor_name);
+  std::string target = std::to_string(revoked.size()) + " of " + maker;
   runtime::Task<Result<json::object>> writing =
       plane.write(std::move(revoked), std::move(actor), "token.deactivated", std::move(target));
   const Result<json::object> written = co_await std::move(writing);

@@ -7,8 +7,6 @@
 
 namespace kith::admin {
 
-struct UserStatus;
-
 inline constexpr std::string_view kTokenPrefix = "at_kith_";
 
 const Extension& token_extension();
@@ -17,9 +15,9 @@ const Extension& token_extension();
 // when this node may not know of a revocation.
 Result<Caller> caller_of_token(const ControlPlane& plane, std::string_view value);
 
-// For a user who is disabled, so that enabling brings no token back. On the control loop; the status outlives
-// the task.
-runtime::Task<Result<void>> revoke_tokens_of(ControlPlane& plane, const UserStatus& status);
+// For a user who is disabled, so that enabling brings no token back. On the control loop.
+runtime::Task<Result<void>> revoke_tokens(ControlPlane& plane, std::vector<rows::RowPtr> revoked,
+                                          std::string actor_name, std::string maker);
 
 // Of the rows of an import or a backup. Whoever can bring in a token chooses its role, expiry and maker, so
 // this fails with denied when a person or a token tries.

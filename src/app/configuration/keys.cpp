@@ -6,7 +6,6 @@
 #include "admin/access/tokens.h"
 #include "admin/failovers.h"
 #include "admin/keys.h"
-#include "admin/scim/extension.h"
 #include "base/text.h"
 #include "cluster/keys.h"
 #include "gateway/assertion/keys.h"
@@ -19,6 +18,7 @@
 #include "platform/keys.h"
 #include "redis/keys.h"
 #include "telemetry/keys.h"
+#include "users/scim/extension.h"
 
 namespace kith::app {
 
@@ -221,7 +221,7 @@ struct Tables {
       if (mode.prepare != nullptr) preparations.push_back(mode.prepare);
       if (mode.admin != nullptr) extensions.push_back(mode.admin);
     }
-    extensions.push_back(&admin::scim::extension());
+    extensions.push_back(&users::scim::extension());
     extensions.push_back(&admin::failover_extension());
     extensions.push_back(&admin::token_extension());
     keys = make_top_keys(modes);

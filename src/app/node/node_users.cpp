@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "admin/users/user_backup.h"
 #include "identity/connectors/continuity/config.h"
+#include "users/user_backup.h"
 
 namespace kith::app {
 namespace {
@@ -40,7 +40,7 @@ runtime::Task<void> follow_statuses(NodeUsers& users, runtime::Loop& loop) {
 }
 
 // A node with a control plane has this route for all that it may lose.
-runtime::Task<admin::ControlReply> accept_lost_users(admin::UserStore& store, std::string node_name) {
+runtime::Task<admin::ControlReply> accept_lost_users(users::UserStore& store, std::string node_name) {
   json::object opened;
   if (store.loss()) {
     runtime::Task<Result<void>> accepting = store.accept_loss();
@@ -57,7 +57,7 @@ runtime::Task<admin::ControlReply> accept_lost_users(admin::UserStore& store, st
 }  // namespace
 
 state::SessionStore& Node::build_users(state::SessionStore& sessions) {
-  admin::UserStore::Options options;
+  users::UserStore::Options options;
   options.is_out_of_reach = folder_.is_unreadable();
   if (folder_.is_held() || options.is_out_of_reach) {
     options.path = folder_.path("users.db");
@@ -71,7 +71,7 @@ state::SessionStore& Node::build_users(state::SessionStore& sessions) {
       options.clusters.push_back(cluster);
   const Log log = log_.named("users");
   users_ = std::make_shared<NodeUsers>(std::move(options), runtime_.control_ports(), log);
-  users_->control.emplace(admin::UserAdmin::Parts{
+  users_->control.emplace(users::UserAdmin::Parts{
       .loop = runtime_.control(),
       .store = users_->store,
       .disabled = users_->disabled,
@@ -91,14 +91,14 @@ state::SessionStore& Node::build_users(state::SessionStore& sessions) {
       .plane = plane_.get()});
   if (plane_) plane_->set_users(users_->records);
   metrics_.add_collector([this](metrics::Samples& out) {
-    out.gauge("users", "User records.", {}, users_->store.table().count(admin::kUserRecords));
+    out.gauge("users", "User records.", {}, users_->store.table().count(users::kUserRecords));
   });
   watch_lost_users();
   return users_->sessions.emplace(sessions, users_->disabled);
 }
 
 void Node::watch_lost_users() {
-  admin::UserStore& store = users_->store;
+  users::UserStore& store = users_->store;
   concerns_.emplace_back([&store](std::vector<std::string>& concerns) {
     // A disk that is full or read-only is told of for the whole folder.
     if (store.rows().unsaved() > 0 && !store.rows().failure().empty())
@@ -126,16 +126,16 @@ void Node::watch_lost_users() {
 void Node::add_users_to(state::Stores& stores) {
   state::ServicesByType services = node_services();
   services[typeid(identity::Users)] = static_cast<identity::Users*>(&users_->records);
-  services[typeid(admin::UserControl)] = static_cast<admin::UserControl*>(&*users_->control);
+  services[typeid(users::UserControl)] = static_cast<users::UserControl*>(&*users_->control);
   stores.set_rows(stores.rows(), std::move(services));
   stores.decorate_records([this](state::SessionStore& records) {
-    return std::make_unique<admin::WithoutDisabledUsers>(records, users_->disabled);
+    return std::make_unique<users::WithoutDisabledUsers>(records, users_->disabled);
   });
 }
 
 void Node::serve_users(const admin::UserSessions& sessions) {
   users_->control->serve(*control_, sessions);
-  if (plane_) admin::add_user_parts(plane_->backups(), users_->store);
+  if (plane_) users::add_user_parts(plane_->backups(), users_->store);
 }
 
 void Node::tell_users_of_routes() {

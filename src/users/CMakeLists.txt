@@ -1,0 +1,1 @@
+kith_room(users ROOMS admin)

@@ -1,0 +1,116 @@
+#include "users/disabled_users.h"
+
+#include <algorithm>
+
+#include "identity/users.h"
+
+namespace kith::users {
+namespace {
+
+constexpr Duration kWatchedUserLookup = 2s;  // for a store in Redis to respond
+// Later than any token says it was issued.
+constexpr auto kMarkedAhead = std::chrono::hours(24);
+
+state::SessionDecorator::Written refuse_disabled() { co_return identity::disabled_user(); }
+
+}  // namespace
+
+size_t DisabledUsers::bit_of(std::string_view key) {
+  size_t number = 0;
+  for (const char byte : key.substr(0, 3)) number = number << 8 | static_cast<uint8_t>(byte);
+  return number % (kFilterWords * 64);
+}
+
+std::vector<DisabledUsers::Entry> DisabledUsers::of(std::string_view key) const {
+  std::vector<Entry> entries;
+  if (store_.table().count(kUserStatuses) == 0) return entries;
+  for (const DisableCause cause : kDisableCauses) {
+    const rows::RowPtr row = store_.table().find(kUserStatuses, status_id(key, cause)).row;
+    if (!row) continue;
+    UserStatus status = decode_status(row->body).value_or(UserStatus{.is_disabled = true});
+    if (status.is_disabled) entries.push_back({cause, row->updated(), std::move(status)});
+  }
+  return entries;
+}
+
+bool DisabledUsers::has(std::string_view key, DisableCause cause) const {
+  return std::ranges::count(of(key), cause, &Entry::cause) > 0;
+}
+
+bool DisabledUsers::has_any(std::span<const store::Key> scopes) const {
+  const uint64_t revision = store_.table().revision(kUserStatuses);
+  if (revision == 0) return false;
+  const bool is_filter_whole = revision_.load() == revision;
+  return std::ranges::any_of(scopes, [&](const store::Key& scope) {
+    const std::string_view key = as_text(scope.view().first(kUserKeyBytes));
+    const size_t bit = bit_of(key);
+    if (is_filter_whole && (filter_[bit / 64].load() >> (bit % 64) & 1U) == 0) return false;
+    const std::vector<Entry> entries = of(key);
+    if (entries.empty()) return false;
+    const UserStatus& status = entries.front().status;
+    const std::string reused = subject_row_id(SubjectLink::reused_name, status.connector, status.subject);
+    return !store_.table().find(kUserSubjects, reused).row;
+  });
+}
+
+// A bit is cleared in the same store that sets the others of its word, so no reader misses a disabled user.
+bool DisabledUsers::refresh() {
+  const uint64_t revision = store_.table().revision(kUserStatuses);
+  if (revision == revision_.load()) return false;
+  std::vector<uint64_t> words(kFilterWords);
+  for (const rows::RowPtr& row : store_.table().all(kUserStatuses)) {
+    if (is_enabling(row->body)) continue;
+    const size_t bit = bit_of(row->id);
+    words[bit / 64] |= uint64_t{1} << (bit % 64);
+  }
+  for (size_t i = 0; i < kFilterWords; ++i) filter_[i].store(words[i]);
+  revision_.store(revision);
+  return true;
+}
+
+bool WithoutDisabledUsers::is_refused(const state::SessionLookup& found) const {
+  return found.state == state::SessionState::live && found.record && disabled_.has_any(found.record->scopes);
+}
+
+state::SessionLookup WithoutDisabledUsers::judged(state::SessionLookup found) const {
+  if (!is_refused(found)) return found;
+  return {.state = state::SessionState::ended, .reason = state::EndReason::administrator};
+}
+
+runtime::Task<Result<state::SessionLookup>> WithoutDisabledUsers::look(runtime::Loop& here,
+                                                                       state::SessionKey key, WallTime now,
+                                                                       MonoTime deadline) {
+  KITH_CO_TRY(state::SessionLookup found, co_await inner().look(here, key, now, deadline));
+  co_return judged(std::move(found));
+}
+
+state::SessionDecorator::Written WithoutDisabledUsers::create(runtime::Loop& here, state::SessionKey key,
+                                                              state::SessionRecord record,
+                                                              state::AckLevel level, MonoTime deadline) {
+  if (disabled_.has_any(record.scopes)) return refuse_disabled();
+  return inner().create(here, key, std::move(record), level, deadline);
+}
+
+WallTime WithoutDisabledUsers::marked_at(std::span<const store::Key> scopes, WallTime now) {
+  if (disabled_.is_unknown() || disabled_.has_any(scopes)) return now + kMarkedAhead;
+  return inner().marked_at(scopes, now);
+}
+
+runtime::Task<Result<WallTime>> WithoutDisabledUsers::look_marked(runtime::Loop& here,
+                                                                  std::vector<store::Key> scopes,
+                                                                  MonoTime deadline) {
+  if (disabled_.is_unknown()) co_return Error(Code::unavailable, "this node has lost who is disabled");
+  if (disabled_.has_any(scopes)) co_return here.wall_now() + kMarkedAhead;
+  runtime::Task<Result<WallTime>> looking = inner().look_marked(here, std::move(scopes), deadline);
+  co_return co_await std::move(looking);
+}
+
+runtime::Task<void> WithoutDisabledUsers::end_watched(runtime::Loop& here) {
+  const std::vector<state::SessionKey> watched = watches().keys();
+  for (const state::SessionKey& key : watched) {
+    const auto found = co_await inner().look(here, key, here.wall_now(), here.now() + kWatchedUserLookup);
+    if (found && is_refused(*found)) watches().ended(key);
+  }
+}
+
+}  // namespace kith::users

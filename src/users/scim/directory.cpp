@@ -1,0 +1,182 @@
+#include "users/scim/directory.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "identity/ldap/names.h"
+#include "state/rows.h"
+
+namespace kith::users::scim {
+namespace {
+
+template <class Index, class Resource>
+void erase_from(Index& index, const std::string& key, const Resource* resource) {
+  const auto [first, last] = index.equal_range(key);
+  const auto found =
+      std::find_if(first, last, [resource](const auto& one) { return one.second == resource; });
+  if (found != last) index.erase(found);
+}
+
+}  // namespace
+
+Directory::Resource& Directory::Resources::at(std::string_view id) {
+  auto& [key, resource] = *by_id.try_emplace(std::string(id)).first;
+  resource.id = key;
+  return resource;
+}
+
+const Directory::Resource* Directory::Resources::find(std::string_view id) const {
+  const auto found = by_id.find(id);
+  return found == by_id.end() ? nullptr : &found->second;
+}
+
+std::string Directory::key_of(By by, std::string_view text) {
+  return identity::ldap::fold_case(text).insert(0, 1, static_cast<char>(by));
+}
+
+std::vector<const Directory::Resource*> Directory::all_with(const Index& index, const std::string& key) {
+  std::vector<const Resource*> found;
+  for (auto [one, last] = index.equal_range(key); one != last; ++one) found.push_back(one->second);
+  std::ranges::sort(found, {}, &Resource::id);
+  return found;
+}
+
+uint64_t Directory::revision() const {
+  return table_.revision(kUsers) + table_.revision(kGroups) + table_.revision(kStatements);
+}
+
+std::unique_lock<std::mutex> Directory::current() {
+  std::unique_lock lock(mutex_);
+  for (const rows::Kind kind : kKinds) follow(kind, followed_[kind]);
+  return lock;
+}
+
+void Directory::follow(rows::Kind kind, Followed& followed) {
+  const uint64_t latest = table_.revision(kind);
+  if (std::exchange(followed.revision, latest) == latest) return;
+  const rows::LeafSums sums = table_.leaf_sums(kind);
+  followed.sums.resize(rows::kLeafCount);
+  followed.fingerprints.resize(rows::kLeafCount);
+  for (size_t leaf = 0; leaf < rows::kLeafCount; ++leaf) {
+    if (std::exchange(followed.sums[leaf], sums[leaf]) == sums[leaf]) continue;
+    std::vector<uint64_t> fingerprints;
+    for (const rows::Table::Slot& slot : table_.leaf(kind, static_cast<uint16_t>(leaf))) {
+      fingerprints.push_back(slot.fingerprint);
+      if (!std::ranges::binary_search(followed.fingerprints[leaf], slot.fingerprint)) take(slot.row);
+    }
+    std::ranges::sort(fingerprints);
+    followed.fingerprints[leaf] = std::move(fingerprints);
+  }
+}
+
+void Directory::take(const rows::RowPtr& row) {
+  const std::vector<std::string_view> parts = split(row->id, '/');
+  if (parts.size() != (row->kind == kStatements ? 3U : 2U)) return;
+  Tenant& tenant = tenants_[std::string(parts[0])];
+  if (row->kind == kUsers) take_resource(tenant.users, user_type(), parts[1], row);
+  if (row->kind == kGroups) take_resource(tenant.groups, group_type(), parts[1], row);
+  if (row->kind == kStatements) take_statement(tenant, tenant.users.at(parts[1]), parts[2], row);
+}
+
+void Directory::take_resource(Resources& resources, const ResourceType& type, std::string_view id,
+                              const rows::RowPtr& row) {
+  Resource& resource = resources.at(id);
+  for (const std::string& key : std::exchange(resource.keys, {}))
+    erase_from(resources.by_key, key, &resource);
+  const auto add_key = [&](By by, std::string_view text) {
+    std::string key = key_of(by, text);
+    if (text.empty() || std::ranges::count(resource.keys, key) > 0) return;
+    resources.by_key.emplace(key, &resource);
+    resource.keys.push_back(std::move(key));
+  };
+  Stored stored = decode_stored(*row);
+  resource.row = row;
+  resource.name = find_string(stored.attributes, type.naming);
+  add_key(By::name, resource.name);
+  add_key(By::external_id, find_string(stored.attributes, "externalId"));
+  for (const std::string& name : stored.former_names) add_key(By::former_name, name);
+  if (!is_user(type)) resource.former_names = stored.former_names;
+  if (const json::array* emails = stored.attributes["emails"].if_array()) {
+    for (const json::value& email : *emails)
+      if (email.is_object()) add_key(By::email, find_string(email.get_object(), "value"));
+  }
+}
+
+void Directory::take_statement(Tenant& tenant, Resource& user, std::string_view about,
+                               const rows::RowPtr& row) {
+  if (about == "link") {
+    erase_from(tenant.by_subject, user.subject, &user);
+    const json::object fields = state::fields_of(*row);
+    user.subject = find_string(fields, "subject");
+    if (!user.subject.empty()) tenant.by_subject.emplace(user.subject, &user);
+    return;
+  }
+  user.stated = std::max(user.stated, row->updated());
+  if (about == "active") user.activity = row;
+  if (!is_resource_id(about)) return;
+  Resource& group = tenant.groups.at(about);
+  group.stated = std::max(group.stated, row->updated());
+  std::erase(user.left_groups, &group);
+  if (row->state == rows::State::live) {
+    user.related.insert(&group);
+    group.related.insert(&user);
+  } else {
+    user.related.erase(&group);
+    group.related.erase(&user);
+    user.left_groups.push_back(&group);
+  }
+}
+
+const Directory::Tenant& Directory::tenant_of(std::string_view connector) const {
+  const auto found = tenants_.find(connector);
+  return found == tenants_.end() ? nobody_ : found->second;
+}
+
+const Directory::Resources& Directory::resources_of(std::string_view connector,
+                                                    const ResourceType& type) const {
+  return is_user(type) ? tenant_of(connector).users : tenant_of(connector).groups;
+}
+
+std::optional<Entry> Directory::find(std::string_view connector, const ResourceType& type,
+                                     std::string_view id) {
+  const auto lock = current();
+  const Resource* resource = resources_of(connector, type).find(id);
+  if (resource == nullptr || !resource->exists()) return std::nullopt;
+  return resource->entry();
+}
+
+std::vector<Entry> Directory::find_by(std::string_view connector, const ResourceType& type, By by,
+                                      std::string_view text) {
+  const auto lock = current();
+  std::vector<Entry> entries;
+  for (const Resource* resource : all_with(resources_of(connector, type).by_key, key_of(by, text)))
+    if (resource->exists()) entries.push_back(resource->entry());
+  return entries;
+}
+
+Directory::Page Directory::page(std::string_view connector, const ResourceType& type, size_t skipped,
+                                size_t most) {
+  const auto lock = current();
+  Page found;
+  for (const auto& [id, resource] : resources_of(connector, type).by_id) {
+    if (!resource.exists()) continue;
+    if (found.total++ >= skipped && found.entries.size() < most) found.entries.push_back(resource.entry());
+  }
+  return found;
+}
+
+std::vector<Reference> Directory::related(std::string_view connector, const ResourceType& type,
+                                          std::string_view id) {
+  std::vector<Reference> references;
+  {
+    const auto lock = current();
+    const Resource* resource = resources_of(connector, type).find(id);
+    if (resource == nullptr || !resource->exists()) return references;
+    for (const Resource* other : resource->related)
+      if (other->exists()) references.push_back({std::string(other->id), other->name});
+  }
+  std::ranges::sort(references, {}, &Reference::id);
+  return references;
+}
+
+}  // namespace kith::users::scim

@@ -1,0 +1,131 @@
+// The users and groups of all connectors, indexed by name and membership. It follows the rows: each call
+// first reads those leaves of the table's digest tree that have changed, so a write costs what it changes.
+// Every method is for any thread, and returns copies.
+#pragma once
+
+#include <map>
+#include <mutex>
+#include <optional>
+#include <unordered_map>
+#include <unordered_set>
+
+#include "users/scim/scim_rows.h"
+
+namespace kith::users::scim {
+
+// What a resource is looked up by, without regard to case.
+enum class By : char { name = 'n', external_id = 'x', email = 'e', former_name = 'f' };
+
+struct Entry {
+  std::string id;
+  rows::RowPtr row;
+  bool is_active = true;
+  WallTime modified{};  // its statements count too
+};
+
+struct Reference {
+  std::string id, name;
+};
+
+struct Login {
+  std::string subject;  // as Kith issues it; "": whoever has the names
+  By by = By::name;
+  std::vector<std::string> names{};           // the first that fits counts
+  std::vector<std::string> unproven_names{};  // these can only disable
+};
+
+struct Match {
+  bool is_disabled = false;
+  std::string id{};        // of the active user that the login is; "": there is none
+  bool is_linked = false;  // false: only the name says so
+  std::vector<std::string> groups{}, left_groups{};  // by name
+};
+
+// Those whose status may depend on one user of the provider.
+struct Namesakes {
+  std::vector<std::string> names{}, external_ids{};
+  std::vector<std::string> subjects{};
+  bool were_disabled = false;  // one of them is, or once was
+};
+
+class Directory {
+ public:
+  explicit Directory(const rows::Table& table) : table_(table) {}  // which outlives this
+
+  const rows::Table& table() const { return table_; }
+  uint64_t revision() const;
+  void catch_up() { (void)current(); }
+
+  // None of these has what was deleted. Lists are ordered by id.
+  std::optional<Entry> find(std::string_view connector, const ResourceType& type, std::string_view id);
+  std::vector<Entry> find_by(std::string_view connector, const ResourceType& type, By by,
+                             std::string_view text);
+  struct Page {
+    size_t total = 0;
+    std::vector<Entry> entries;
+  };
+  Page page(std::string_view connector, const ResourceType& type, size_t skipped, size_t most);
+  // The members of a group, or the groups of a user.
+  std::vector<Reference> related(std::string_view connector, const ResourceType& type, std::string_view id);
+
+  // A user belongs to the first subject that it is linked to, whatever either is called later.
+  Match match(std::string_view connector, const Login& login, bool with_groups);
+  Namesakes namesakes(std::string_view connector, std::string_view user);  // also of a deleted one
+
+ private:
+  struct Resource {
+    std::string_view id;  // its key in the map
+    rows::RowPtr row;     // null: only statements have come so far
+    std::string name, subject;
+    std::vector<std::string> former_names;  // of a group
+    std::vector<std::string> keys;          // in Resources::by_key
+    rows::RowPtr activity;
+    WallTime stated{};
+    std::unordered_set<const Resource*> related;
+    std::vector<const Resource*> left_groups;
+
+    bool exists() const { return row && row->state == rows::State::live; }
+    bool is_active() const { return exists() && (!activity || activity->state == rows::State::live); }
+    Entry entry() const { return {std::string(id), row, is_active(), std::max(row->updated(), stated)}; }
+  };
+  using Index = std::unordered_multimap<std::string, const Resource*>;
+  struct Resources {
+    std::map<std::string, Resource, std::less<>> by_id;  // nothing is ever erased
+    Index by_key;
+    Resource& at(std::string_view id);
+    const Resource* find(std::string_view id) const;
+  };
+  struct Tenant {
+    Resources users, groups;
+    Index by_subject;
+  };
+  struct Followed {
+    uint64_t revision = 0;
+    rows::LeafSums sums;
+    std::vector<std::vector<uint64_t>> fingerprints;  // of each leaf, sorted
+  };
+
+  std::unique_lock<std::mutex> current();
+  void follow(rows::Kind kind, Followed& followed);
+  void take(const rows::RowPtr& row);
+  static void take_resource(Resources& resources, const ResourceType& type, std::string_view id,
+                            const rows::RowPtr& row);
+  static void take_statement(Tenant& tenant, Resource& user, std::string_view about, const rows::RowPtr& row);
+  const Tenant& tenant_of(std::string_view connector) const;
+  const Resources& resources_of(std::string_view connector, const ResourceType& type) const;
+
+  static std::string key_of(By by, std::string_view text);
+  static std::vector<const Resource*> all_with(const Index& index, const std::string& key);
+  // match.cpp
+  static bool is_barred(const Resources& users, By by, std::string_view name);
+  static const Resource* unlinked_user(const Resources& users, const Login& login);
+  static bool succeeds(const Resource& user, const Resource& deleted);
+
+  const rows::Table& table_;
+  std::mutex mutex_;
+  std::map<rows::Kind, Followed> followed_;
+  std::map<std::string, Tenant, std::less<>> tenants_;  // by connector
+  const Tenant nobody_{};
+};
+
+}  // namespace kith::users::scim

@@ -1,0 +1,31 @@
+// What the body of a POST, a PUT or a PATCH (RFC 7644 sections 3.3 and 3.5) makes of a resource.
+//
+// `active` and `members` are kept apart from the other attributes: they are stored as statements of their
+// own, so that no other change of the resource can undo them.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "users/scim/schema.h"
+
+namespace kith::users::scim {
+
+inline constexpr size_t kMaxMemberChanges = 100'000;     // of one request, which is one transaction
+inline constexpr size_t kMaxUserOperations = 200;        // more than a user has attributes
+inline constexpr size_t kMaxName = 1024;                 // userName, displayName of a group, externalId
+inline constexpr size_t kMaxAttributesBytes = 32 << 10;  // of one resource; every node has all in memory
+
+struct Edit {
+  json::object attributes;              // all that the resource has afterwards
+  std::optional<bool> active;           // none: the request does not say
+  bool removes_other_members = false;   // those that `members` does not name
+  std::map<std::string, bool> members;  // by id: whether it is to be one
+};
+
+// Both fail with a mistake(). Of a whole resource, attributes that are unknown or read-only are ignored.
+Result<Edit> read_resource(const ResourceType& type, const json::object& body);
+Result<Edit> apply_patch(const ResourceType& type, json::object attributes, const json::object& body);
+
+}  // namespace kith::users::scim

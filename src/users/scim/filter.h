@@ -1,0 +1,44 @@
+// Filters (RFC 7644 section 3.4.2.2) and the paths of PATCH (section 3.5.2), resolved against the schema.
+// Of the operators there are `eq` and `and`, which are all that Entra ID and Okta send.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "users/scim/schema.h"
+
+namespace kith::users::scim {
+
+inline constexpr size_t kMaxFilterBytes = 4096;  // of a path too
+inline constexpr size_t kMaxComparisons = 16;    // each is made for every resource that a search looks at
+
+struct Comparison {
+  const Attribute* attribute = nullptr;
+  json::value value;  // in the stored form
+};
+
+// extension:attribute[comparisons].part
+struct Path {
+  const Attribute* extension = nullptr;
+  const Attribute* attribute = nullptr;
+  std::vector<Comparison> comparisons{};
+  const Attribute* part = nullptr;
+};
+
+// All of them have to hold. None has a `part`. The comparisons are about one value of a complex attribute,
+// and otherwise about the attribute itself.
+using Filter = std::vector<Path>;
+
+// Fails with invalidFilter.
+Result<Filter> parse_filter(const ResourceType& type, std::string_view text);
+// Fails with invalidPath. None: it is well formed, and the schema has no such attribute.
+Result<std::optional<Path>> parse_path(const ResourceType& type, std::string_view text);
+// Whether the path is in an extension that Kith does not know.
+bool is_foreign(const ResourceType& type, std::string_view path);
+
+bool matches(const Filter& filter, const json::object& resource);
+bool selects(const std::vector<Comparison>& comparisons, const json::object& value);
+// The text that the filter demands of an attribute, or of the `value` of a complex one.
+std::optional<std::string> demanded(const Filter& filter, std::string_view attribute);
+
+}  // namespace kith::users::scim

@@ -1,0 +1,149 @@
+#include "users/scim/logins.h"
+
+#include <algorithm>
+#include <set>
+
+#include "base/text.h"
+#include "identity/group_mapping.h"
+#include "identity/ldap/names.h"
+#include "identity/user_names.h"
+#include "identity/users.h"
+#include "users/user_control.h"
+
+namespace kith::users::scim {
+namespace {
+
+// How Entra ID sends the user principal name by SAML.
+constexpr std::string_view kSamlNameClaim = "http://schemas.xmlsoap.org/ws/2005/05/identity/claims/name";
+
+By matched_by(const identity::ScimSettings& settings) {
+  return settings.match_attribute == identity::ScimSettings::Attribute::user_name ? By::name
+                                                                                  : By::external_id;
+}
+
+std::span<const std::string> values_of(const identity::Identity& user, std::string_view claim) {
+  const auto found = user.claims.find(claim);
+  return found == user.claims.end() ? std::span<const std::string>() : found->second.values;
+}
+
+void add_names(Login& login, const identity::Identity& user, std::string_view claim) {
+  const auto verified = values_of(user, "email_verified");
+  const bool is_unproven = claim == "email" && !verified.empty() && !iequals(verified.front(), "true");
+  for (const std::string& value : values_of(user, claim))
+    (is_unproven ? login.unproven_names : login.names).push_back(value);
+}
+
+// The subject of a user with an immutable id may be a name of long ago.
+Login login_of_record(const UserRecord& record, By by) {
+  Login login{record.subject, by, {record.username, record.email}};
+  if (record.immutable_id.empty()) login.names.push_back(record.subject);
+  return login;
+}
+
+// As UserControl lists a status by name.
+bool is_only_a_name(const UserRecord& record, std::string_view name) {
+  const std::string folded = identity::ldap::fold_case(name);
+  return record == UserRecord{.connector = record.connector, .subject = folded, .username = folded};
+}
+
+}  // namespace
+
+Login login_of(const identity::ScimSettings& settings, const identity::Identity& user) {
+  Login login{user.subject, matched_by(settings)};
+  for (const std::string& claim : settings.match_claims) {
+    if (claim == "sub") {
+      login.names.push_back(identity::provider_subject(user));
+    } else {
+      add_names(login, user, claim);
+    }
+  }
+  if (!settings.match_claims.empty()) return login;
+  login.names.push_back(identity::provider_subject(user));
+  // The first match counts, and at many providers users choose this one themselves.
+  constexpr std::string_view kChosen = "preferred_username";
+  for (const std::string_view claim : identity::kLoginNameClaims)
+    if (claim != kChosen) add_names(login, user, claim);
+  add_names(login, user, kChosen);
+  add_names(login, user, kSamlNameClaim);
+  add_names(login, user, "email");
+  return login;
+}
+
+bool lay_groups(const identity::ConnectorSettings& connector, const Match& match, identity::Identity& user) {
+  const identity::GroupMapping* mapping = connector.group_mapping.get();
+  const std::string name = identity::groups_claim_of(*connector.scim, mapping);
+  // A part of a list must not pass for the whole.
+  if (match.id.empty() || identity::is_incomplete(user.claims, name)) return false;
+  const auto mapped = [&](const std::string& group) {
+    return mapping != nullptr && mapping->claim == name ? mapping->map(group) : std::optional(group);
+  };
+  std::set<std::string> joined, left;
+  for (const std::string& group : match.groups)
+    if (auto value = mapped(group)) joined.insert(std::move(*value));
+  for (const std::string& group : match.left_groups)
+    if (auto value = mapped(group); value && !joined.contains(*value)) left.insert(std::move(*value));
+
+  const auto [place, is_new] = user.claims.try_emplace(name, identity::Claim{.values = {}, .list = true});
+  std::vector<std::string>& values = place->second.values;
+  const size_t erased =
+      std::erase_if(values, [&left](const std::string& value) { return left.contains(value); });
+  for (const std::string& value : values) joined.erase(value);
+  if (erased == 0 && joined.empty()) return is_new;
+  values.insert(values.end(), joined.begin(), joined.end());
+  place->second.list = true;
+  if (values.size() > identity::kMaxClaimValues) identity::leave_out_incomplete(user.claims, name);
+  return true;
+}
+
+runtime::Task<Result<void>> settle_statuses(Directory& directory, UserControl& control, Settling settling) {
+  Namesakes namesakes = directory.namesakes(settling.connector, settling.user);
+  if (!namesakes.were_disabled) co_return Result<void>();
+  const By by = matched_by(*settling.settings);
+  const std::vector<std::string>& names = by == By::name ? namesakes.names : namesakes.external_ids;
+  const auto is_disabled = [&](const Login& login) {
+    return directory.match(settling.connector, login, false).is_disabled;
+  };
+  std::vector<UserStatus> statuses;
+  std::set<std::string> settled;
+  // A status by name and that of a subject which is spelt the same are one row, so each is set once.
+  const auto settle = [&](const std::string& subject, bool disables, bool is_by_name) {
+    if (!subject.empty() && settled.insert(subject).second)
+      statuses.push_back({settling.connector, subject, disables, is_by_name, settling.actor});
+  };
+  namesakes.subjects.push_back(settling.unlinked_subject);
+  const std::vector<std::string> present_name(names.begin(), names.begin() + (names.empty() ? 0 : 1));
+  for (const std::string& subject : namesakes.subjects)
+    settle(subject, is_disabled({subject, by, present_name}), false);
+
+  // Records have no other claims than these names, so with matchClaims they are found only by their links.
+  for (size_t i = 0; i < names.size() && settling.settings->match_claims.empty(); ++i) {
+    runtime::Task<std::vector<UserRecord>> finding = control.find_named(settling.connector, names[i]);
+    const std::vector<UserRecord> records = co_await std::move(finding);
+    for (const UserRecord& record : records)
+      settle(record.subject, is_disabled(login_of_record(record, by)), is_only_a_name(record, names[i]));
+    const bool is_barred = is_disabled({"", by, {names[i]}});
+    if (!is_barred || records.empty()) settle(identity::ldap::fold_case(names[i]), is_barred, true);
+  }
+
+  // What was set before there was matchClaims can still be lifted.
+  for (size_t i = 0; i < namesakes.names.size() && !settling.settings->match_claims.empty(); ++i) {
+    if (is_disabled({"", By::name, {namesakes.names[i]}})) continue;
+    runtime::Task<std::vector<UserRecord>> finding =
+        control.find_named(settling.connector, namesakes.names[i]);
+    const std::vector<UserRecord> records = co_await std::move(finding);
+    for (const UserRecord& record : records)
+      if (!is_disabled({record.subject, by}))
+        settle(record.subject, false, is_only_a_name(record, namesakes.names[i]));
+  }
+
+  Result<void> outcome;
+  for (const UserStatus& status : statuses) {
+    runtime::Task<Result<admin::Confirmation>> setting =
+        control.set_status(status, DisableCause::provisioning);
+    Result<admin::Confirmation> set = co_await std::move(setting);
+    if (!set) outcome = Error(Code::unavailable, set.error().message());
+  }
+  co_return outcome;
+}
+
+}  // namespace kith::users::scim

@@ -1,0 +1,34 @@
+// Between SCIM's users and those who log in: the names by which they are matched, the groups that become a
+// claim, and the statuses of user records.
+#pragma once
+
+#include "identity/config.h"
+#include "identity/scim_settings.h"
+#include "runtime/task.h"
+#include "users/scim/directory.h"
+
+namespace kith::identity {
+struct Identity;
+}
+namespace kith::users {
+class UserControl;
+}
+
+namespace kith::users::scim {
+
+Login login_of(const identity::ScimSettings& settings, const identity::Identity& user);
+// Adds the user's groups, and takes out those that the provider has removed the user from, which the login
+// may still have brought. False when the claims are as they were.
+bool lay_groups(const identity::ConnectorSettings& connector, const Match& match, identity::Identity& user);
+
+struct Settling {
+  std::string connector, actor;
+  std::shared_ptr<const identity::ScimSettings> settings;
+  std::string user;                // who has changed
+  std::string unlinked_subject{};  // as in Plan
+};
+// Disables and enables the records that the change concerns, as the directory now judges them. That ends what
+// they hold, and reaches nodes that have other rows. On the control loop; may be repeated after a failure.
+runtime::Task<Result<void>> settle_statuses(Directory& directory, UserControl& control, Settling settling);
+
+}  // namespace kith::users::scim

@@ -1,0 +1,43 @@
+// SCIM's resources as rows (docs/formats/scim.md).
+//
+// Of two versions of a row one wins whole. So whatever must not be lost to a change on another node is a row
+// of its own, a statement: that a user is active, that a user is in a group, and who a user is at a login.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "rows/table.h"
+#include "users/scim/schema.h"
+
+namespace kith::users::scim {
+
+inline constexpr rows::Kind kUsers{19}, kGroups{20}, kStatements{21};
+inline constexpr rows::Kind kKinds[] = {kUsers, kGroups, kStatements};
+inline rows::Kind kind_of(const ResourceType& type) { return is_user(type) ? kUsers : kGroups; }
+
+// The body of a user or a group. A deleted user's row is deactivated and keeps the names.
+struct Stored {
+  json::object attributes;
+  std::vector<std::string> former_names{};  // the latest last
+};
+std::string encode_stored(const Stored& stored);
+Stored decode_stored(const rows::Row& row);  // empty for a tombstone
+
+// Two nodes that are asked for the same resource at once make the same row. No id is used twice.
+std::string new_resource_id(const rows::Table& table, const ResourceType& type, std::string_view connector,
+                            const json::object& attributes);
+bool is_resource_id(std::string_view text);
+
+std::string resource_row_id(std::string_view connector, std::string_view id);
+std::string activity_row_id(std::string_view connector, std::string_view user);
+std::string link_row_id(std::string_view connector, std::string_view user);
+std::string membership_row_id(std::string_view connector, std::string_view group, std::string_view user);
+
+// Of two statements the later wins, also if its node had not heard of the other; within one second, the one
+// that takes something away. That one's state is not `live`, so no restore overwrites it.
+rows::RowPtr statement(const rows::Table& table, std::string id, rows::State state, WallTime now,
+                       std::string body = "{}");
+rows::RowPtr link_statement(const rows::Table& table, std::string id, std::string_view subject, WallTime now);
+
+}  // namespace kith::users::scim

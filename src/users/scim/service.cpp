@@ -1,0 +1,212 @@
+#include "users/scim/service.h"
+
+#include <algorithm>
+
+#include "identity/user_names.h"
+#include "identity/users.h"
+#include "users/scim/extension.h"
+#include "users/scim/logins.h"
+#include "users/user_control.h"
+
+namespace kith::users::scim {
+namespace {
+
+constexpr Duration kTurnPatience = 20s;    // Okta gives up after 60 s
+constexpr Duration kRetryLinksAfter = 5s;  // while the disk refuses them
+constexpr size_t kLinksPerWrite = 1000;
+
+Result<void> attach_scim(admin::RouteTable& /*table*/, admin::ControlPlane& plane) {
+  plane.offer<gateway::Provisioning>(plane.keep(std::make_unique<ScimService>(plane)));
+  return {};
+}
+
+// A full pool is no reason to refuse a deactivation.
+template <class T>
+runtime::Task<T> compute(runtime::Ports& ports, std::function<T()> work) {
+  runtime::Task<std::optional<T>> running = runtime::run_in_pool<T>(ports.loop, ports.pool, work);
+  std::optional<T> done = co_await std::move(running);
+  if (!done) done.emplace(work());
+  co_return std::move(*done);
+}
+
+runtime::Task<Result<void>> settle_on(admin::ControlPlane& plane, Directory& directory, Settling settling) {
+  UserControl* control = plane.routes()->stores->service<UserControl>();
+  KITH_CHECK(control != nullptr);
+  return settle_statuses(directory, *control, std::move(settling));
+}
+
+}  // namespace
+
+const admin::Extension& extension() {
+  static const admin::Extension kExtension{.unlisted_kinds = {kUsers, kGroups, kStatements},
+                                           .attach = attach_scim};
+  return kExtension;
+}
+
+ScimService::ScimService(admin::ControlPlane& plane)
+    : plane_(plane),
+      control_(plane.ports().loop),
+      log_(plane.log().named("scim")),
+      directory_(plane.store().table()) {
+  directory_.catch_up();
+}
+
+void ScimService::start() { scope_.spawn(link_loop()); }
+
+void ScimService::collect(metrics::Samples& out) const {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [key, count] : counts_)
+    out.counter("scim_requests_total", "SCIM requests, by the status of their response.",
+                {{"connector", key.first}, {"status", std::to_string(key.second)}}, count);
+}
+
+// ---------------------------------------------------------------- logins
+
+bool ScimService::is_shut() const {
+  return std::ranges::any_of(kKinds, [this](rows::Kind kind) { return plane_.store().is_shut(kind); });
+}
+
+uint64_t ScimService::revision() const { return (2 * directory_.revision()) + (is_shut() ? 1 : 2); }
+
+Match ScimService::match(const identity::ConnectorSettings& connector, const identity::Identity& user,
+                         identity::Proof proof, bool with_groups) {
+  Login login = login_of(*connector.scim, user);
+  Match found = directory_.match(connector.name, login, with_groups);
+  if (found.id.empty() || found.is_linked || proof != identity::Proof::login) return found;
+  if (identity::has_transient_name(user) && !user.claims.contains(identity::kIdClaim)) return found;
+  const std::lock_guard lock(mutex_);
+  const bool was_idle = wanted_links_.empty();
+  wanted_links_.try_emplace(link_row_id(connector.name, found.id),
+                            WantedLink{connector.name, connector.scim, std::move(login)});
+  if (was_idle) control_.post([this] { link_wanted_.notify_all(); });
+  return found;
+}
+
+gateway::Provisioned ScimService::judge(const identity::ConnectorSettings& connector,
+                                        const identity::Identity& user, identity::Proof proof) {
+  if (!connector.scim) return gateway::Provisioned::allowed;
+  if (is_shut()) return gateway::Provisioned::unavailable;
+  return match(connector, user, proof, false).is_disabled ? gateway::Provisioned::disabled
+                                                          : gateway::Provisioned::allowed;
+}
+
+bool ScimService::add_groups(const identity::ConnectorSettings& connector, identity::Identity& user,
+                             identity::Proof proof) {
+  return connector.scim && lay_groups(connector, match(connector, user, proof, true), user);
+}
+
+runtime::Task<void> ScimService::link_loop() {
+  const std::stop_token stop = scope_.stop_token();
+  while (!stop.stop_requested()) {
+    bool is_idle = false;
+    {
+      const std::lock_guard lock(mutex_);
+      is_idle = wanted_links_.empty();
+    }
+    if (is_idle) {
+      (void)co_await link_wanted_.wait_until(control_, kNever, stop);
+      continue;
+    }
+    const bool has_turn = co_await take_turn();
+    if (!has_turn) continue;
+    const bool has_written = co_await write_links();
+    end_turn();
+    if (!has_written) (void)co_await runtime::sleep(control_, kRetryLinksAfter, stop);
+  }
+}
+
+// One that is not written is wanted again at its user's next request.
+runtime::Task<bool> ScimService::write_links() {
+  std::map<std::string, WantedLink> wanted;
+  {
+    const std::lock_guard lock(mutex_);
+    while (!wanted_links_.empty() && wanted.size() < kLinksPerWrite)
+      wanted.insert(wanted_links_.extract(wanted_links_.begin()));
+  }
+  std::vector<rows::RowPtr> links;
+  std::vector<Settling> linked;
+  std::string target;
+  for (const auto& [row_id, link] : wanted) {
+    const Match found = directory_.match(link.connector, link.login, false);
+    if (found.is_linked || link_row_id(link.connector, found.id) != row_id) continue;
+    links.push_back(link_statement(directory_.table(), row_id, link.login.subject, plane_.now()));
+    linked.push_back({link.connector, "scim:" + link.connector, link.settings, found.id});
+    target = resource_row_id(link.connector, found.id).append(" ").append(link.login.subject);
+  }
+  if (links.empty()) co_return true;
+  if (links.size() > 1) target = std::to_string(links.size()) + " users";
+  const admin::Caller caller{"scim", "scim", admin::Role::none, ""};
+  runtime::Task<Result<json::object>> writing =
+      plane_.write(std::move(links), caller, "scim_user.linked", std::move(target));
+  const Result<json::object> written = co_await std::move(writing);
+  if (!written) co_return false;
+  // Whoever had the name before is now known to be somebody else.
+  for (const Settling& settling : linked) {
+    runtime::Task<Result<void>> settlement = settle_on(plane_, directory_, settling);
+    const Result<void> settled = co_await std::move(settlement);
+    if (!settled) log_.warn("a user's status was not updated", {{"error", settled.error().message()}});
+  }
+  co_return true;
+}
+
+// ---------------------------------------------------------------- requests
+
+runtime::Task<bool> ScimService::take_turn() {
+  const MonoTime deadline = control_.now() + kTurnPatience;
+  const std::stop_token stop = scope_.stop_token();
+  while (is_turn_taken_) {
+    const bool was_woken = co_await turn_ended_.wait_until(control_, deadline, stop);
+    if (!was_woken) co_return false;
+  }
+  is_turn_taken_ = true;
+  co_return true;
+}
+
+void ScimService::end_turn() {
+  is_turn_taken_ = false;
+  turn_ended_.notify_all();
+}
+
+runtime::Task<Response> ScimService::act_in_turn(const Call& call) {
+  if (is_shut()) co_return error_response(503, "this node has lost rows of SCIM: see `kith status`");
+  const bool has_turn = co_await take_turn();
+  if (!has_turn) co_return error_response(503, "too many SCIM requests are waiting");
+  const std::function<Response()> reading = [this, &call] { return read(call.request, directory_); };
+  runtime::Task<Response> acting = call.request.is_write() ? write(call) : compute(plane_.ports(), reading);
+  Response response = co_await std::move(acting);
+  end_turn();
+  co_return response;
+}
+
+runtime::Task<Response> ScimService::write(const Call& call) {
+  const Request& request = call.request;
+  const std::function<Result<Plan>()> planning = [this, &request, now = plane_.now()] {
+    return plan_write(request, directory_, now);
+  };
+  runtime::Task<Result<Plan>> planned = compute(plane_.ports(), planning);
+  Result<Plan> plan = co_await std::move(planned);
+  if (plan && !plan->rows.empty()) {
+    runtime::Task<Result<json::object>> writing =
+        plane_.write(std::move(plan->rows), call.caller, plan->action, plan->target);
+    const Result<json::object> written = co_await std::move(writing);
+    if (!written) co_return error_response(503, "the change could not be saved");
+  }
+  // A DELETE that is repeated after a 503 finds no user, and has its statuses still to set.
+  if (plan ? plan->may_change_status : request.method == "DELETE" && is_user(*request.type)) {
+    Settling settling{request.connector, call.caller.name, call.settings, request.id};
+    if (plan) settling.user = plan->id;
+    if (plan) settling.unlinked_subject = plan->unlinked_subject;
+    runtime::Task<Result<void>> settlement = settle_on(plane_, directory_, std::move(settling));
+    const Result<void> settled = co_await std::move(settlement);
+    if (!settled)
+      co_return error_response(503, "the change is saved, but repeat it: " + settled.error().message());
+  }
+  if (!plan) co_return error_response(plan.error());
+  const std::function<Response()> responding = [this, &request, &plan] {
+    return respond_to_write(request, *plan, directory_);
+  };
+  runtime::Task<Response> responded = compute(plane_.ports(), responding);
+  co_return co_await std::move(responded);
+}
+
+}  // namespace kith::users::scim

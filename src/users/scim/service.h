@@ -1,0 +1,72 @@
+// SCIM on one node: serves the endpoint, tells the request path what the provider has said of a login, and
+// has the user records follow that (docs/decisions/0054-scim.md).
+//
+// Requests take turns on the control loop, so each sees what the one before has written. Their parsing and
+// searching runs in the pool.
+#pragma once
+
+#include "admin/control_plane.h"
+#include "gateway/provisioning.h"
+#include "identity/scim_settings.h"
+#include "users/scim/protocol.h"
+
+namespace kith::users::scim {
+
+class ScimService final : public admin::Service, public gateway::Provisioning {
+ public:
+  explicit ScimService(admin::ControlPlane& plane);
+
+  void start() override;
+  runtime::Task<void> leave(MonoTime /*deadline*/) override { co_return; }
+  runtime::Task<void> stop() override { return scope_.close(); }
+  void collect(metrics::Samples& out) const override;
+
+  uint64_t revision() const override;
+  gateway::Provisioned judge(const identity::ConnectorSettings& connector, const identity::Identity& user,
+                             identity::Proof proof) override;
+  bool add_groups(const identity::ConnectorSettings& connector, identity::Identity& user,
+                  identity::Proof proof) override;
+  runtime::Task<void> serve(gateway::RequestContext& context, runtime::Loop& loop) override;
+
+ private:
+  using Settings = std::shared_ptr<const identity::ScimSettings>;
+  struct Call {
+    Request request;
+    Settings settings;
+    admin::Caller caller;
+  };
+  struct WantedLink {
+    std::string connector;
+    Settings settings;
+    Login login;
+  };
+
+  bool is_shut() const;
+  Match match(const identity::ConnectorSettings& connector, const identity::Identity& user,
+              identity::Proof proof, bool with_groups);
+  // endpoint.cpp, on the request's loop. path: what follows /v2.
+  runtime::Task<Response> respond(gateway::RequestContext& context, runtime::Loop& loop,
+                                  const identity::ConnectorSettings& connector, std::string_view path);
+
+  // The rest is on the control loop. References outlive the tasks.
+  runtime::Task<bool> take_turn();
+  void end_turn();
+  runtime::Task<Response> act_in_turn(const Call& call);
+  runtime::Task<Response> write(const Call& call);
+  runtime::Task<void> link_loop();
+  runtime::Task<bool> write_links();
+
+  admin::ControlPlane& plane_;
+  runtime::Loop& control_;
+  const Log log_;
+  Directory directory_;
+  bool is_turn_taken_ = false;
+  runtime::Event turn_ended_, link_wanted_;
+  runtime::Scope scope_;
+
+  mutable std::mutex mutex_;                                // for the two below
+  std::map<std::string, WantedLink> wanted_links_;          // by the id of the row
+  std::map<std::pair<std::string, int>, uint64_t> counts_;  // of responses, by connector and status
+};
+
+}  // namespace kith::users::scim

@@ -1,0 +1,188 @@
+// The rows that a POST, PUT, PATCH or DELETE comes to. All checks are made first, and the rows are written in
+// one transaction, so a request that is refused changes nothing.
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "base/utf8.h"
+#include "identity/jose/strict_json.h"
+#include "identity/ldap/names.h"
+#include "state/rows.h"
+#include "users/scim/edit.h"
+#include "users/scim/protocol.h"
+
+namespace kith::users::scim {
+namespace {
+
+constexpr size_t kMaxBodyDepth = 8;       // a manager in an extension in an operation is at 6
+constexpr size_t kMaxFormerNames = 4;     // of a user
+constexpr size_t kMaxAuditedMembers = 8;  // more are only counted
+
+Result<json::object> parse_body(const Request& request) {
+  Result<json::object> body = identity::jose::parse_strict_object(
+      request.body, {.max_bytes = kMaxGroupBody, .max_depth = kMaxBodyDepth});
+  if (!body) return mistake("invalidSyntax", body.error().message());
+  return body;
+}
+
+class WritePlanner {
+ public:
+  WritePlanner(const Request& request, Directory& directory, WallTime now)
+      : request_(request),
+        type_(*request.type),
+        directory_(directory),
+        table_(directory.table()),
+        now_(now) {}
+
+  Result<Plan> plan() {
+    if (!request_.id.empty()) {
+      former_ = directory_.find(request_.connector, type_, request_.id);
+      if (!former_) return Error(Code::not_found, "there is no such resource", Side::client);
+      stored_ = decode_stored(*former_->row);
+      plan_.id = request_.id;
+    }
+    if (request_.method == "DELETE") {
+      erase();
+    } else {
+      KITH_TRY_VOID(change());
+    }
+    plan_.action = "scim_" + lower(type_.name) + "." + verb_;
+    plan_.target =
+        resource_row_id(request_.connector, plan_.id) + " " + attribute(type_.naming) + members_note_;
+    return std::move(plan_);
+  }
+
+ private:
+  std::string attribute(std::string_view name) const {
+    return std::string(find_string(stored_.attributes, name));
+  }
+
+  void add_resource_row(rows::State state) {
+    plan_.rows.push_back(std::make_shared<const rows::Row>(rows::next_version(
+        former_ ? former_->row.get() : nullptr, kind_of(type_), resource_row_id(request_.connector, plan_.id),
+        state, encode_stored(stored_), now_)));
+  }
+
+  // What is left of a user is what it takes to refuse the login, and of a group to keep a removal from it.
+  void erase() {
+    json::object kept;
+    for (const std::string_view name : {type_.naming, std::string_view("externalId")})
+      if (const json::value* value = find(stored_.attributes, name)) kept[name] = *value;
+    stored_.attributes = std::move(kept);
+    add_resource_row(rows::State::deactivated);
+    plan_.may_change_status = is_user(type_);
+    verb_ = "deleted";
+  }
+
+  Result<void> change() {
+    KITH_TRY(const json::object body, parse_body(request_));
+    KITH_TRY(Edit edit, request_.method == "PATCH" ? apply_patch(type_, stored_.attributes, body)
+                                                   : read_resource(type_, body));
+    const std::string old_name = attribute(type_.naming), old_external_id = attribute("externalId");
+    const bool differs = stored_.attributes != edit.attributes;
+    stored_.attributes = std::move(edit.attributes);
+    const std::string name = attribute(type_.naming);
+    const bool is_renamed = identity::ldap::fold_case(name) != identity::ldap::fold_case(old_name);
+    if (is_renamed && !directory_.find_by(request_.connector, type_, By::name, name).empty())
+      return Error(Code::conflict, "this " + std::string(type_.naming) + " is taken", Side::client);
+    if (!former_) plan_.id = new_resource_id(table_, type_, request_.connector, stored_.attributes);
+    if (former_ && is_renamed) remember_name(old_name);
+    if (differs) add_resource_row(rows::State::live);
+    verb_ = former_ ? "updated" : "created";
+    if (!is_user(type_)) return change_members(edit);
+
+    const bool has_new_external_id = attribute("externalId") != old_external_id;
+    const bool is_activated = edit.active == true && former_ && !former_->is_active;
+    // A provider that has made an account anew takes over the user of that name, in one of these two ways.
+    if (is_activated || (has_new_external_id && !old_external_id.empty() && !attribute("externalId").empty()))
+      unlink();
+    // This node may not have heard of an activation, so a deactivation is always written. A repeated
+    // `active: true` is not: it comes with each PUT, and would undo a deactivation on another node.
+    if (is_activated || edit.active == false) {
+      plan_.rows.insert(plan_.rows.begin(),
+                        statement(table_, activity_row_id(request_.connector, plan_.id),
+                                  is_activated ? rows::State::live : rows::State::deactivated, now_));
+      if (former_ && former_->is_active != is_activated) verb_ = is_activated ? "activated" : "deactivated";
+    }
+    plan_.may_change_status = edit.active.has_value() || is_renamed || has_new_external_id;
+    return {};
+  }
+
+  void remember_name(const std::string& name) {
+    std::vector<std::string>& names = stored_.former_names;
+    std::erase(names, name);
+    names.push_back(name);
+    if (names.size() > kMaxFormerNames) names.erase(names.begin());
+  }
+
+  void unlink() {
+    const rows::RowPtr link = table_.find(kStatements, link_row_id(request_.connector, plan_.id)).row;
+    if (!link || link->state != rows::State::live) return;
+    const json::object fields = state::fields_of(*link);
+    plan_.unlinked_subject = find_string(fields, "subject");
+    plan_.rows.push_back(statement(table_, link->id, rows::State::deleted, now_));
+  }
+
+  // Of a whole list only the difference is written. A member that is named alone always is, since this node
+  // may not have heard of the last change.
+  Result<void> change_members(Edit& edit) {
+    if (edit.removes_other_members) {
+      for (const Reference& member : directory_.related(request_.connector, type_, plan_.id)) {
+        const auto [named, is_new] = edit.members.try_emplace(member.id, false);
+        if (!is_new && named->second) edit.members.erase(named);
+      }
+    }
+    size_t added = 0, removed = 0;
+    std::string listed;
+    for (const auto& [user, is_member] : edit.members) {
+      const rows::RowPtr row =
+          is_resource_id(user) ? table_.find(kUsers, resource_row_id(request_.connector, user)).row : nullptr;
+      if (is_member && !row)
+        return mistake("invalidValue",
+                       "the member " + printable(utf8_prefix(user, 100)) + " is no user's id");
+      if (!is_resource_id(user) || (row && row->state != rows::State::live)) continue;
+      plan_.rows.push_back(statement(table_, membership_row_id(request_.connector, plan_.id, user),
+                                     is_member ? rows::State::live : rows::State::deleted, now_));
+      ++(is_member ? added : removed);
+      if (added + removed <= kMaxAuditedMembers) listed.append(is_member ? " +" : " -").append(user);
+    }
+    members_note_ = added + removed <= kMaxAuditedMembers
+                        ? listed
+                        : " " + std::to_string(added) + " added, " + std::to_string(removed) + " removed";
+    return {};
+  }
+
+  const Request& request_;
+  const ResourceType& type_;
+  Directory& directory_;
+  const rows::Table& table_;
+  const WallTime now_;
+  std::optional<Entry> former_;
+  Stored stored_;
+  Plan plan_;
+  std::string verb_, members_note_;
+};
+
+}  // namespace
+
+Result<Plan> plan_write(const Request& request, Directory& directory, WallTime now) {
+  return WritePlanner(request, directory, now).plan();
+}
+
+// Entra ID does not want a group's members back after each change.
+Response respond_to_write(const Request& request, const Plan& plan, Directory& directory) {
+  directory.catch_up();
+  const bool is_group_patch = request.method == "PATCH" && !is_user(*request.type);
+  if (request.method == "DELETE" || (is_group_patch && !request.query.contains("attributes"))) return {204};
+  const Request reading{"GET",   request.connector, request.base_url, request.endpoint,
+                        plan.id, request.type,      request.query};
+  Response response = read(reading, directory);
+  if (request.method != "POST" || response.status != 200) return response;
+  response.status = 201;
+  response.headers.emplace_back(
+      "Location",
+      std::string(request.base_url).append("/").append(request.type->endpoint).append("/").append(plan.id));
+  return response;
+}
+
+}  // namespace kith::users::scim

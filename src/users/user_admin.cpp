@@ -1,0 +1,221 @@
+#include "users/user_admin.h"
+
+#include <algorithm>
+
+#include "admin/access/makers.h"
+#include "admin/access/tokens.h"
+#include "base/text.h"
+#include "base/text_search.h"
+#include "base/utf8.h"
+#include "config/typing.h"
+#include "identity/ldap/names.h"
+
+namespace kith::users {
+namespace {
+
+using identity::ldap::fold_case;
+
+constexpr size_t kUsersPerTurn = 512;  // read before the control loop gets to do something else
+constexpr size_t kMaxUserNameBytes = 1024;
+constexpr size_t kMaxNamesakesShown = 10;
+constexpr std::chrono::seconds kLateBar{1};
+
+// JSON writes other characters in its own way.
+bool may_contain(std::string_view body, std::string_view lower_text) {
+  if (std::ranges::any_of(lower_text,
+                          [](char c) { return c == '"' || c == '\\' || static_cast<uint8_t>(c) < 0x20; }))
+    return true;
+  if (lower_text.empty()) return true;
+  // Every record is looked at, and most can be searched without a folded copy.
+  uint8_t bits = 0;
+  for (const char c : body) bits |= static_cast<uint8_t>(c);
+  if (bits < 0x80 && lower_text.find(' ') == std::string_view::npos) return icontains(body, lower_text);
+  return fold_case(body).find(lower_text) != std::string::npos;
+}
+
+Error ambiguous(const std::string& name, const std::vector<UserRecord>& users) {
+  std::string words = "several users go by " + printable(name) + "; name one by its id:";
+  for (const UserRecord& user : std::span(users).first(std::min(users.size(), kMaxNamesakesShown))) {
+    words.append(" ").append(hex(as_bytes(user_key(user.connector, user.subject))));
+    words.append(" (").append(printable(user.username)).append(" at ").append(user.connector);
+    if (user.subject != user.username) words.append(", subject ").append(printable(user.subject));
+    if (!user.email.empty()) words.append(", ").append(printable(user.email));
+    words.append(user.is_gone ? ", gone)" : ")");
+  }
+  return Error(Code::conflict, std::move(words), Side::client);
+}
+
+runtime::Task<void> write_status(UserStore& store, UserStatus status, DisableCause cause, WallTime now,
+                                 admin::Confirmation& confirmation) {
+  const std::string key = user_key(status.connector, status.subject);
+  std::string id = status_id(key, cause);
+  const rows::RowPtr former = store.table().find(kUserStatuses, id).row;
+  std::vector<rows::RowPtr> written;
+  written.push_back(std::make_shared<const rows::Row>(rows::next_version(
+      former.get(), kUserStatuses, std::move(id), rows::State::live, encode_status(status), now)));
+  storage::AuditEntry entry = store.rows().audit_entry(
+      status.actor, "", status.is_disabled ? "user.disabled" : "user.enabled", hex(as_bytes(key)));
+  return store.write(std::move(written), std::move(entry), confirmation);
+}
+
+}  // namespace
+
+runtime::Task<void> UserAdmin::visit(std::string connector, std::string text, Visitor visitor) {
+  const rows::Table& table = parts_.store.table();
+  text = fold_case(text);
+  const auto offer = [&](UserRecord user) {
+    if (connector.empty() || user.connector == connector) visitor(std::move(user));
+  };
+  size_t count = 0;
+  for (size_t leaf = 0; leaf < rows::kLeafCount; ++leaf) {
+    for (const rows::Table::Slot& slot : table.leaf(kUserRecords, static_cast<uint16_t>(leaf))) {
+      ++count;
+      if (!may_contain(slot.row->body, text)) continue;
+      std::optional<UserRecord> user = decode_user(slot.row->body, false);
+      if (user && !parts_.records.is_stray(*user)) offer(std::move(*user));
+    }
+    if (count < kUsersPerTurn) continue;
+    count = 0;
+    (void)co_await runtime::sleep(parts_.loop, 1us);
+  }
+  std::set<std::string> without_record;
+  for (const rows::RowPtr& row : table.all(kUserStatuses)) {
+    std::string key = row->id.substr(0, kUserKeyBytes);
+    if (may_contain(row->body, text) && !table.find(kUserRecords, key).row)
+      without_record.insert(std::move(key));
+  }
+  for (const std::string& key : without_record)
+    if (std::optional<UserRecord> user = find_by_key(key)) offer(std::move(*user));
+}
+
+std::optional<UserRecord> UserAdmin::find_by_key(const std::string& key) const {
+  if (const rows::RowPtr row = parts_.store.table().find(kUserRecords, key).row)
+    return decode_user(row->body);
+  const std::vector<DisabledUsers::Entry> entries = parts_.disabled.of(key);
+  if (entries.empty()) return std::nullopt;
+  const UserStatus& status = entries.front().status;
+  return UserRecord{.connector = status.connector, .subject = status.subject, .username = status.subject};
+}
+
+runtime::Task<std::vector<UserRecord>> UserAdmin::find_named(std::string connector, std::string name) {
+  std::vector<UserRecord> found;
+  if (name.empty()) co_return found;
+  name = fold_case(name);
+  Visitor collect = [&](UserRecord user) {
+    if (fold_case(user.subject) == name || fold_case(user.username) == name || fold_case(user.email) == name)
+      found.push_back(std::move(user));
+  };
+  runtime::Task<void> visiting = visit(connector, name, std::move(collect));
+  co_await std::move(visiting);
+  co_return found;
+}
+
+// takes_unknown: also somebody who logged in before there were records, or with a connector anybody at all.
+runtime::Task<Result<UserAdmin::Target>> UserAdmin::find_target(std::string user, std::string connector,
+                                                                bool takes_unknown) {
+  if (user.empty() || user.size() > kMaxUserNameBytes || !is_utf8(user))
+    co_return Error(Code::invalid, "a user is named by a text of 1 to 1,024 bytes", Side::client);
+  std::vector<UserRecord> found;
+  const std::optional<std::string> key = parse_user_id(user);
+  if (std::optional<UserRecord> known = key ? find_by_key(*key) : std::nullopt) {
+    found.push_back(std::move(*known));
+  } else {
+    runtime::Task<std::vector<UserRecord>> finding = find_named(connector, user);
+    found = co_await std::move(finding);
+  }
+  if (found.empty() && takes_unknown) {
+    auto searching = sessions_.find_holders(connector, user);
+    KITH_CO_TRY(const auto holders, co_await std::move(searching));
+    for (const auto& [its_connector, subject] : holders)
+      found.push_back({its_connector, subject, "", subject});
+  }
+  if (found.size() > 1) co_return ambiguous(user, found);
+  Target target;
+  if (!found.empty()) {
+    target.user = std::move(found.front());
+    for (const auto& entry : parts_.disabled.of(user_key(target.user.connector, target.user.subject)))
+      target.is_by_name = target.is_by_name || entry.status.is_by_name;
+    co_return target;
+  }
+  if (!takes_unknown || connector.empty()) {
+    const char* hint =
+        takes_unknown ? "; to disable somebody who has never logged in, name the connector" : "";
+    co_return Error(Code::not_found, "there is no user " + printable(user) + hint, Side::client);
+  }
+  if (parts_.ways_to(connector).empty())
+    co_return Error(Code::not_found, "no connector " + printable(connector) + " has users", Side::client);
+  target.user.connector = connector;
+  target.user.subject = target.user.username = fold_case(user);
+  target.is_by_name = true;
+  co_return target;
+}
+
+// `confirmation` outlives the task.
+runtime::Task<Result<void>> UserAdmin::end_holdings(UserStatus status, admin::Confirmation& confirmation) {
+  runtime::Task<admin::ControlReply> ending =
+      sessions_.end(status.connector, status.subject, status.is_by_name);
+  const admin::ControlReply reply = co_await std::move(ending);
+  if (parts_.plane != nullptr) {
+    runtime::Task<Result<void>> revoking = admin::revoke_tokens(
+        *parts_.plane,
+        admin::tokens_of_user(*parts_.plane, status.connector, status.subject, status.is_by_name),
+        status.actor, status.connector + ":" + status.subject);
+    KITH_CO_TRY_VOID(co_await std::move(revoking));
+  }
+  if (reply.status == 404) co_return Result<void>();  // the connector is gone, and so are its sessions
+  if (reply.status != 200) co_return Error(Code::unavailable, std::string(find_string(reply.body, "error")));
+  confirmation.is_at_level = confirmation.is_at_level && reply.body.at("confirmed").as_bool();
+  for (const json::value& name : reply.body.at("waiting_for").as_array())
+    confirmation.waiting_for.emplace(name.as_string());
+  co_return co_await end_accounts(status);
+}
+
+runtime::Task<void> UserAdmin::end_under_late_bars(bool are_new) {
+  const std::vector<rows::RowPtr> statuses = parts_.store.table().all(kUserStatuses);
+  const WallTime now = parts_.loop.wall_now();
+  for (const rows::RowPtr& row : statuses) {
+    const auto known = bars_.find(row->id);
+    if (known != bars_.end() && known->second == row->updated()) continue;
+    std::optional<UserStatus> status = decode_status(row->body);
+    if (!status || !status->is_by_name) continue;
+    bars_[row->id] = row->updated();
+    if (!are_new || !status->is_disabled || now < row->updated() + kLateBar) continue;
+    admin::Confirmation unheeded;
+    runtime::Task<Result<void>> ending = end_holdings(*std::move(status), unheeded);
+    const Result<void> ended = co_await std::move(ending);
+    if (!ended)
+      parts_.log.warn("sessions of a disabled user not ended", {{"error", ended.error().message()}});
+  }
+}
+
+runtime::Task<Result<admin::Confirmation>> UserAdmin::set_status(UserStatus status, DisableCause cause) {
+  status.actor = config::as_utf8(status.actor);
+  const std::string key = user_key(status.connector, status.subject);
+  const bool was_disabled = parts_.disabled.has(key, cause);
+  admin::Confirmation confirmation;
+  // Provisioning repeats for each user that they are active.
+  if (!status.is_disabled && !was_disabled && cause == DisableCause::provisioning) co_return confirmation;
+  // What a node made that had not heard of the disable is only refused so far, and must not come back.
+  if (!status.is_disabled && was_disabled) {
+    runtime::Task<Result<void>> ending = end_holdings(status, confirmation);
+    KITH_CO_TRY_VOID(co_await std::move(ending));
+  }
+  runtime::Scope writing;
+  writing.spawn(write_status(parts_.store, status, cause, parts_.loop.wall_now(), confirmation));
+  parts_.log.info(status.is_disabled ? "user disabled" : "user enabled", {{"connector", status.connector},
+                                                                          {"user_id", status.subject},
+                                                                          {"cause", to_string(cause)},
+                                                                          {"actor", status.actor}});
+  Result<void> ended;
+  if (status.is_disabled) {
+    // The search for sessions is long in a large store, and the status has to be on its way first.
+    (void)co_await runtime::sleep(parts_.loop, 1ms);
+    runtime::Task<Result<void>> ending = end_holdings(status, confirmation);
+    ended = co_await std::move(ending);
+  }
+  co_await writing.close();
+  if (!ended) co_return std::move(ended).error().within("the user is disabled, but sessions were not ended");
+  co_return confirmation;
+}
+
+}  // namespace kith::users

@@ -1,0 +1,75 @@
+// What administrators ask about users and do to them (docs/guides/users.md). user_admin.cpp finds and
+// disables, and user_routes.cpp has the routes. On the control loop.
+#pragma once
+
+#include "admin/extension.h"
+#include "admin/session_control.h"
+#include "users/user_control.h"
+#include "users/user_records.h"
+
+namespace kith::users {
+
+class UserAdmin final : public UserControl {
+ public:
+  // All of it outlives this.
+  struct Parts {
+    runtime::Loop& loop;
+    UserStore& store;
+    const DisabledUsers& disabled;
+    const UserRecords& records;
+    // The names of a connector and of the continuity connectors that list it; none: there is no such one.
+    std::function<std::vector<std::string>(const std::string& connector)> ways_to;
+    std::function<bool(const std::string& connector)> is_provisioned;
+    admin::PresentRoutes routes;
+    bool has_separate_stores = false;  // members may have sessions and grants that this node has not
+    // Nodes may share this one's sessions that no cluster connects to it.
+    bool may_have_unknown_peers = false;
+    Log log;
+    admin::ControlPlane* plane = nullptr;  // null: the node keeps no rows
+  };
+  explicit UserAdmin(Parts parts);  // before the clusters start
+  void serve(admin::RouteTable& table, admin::UserSessions sessions);
+
+  runtime::Task<std::vector<UserRecord>> find_named(std::string connector, std::string name) override;
+  runtime::Task<Result<admin::Confirmation>> set_status(UserStatus status, DisableCause cause) override;
+  // A bar on a name reaches sessions by a search, which has missed those that this node made while it had
+  // not heard of the bar. To be called when the statuses have changed. are_new: not what it had at its start.
+  runtime::Task<void> end_under_late_bars(bool are_new);
+
+ private:
+  struct Target {
+    UserRecord user;
+    bool is_by_name = false;
+  };
+  struct Holdings {
+    WallTime last_check{};
+    std::map<std::string, json::value> sessions, grants;         // by reference and by id
+    std::map<std::string, json::value> mcp_sessions, saml_apps;  // by reference and by name
+    std::map<std::string, json::value> llm_keys;                 // by id
+    std::map<std::string, json::value> mcp_accounts;             // by app
+    json::array missing_nodes;
+  };
+  using Visitor = std::function<void(UserRecord user)>;
+
+  // Without their groups, and also those who have a status and no record. It may skip who lacks `text`.
+  runtime::Task<void> visit(std::string connector, std::string text, Visitor visitor);
+  std::optional<UserRecord> find_by_key(const std::string& key) const;
+  runtime::Task<Result<Target>> find_target(std::string user, std::string connector, bool takes_unknown);
+  runtime::Task<Result<void>> end_holdings(UserStatus status, admin::Confirmation& confirmation);
+  runtime::Task<Result<void>> end_accounts(const UserStatus& status);  // which outlives the task
+  json::object view_of(const UserRecord& user) const;
+
+  runtime::Task<admin::ControlReply> list(admin::ControlRequest request);
+  runtime::Task<admin::ControlReply> show(admin::ControlRequest request);
+  runtime::Task<admin::ControlReply> change(admin::ControlRequest request, bool disables);
+  runtime::Task<Result<json::object>> report(json::object question);
+  runtime::Task<Result<Bytes>> answer(Bytes question);
+  runtime::Task<void> ask(cluster::Cluster& cluster, membership::NodeRecord member, Bytes question,
+                          Holdings& holdings);
+
+  const Parts parts_;
+  admin::UserSessions sessions_;
+  std::map<std::string, WallTime> bars_;  // on names, by the id of their row
+};
+
+}  // namespace kith::users

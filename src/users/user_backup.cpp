@@ -1,0 +1,106 @@
+#include "users/user_backup.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "base/text.h"
+
+namespace kith::users {
+namespace {
+
+constexpr size_t kUserItemOverhead = 96;  // of the fields around a body, as JSON
+
+json::array item_of_user_row(const rows::Row& row) {
+  return {static_cast<uint64_t>(row.kind), row.generation, row.stamp, row.created_ms, hex(as_bytes(row.id)),
+          base64(as_bytes(row.body))};
+}
+
+std::optional<rows::Row> user_row_in(const json::value& item) {
+  const json::array* fields = item.if_array();
+  if (fields == nullptr || fields->size() != 6 || !fields->at(4).is_string() || !fields->at(5).is_string())
+    return std::nullopt;
+  const auto number = [fields](size_t at) { return storage::unsigned_of(&fields->at(at)); };
+  const std::optional<Bytes> id = unhex(fields->at(4).get_string());
+  const std::optional<Bytes> body = unbase64(fields->at(5).get_string());
+  if (!id || !body || number(0) >= rows::kKindCount || number(1) > std::numeric_limits<uint32_t>::max())
+    return std::nullopt;
+  rows::Row row{.kind = static_cast<rows::Kind>(number(0)),
+                .generation = static_cast<uint32_t>(number(1)),
+                .stamp = number(2),
+                .created_ms = static_cast<int64_t>(number(3)),
+                .id = std::string(as_text(*id)),
+                .body = std::string(as_text(*body))};
+  if (!rows::is_valid(row)) return std::nullopt;
+  return row;
+}
+
+class UserPart final : public admin::BackupPart {
+ public:
+  // What a restore counts is the rows of the first kind.
+  UserPart(Traits traits, UserStore& store, std::vector<rows::Kind> kinds)
+      : admin::BackupPart(std::move(traits)), store_(store), kinds_(std::move(kinds)) {}
+
+  // The cursor is the number of a leaf.
+  runtime::Task<Result<admin::BackupPage>> read(std::string cursor) override {
+    admin::BackupPage page;
+    size_t bytes = 0;
+    uint64_t leaf = parse_u64(cursor).value_or(0);
+    for (; leaf < rows::kLeafCount && bytes < admin::BackupPage::kFullBytes; ++leaf) {
+      for (const rows::Kind kind : kinds_) {
+        for (const rows::Table::Slot& slot : store_.table().leaf(kind, static_cast<uint16_t>(leaf))) {
+          page.items.push_back(item_of_user_row(*slot.row));
+          bytes += kUserItemOverhead + (slot.row->body.size() * 4 / 3);
+        }
+      }
+    }
+    if (leaf < rows::kLeafCount) page.next = std::to_string(leaf);
+    co_return page;
+  }
+
+  runtime::Task<Result<size_t>> merge(json::array items) override {
+    std::vector<rows::RowPtr> news;
+    size_t count = 0;
+    for (const json::value& item : items) {
+      std::optional<rows::Row> row = user_row_in(item);
+      if (!row || std::ranges::count(kinds_, row->kind) == 0)
+        co_return Error(Code::invalid, "a user is malformed");
+      const rows::RowPtr former = store_.table().find(row->kind, row->id).row;
+      if (former && !rows::wins(*row, *former)) continue;
+      count += row->kind == kinds_.front() ? 1 : 0;
+      news.push_back(std::make_shared<const rows::Row>(std::move(*row)));
+    }
+    if (news.empty()) co_return count;
+    admin::Confirmation confirmation;  // a member that lacks them is named for the rows, too
+    storage::AuditEntry entry = store_.rows().audit_entry("backup", "", "users.restored", traits().name);
+    runtime::Task<void> writing = store_.write(std::move(news), std::move(entry), confirmation);
+    co_await std::move(writing);
+    if (!confirmation.is_at_level) co_return Error(Code::io, "the users cannot be saved");
+    co_return count;
+  }
+
+  bool is_shared_with(const NodeId& member) const override {
+    return std::ranges::any_of(store_.clusters(), [&member](cluster::Cluster* cluster) {
+      return cluster->membership().member(member) != nullptr;
+    });
+  }
+
+ private:
+  UserStore& store_;
+  const std::vector<rows::Kind> kinds_;
+};
+
+}  // namespace
+
+void add_user_parts(admin::Backups& backups, UserStore& store) {
+  const bool is_replicated = !store.clusters().empty();
+  backups.add(std::make_unique<UserPart>(
+      admin::BackupPart::Traits{.name = "user_statuses", .is_replicated = is_replicated}, store,
+      std::vector{kUserStatuses}));
+  backups.add(std::make_unique<UserPart>(admin::BackupPart::Traits{.name = "users",
+                                                                   .stage = admin::BackupPart::Stage::sealed,
+                                                                   .may_be_clear = true,
+                                                                   .is_replicated = is_replicated},
+                                         store, std::vector{kUserRecords, kUserSubjects}));
+}
+
+}  // namespace kith::users

@@ -1,0 +1,24 @@
+// Finds, disables and enables users: for `kith users`, the admin API and provisioning
+// (docs/guides/users.md). On the control loop.
+#pragma once
+
+#include "admin/confirmation.h"
+#include "admin/route_table.h"
+#include "users/user_rows.h"
+
+namespace kith::users {
+
+// It is a service of the node (state::Stores::service), and is there once the node has started.
+class UserControl {
+ public:
+  virtual ~UserControl() = default;
+
+  // Those whose subject, user name or e-mail address this is, in any case. connector: "" = any.
+  virtual runtime::Task<std::vector<UserRecord>> find_named(std::string connector, std::string name) = 0;
+  // Takes effect on this node before it first waits. Disabling ends all that the user holds, as `sessions
+  // revoke --user` does; enabling brings none of it back. For somebody without a record, set is_by_name.
+  // Fails with unavailable when the session store does: the status holds then, and the call may be repeated.
+  virtual runtime::Task<Result<admin::Confirmation>> set_status(UserStatus status, DisableCause cause) = 0;
+};
+
+}  // namespace kith::users

@@ -1,0 +1,301 @@
+#include "users/user_records.h"
+
+#include <algorithm>
+
+#include "base/codec.h"
+#include "base/text.h"
+#include "base/utf8.h"
+#include "config/typing.h"
+#include "identity/group_mapping.h"
+#include "identity/ldap/names.h"
+#include "identity/user_names.h"
+
+namespace kith::users {
+namespace {
+
+using identity::Identity;
+using identity::Proof;
+
+constexpr size_t kMaxShownText = 256;  // of a name or an address in a record
+constexpr size_t kMaxShownGroupsBytes = 64 << 10;
+constexpr size_t kSuffixBytes = 6;  // of the subject of a name's later holder
+
+std::string first_value(const Identity& identity, std::string_view claim) {
+  const auto found = identity.claims.find(claim);
+  return found == identity.claims.end() || found->second.values.empty() ? "" : found->second.values.front();
+}
+
+std::string shown_text(const std::string& text) { return config::as_utf8(utf8_prefix(text, kMaxShownText)); }
+
+std::string immutable_id_of(const Identity& identity) {
+  return config::as_utf8(first_value(identity, identity::kIdClaim));
+}
+
+// Ids of two attributes say nothing of each other: the configuration has changed.
+bool are_two_people(std::string_view one, std::string_view other) {
+  return one != other && iequals(one.substr(0, one.find('=')), other.substr(0, other.find('=')));
+}
+
+UserRecord record_of(const Identity& identity, std::string id) {
+  UserRecord user{.connector = identity::provider_of(identity),
+                  .subject = config::as_utf8(identity.subject),
+                  .immutable_id = std::move(id),
+                  .name = shown_text(first_value(identity, "name")),
+                  .email = shown_text(first_value(identity, "email"))};
+  for (const std::string_view claim : identity::kLoginNameClaims)
+    if (user.username.empty()) user.username = shown_text(first_value(identity, claim));
+  if (user.username.empty() && !has_transient_name(identity))
+    user.username = shown_text(identity::provider_subject(identity));
+  if (const auto groups = identity.claims.find("groups"); groups != identity.claims.end()) {
+    // A provider's order is no change.
+    std::vector<std::string> sorted = groups->second.values;
+    std::ranges::sort(sorted);
+    size_t bytes = 0;
+    for (const std::string& group : sorted) {
+      bytes += group.size() + 1;
+      if (bytes > kMaxShownGroupsBytes) break;
+      user.groups.push_back(config::as_utf8(group));
+    }
+  }
+  return user;
+}
+
+void give_subject(Identity& identity, const std::string& subject) {
+  identity.claims.erase(std::string(identity::kProviderSubjectClaim));
+  if (subject == identity.subject) return;
+  identity.claims[std::string(identity::kProviderSubjectClaim)].values.push_back(identity.subject);
+  identity.subject = subject;
+  if (const auto sub = identity.claims.find("sub"); sub != identity.claims.end())
+    sub->second = identity::Claim{.values = {subject}};
+}
+
+uint64_t short_key(const std::string& key) { return Reader(as_bytes(key)).u64(); }
+
+}  // namespace
+
+rows::RowPtr UserRecords::link(SubjectLink by, std::string_view connector, std::string_view text) const {
+  return store_.table().find(kUserSubjects, subject_row_id(by, connector, text)).row;
+}
+
+std::optional<UserRecord> UserRecords::record(std::string_view connector, std::string_view subject,
+                                              bool with_groups) const {
+  const rows::RowPtr row = store_.table().find(kUserRecords, user_key(connector, subject)).row;
+  return row ? decode_user(row->body, with_groups) : std::nullopt;
+}
+
+bool UserRecords::is_stray(const UserRecord& user) const {
+  if (user.immutable_id.empty()) return false;
+  const rows::RowPtr linked = link(SubjectLink::immutable_id, user.connector, user.immutable_id);
+  return linked && config::as_utf8(linked->body) != user.subject;
+}
+
+// A directory's names are the same in any case, and so is the entryUUID that is made of one.
+std::optional<UserRecord> UserRecords::holder_of_name(const Identity& identity) const {
+  std::optional<UserRecord> holder = record(identity.connector, identity.subject);
+  if (holder || !is_of_directory(identity)) return holder;
+  const std::string folded = identity::ldap::fold_case(identity.subject);
+  const rows::RowPtr spelled = link(SubjectLink::folded_name, identity.connector, folded);
+  return record(identity.connector, spelled ? spelled->body : folded);
+}
+
+std::optional<UserRecord> UserRecords::renamed_to(const Identity& identity) const {
+  const std::string folded = identity::ldap::fold_case(identity.subject);
+  const rows::RowPtr linked = link(SubjectLink::present_name, identity.connector, folded);
+  std::optional<UserRecord> user = linked ? record(identity.connector, linked->body) : std::nullopt;
+  return user && identity::ldap::fold_case(user->username) == folded ? user : std::nullopt;
+}
+
+Result<UserRecords::Choice> UserRecords::choose_subject(const Identity& identity,
+                                                        const std::string& id) const {
+  const std::string& connector = identity.connector;
+  if (id.empty()) {
+    const std::optional<UserRecord> holder =
+        is_of_directory(identity) ? holder_of_name(identity) : std::nullopt;
+    if (!holder || holder->immutable_id.empty()) return Choice{identity.subject};
+    return Error(Code::unavailable,
+                 "the directory no longer gives the immutable id of " + printable(identity.subject) +
+                     ", which was in " + holder->immutable_id.substr(0, holder->immutable_id.find('=')) +
+                     ": check idAttribute, and that the service account may read it",
+                 Side::config);
+  }
+  if (const rows::RowPtr linked = link(SubjectLink::immutable_id, connector, id)) {
+    // Otherwise another node had given the subject away first.
+    const std::optional<UserRecord> own = record(connector, linked->body);
+    if (!own || !are_two_people(own->immutable_id, id)) return Choice{linked->body, own.has_value()};
+  }
+  if (has_transient_name(identity)) return Choice{id.substr(id.find('=') + 1)};
+  if (store_.is_shut(kUserRecords) || store_.is_shut(kUserSubjects))
+    return Error(Code::unavailable, "this node has lost users, and cannot tell who has had this name");
+  // Only after a change of idAttribute is somebody who has this name now not linked to their id.
+  if (const std::optional<UserRecord> renamed = renamed_to(identity);
+      renamed && !are_two_people(renamed->immutable_id, id))
+    return Choice{renamed->subject};
+  const std::optional<UserRecord> holder = holder_of_name(identity);
+  if (!holder) return Choice{identity.subject};
+  const bool is_free =
+      holder->immutable_id == id || (!are_two_people(holder->immutable_id, id) &&
+                                     !link(SubjectLink::reused_name, connector, holder->subject));
+  if (is_free) return Choice{holder->immutable_id.empty() ? identity.subject : holder->subject};
+  // It follows from the id, so nodes that have not heard of each other choose the same.
+  const std::string hash = subject_row_id(SubjectLink::immutable_id, connector, id);
+  return Choice{identity.subject + "~" + hex(as_bytes(hash).first(kSuffixBytes)), false, holder->subject};
+}
+
+// Until the members' rows are here, this node cannot know who was first.
+bool UserRecords::may_write() const {
+  return store_.is_ready() && !store_.is_shut(kUserRecords) && !store_.is_shut(kUserSubjects);
+}
+
+void UserRecords::write(rows::Kind kind, std::string id, std::string body) {
+  const rows::RowPtr former = store_.table().find(kind, id).row;
+  if (former && former->body == body) return;
+  const WallTime now = clock_.wall_now();
+  store_.write_soon(
+      former ? rows::next_version(former.get(), kind, std::move(id), rows::State::live, std::move(body), now)
+             : first_version(kind, std::move(id), std::move(body), now));
+}
+
+void UserRecords::write_record(const UserRecord& user, bool is_in_directory) {
+  std::string key = user_key(user.connector, user.subject);
+  const rows::RowPtr former = store_.table().find(kUserRecords, key).row;
+  if (former && decode_user(former->body) == user) return;
+  write(kUserRecords, std::move(key), encode_user(user));
+  const std::string name = identity::ldap::fold_case(user.username);
+  if (is_in_directory && !user.is_gone && name != identity::ldap::fold_case(user.subject))
+    write(kUserSubjects, subject_row_id(SubjectLink::present_name, user.connector, name), user.subject);
+}
+
+void UserRecords::keep_choice(const Identity& identity, const std::string& id, const Choice& choice) {
+  const std::string& connector = identity.connector;
+  write(kUserSubjects, subject_row_id(SubjectLink::immutable_id, connector, id), choice.subject);
+  if (!choice.holder.empty()) {
+    write(kUserSubjects, subject_row_id(SubjectLink::reused_name, connector, choice.holder), choice.holder);
+    log_.info("a name has gone to another person, who gets a new subject",
+              {{"connector", connector}, {"user_id", choice.subject}, {"former_user_id", choice.holder}});
+  } else if (is_of_directory(identity)) {
+    if (const std::string folded = identity::ldap::fold_case(choice.subject); folded != choice.subject)
+      write(kUserSubjects, subject_row_id(SubjectLink::folded_name, connector, folded), choice.subject);
+  }
+}
+
+void UserRecords::note_seen(const UserRecord& user, WallTime when) {
+  WallTime& last = last_checks_[short_key(user_key(user.connector, user.subject))];
+  last = std::max(last, when);
+}
+
+void UserRecords::consult(gateway::Provisioning* provisioning,
+                          std::vector<identity::ConnectorConfig> connectors) {
+  const std::lock_guard lock(mutex_);
+  provisioning_ = provisioning;
+  connectors_ = std::move(connectors);
+}
+
+gateway::Provisioned UserRecords::provisioned(const Identity& identity, Proof proof) const {
+  for (const identity::ConnectorConfig& connector : connectors_)
+    if (provisioning_ != nullptr && connector->name == identity::provider_of(identity))
+      return provisioning_->judge(*connector, identity, proof);
+  return gateway::Provisioned::allowed;
+}
+
+std::vector<std::string> UserRecords::provisioned_groups(const UserRecord& user) const {
+  Identity known;
+  known.connector = user.connector;
+  known.subject = user.subject;
+  // The subject of a user with an immutable id may be a name of long ago.
+  const std::pair<std::string_view, const std::string*> names[] = {
+      {identity::kProviderSubjectClaim, user.immutable_id.empty() ? &user.subject : &user.username},
+      {"username", &user.username}};
+  for (const auto& [claim, name] : names) known.claims[std::string(claim)].values.push_back(*name);
+  const std::lock_guard lock(mutex_);
+  for (const identity::ConnectorConfig& connector : connectors_)
+    if (provisioning_ != nullptr && connector->name == user.connector)
+      provisioning_->add_groups(*connector, known, Proof::none);
+  for (const auto& [claim, name] : names) known.claims.erase(std::string(claim));
+  known.claims.erase(std::string(identity::kIncompleteClaim));
+  return known.claims.empty() ? std::vector<std::string>() : known.claims.begin()->second.values;
+}
+
+Result<void> UserRecords::admit(Identity& identity, Proof proof) {
+  if (!is_ready()) return Error(Code::unavailable, "this node has yet to get the users of its members");
+  if (proof != Proof::none && disabled_.is_unknown())
+    return Error(Code::unavailable, "this node has lost who is disabled");
+  const std::string id = immutable_id_of(identity);
+  const std::lock_guard lock(mutex_);
+  KITH_TRY(const Choice choice, choose_subject(identity, id));
+  give_subject(identity, choice.subject);
+  gateway::Provisioned verdict = gateway::Provisioned::allowed;
+  if (proof != Proof::none)
+    verdict = is_disabled(identity) ? gateway::Provisioned::disabled : provisioned(identity, proof);
+  if (verdict == gateway::Provisioned::unavailable)
+    return Error(Code::unavailable, "this node has lost what SCIM has said of users");
+  if (verdict == gateway::Provisioned::disabled) {
+    log_.info("a disabled user was refused",
+              {{"connector", identity.connector}, {"user_id", identity.subject}});
+    // A rename must not hide from administrators who this is.
+    if (proof == Proof::login && choice.is_linked && may_write())
+      write_record(record_of(identity, id), is_of_directory(identity));
+    return identity::disabled_user();
+  }
+  // Whoever is listed has been given an entryUUID. A listing has less than a login, so it changes no record.
+  const bool is_new_id = !id.empty() && !choice.is_linked;
+  const bool is_recorded = proof == Proof::login ? !id.empty() || !has_transient_name(identity)
+                                                 : proof == Proof::none && is_new_id;
+  if (!is_recorded || !may_write()) return {};
+  const UserRecord user = record_of(identity, id);
+  write_record(user, is_of_directory(identity));
+  if (is_new_id) keep_choice(identity, id, choice);
+  if (proof == Proof::login) note_seen(user, clock_.wall_now());
+  return {};
+}
+
+bool UserRecords::is_disabled(const Identity& identity) const {
+  if (disabled_.is_unknown()) return true;
+  if (store_.table().count(kUserStatuses) == 0) return false;
+  const std::string& connector = identity::provider_of(identity);
+  if (!disabled_.of(user_key(connector, identity.subject)).empty()) return true;
+  const auto is_barred = [&](const std::string& name) {
+    return !name.empty() &&
+           std::ranges::any_of(disabled_.of(user_key(connector, identity::ldap::fold_case(name))),
+                               [](const auto& entry) { return entry.status.is_by_name; });
+  };
+  return is_barred(identity::provider_subject(identity)) || is_barred(first_value(identity, "email")) ||
+         std::ranges::any_of(identity::kLoginNameClaims,
+                             [&](std::string_view claim) { return is_barred(first_value(identity, claim)); });
+}
+
+std::string UserRecords::immutable_id(std::string_view connector, std::string_view subject) const {
+  const std::optional<UserRecord> user = record(connector, subject);
+  return user ? user->immutable_id : "";
+}
+
+void UserRecords::note_check(const Identity& present, WallTime when, bool is_gone) {
+  if (has_transient_name(present) && immutable_id_of(present).empty()) return;
+  const std::lock_guard lock(mutex_);
+  if (!may_write()) return;
+  UserRecord user = record_of(present, "");
+  const rows::RowPtr row = store_.table().find(kUserRecords, user_key(user.connector, user.subject)).row;
+  if (const std::optional<UserRecord> former = row ? decode_user(row->body) : std::nullopt) {
+    if (is_gone) user = *former;
+    user.immutable_id = former->immutable_id;  // only a login or a listing binds one
+  }
+  user.is_gone = is_gone;
+  write_record(user, is_of_directory(present));
+  note_seen(user, when);
+}
+
+std::optional<UserRecords::Maker> UserRecords::maker(std::string_view connector,
+                                                     std::string_view subject) const {
+  const std::optional<UserRecord> user = record(connector, subject, true);
+  if (!user) return std::nullopt;
+  Maker found{user->is_gone, user->immutable_id, user->groups};
+  for (std::string& group : provisioned_groups(*user)) found.groups.push_back(std::move(group));
+  return found;
+}
+
+WallTime UserRecords::last_check(const std::string& key) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = last_checks_.find(short_key(key));
+  return found == last_checks_.end() ? WallTime() : found->second;
+}
+
+}  // namespace kith::users

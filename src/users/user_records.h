@@ -1,0 +1,67 @@
+// Gives each person a subject and keeps it, and writes a user's record when what it says has changed
+// (identity/users.h, docs/guides/users.md). From any thread.
+#pragma once
+
+#include <unordered_map>
+
+#include "admin/access/known_users.h"
+#include "gateway/provisioning.h"
+#include "users/disabled_users.h"
+
+namespace kith::users {
+
+class UserRecords final : public admin::KnownUsers {
+ public:
+  // All outlive this.
+  UserRecords(UserStore& store, const DisabledUsers& disabled, const runtime::Clock& clock, Log log)
+      : store_(store), disabled_(disabled), clock_(clock), log_(std::move(log)) {}
+
+  Result<void> admit(identity::Identity& identity, identity::Proof proof) override;
+  bool is_ready() const override { return store_.is_ready(); }
+  bool is_disabled(const identity::Identity& identity) const override;
+  std::string immutable_id(std::string_view connector, std::string_view subject) const override;
+  void note_check(const identity::Identity& present, WallTime when, bool is_gone) override;
+  std::optional<Maker> maker(std::string_view connector, std::string_view subject) const override;
+
+  // From now on admit() also refuses whom SCIM has disabled. provisioning: outlives this, or is null.
+  void consult(gateway::Provisioning* provisioning, std::vector<identity::ConnectorConfig> connectors);
+
+  std::optional<UserRecord> record(std::string_view connector, std::string_view subject,
+                                   bool with_groups = false) const;
+  // Those that SCIM adds to the user's claims.
+  std::vector<std::string> provisioned_groups(const UserRecord& user) const;
+  // The last login or check on this node since it started; zero: there was none.
+  WallTime last_check(const std::string& key) const;
+  // A record that a node made for somebody who had one elsewhere already. Its subject is issued no more.
+  bool is_stray(const UserRecord& user) const;
+
+ private:
+  struct Choice {
+    std::string subject;
+    bool is_linked = false;   // the immutable id leads to it already
+    std::string holder = {};  // the subject of somebody else who has had the name
+  };
+
+  rows::RowPtr link(SubjectLink by, std::string_view connector, std::string_view text) const;
+  std::optional<UserRecord> holder_of_name(const identity::Identity& identity) const;
+  std::optional<UserRecord> renamed_to(const identity::Identity& identity) const;
+  Result<Choice> choose_subject(const identity::Identity& identity, const std::string& id) const;
+  void keep_choice(const identity::Identity& identity, const std::string& id, const Choice& choice);
+  void write(rows::Kind kind, std::string id, std::string body);
+  void write_record(const UserRecord& user, bool is_in_directory);
+  bool may_write() const;
+  gateway::Provisioned provisioned(const identity::Identity& identity, identity::Proof proof) const;
+  void note_seen(const UserRecord& user, WallTime when);
+
+  UserStore& store_;
+  const DisabledUsers& disabled_;
+  const runtime::Clock& clock_;
+  const Log log_;
+  mutable std::mutex mutex_;  // held from reading a row to writing it
+  gateway::Provisioning* provisioning_ = nullptr;
+  std::vector<identity::ConnectorConfig> connectors_;
+  // By the beginning of the key. It has an entry for a record at most.
+  std::unordered_map<uint64_t, WallTime> last_checks_;
+};
+
+}  // namespace kith::users

@@ -1,0 +1,274 @@
+// The routes under /v1/users, and what members tell each other for them (docs/formats/users.md).
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+
+#include "admin/access/makers.h"
+#include "base/text.h"
+#include "gateway/account_keeper.h"
+#include "identity/ldap/names.h"
+#include "users/user_admin.h"
+
+namespace kith::users {
+namespace {
+
+constexpr uint64_t kUsersShown = 100, kMaxUsersShown = 10'000;
+constexpr size_t kMaxUserQuestionBytes = 64 << 10;
+constexpr Duration kUserReportPatience = 3s;
+
+void add_by(std::string_view field, const json::value* list, std::map<std::string, json::value>& found) {
+  if (list == nullptr || !list->is_array()) return;
+  for (const json::value& each : list->get_array())
+    if (each.is_object()) found.emplace(find_string(each.get_object(), field), each);
+}
+
+template <class Holdings>
+void add_report(const json::object& report, Holdings& holdings) {
+  const auto checked_ms = static_cast<int64_t>(storage::unsigned_of(find(report, "last_check_ms")));
+  holdings.last_check = std::max(holdings.last_check, from_unix_ms(checked_ms));
+  add_by("ref", find(report, "sessions"), holdings.sessions);
+  add_by("id", find(report, "grants"), holdings.grants);
+  add_by("ref", find(report, "mcp_sessions"), holdings.mcp_sessions);
+  add_by("app", find(report, "mcp_accounts"), holdings.mcp_accounts);
+  add_by("id", find(report, "llm_keys"), holdings.llm_keys);
+  add_by("app", find(report, "saml_apps"), holdings.saml_apps);
+}
+
+// What has no time of creation stays in the order of its names.
+json::array oldest_first(const std::map<std::string, json::value>& found) {
+  json::array list;
+  for (const auto& [name, each] : found) list.push_back(each);
+  std::stable_sort(list.begin(), list.end(), [](const json::value& one, const json::value& other) {
+    return find_string(one.get_object(), "created") < find_string(other.get_object(), "created");
+  });
+  return list;
+}
+
+}  // namespace
+
+UserAdmin::UserAdmin(Parts parts) : parts_(std::move(parts)) {
+  for (cluster::Cluster* cluster : parts_.store.clusters())
+    cluster->calls().answer(cluster::Service::user_reports,
+                            [this](NodeId, Bytes question) { return answer(std::move(question)); });
+}
+
+void UserAdmin::serve(admin::RouteTable& table, admin::UserSessions sessions) {
+  sessions_ = std::move(sessions);
+  table.on("GET /v1/users", [this](admin::ControlRequest request) { return list(std::move(request)); });
+  table.on("GET /v1/users/", [this](admin::ControlRequest request) { return show(std::move(request)); });
+  table.on("POST /v1/users/{id}/disable",
+           [this](admin::ControlRequest request) { return change(std::move(request), true); });
+  table.on("POST /v1/users/{id}/enable",
+           [this](admin::ControlRequest request) { return change(std::move(request), false); });
+}
+
+json::object UserAdmin::view_of(const UserRecord& user) const {
+  const std::string key = user_key(user.connector, user.subject);
+  json::array causes;
+  for (const DisabledUsers::Entry& entry : parts_.disabled.of(key))
+    causes.push_back(json::object{{"cause", to_string(entry.cause)},
+                                  {"actor", entry.status.actor},
+                                  {"since", format_rfc3339(entry.since)},
+                                  {"by_name", entry.status.is_by_name}});
+  const char* status = user.is_gone ? "gone" : "active";
+  if (!causes.empty()) status = "disabled";
+  return {{"id", hex(as_bytes(key))}, {"connector", user.connector},
+          {"subject", user.subject},  {"username", user.username},
+          {"name", user.name},        {"email", user.email},
+          {"status", status},         {"disabled_by", std::move(causes)}};
+}
+
+runtime::Task<admin::ControlReply> UserAdmin::list(admin::ControlRequest request) {
+  const uint64_t limit =
+      request.get("limit").empty() ? kUsersShown : parse_u64(request.get("limit")).value_or(0);
+  if (limit == 0 || limit > kMaxUsersShown)
+    co_return admin::control_failure(400, "limit: a number from 1 to " + std::to_string(kMaxUsersShown));
+  const std::optional<uint64_t> offset = request.get("offset").empty() ? 0 : parse_u64(request.get("offset"));
+  if (!offset) co_return admin::control_failure(400, "offset: a number");
+  const std::string wanted(request.get("status"));
+  if (!wanted.empty() && wanted != "active" && wanted != "disabled" && wanted != "gone")
+    co_return admin::control_failure(400, "status: active, disabled or gone");
+  const std::string search = identity::ldap::fold_case(request.get("search"));
+  std::vector<std::pair<std::string, std::string>> found;  // the name to sort by, and the key
+  Visitor collect = [&](const UserRecord& user) {
+    const auto has_it = [&search](const std::string& text) {
+      return identity::ldap::fold_case(text).find(search) != text.npos;
+    };
+    if (!has_it(user.subject) && !has_it(user.username) && !has_it(user.name) && !has_it(user.email)) return;
+    if (!wanted.empty() && find_string(view_of(user), "status") != wanted) return;
+    found.emplace_back(lower(user.username.empty() ? user.subject : user.username),
+                       user_key(user.connector, user.subject));
+  };
+  runtime::Task<void> visiting = visit(std::string(request.get("connector")), search, std::move(collect));
+  co_await std::move(visiting);
+  const size_t first = std::min<uint64_t>(*offset, found.size());
+  const size_t end = std::min<uint64_t>(first + limit, found.size());
+  std::ranges::partial_sort(found, found.begin() + static_cast<ptrdiff_t>(end));
+  json::array users;
+  for (size_t i = first; i < end; ++i)
+    if (const std::optional<UserRecord> user = find_by_key(found[i].second)) users.push_back(view_of(*user));
+  admin::ControlReply reply;
+  reply.body["users"] = std::move(users);
+  reply.body["matched"] = found.size();
+  co_return reply;
+}
+
+runtime::Task<admin::ControlReply> UserAdmin::show(admin::ControlRequest request) {
+  auto finding = find_target(request.argument, std::string(request.get("connector")), false);
+  const Result<Target> target = co_await std::move(finding);
+  if (!target) co_return admin::failure_of(target.error());
+  const std::string key = user_key(target->user.connector, target->user.subject);
+  const UserRecord user = find_by_key(key).value_or(target->user);
+  json::object question;
+  question["connector"] = user.connector;
+  question["subject"] = user.subject;
+  question["holdings"] = true;
+  runtime::Task<Result<json::object>> reporting = report(question);
+  const Result<json::object> own = co_await std::move(reporting);
+  if (!own) co_return admin::control_failure(503, own.error().message());
+  Holdings holdings;
+  add_report(*own, holdings);
+  if (!parts_.has_separate_stores) question.erase("holdings");
+  runtime::Scope askers;
+  for (cluster::Cluster* cluster : parts_.store.clusters())
+    for (const membership::Member& member : cluster->membership().members())
+      if (!member.self)
+        askers.spawn(ask(*cluster, member.record, to_bytes(json::serialize(question)), holdings));
+  co_await askers.close();
+
+  admin::ControlReply reply;
+  json::object& body = reply.body;
+  body = view_of(user);
+  body["immutable_id"] = user.immutable_id;
+  body["groups"] = json::array(user.groups.begin(), user.groups.end());
+  const std::vector<std::string> scim_groups = parts_.records.provisioned_groups(user);
+  body["scim_groups"] = json::array(scim_groups.begin(), scim_groups.end());
+  body["first_seen"] = body["last_check"] = nullptr;
+  if (const rows::RowPtr row = parts_.store.table().find(kUserRecords, key).row) {
+    body["first_seen"] = format_rfc3339(from_unix_ms(row->created_ms));
+    body["last_check"] = format_rfc3339(std::max(holdings.last_check, row->updated()));
+  }
+  body["sessions"] = oldest_first(holdings.sessions);
+  body["grants"] = oldest_first(holdings.grants);
+  body["mcp_sessions"] = oldest_first(holdings.mcp_sessions);
+  body["mcp_accounts"] = oldest_first(holdings.mcp_accounts);
+  body["llm_keys"] = oldest_first(holdings.llm_keys);
+  body["saml_apps"] = oldest_first(holdings.saml_apps);
+  json::array admin_tokens;
+  if (parts_.plane != nullptr)
+    for (const rows::RowPtr& token :
+         admin::tokens_of_user(*parts_.plane, user.connector, user.subject, false))
+      admin_tokens.push_back(parts_.plane->view(*token));
+  body["admin_tokens"] = std::move(admin_tokens);
+  body["missing_nodes"] = std::move(holdings.missing_nodes);
+  co_return reply;
+}
+
+runtime::Task<admin::ControlReply> UserAdmin::change(admin::ControlRequest request, bool disables) {
+  auto finding = find_target(request.argument, std::string(request.get("connector")), disables);
+  const Result<Target> target = co_await std::move(finding);
+  if (!target) co_return admin::failure_of(target.error());
+  UserStatus status;
+  status.connector = target->user.connector;
+  status.subject = target->user.subject;
+  status.is_disabled = disables;
+  status.is_by_name = target->is_by_name;
+  status.actor = request.caller.name;
+  // Nobody else is left who could take that back.
+  if (!disables && !parts_.is_provisioned(status.connector)) {
+    runtime::Task<Result<admin::Confirmation>> lifting = set_status(status, DisableCause::provisioning);
+    const Result<admin::Confirmation> lifted = co_await std::move(lifting);
+    if (!lifted) co_return admin::control_failure(503, lifted.error().message());
+  }
+  runtime::Task<Result<admin::Confirmation>> setting =
+      set_status(std::move(status), DisableCause::administrator);
+  const Result<admin::Confirmation> confirmation = co_await std::move(setting);
+  if (!confirmation) co_return admin::control_failure(503, confirmation.error().message());
+  admin::ControlReply reply;
+  reply.body = view_of(target->user);
+  confirmation->add_to(reply.body);
+  json::array warnings;
+  if (disables && target->is_by_name)
+    warnings.emplace_back("no user is known by this name: whoever comes under it is refused");
+  if (!disables && find_string(reply.body, "status") == "disabled")
+    warnings.emplace_back("SCIM has disabled this user, and only the provider can take that back");
+  if (parts_.may_have_unknown_peers)
+    warnings.emplace_back("nodes that share only Redis have their own users: repeat this on each of them");
+  if (parts_.store.rows().path().empty() && parts_.store.clusters().empty())
+    warnings.emplace_back("this node has no state folder, and forgets this when it stops");
+  reply.body["warnings"] = std::move(warnings);
+  co_return reply;
+}
+
+runtime::Task<Result<json::object>> UserAdmin::report(json::object question) {
+  const std::string connector(find_string(question, "connector")), subject(find_string(question, "subject"));
+  json::object made;
+  std::vector<std::string> connectors = parts_.ways_to(connector);
+  if (connectors.empty()) connectors.push_back(connector);
+  if (question.contains("holdings")) {
+    runtime::Task<Result<json::object>> listing = sessions_.list(connectors, subject);
+    KITH_CO_TRY(made, co_await std::move(listing));
+  }
+  const std::shared_ptr<const gateway::Routes> routes = parts_.routes();
+  for (const gateway::App& app : routes->apps) {
+    auto* keeper =
+        question.contains("ends_accounts") ? dynamic_cast<gateway::AccountKeeper*>(app.mode.get()) : nullptr;
+    for (size_t i = 0; keeper != nullptr && i < connectors.size(); ++i) {
+      runtime::Task<Result<void>> ending = keeper->end_accounts(parts_.loop, connectors[i], subject, "");
+      KITH_CO_TRY_VOID(co_await std::move(ending));
+    }
+    if (question.contains("ends_accounts")) continue;
+    runtime::Task<Result<void>> adding = app.mode->add_holdings(parts_.loop, connectors, subject, made);
+    KITH_CO_TRY_VOID(co_await std::move(adding));
+  }
+  made["last_check_ms"] = unix_ms(parts_.records.last_check(user_key(connector, subject)));
+  co_return made;
+}
+
+// A member that misses it is asked again when the user is enabled, and refuses the user until then.
+runtime::Task<Result<void>> UserAdmin::end_accounts(const UserStatus& status) {
+  json::object question;
+  question["connector"] = status.connector;
+  question["subject"] = status.subject;
+  question["ends_accounts"] = true;
+  runtime::Task<Result<json::object>> ending = report(question);
+  KITH_CO_TRY_VOID(co_await std::move(ending));
+  const auto has_accounts = [](const gateway::App& app) {
+    return dynamic_cast<gateway::AccountKeeper*>(app.mode.get()) != nullptr;
+  };
+  if (!parts_.has_separate_stores || std::ranges::none_of(parts_.routes()->apps, has_accounts))
+    co_return Result<void>();
+  Holdings unused;
+  runtime::Scope askers;
+  for (cluster::Cluster* cluster : parts_.store.clusters())
+    for (const membership::Member& member : cluster->membership().members())
+      if (!member.self)
+        askers.spawn(ask(*cluster, member.record, to_bytes(json::serialize(question)), unused));
+  co_await askers.close();
+  co_return Result<void>();
+}
+
+runtime::Task<Result<Bytes>> UserAdmin::answer(Bytes question) {
+  KITH_CO_TRY(const json::value parsed, parse_json(as_text(question), {.max_bytes = kMaxUserQuestionBytes}));
+  if (!parsed.is_object()) co_return Error(Code::protocol, "the question is no JSON object", Side::peer);
+  runtime::Task<Result<json::object>> reporting = report(parsed.get_object());
+  KITH_CO_TRY(const json::object made, co_await std::move(reporting));
+  co_return to_bytes(json::serialize(made));
+}
+
+// `holdings` outlives the task.
+runtime::Task<void> UserAdmin::ask(cluster::Cluster& cluster, membership::NodeRecord member, Bytes question,
+                                   Holdings& holdings) {
+  runtime::Task<Result<Bytes>> asking =
+      cluster.calls().ask(member.id, cluster::Service::user_reports, std::move(question),
+                          parts_.loop.now() + kUserReportPatience);
+  const Result<Bytes> response = co_await std::move(asking);
+  const Result<json::value> parsed =
+      response ? parse_json(as_text(*response)) : Result<json::value>(response.error());
+  if (parsed && parsed->is_object()) {
+    add_report(parsed->get_object(), holdings);
+  } else if (std::ranges::count(holdings.missing_nodes, json::value(member.name)) == 0) {
+    holdings.missing_nodes.emplace_back(member.name);
+  }
+}
+
+}  // namespace kith::users

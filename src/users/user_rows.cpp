@@ -1,0 +1,158 @@
+#include "users/user_rows.h"
+
+#include <boost/json/serialize.hpp>
+#include <limits>
+
+#include "base/codec.h"
+#include "base/json.h"
+#include "base/text.h"
+#include "crypto/hash.h"
+#include "gateway/session/deflate.h"
+#include "gateway/session/session_body.h"
+#include "storage/witness.h"
+
+namespace kith::users {
+namespace {
+
+constexpr size_t kPlainGroupsBytes = 160;  // up to here deflating saves less than base64 adds
+constexpr size_t kMaxGroupsBytes = 1 << 20;
+
+std::optional<json::object> object_in(std::string_view body) {
+  Result<json::value> parsed = parse_json(body, {.max_bytes = rows::kMaxBody});
+  if (!parsed || !parsed->is_object()) return std::nullopt;
+  return std::move(parsed->get_object());
+}
+
+bool flag_of(const json::object& fields, std::string_view name) {
+  const json::value* value = find(fields, name);
+  return value != nullptr && value->is_bool() && value->get_bool();
+}
+
+std::optional<std::vector<std::string>> texts_of(const json::value& list) {
+  if (!list.is_array()) return std::nullopt;
+  std::vector<std::string> texts;
+  for (const json::value& each : list.get_array()) {
+    if (!each.is_string()) return std::nullopt;
+    texts.emplace_back(each.get_string());
+  }
+  return texts;
+}
+
+std::optional<std::vector<std::string>> groups_in(const json::object& fields) {
+  const json::value* groups = find(fields, "groups");
+  if (groups == nullptr) return std::vector<std::string>();
+  if (!groups->is_string()) return texts_of(*groups);
+  const std::optional<Bytes> plain =
+      gateway::inflate_bytes(unbase64(groups->get_string()).value_or(Bytes()),
+                             storage::unsigned_of(find(fields, "size")), kMaxGroupsBytes);
+  if (!plain) return std::nullopt;
+  const Result<json::value> parsed = parse_json(as_text(*plain), {.max_bytes = kMaxGroupsBytes});
+  return parsed ? texts_of(*parsed) : std::nullopt;
+}
+
+}  // namespace
+
+std::string user_key(const store::Key& scope) {
+  return std::string(as_text(scope.view().first(kUserKeyBytes)));
+}
+
+std::string user_key(std::string_view connector, std::string_view subject) {
+  return user_key(gateway::scope_of(connector, subject));
+}
+
+std::optional<std::string> parse_user_id(std::string_view id) {
+  const std::optional<Bytes> key = unhex(id);
+  if (!key || key->size() != kUserKeyBytes) return std::nullopt;
+  return std::string(as_text(*key));
+}
+
+std::string_view to_string(DisableCause cause) {
+  return cause == DisableCause::administrator ? "administrator" : "provisioning";
+}
+
+std::string encode_user(const UserRecord& user) {
+  json::object fields{{"connector", user.connector}, {"sub", user.subject}};
+  const auto add = [&fields](std::string_view name, const std::string& text) {
+    if (!text.empty()) fields[name] = text;
+  };
+  add("id", user.immutable_id);
+  if (user.username != user.subject) fields["username"] = user.username;
+  add("name", user.name);
+  add("email", user.email);
+  if (user.is_gone) fields["gone"] = true;
+  json::array groups(user.groups.begin(), user.groups.end());
+  if (const std::string plain = json::serialize(groups); plain.size() > kPlainGroupsBytes) {
+    fields["groups"] = base64(gateway::deflate_bytes(to_bytes(plain)));
+    fields["size"] = plain.size();
+  } else if (!groups.empty()) {
+    fields["groups"] = std::move(groups);
+  }
+  std::string body = json::serialize(fields);
+  body.shrink_to_fit();
+  return body;
+}
+
+std::optional<UserRecord> decode_user(std::string_view body, bool with_groups) {
+  const std::optional<json::object> fields = object_in(body);
+  if (!fields) return std::nullopt;
+  const auto text = [&fields](std::string_view name) { return std::string(find_string(*fields, name)); };
+  UserRecord user{.connector = text("connector"),
+                  .subject = text("sub"),
+                  .immutable_id = text("id"),
+                  .username = text(fields->contains("username") ? "username" : "sub"),
+                  .name = text("name"),
+                  .email = text("email"),
+                  .is_gone = flag_of(*fields, "gone")};
+  if (user.connector.empty() || user.subject.empty()) return std::nullopt;
+  if (!with_groups) return user;
+  std::optional<std::vector<std::string>> groups = groups_in(*fields);
+  if (!groups) return std::nullopt;
+  user.groups = std::move(*groups);
+  return user;
+}
+
+std::string encode_status(const UserStatus& status) {
+  return json::serialize(json::object{{"connector", status.connector},
+                                      {"sub", status.subject},
+                                      {"enabled", !status.is_disabled},
+                                      {"by_name", status.is_by_name},
+                                      {"actor", status.actor}});
+}
+
+std::optional<UserStatus> decode_status(std::string_view body) {
+  const std::optional<json::object> fields = object_in(body);
+  if (!fields) return std::nullopt;
+  return UserStatus{.connector = std::string(find_string(*fields, "connector")),
+                    .subject = std::string(find_string(*fields, "sub")),
+                    .is_disabled = !flag_of(*fields, "enabled"),
+                    .is_by_name = flag_of(*fields, "by_name"),
+                    .actor = std::string(find_string(*fields, "actor"))};
+}
+
+bool is_enabling(std::string_view status_body) {
+  const std::optional<UserStatus> status = decode_status(status_body);
+  return status && !status->is_disabled;
+}
+
+std::string status_id(std::string_view user_key, DisableCause cause) {
+  return std::string(user_key) + static_cast<char>(cause);
+}
+
+std::string subject_row_id(SubjectLink link, std::string_view connector, std::string_view text) {
+  Bytes words;
+  Writer out(words);
+  out.string("kith user link 1");
+  out.u8(static_cast<uint8_t>(link));
+  out.string(connector);
+  out.string(text);
+  const crypto::Digest digest = crypto::sha256(words);
+  return std::string(as_text(ByteView(digest).first(kUserKeyBytes)));
+}
+
+rows::Row first_version(rows::Kind kind, std::string id, std::string body, WallTime now) {
+  rows::Row row = rows::next_version(nullptr, kind, std::move(id), rows::State::live, std::move(body), now);
+  row.generation = std::numeric_limits<uint32_t>::max() - static_cast<uint32_t>(unix_ms(now) / 1000);
+  return row;
+}
+
+}  // namespace kith::users

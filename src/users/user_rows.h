@@ -1,0 +1,71 @@
+// Users as rows (docs/formats/users.md): a record for each user, the subject of each immutable id, and a
+// status for each user and cause. They are apart so that a login on one node cannot undo a disable on
+// another.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "rows/row.h"
+#include "store/session_state.h"
+
+namespace kith::users {
+
+inline constexpr rows::Kind kUserRecords{15}, kUserSubjects{16}, kUserStatuses{17};
+
+// The beginning of the user's scope (store/marks.h), so whatever is in that scope leads to the status without
+// a hash. A string holds this many bytes without an allocation.
+inline constexpr size_t kUserKeyBytes = 15;
+std::string user_key(const store::Key& scope);
+std::string user_key(std::string_view connector, std::string_view subject);
+// In the API a key is written in hex. nullopt for any other text.
+std::optional<std::string> parse_user_id(std::string_view id);
+
+// Who has disabled a user. Each takes back only its own word.
+enum class DisableCause : uint8_t { administrator = 1, provisioning = 2 };
+inline constexpr DisableCause kDisableCauses[] = {DisableCause::administrator, DisableCause::provisioning};
+std::string_view to_string(DisableCause cause);
+
+struct UserRecord {
+  std::string connector, subject;
+  std::string immutable_id{};               // as in identity::kIdClaim; "": the subject is that id
+  std::string username{}, name{}, email{};  // as last seen; may be ""
+  std::vector<std::string> groups{};
+  bool is_gone = false;  // the last check did not find the user
+  bool operator==(const UserRecord&) const = default;
+};
+
+struct UserStatus {
+  std::string connector, subject;
+  bool is_disabled = false;
+  // There was no record, and `subject` is in lower case: it stands for whoever has this name or address.
+  bool is_by_name = false;
+  std::string actor{};
+};
+
+std::string encode_user(const UserRecord& user);
+// nullopt for what encode_user does not make. Without with_groups they are left out, which is quicker.
+std::optional<UserRecord> decode_user(std::string_view body, bool with_groups = true);
+std::string encode_status(const UserStatus& status);
+std::optional<UserStatus> decode_status(std::string_view body);
+
+// False also for a body that cannot be read.
+bool is_enabling(std::string_view status_body);
+
+std::string status_id(std::string_view user_key, DisableCause cause);
+
+// By what a row of kUserSubjects leads to a subject, which is its body.
+enum class SubjectLink : uint8_t {
+  immutable_id = 1,
+  folded_name = 2,   // of a directory's subject that is not in lower case
+  reused_name = 3,   // the subject itself, once somebody else has come under that name
+  present_name = 4,  // of a directory's user, in lower case, where that is not the subject
+};
+std::string subject_row_id(SubjectLink link, std::string_view connector, std::string_view text);
+
+// A row that wins over every row of its id that is begun in a later second. Nodes that do not hear of each
+// other may give one name to two people, and it has to stay with the first.
+rows::Row first_version(rows::Kind kind, std::string id, std::string body, WallTime now);
+
+}  // namespace kith::users

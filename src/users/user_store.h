@@ -1,0 +1,72 @@
+// The rows of users on one node (docs/decisions/0052-users.md): in a database of their own in the state
+// folder, and equal in each cluster that carries this node's sessions or revocations.
+//
+// Problem: a login must not wait for a disk or a member, and a disable must not fail for a full disk. Idea:
+// every write takes effect in memory at once, and is saved and pushed from there.
+//
+// On the control loop, unless a method says otherwise.
+#pragma once
+
+#include <mutex>
+
+#include "admin/confirmation.h"
+#include "admin/losses.h"
+#include "storage/replicator.h"
+#include "users/user_rows.h"
+
+namespace kith::users {
+
+class UserStore {
+ public:
+  struct Options {
+    std::string path;                               // of the database; "": the node has nowhere to write
+    Result<crypto::Secret> key = crypto::Secret();  // that seals its rows
+    bool is_out_of_reach = false;  // its folder is there and cannot be opened, which the key's error says
+    std::string node_name;
+    std::vector<cluster::Cluster*> clusters;  // they outlive this, and have not started
+    Duration audit_retention{};
+  };
+  // Blocks until all rows are loaded. A database that cannot be opened counts as lost.
+  UserStore(Options options, runtime::Ports& ports, Log log);
+
+  void start();
+  runtime::Task<void> leave();  // before the clusters leave: pushes what is still waiting
+  runtime::Task<void> stop();   // after the clusters'
+
+  // These from any thread.
+  const rows::Table& table() const { return rows_->table(); }
+  bool is_ready() const;  // it has the rows of the members that it found at the start, or they refuse it
+  bool is_shut(rows::Kind kind) const { return rows_->is_shut(kind); }
+  void write_soon(rows::Row row);
+
+  // Synced to the disk with an audit entry, and confirmed by the members. `confirmation` outlives the task.
+  runtime::Task<void> write(std::vector<rows::RowPtr> rows, storage::AuditEntry entry,
+                            admin::Confirmation& confirmation);
+  storage::RowStore& rows() { return *rows_; }
+  const std::vector<cluster::Cluster*>& clusters() const { return options_.clusters; }
+
+  std::optional<admin::Losses::Loss> loss() const;
+  runtime::Task<Result<void>> accept_loss();
+  // As Losses::Source has them.
+  json::object pack_loss() const { return node_info(); }
+  void take_loss(const json::object& packed) { take_over_loss(packed, std::string(admin::kLostInBackup)); }
+
+ private:
+  json::object node_info() const;
+  void note_member(const json::object& info, const rows::Digests& digests, bool is_pulled);
+  void take_over_loss(const json::object& info, std::string cause);
+  runtime::Task<void> pass_on();
+  runtime::Task<void> spread(std::vector<rows::RowPtr> rows, admin::Confirmation& confirmation);
+
+  const Options options_;
+  runtime::Loop& loop_;
+  std::unique_ptr<storage::RowStore> rows_;
+  std::vector<std::unique_ptr<storage::Replicator>> replicators_;  // as options_.clusters
+  int64_t accepted_ms_ = 0;  // of the last loss that was accepted, which a member may still report
+  std::mutex mutex_;
+  std::vector<rows::RowPtr> waiting_;  // in the table, and neither saved nor pushed
+  bool is_passing_on_ = false;
+  runtime::Scope scope_;
+};
+
+}  // namespace kith::users
