@@ -63,6 +63,9 @@ class Reader {
   // For checks between keys: at the place of a path that was read, or of its nearest parent.
   void error_at(const std::string& path, std::string message, std::string nearest = "");
   void warn_at(const std::string& path, std::string message);
+  // Notes a change of behavior that concerns this file, whatever the level. It is not a problem.
+  void note_change(BehaviorChange change) { changes_.push_back(std::move(change)); }
+  const std::vector<BehaviorChange>& changes() const { return changes_; }
   bool has(const std::string& path) const { return places_.contains(path); }
   bool failed(const std::string& path) const;  // whether an error was reported at the path or below it
 
@@ -93,6 +96,7 @@ class Reader {
   std::vector<Step> steps_;
   std::map<std::string, Place> places_;
   SecretDigests secret_digests_;
+  std::vector<BehaviorChange> changes_;
   std::set<std::string> doubted_;      // paths whose value looks like a reference
   std::map<std::string, bool> unset_;  // variables already warned about
 };

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/compatibility.h"
 #include "base/log.h"
 #include "base/time.h"
 #include "cluster/config.h"
@@ -32,19 +33,19 @@ struct CookieConfig {              // session.cookie
 
 struct SessionConfig {  // session
   CookieConfig cookie;
-  Duration max_timeout = 24h;  // lifetime.maxTimeout: absolute, from authentication
-  Duration idle_timeout = 0s;  // lifetime.idleTimeout; 0 = off
+  Duration max_timeout = 24h;      // lifetime.maxTimeout: absolute, from authentication
+  Duration idle_timeout = 0s;      // lifetime.idleTimeout; 0 = off
   Duration login_timeout = 30min;  // lifetime.loginTimeout
   size_t max_per_user = 0;         // maxPerUser; 0 = no limit
   enum class Store : uint8_t { local, cluster, redis };
-  Store store = Store::local;                      // store.type
-  size_t local_capacity = 50'000;                  // store.local.capacity: oldest used is dropped when full
-  std::string cluster;                             // store.cluster.name
-  state::AckLevel ack = state::AckLevel::one;      // store.cluster.ack
-  size_t cluster_capacity = 2'000'000;             // store.cluster.capacity ...
-  size_t cluster_memory_mib = 1024;                // ... and maxMemoryMiB: nobody can log in when it is full
-  std::string redis_cache;                         // store.redis.cache
-  Hook eval_max_lifetime{}, eval_idle_timeout{};   // lifetime.evalMaxLifetimeSE, evalIdleTimeoutSE
+  Store store = Store::local;                     // store.type
+  size_t local_capacity = 50'000;                 // store.local.capacity: oldest used is dropped when full
+  std::string cluster;                            // store.cluster.name
+  state::AckLevel ack = state::AckLevel::one;     // store.cluster.ack
+  size_t cluster_capacity = 2'000'000;            // store.cluster.capacity ...
+  size_t cluster_memory_mib = 1024;               // ... and maxMemoryMiB: nobody can log in when it is full
+  std::string redis_cache;                        // store.redis.cache
+  Hook eval_max_lifetime{}, eval_idle_timeout{};  // lifetime.evalMaxLifetimeSE, evalIdleTimeoutSE
 };
 
 struct SingleLogoutConfig {              // singleLogout
@@ -60,11 +61,11 @@ struct PagesConfig {  // pages
     std::string file;
     std::string html;
   };
-  std::string site_name;                              // siteName
-  std::string logo_file, logo_url;  // logo; the second is a data: URL
+  std::string site_name;                               // siteName
+  std::string logo_file, logo_url;                     // logo; the second is a data: URL
   std::map<std::string, std::string> connector_names;  // connectorNames
-  Layout fallback, error, login, choose, logout;      // templates
-  const std::string* layout_of(PageKind kind) const;  // null: the built-in one
+  Layout fallback, error, login, choose, logout;       // templates
+  const std::string* layout_of(PageKind kind) const;   // null: the built-in one
 };
 
 struct AssertionsConfig {  // assertions
@@ -112,7 +113,7 @@ struct Rule {  // authorization.rules[]: and: [...] or or: [...]
   std::vector<Condition> conditions;
 };
 
-struct PolicyConfig {  // apps[].policies[]
+struct PolicyConfig {                  // apps[].policies[]
   std::string location = "/";          // path prefix (on segment borders), or "~ regex" (policy/pattern.h)
   std::vector<std::string> methods{};  // in upper case; none: all
   std::vector<std::string> idps;       // authentication.idps[]: connector names; the first is used to log in
@@ -192,7 +193,7 @@ struct AppConfig {  // apps[]: what all types have in common
   std::string name;
   std::shared_ptr<const ModeConfig> mode;   // the type, and the keys that only it has
   std::vector<std::string> route_patterns;  // "/", "app.example.test", "app.example.test/x"
-  std::string strip_prefix;      // stripPrefix: of the path, which the application does not know
+  std::string strip_prefix;                 // stripPrefix: of the path, which the application does not know
   bool ambiguous_paths = false;  // ambiguousPaths: with an encoded slash or parameters (http::path_readings)
   bool case_sensitive_paths = false;  // caseSensitivePaths
   bool allow_preflight = false;       // allowPreflight
@@ -203,12 +204,13 @@ struct AppConfig {  // apps[]: what all types have in common
   std::string unauthorized_page;  // unauthorizedPage: redirect target of a denied browser; "" = 403
   std::string error_page;         // errorPage: redirect target of a browser after a failure; "" = our page
   AssertionConfig assertion;
-  std::string logout_path;        // logoutPath: a path of the app that also starts our single logout
+  std::string logout_path;  // logoutPath: a path of the app that also starts our single logout
   Hook load_attrs{}, handle_unauthorized{}, modify_request{}, modify_response{};
   Case letters() const { return case_sensitive_paths ? Case::counts : Case::ignored; }
 };
 
 struct GatewayConfig {
+  Compatibility compatibility = Compatibility::v0_3;
   http::HttpConfig http;
   std::vector<http::TlsProfileConfig> tls;
   SessionConfig session;

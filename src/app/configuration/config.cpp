@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "app/configuration/compatibility.h"
 #include "app/configuration/control_plane_config.h"
 #include "app/configuration/keys.h"
 #include "base/text.h"
@@ -55,7 +56,7 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
                    config::SecretProvider* secrets) {
   Loaded loaded;
   std::set<std::string> documents;
-  const config::Surroundings around = noting_documents(given, documents);
+  config::Surroundings around = noting_documents(given, documents);
   config::YamlDocument document = config::parse_yaml(text, file, loaded.problems);
   if (document.complete && document.root.kind == config::Node::Kind::null) {
     loaded.problems.push_back(
@@ -66,6 +67,8 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
     // As in Compose files: a place for anchors that nothing else reads.
     std::erase_if(document.root.entries,
                   [](const config::Entry& entry) { return entry.key.starts_with("x-"); });
+    around.compatibility = take_compatibility(document.root, around);
+    loaded.config.gateway.compatibility = around.compatibility;
     take_server_files(document.root, around);
     const Overrides overrides = take_control_plane_variables(document.root, file, around, loaded.problems);
     prepare_for_modes(document.root, file, around, loaded.problems);
@@ -75,6 +78,7 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
     check_config(loaded.config, reader);
     telemetry::complete(loaded.config.telemetry, reader);
     blame_variables(overrides, loaded.problems);
+    loaded.changes = reader.changes();
     loaded.config.secrets = reader.secret_digests();
     loaded.config.overlay_digest = around.overlay.digest;
     for (const std::string& digest : documents) loaded.config.documents_digest += digest;

@@ -36,11 +36,11 @@ struct Config {
 
   Source source = Source::file;
   std::string directory;  // where relative paths start
-  crypto::Secret text;  // that it was read from, secrets among it perhaps
+  crypto::Secret text;    // that it was read from, secrets among it perhaps
   config::SecretDigests secrets;
   std::string overlay_digest;    // "": no version takes the place of the file
   std::string documents_digest;  // of the scripts, policies and the like that it names; "": there are none
-  std::string version;  // any text or number; only shown
+  std::string version;           // any text or number; only shown
   std::map<std::string, bool> features;
   bool clusters_enabled = false;  // features: {experimental.clusters: true}
   size_t workers = 0;             // 0: one for each usable processor
@@ -59,8 +59,9 @@ struct Config {
 };
 
 struct Loaded {
-  Config config;      // to be used only when ok()
+  Config config;              // to be used only when ok()
   config::Problems problems;  // sorted by place; warnings too
+  std::vector<BehaviorChange> changes;
   bool ok() const { return !config::has_errors(problems); }
 };
 

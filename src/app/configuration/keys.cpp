@@ -6,6 +6,7 @@
 #include "admin/access/tokens.h"
 #include "admin/failovers.h"
 #include "admin/keys.h"
+#include "app/configuration/compatibility.h"
 #include "base/text.h"
 #include "cluster/keys.h"
 #include "gateway/assertion/keys.h"
