@@ -1,17 +1,17 @@
 // The root secrets as a disk or a backup may hold them. What is read is written and read again the same, and
 // a ring that has a root has one that signs.
-#include "app/roots/roots_file.h"
+#include "roots/roots_file.h"
 
-#include "app/roots/envelope.h"
-#include "app/roots/root_ring.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "crypto/hash.h"
+#include "roots/envelope.h"
+#include "roots/root_ring.h"
 
 // The first line of the file; its checksum is added here.
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace kith;
-  using namespace kith::app;
+  using namespace kith::roots;
   const ByteView bytes(data, size);
   (void)open_envelope({crypto::Secret(Bytes(32, 1))}, as_text(bytes));
   const auto saved = decode_roots(std::string(as_text(bytes)) + "\n" + hex(crypto::sha256(bytes)) + "\n");

@@ -24,7 +24,7 @@ struct RestoreOptions {
   bool is_own_database = false;
 };
 
-// Each file has a random key, which the node's configured keys wrap (app/roots/roots.h).
+// Each file has a random key, which the node's configured keys wrap (roots/roots.h).
 struct KeyWrapping {
   std::function<Result<std::string>(ByteView key)> wrap;  // fails with conflict when the node has no key
   std::function<Result<crypto::Secret>(std::string_view wrapped, const std::vector<std::string>& former_keys)>

@@ -7,8 +7,6 @@
 namespace kith::app {
 namespace {
 
-constexpr size_t kMostNamed = 20;  // keys in one line of the log
-
 // Where two configurations, as they are shown, differ.
 void find_differences(const json::value& one, const json::value& other, const std::string& path,
                       std::vector<std::string>& out) {
@@ -73,13 +71,6 @@ Result<Changes> compare(const Config& running, const Config& fresh) {
   find_differences(shown, show_config(fresh), "", changes.waiting);
   hold_secrets(running, changes);
   return changes;
-}
-
-std::string in_words(const std::vector<std::string>& keys) {
-  std::string out;
-  for (size_t i = 0; i < std::min(keys.size(), kMostNamed); ++i) out += (i > 0 ? ", " : "") + keys[i];
-  if (keys.size() > kMostNamed) out += " and " + std::to_string(keys.size() - kMostNamed) + " more";
-  return out;
 }
 
 }  // namespace kith::app

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "app/configuration/config.h"
+#include "base/in_words.h"
 
 namespace kith::app {
 
@@ -18,8 +19,5 @@ struct Changes {
 
 // Fails when what has to wait is where the node listens, or whether with TLS: then all has to.
 Result<Changes> compare(const Config& running, const Config& fresh);
-
-// For the log: with commas, the first few when there are many.
-std::string in_words(const std::vector<std::string>& keys);
 
 }  // namespace kith::app

@@ -8,7 +8,7 @@ namespace {
 // Each member's, since a node with local sessions has a root that it shares with nobody.
 class RootsPart final : public admin::BackupPart {
  public:
-  RootsPart(Roots& roots, std::string node_id)
+  RootsPart(roots::Roots& roots, std::string node_id)
       : BackupPart({.name = "roots", .stage = Stage::keys, .is_replicated = true}),
         roots_(roots),
         node_id_(std::move(node_id)) {}
@@ -37,7 +37,7 @@ class RootsPart final : public admin::BackupPart {
   }
 
  private:
-  Roots& roots_;
+  roots::Roots& roots_;
   const std::string node_id_;
   bool has_news_ = false;  // in the last merge
 };

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "app/node/node_parts.h"
-#include "app/roots/disk_key.h"
 #include "cluster/links/node_key.h"
 #include "journal/file.h"
+#include "roots/disk_key.h"
 #include "state/local_records.h"
 
 namespace kith::app {
@@ -26,10 +26,10 @@ Duration longest_token(const gateway::GatewayConfig& config) {
 // What a damaged key has sealed is lost either way.
 Result<crypto::Secret> load_or_replace_key(const std::string& path, platform::Runtime& machine) {
   runtime::Ports& ports = machine.control_ports();
-  auto key = load_disk_key(path, ports.files, ports.entropy);
+  auto key = roots::load_disk_key(path, ports.files, ports.entropy);
   if (key || key.error().code() != Code::invalid) return key;
   KITH_TRY_VOID(machine.disk().rename(path, path + ".unreadable"));
-  return load_disk_key(path, ports.files, ports.entropy);
+  return roots::load_disk_key(path, ports.files, ports.entropy);
 }
 
 }  // namespace

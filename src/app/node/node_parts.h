@@ -11,8 +11,6 @@
 #include "app/configuration/reload.h"
 #include "app/node/node_control.h"
 #include "app/node/state_folder.h"
-#include "app/roots/roots.h"
-#include "app/roots/seal_watch.h"
 #include "app/serving/node_redis.h"
 #include "app/serving/tls_profiles.h"
 #include "app/serving/worker.h"
@@ -28,6 +26,8 @@
 #include "identity/password_pool.h"
 #include "platform/runtime.h"
 #include "redis/server/endpoint.h"
+#include "roots/roots.h"
+#include "roots/seal_watch.h"
 #include "runtime/dns.h"
 #include "state/global_revocations.h"
 #include "state/local_records.h"
@@ -175,8 +175,8 @@ class Node final : public gateway::HealthSource {
   std::unique_ptr<admin::Front> front_;         // null: there is no admin API
   std::unique_ptr<Versions> versions_;          // null: the node runs its own file
   std::unique_ptr<Agreement> agreement_;        // likewise
-  std::unique_ptr<Roots> roots_;
-  std::unique_ptr<SealWatch> seal_watch_;  // null as plane_
+  std::unique_ptr<roots::Roots> roots_;
+  std::unique_ptr<roots::SealWatch> seal_watch_;  // null as plane_
   NodeRedis redis_;
   cluster::Cluster* session_cluster_ = nullptr;             // null: sessions are in Redis or local
   std::unique_ptr<state::SessionStore> local_sessions_;     // null: they are not

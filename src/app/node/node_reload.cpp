@@ -34,7 +34,7 @@ runtime::Task<Result<Reloader::Taken>> Node::apply(Config fresh) {
               {{"keys", in_words(idle)}});
   }
   const Config former = std::exchange(config_, std::move(changes.next));
-  roots_->configure(configured_keys(config_, fresh.clusters));
+  roots_->configure(roots::configured_keys(config_.control_plane, config_.clusters, fresh.clusters));
   if (config_.gateway.master_key != former.gateway.master_key) {
     control_->cut_api_streams();
     log_.info("the master key has changed: the former one is refused");

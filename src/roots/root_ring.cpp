@@ -1,15 +1,15 @@
-#include "app/roots/root_ring.h"
+#include "roots/root_ring.h"
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <tuple>
 
-#include "app/roots/envelope.h"
 #include "base/text.h"
 #include "crypto/hash.h"
+#include "roots/envelope.h"
 #include "state/rows.h"
 
-namespace kith::app {
+namespace kith::roots {
 namespace {
 
 constexpr int64_t kMaxRootEpoch = int64_t{1} << 30;
@@ -144,4 +144,4 @@ void RootRing::write(const Root& root, WallTime now) {
       rows::next_version(former.get(), kind_, id, rows::State::live, json::serialize(fields), now)));
 }
 
-}  // namespace kith::app
+}  // namespace kith::roots

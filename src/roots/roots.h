@@ -9,14 +9,14 @@
 #include <memory>
 #include <optional>
 
-#include "app/configuration/config.h"
-#include "app/roots/root_exchange.h"
-#include "app/roots/root_ring.h"
-#include "app/roots/roots_file.h"
+#include "admin/config.h"
 #include "metrics/cells.h"
+#include "roots/root_exchange.h"
+#include "roots/root_ring.h"
+#include "roots/roots_file.h"
 #include "storage/row_store.h"
 
-namespace kith::app {
+namespace kith::roots {
 
 // What the configuration gives. A reload may change it.
 struct ConfiguredKeys {
@@ -29,7 +29,9 @@ struct ConfiguredKeys {
   std::map<std::string, Duration> graces;                   // of their rotations
 };
 // latest: the clusters as they were read last, for their pre-shared keys.
-ConfiguredKeys configured_keys(const Config& config, const std::vector<cluster::ClusterConfig>& latest);
+ConfiguredKeys configured_keys(const admin::ControlPlaneConfig& plane,
+                               const std::vector<cluster::ClusterConfig>& clusters,
+                               const std::vector<cluster::ClusterConfig>& latest);
 
 class Roots {
  public:
@@ -136,4 +138,4 @@ class Roots {
   runtime::Scope scope_;
 };
 
-}  // namespace kith::app
+}  // namespace kith::roots

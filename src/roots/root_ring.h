@@ -12,7 +12,7 @@
 #include "crypto/secret.h"
 #include "rows/table.h"
 
-namespace kith::app {
+namespace kith::roots {
 
 inline constexpr rows::Kind kCookieRoots{13};   // cookies, codes, client ids and derived signing keys
 inline constexpr rows::Kind kSealingRoots{14};  // the credentials in rows
@@ -64,4 +64,4 @@ class RootRing {
   mutable std::vector<Root> roots_;
 };
 
-}  // namespace kith::app
+}  // namespace kith::roots

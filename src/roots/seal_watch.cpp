@@ -1,12 +1,12 @@
-#include "app/roots/seal_watch.h"
+#include "roots/seal_watch.h"
 
 #include <algorithm>
 
-#include "app/configuration/changes.h"
+#include "base/in_words.h"
 #include "base/text.h"
 #include "metrics/samples.h"
 
-namespace kith::app {
+namespace kith::roots {
 namespace {
 
 constexpr Duration kLookAtSeals = 1s;
@@ -58,4 +58,4 @@ void SealWatch::collect(metrics::Samples& out) {
             unreadable_.size());
 }
 
-}  // namespace kith::app
+}  // namespace kith::roots

@@ -1,13 +1,13 @@
-#include "app/roots/root_exchange.h"
+#include "roots/root_exchange.h"
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <set>
 
-#include "app/roots/root_ring.h"
+#include "roots/root_ring.h"
 #include "rows/pull.h"
 
-namespace kith::app {
+namespace kith::roots {
 namespace {
 
 constexpr Duration kRootsCallTimeout = 5s;
@@ -222,4 +222,4 @@ runtime::Task<Result<Bytes>> RootExchange::respond(NodeId from, Bytes message) {
   co_return Error(Code::protocol, "root secrets are only compared and fetched", Side::peer);
 }
 
-}  // namespace kith::app
+}  // namespace kith::roots

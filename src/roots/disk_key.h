@@ -8,11 +8,11 @@
 #include "crypto/secret.h"
 #include "runtime/ports.h"
 
-namespace kith::app {
+namespace kith::roots {
 
 // 32 bytes from this file, which is made (mode 0600) when it is missing. Blocks. Fails with
 // invalid when the file is there and holds no key, and otherwise as the file system does.
 Result<crypto::Secret> load_disk_key(const std::string& path, runtime::Files& files,
                                      runtime::Entropy& entropy);
 
-}  // namespace kith::app
+}  // namespace kith::roots

@@ -1,11 +1,11 @@
 #include <gtest/gtest.h>
 
-#include "app/roots/envelope.h"
-#include "app/roots/root_ring.h"
-#include "app/roots/roots_file.h"
 #include "platform/system.h"
+#include "roots/envelope.h"
+#include "roots/root_ring.h"
+#include "roots/roots_file.h"
 
-namespace kith::app {
+namespace kith::roots {
 namespace {
 
 using RootNumbers = std::vector<int>;
@@ -160,4 +160,4 @@ TEST(Envelope, OpensWithAnyOfItsKeysAndTellsAWrongKeyFromDamage) {
 }
 
 }  // namespace
-}  // namespace kith::app
+}  // namespace kith::roots

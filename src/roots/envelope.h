@@ -8,7 +8,7 @@
 #include "crypto/secret.h"
 #include "runtime/ports.h"
 
-namespace kith::app {
+namespace kith::roots {
 
 inline constexpr size_t kSecretBytes = 32;
 inline constexpr size_t kMaxEnvelopeBytes = 4 << 20;
@@ -23,4 +23,4 @@ bool is_envelope(std::string_view text);
 // Fails with unauthenticated when none of the keys fits, and with invalid when the text is damaged.
 Result<crypto::Secret> open_envelope(const std::vector<crypto::Secret>& keys, std::string_view text);
 
-}  // namespace kith::app
+}  // namespace kith::roots

@@ -1,4 +1,4 @@
-#include "app/roots/envelope.h"
+#include "roots/envelope.h"
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
@@ -8,7 +8,7 @@
 #include "crypto/aead.h"
 #include "crypto/hash.h"
 
-namespace kith::app {
+namespace kith::roots {
 namespace {
 
 constexpr std::string_view kEnvelopeLabel = "kith envelope 1";
@@ -76,4 +76,4 @@ Result<crypto::Secret> open_envelope(const std::vector<crypto::Secret>& keys, st
   return Error(Code::unauthenticated, "it was sealed with a key that this node lacks", Side::config);
 }
 
-}  // namespace kith::app
+}  // namespace kith::roots

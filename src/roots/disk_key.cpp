@@ -1,9 +1,9 @@
-#include "app/roots/disk_key.h"
+#include "roots/disk_key.h"
 
-#include "app/roots/envelope.h"
 #include "base/text.h"
+#include "roots/envelope.h"
 
-namespace kith::app {
+namespace kith::roots {
 
 Result<crypto::Secret> load_disk_key(const std::string& path, runtime::Files& files,
                                      runtime::Entropy& entropy) {
@@ -19,4 +19,4 @@ Result<crypto::Secret> load_disk_key(const std::string& path, runtime::Files& fi
   return key;
 }
 
-}  // namespace kith::app
+}  // namespace kith::roots

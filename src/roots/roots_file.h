@@ -10,7 +10,7 @@
 #include "rows/row.h"
 #include "runtime/ports.h"
 
-namespace kith::app {
+namespace kith::roots {
 
 struct SavedRoots {
   std::map<std::string, std::vector<rows::RowPtr>> tables;  // by the name of the cluster; "": the node's own
@@ -33,4 +33,4 @@ struct FoundRoots {
 FoundRoots find_roots(const std::string& path, const std::vector<crypto::Secret>& keys, runtime::Files& files,
                       WallTime now);
 
-}  // namespace kith::app
+}  // namespace kith::roots

@@ -3,7 +3,7 @@
 
 #include "admin/control_plane.h"
 
-namespace kith::app {
+namespace kith::roots {
 
 class SealWatch {
  public:
@@ -24,4 +24,4 @@ class SealWatch {
   runtime::Timer timer_;
 };
 
-}  // namespace kith::app
+}  // namespace kith::roots

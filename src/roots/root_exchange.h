@@ -9,7 +9,7 @@
 #include "cluster/cluster.h"
 #include "rows/messages.h"
 
-namespace kith::app {
+namespace kith::roots {
 
 class RootExchange {
  public:
@@ -73,4 +73,4 @@ class RootExchange {
   std::atomic<bool> has_caught_up_{false};
 };
 
-}  // namespace kith::app
+}  // namespace kith::roots

@@ -1,10 +1,10 @@
 // Roots: what `kith roots list`, `kith status` and the metrics say.
-#include "app/configuration/changes.h"
-#include "app/roots/roots.h"
+#include "base/in_words.h"
 #include "base/text.h"
 #include "metrics/samples.h"
+#include "roots/roots.h"
 
-namespace kith::app {
+namespace kith::roots {
 
 json::array Roots::describe() const {
   const auto time_or_null = [](std::optional<WallTime> time) {
@@ -59,4 +59,4 @@ void Roots::collect(metrics::Samples& out) const {
             found_.problems.empty() && save_failure_.empty() ? 0 : 1);
 }
 
-}  // namespace kith::app
+}  // namespace kith::roots

@@ -1,12 +1,12 @@
-#include "app/roots/root_routes.h"
+#include "roots/root_routes.h"
 
 #include <algorithm>
 #include <set>
 
-#include "app/configuration/changes.h"
+#include "base/in_words.h"
 #include "base/text.h"
 
-namespace kith::app {
+namespace kith::roots {
 namespace {
 
 constexpr Duration kPublishRoots = 10min;    // twice as long as relying parties may cache a key set
@@ -22,7 +22,7 @@ Result<Duration> root_duration(const admin::ControlRequest& request, const std::
 }
 
 // A misspelt parameter must not turn "at once" into "tomorrow".
-Result<Roots::Replacement> replacement_of(const admin::ControlRequest& request, const Config& config) {
+Result<Roots::Replacement> replacement_of(const admin::ControlRequest& request, Duration lifetime) {
   for (const auto& [name, value] : request.query)
     if (name != "now" && name != "publish" && name != "keep")
       return Error(Code::invalid, printable(name) + ": is unknown; expected now, publish or keep");
@@ -32,7 +32,6 @@ Result<Roots::Replacement> replacement_of(const admin::ControlRequest& request, 
     if (request.query.size() > 1) return Error(Code::invalid, "now: excludes publish and keep");
     return Roots::Replacement{};
   }
-  const Duration lifetime = config.gateway.session.max_timeout;
   KITH_TRY(const Duration publish, root_duration(request, "publish", kPublishRoots));
   KITH_TRY(const Duration keep,
            root_duration(request, "keep", std::clamp(lifetime, kKeepRootsAtLeast, kLongestRootWait)));
@@ -40,11 +39,11 @@ Result<Roots::Replacement> replacement_of(const admin::ControlRequest& request, 
 }
 
 // What derives from a configured key that has a rotation of its own.
-json::array keys_without_root(const Config& config) {
+json::array keys_without_root(const RootControl& control) {
   json::array warnings;
-  if (!config.control_plane.storage.key.empty())
+  if (!control.storage.key.empty())
     warnings.emplace_back("credentials are sealed with storage.keys.current: change it too if it has leaked");
-  if (config.gateway.session.store == gateway::SessionConfig::Store::redis)
+  if (control.session.store == gateway::SessionConfig::Store::redis)
     warnings.emplace_back(
         "cookies are signed with the Redis cache's encryption key: change it too if it has leaked");
   return warnings;
@@ -77,7 +76,7 @@ runtime::Task<void> reseal_all(admin::RouteTable& table, const admin::ControlPla
 
 runtime::Task<admin::ControlReply> replace_roots(admin::RouteTable& table, RootControl control,
                                                  admin::ControlRequest request) {
-  const Result<Roots::Replacement> how = replacement_of(request, control.config);
+  const Result<Roots::Replacement> how = replacement_of(request, control.session.max_timeout);
   if (!how) co_return admin::failure_of(how.error());
   co_await control.roots.learn_releases();
   const Result<std::vector<std::string>> replaced = control.roots.replace(*how);
@@ -89,7 +88,7 @@ runtime::Task<admin::ControlReply> replace_roots(admin::RouteTable& table, RootC
   std::set<std::string> waiting_for(unconfirmed.begin(), unconfirmed.end());
   admin::ControlReply reply;
   reply.body["resealed"] = 0;
-  reply.body["warnings"] = keys_without_root(control.config);
+  reply.body["warnings"] = keys_without_root(control);
   if (!replaced->empty())
     reply.body["warnings"].as_array().emplace_back(
         "these members are of a release without root secrets, and are cut off unless they have a configured "
@@ -125,4 +124,4 @@ void serve_roots(admin::RouteTable& table, const RootControl& control) {
   });
 }
 
-}  // namespace kith::app
+}  // namespace kith::roots

@@ -1,15 +1,15 @@
-#include "app/roots/roots_file.h"
+#include "roots/roots_file.h"
 
 #include <boost/json/serialize.hpp>
 #include <filesystem>
 
-#include "app/roots/envelope.h"
-#include "app/roots/root_ring.h"
 #include "base/json.h"
 #include "base/text.h"
 #include "crypto/hash.h"
+#include "roots/envelope.h"
+#include "roots/root_ring.h"
 
-namespace kith::app {
+namespace kith::roots {
 namespace {
 
 constexpr std::string_view kSetAsideRoots = ".unreadable-";
@@ -145,4 +145,4 @@ FoundRoots find_roots(const std::string& path, const std::vector<crypto::Secret>
   return found;
 }
 
-}  // namespace kith::app
+}  // namespace kith::roots

@@ -1,14 +1,14 @@
-#include "app/roots/roots.h"
+#include "roots/roots.h"
 
 #include <algorithm>
 #include <filesystem>
 #include <set>
 
-#include "app/configuration/changes.h"
-#include "app/roots/envelope.h"
+#include "base/in_words.h"
 #include "base/text.h"
+#include "roots/envelope.h"
 
-namespace kith::app {
+namespace kith::roots {
 namespace {
 
 constexpr Duration kTendRoots = 250ms, kTendRootsWhenBusy = 10ms;
@@ -37,13 +37,14 @@ std::vector<crypto::Secret> keys_of_disk(const ConfiguredKeys& configured) {
 
 }  // namespace
 
-ConfiguredKeys configured_keys(const Config& config, const std::vector<cluster::ClusterConfig>& latest) {
-  const admin::ControlPlaneConfig& plane = config.control_plane;
+ConfiguredKeys configured_keys(const admin::ControlPlaneConfig& plane,
+                               const std::vector<cluster::ClusterConfig>& clusters,
+                               const std::vector<cluster::ClusterConfig>& latest) {
   ConfiguredKeys keys;
   keys.storage = plane.storage.key;
   keys.old = plane.storage.old_keys;
   if (!plane.server.master_key.empty()) keys.of_master = storage::sealing_key_of(plane.server.master_key);
-  for (const cluster::ClusterConfig& entry : config.clusters) {
+  for (const cluster::ClusterConfig& entry : clusters) {
     add_key(keys.journals, entry.journal.key);
     add_keys(keys.old_journals, entry.journal.old_keys);
     keys.graces[entry.name] = entry.rotation.grace;
@@ -429,4 +430,4 @@ Result<void> Roots::merge(const crypto::Secret& export_of_roots) {
   return {};
 }
 
-}  // namespace kith::app
+}  // namespace kith::roots
