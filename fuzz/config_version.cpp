@@ -1,10 +1,11 @@
 // The row of a version of the configuration, and what is made of any settings that it may hold.
-#include "app/versions/difference.h"
 #include "app/versions/shared_part.h"
 #include "base/check.h"
+#include "versions/difference.h"
 
 using namespace kith;
 using namespace kith::app;
+using namespace kith::versions;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   rows::Row row;

@@ -13,8 +13,8 @@ Result<std::optional<config::Overlay>> ask_for_current_version(const Config& of_
            ask_node(of_file.control.socket, "GET", "/v1/configuration/versions/current", kPatience));
   if (answer.status != 200) return Error(Code::unavailable, std::string(find_string(answer.body, "error")));
   if (find_string(answer.body, "source") == "file") return std::optional<config::Overlay>();
-  KITH_TRY(VersionContent content, content_of_fields(answer.body));
-  return std::optional(overlay_of(std::make_shared<const VersionContent>(std::move(content))));
+  KITH_TRY(versions::VersionContent content, content_of_fields(answer.body));
+  return std::optional(overlay_of(std::make_shared<const versions::VersionContent>(std::move(content))));
 }
 
 }  // namespace kith::app

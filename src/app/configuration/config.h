@@ -31,7 +31,7 @@ struct ControlConfig {
 };
 
 struct Config {
-  // cluster: all but this node's own keys follow the current version (app/versions/versions.h).
+  // cluster: all but this node's own keys follow the current version (versions/versions.h).
   enum class Source : uint8_t { file, cluster };
 
   Source source = Source::file;

@@ -88,9 +88,10 @@ gateway::Health Node::health() const {
   }
   if (!has_users()) return gateway::Health::syncing;
   if (plane_ && !plane_->is_ready()) return gateway::Health::syncing;
-  const Versions::State of_versions = versions_ ? versions_->state() : Versions::State::current;
-  if (of_versions == Versions::State::behind) return gateway::Health::syncing;
-  if (of_versions == Versions::State::failed) return gateway::Health::wrong_configuration;
+  const versions::Versions::State of_versions =
+      versions_ ? versions_->state() : versions::Versions::State::current;
+  if (of_versions == versions::Versions::State::behind) return gateway::Health::syncing;
+  if (of_versions == versions::Versions::State::failed) return gateway::Health::wrong_configuration;
   switch (standing().kind) {
     case cluster::Standing::Kind::serves: break;
     case cluster::Standing::Kind::standby: return gateway::Health::standby;

@@ -12,11 +12,11 @@
 #include "app/serving/left_sessions.h"
 #include "app/serving/node_stores.h"
 #include "app/version.h"
-#include "app/versions/stream_gate.h"
 #include "cluster/links/node_key.h"
 #include "platform/limits.h"
 #include "runtime/awaited.h"
 #include "runtime/sync.h"
+#include "versions/stream_gate.h"
 
 namespace kith::app {
 
@@ -76,7 +76,7 @@ Result<void> Node::add_stream_server(const net::StreamOptions& options,
   std::vector<runtime::Ports*> loops;
   loops.reserve(runtime_.worker_count());
   for (size_t i = 0; i < runtime_.worker_count(); ++i) loops.push_back(&runtime_.worker_ports(i));
-  if (versions_) handler = gate_by_policies(std::move(handler), *this);
+  if (versions_) handler = versions::gate_by_policies(std::move(handler), *this);
   KITH_TRY(auto server, net::StreamServer::bind(options, loops, std::move(handler), log));
   stream_servers_.push_back(std::move(server));
   return {};

@@ -18,7 +18,7 @@
 #include "app/status/heartbeat.h"
 #include "app/status/memory_watch.h"
 #include "app/status/service_status.h"
-#include "app/versions/agreement.h"
+#include "app/versions/version_routes.h"
 #include "cluster/cluster.h"
 #include "gateway/session/observed_sessions.h"
 #include "http/server/redirect.h"
@@ -173,8 +173,8 @@ class Node final : public gateway::HealthSource {
   std::vector<std::unique_ptr<cluster::Cluster>> clusters_;
   std::unique_ptr<admin::ControlPlane> plane_;  // null: the node keeps no rows
   std::unique_ptr<admin::Front> front_;         // null: there is no admin API
-  std::unique_ptr<Versions> versions_;          // null: the node runs its own file
-  std::unique_ptr<Agreement> agreement_;        // likewise
+  std::unique_ptr<ReloadingVersions> versions_;     // null: the node runs its own file
+  std::unique_ptr<versions::Agreement> agreement_;  // likewise
   std::unique_ptr<roots::Roots> roots_;
   std::unique_ptr<roots::SealWatch> seal_watch_;  // null as plane_
   NodeRedis redis_;

@@ -1,9 +1,9 @@
 // Gives a running node a new configuration.
 #include "app/configuration/changes.h"
 #include "app/node/node_parts.h"
-#include "app/versions/difference.h"
 #include "app/versions/shared_part.h"
 #include "runtime/sync.h"
+#include "versions/difference.h"
 
 namespace kith::app {
 namespace {
@@ -12,7 +12,7 @@ namespace {
 std::vector<std::string> idle_edits(const Config& running, const Config& fresh) {
   std::vector<std::string> keys;
   if (fresh.overlay_digest.empty() || running.text.reveal_text() == fresh.text.reveal_text()) return keys;
-  VersionContent before, after;
+  versions::VersionContent before, after;
   before.settings = shared_part(running.text.reveal_text()).value_or(json::object());
   after.settings = shared_part(fresh.text.reveal_text()).value_or(json::object());
   for (const json::value& difference : differences(before, after))

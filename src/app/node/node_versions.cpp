@@ -8,13 +8,13 @@ namespace kith::app {
 // So a node never has its file's policies in force in place of a version that it knows.
 void Node::begin_with_version() {
   if (config_.source != Config::Source::cluster) return;
-  versions_ = std::make_unique<Versions>(
-      Versions::Parts{.plane = *plane_,
-                      .reloader = reloader_,
-                      .scope = reload_scope_,
-                      .running = config_,
-                      .rehearse = [this](Config fresh) { return rehearse(std::move(fresh)); },
-                      .log = log_.named("configuration")});
+  versions_ = std::make_unique<ReloadingVersions>(
+      ReloadingVersions::Parts{.plane = *plane_,
+                               .reloader = reloader_,
+                               .scope = reload_scope_,
+                               .running = config_,
+                               .rehearse = [this](Config fresh) { return rehearse(std::move(fresh)); },
+                               .log = log_.named("configuration")});
   std::optional<Config> amended = versions_->begin();
   if (!amended) return;
   if (amended->logger != config_.logger) sink_->change(amended->logger);
@@ -22,7 +22,7 @@ void Node::begin_with_version() {
 }
 
 bool Node::has_current_policies() const {
-  return !versions_ || versions_->state() == Versions::State::current;
+  return !versions_ || versions_->state() == versions::Versions::State::current;
 }
 
 runtime::Task<Result<void>> Node::rehearse(Config fresh) {
@@ -31,14 +31,14 @@ runtime::Task<Result<void>> Node::rehearse(Config fresh) {
 }
 
 void Node::serve_versions() {
-  if (versions_) agreement_ = std::make_unique<Agreement>(*versions_);
+  if (versions_) agreement_ = std::make_unique<versions::Agreement>(*versions_);
   serve_version_routes(*control_, versions_.get(), agreement_.get());
   if (!versions_) return;
   concerns_.emplace_back([this](std::vector<std::string>& concerns) {
-    if (versions_->state() == Versions::State::failed)
+    if (versions_->state() == versions::Versions::State::failed)
       concerns.push_back("This node cannot run the cluster's configuration, and serves nobody: " +
                          versions_->problem());
-    if (versions_->state() == Versions::State::current && plane_->replicator() != nullptr &&
+    if (versions_->state() == versions::Versions::State::current && plane_->replicator() != nullptr &&
         plane_->replicator()->is_degraded())
       concerns.push_back("This node runs version " + std::to_string(versions_->running_number()) +
                          " of the configuration, and a node that it has not reached may have a later one");

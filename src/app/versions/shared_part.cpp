@@ -145,8 +145,8 @@ Result<json::object> shared_part(std::string_view text) { return part_of_text(te
 
 Result<json::object> own_part(std::string_view text) { return part_of_text(text, &SplitKeys::own); }
 
-Result<VersionContent> content_of_fields(const json::object& fields) {
-  VersionContent content;
+Result<versions::VersionContent> content_of_fields(const json::object& fields) {
+  versions::VersionContent content;
   KITH_TRY(content.settings, shared_part(find_string(fields, "text")));
   if (const json::value* files = find(fields, "files"); files != nullptr && files->is_object())
     for (const auto& file : files->get_object())
@@ -154,7 +154,7 @@ Result<VersionContent> content_of_fields(const json::object& fields) {
   return content;
 }
 
-config::Overlay overlay_of(std::shared_ptr<const VersionContent> content) {
+config::Overlay overlay_of(std::shared_ptr<const versions::VersionContent> content) {
   config::Overlay overlay;
   overlay.digest = hex(crypto::sha256(as_bytes(json::serialize(content->settings))));
   overlay.amend = [content](config::Node& root) {

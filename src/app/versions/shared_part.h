@@ -7,8 +7,8 @@
 #include <functional>
 #include <memory>
 
-#include "app/versions/version.h"
 #include "config/reader.h"
+#include "versions/version.h"
 
 namespace kith::app {
 
@@ -16,10 +16,10 @@ namespace kith::app {
 Result<json::object> shared_part(std::string_view text);
 Result<json::object> own_part(std::string_view text);
 // Of `text` and `files`, as the admin API has them. Fails likewise.
-Result<VersionContent> content_of_fields(const json::object& fields);
+Result<versions::VersionContent> content_of_fields(const json::object& fields);
 
 // Puts the content in place of a file's shared part and its documents.
-config::Overlay overlay_of(std::shared_ptr<const VersionContent> content);
+config::Overlay overlay_of(std::shared_ptr<const versions::VersionContent> content);
 
 // Visits each text of the settings that a load has taken for a secret, and that is no reference to one,
 // and each with a private key.

@@ -1,26 +1,28 @@
 #include "app/versions/version_routes.h"
 
 #include "admin/api/pieces.h"
-#include "app/versions/agreement.h"
-#include "app/versions/difference.h"
 #include "app/versions/shared_part.h"
 #include "base/text.h"
 #include "config/yaml_text.h"
 #include "identity/jose/strict_json.h"
 #include "runtime/awaited.h"
 #include "storage/witness.h"
+#include "versions/difference.h"
 
 namespace kith::app {
 namespace {
 
 using admin::ControlReply;
 using admin::ControlRequest;
+using versions::Agreement;
+using versions::ConfigVersion;
+using versions::VersionContent;
 using Replying = runtime::Task<Result<ControlReply>>;
 
 struct VersionParts {
-  Versions& versions;
+  ReloadingVersions& versions;
   Agreement& agreement;
-  admin::ControlPlane& plane() const { return versions.parts().plane; }
+  admin::ControlPlane& plane() const { return versions.plane(); }
 };
 
 Result<uint64_t> parse_version(std::string_view text, uint64_t fallback) {
@@ -30,7 +32,7 @@ Result<uint64_t> parse_version(std::string_view text, uint64_t fallback) {
   return *number;
 }
 
-runtime::Task<Result<VersionContent>> content_by_number(Versions& versions, uint64_t number) {
+runtime::Task<Result<VersionContent>> content_by_number(ReloadingVersions& versions, uint64_t number) {
   KITH_CO_TRY(ConfigVersion version, versions.find_version(number));
   runtime::Task<Result<VersionContent>> reading = versions.content_of(std::move(version));
   co_return co_await std::move(reading);
@@ -127,7 +129,7 @@ Replying make_current(VersionParts parts, ConfigVersion version, const VersionCo
 
 struct Candidate {
   VersionContent content;
-  PackedContent packed;
+  versions::PackedContent packed;
   json::array ignored;  // the node's own keys that the text gives another value
 };
 
@@ -198,7 +200,7 @@ using VersionAction = Replying (*)(VersionParts, ControlRequest);
 runtime::Task<ControlReply> act_on_versions(VersionParts parts, VersionAction action,
                                             ControlRequest request) {
   if (!parts.plane().is_ready()) co_return admin::control_failure(503, "this node is still catching up");
-  Replying acting = runtime::await_in(parts.versions.parts().scope, action(parts, std::move(request)));
+  Replying acting = runtime::await_in(parts.versions.scope(), action(parts, std::move(request)));
   Result<ControlReply> reply = co_await std::move(acting);
   if (reply) co_return std::move(*reply);
   if (reply.error().code() == Code::invalid) co_return admin::control_failure(422, reply.error().message());
@@ -207,7 +209,7 @@ runtime::Task<ControlReply> act_on_versions(VersionParts parts, VersionAction ac
 
 }  // namespace
 
-void serve_version_routes(admin::RouteTable& table, Versions* versions, Agreement* agreement) {
+void serve_version_routes(admin::RouteTable& table, ReloadingVersions* versions, Agreement* agreement) {
   const auto on = [&](std::string_view route, VersionAction action, admin::RouteOptions options = {}) {
     const auto act = [versions, agreement, action](ControlRequest request) {
       if (versions != nullptr) return act_on_versions({*versions, *agreement}, action, std::move(request));

@@ -1,14 +1,13 @@
 // The routes below /v1/configuration, for the control socket and the admin API.
 #pragma once
 
-#include "admin/route_table.h"
+#include "app/versions/reloading_versions.h"
+#include "versions/agreement.h"
 
 namespace kith::app {
 
-class Agreement;
-class Versions;
-
 // Both outlive the table's last request. Null: the node takes no versions, and each route says so.
-void serve_version_routes(admin::RouteTable& table, Versions* versions, Agreement* agreement);
+void serve_version_routes(admin::RouteTable& table, ReloadingVersions* versions,
+                          versions::Agreement* agreement);
 
 }  // namespace kith::app

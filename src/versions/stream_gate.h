@@ -4,10 +4,10 @@
 #include "gateway/health.h"
 #include "net/stream_server.h"
 
-namespace kith::app {
+namespace kith::versions {
 
 // Closes new connections meanwhile, which makes a client try its next server. The health outlives it.
 std::unique_ptr<net::StreamHandler> gate_by_policies(std::unique_ptr<net::StreamHandler> handler,
                                                      const gateway::HealthSource& health);
 
-}  // namespace kith::app
+}  // namespace kith::versions

@@ -8,11 +8,12 @@
 #include <atomic>
 
 #include "admin/control_plane.h"
-#include "app/configuration/reload.h"
-#include "app/versions/version.h"
+#include "versions/version.h"
 
-namespace kith::app {
+namespace kith::versions {
 
+// The private virtual methods are what a node does with a version. In each, a null content is the node's
+// file.
 class Versions {
  public:
   enum class State : uint8_t {
@@ -21,26 +22,17 @@ class Versions {
     failed,  // it cannot run that version, or has lost it
   };
 
-  // All of these outlive this.
-  struct Parts {
-    admin::ControlPlane& plane;
-    Reloader& reloader;
-    runtime::Scope& scope;  // the reloader's
-    const Config& running;
-    Reloader::Rehearse rehearse;  // does all that a reload does, but for the last step
-    Log log;
-  };
-  explicit Versions(Parts parts) : parts_(std::move(parts)) {}
+  // Both outlive this. scope: of the node's reloads, which ends before the workers do.
+  Versions(admin::ControlPlane& plane, runtime::Scope& scope, Log log)
+      : plane_(plane), scope_(scope), log_(std::move(log)) {}
+  virtual ~Versions() = default;
 
-  // Before the node is built; blocks. The configuration by the version on this node's disk, unless that is
-  // the file's or cannot be used.
-  std::optional<Config> begin();
   void start();
 
   State state() const { return state_.load(); }  // from any thread
   uint64_t running_number() const { return running_ ? version_number(*running_) : 0; }
   const std::string& problem() const { return problem_; }  // of the state `failed`
-  bool is_lost() const { return parts_.plane.store().is_shut(admin::kConfigurationVersions); }
+  bool is_lost() const { return plane_.store().is_shut(admin::kConfigurationVersions); }
 
   std::vector<rows::RowPtr> history() const;  // the newest first
   uint64_t current_number() const;
@@ -50,20 +42,34 @@ class Versions {
   runtime::Task<Result<VersionContent>> content_of(ConfigVersion version);
   // Whether this node could run it: fails with invalid and a line for each problem, or gives the warnings.
   runtime::Task<Result<std::vector<std::string>>> check(std::optional<PackedContent> packed);
+  // Of the shared keys in this node's file. Empty while a version takes their place, unless `always`.
+  virtual std::string file_digest(bool always) const = 0;
 
-  const Parts& parts() const { return parts_; }
+  admin::ControlPlane& plane() const { return plane_; }
+  runtime::Scope& scope() const { return scope_; }
+
+ protected:
+  using Content = std::shared_ptr<VersionContent>;
+  // Before start(); blocks. Gives the version on this node's disk to `load`, which says whether it runs.
+  void begin_with(const std::function<bool(Content)>& load);
 
  private:
+  virtual runtime::Task<Result<VersionContent>> file_content() = 0;
+  virtual runtime::Task<Result<std::vector<std::string>>> try_out(Content content) = 0;  // as check()
+  virtual runtime::Task<Result<void>> run(Content content, uint64_t number) = 0;
+
   rows::RowPtr current_row() const;
-  runtime::Task<Result<VersionContent>> unpack(PackedContent packed) const;
+  runtime::Task<Result<Content>> unpack(std::optional<PackedContent> packed) const;
   runtime::Task<void> follow();
   runtime::Task<Result<void>> adopt(rows::RowPtr row);
   void fail(std::string problem);
 
-  Parts parts_;
+  admin::ControlPlane& plane_;
+  runtime::Scope& scope_;
+  Log log_;
   std::atomic<State> state_{State::behind};
   rows::RowPtr running_;  // null: version 0
   std::string problem_;
 };
 
-}  // namespace kith::app
+}  // namespace kith::versions

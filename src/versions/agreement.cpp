@@ -1,17 +1,15 @@
-#include "app/versions/agreement.h"
+#include "versions/agreement.h"
 
 #include <algorithm>
 #include <array>
 #include <boost/json/serialize.hpp>
 
-#include "app/versions/shared_part.h"
 #include "base/text.h"
 #include "config/typing.h"
-#include "crypto/hash.h"
 #include "runtime/awaited.h"
 #include "storage/witness.h"
 
-namespace kith::app {
+namespace kith::versions {
 namespace {
 
 constexpr cluster::Service kVersionService{27};
@@ -58,7 +56,7 @@ Error silence_of(const std::string& name, const Error& error) {
 }  // namespace
 
 Agreement::Agreement(Versions& versions)
-    : versions_(versions), plane_(versions.parts().plane), loop_(plane_.ports().loop) {
+    : versions_(versions), plane_(versions.plane()), loop_(plane_.ports().loop) {
   if (plane_.cluster() == nullptr) return;
   plane_.cluster()->calls().answer(kVersionService,
                                    [this](NodeId, Bytes request) { return respond(std::move(request)); });
@@ -267,7 +265,7 @@ runtime::Task<Result<json::object>> Agreement::propose(Proposal proposal) {
 runtime::Task<Result<Bytes>> Agreement::respond(Bytes request) {
   KITH_CO_TRY(json::value parsed, parse_json(as_text(request), {.max_bytes = cluster::Calls::kMaxRequest}));
   if (!parsed.is_object()) co_return Error(Code::protocol, "the question is no object", Side::peer);
-  runtime::Scope& scope = versions_.parts().scope;
+  runtime::Scope& scope = versions_.scope();
   if (scope.stopping()) co_return to_bytes(R"({"stopping":true})");
   // In the reloader's scope, so that the workers are still there for a rehearsal.
   runtime::Task<Result<json::object>> answering =
@@ -310,11 +308,8 @@ runtime::Task<Result<json::object>> Agreement::answer_check(json::object questio
   json::object answered;
   if (warnings) {
     answered["warnings"] = list_of_texts(*warnings);
-    const Config& running = versions_.parts().running;
-    if (running.overlay_digest.empty() || question.contains("files")) {
-      const json::object shared = shared_part(running.text.reveal_text()).value_or(json::object());
-      answered["file"] = hex(crypto::sha256(as_bytes(json::serialize(shared))));
-    }
+    if (const std::string digest = versions_.file_digest(question.contains("files")); !digest.empty())
+      answered["file"] = digest;
   } else {
     answered["errors"] = config::as_utf8(warnings.error().message().substr(0, kMaxProblemBytes));
   }
@@ -322,7 +317,7 @@ runtime::Task<Result<json::object>> Agreement::answer_check(json::object questio
 }
 
 runtime::Task<Result<json::object>> Agreement::answer_await(uint64_t number) {
-  const std::stop_token stop = versions_.parts().scope.stop_token();
+  const std::stop_token stop = versions_.scope().stop_token();
   const std::string failure = "version " + std::to_string(number) + ":";
   const MonoTime until = loop_.now() + kMemberPatience / 2;
   while (versions_.running_number() < number && !versions_.problem().starts_with(failure) &&
@@ -335,4 +330,4 @@ runtime::Task<Result<json::object>> Agreement::answer_await(uint64_t number) {
   co_return answered;
 }
 
-}  // namespace kith::app
+}  // namespace kith::versions

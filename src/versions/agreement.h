@@ -8,9 +8,9 @@
 
 #include <set>
 
-#include "app/versions/versions.h"
+#include "versions/versions.h"
 
-namespace kith::app {
+namespace kith::versions {
 
 class Agreement {
  public:
@@ -64,4 +64,4 @@ class Agreement {
   Reservation reservation_;
 };
 
-}  // namespace kith::app
+}  // namespace kith::versions

@@ -8,7 +8,7 @@
 #include "admin/configuration_kind.h"
 #include "base/json.h"
 
-namespace kith::app {
+namespace kith::versions {
 
 // What all nodes share.
 struct VersionContent {
@@ -46,4 +46,4 @@ struct ConfigVersion {
 std::string version_id(uint64_t number);
 uint64_t version_number(const rows::Row& row);  // 0 for a row that is no version
 
-}  // namespace kith::app
+}  // namespace kith::versions

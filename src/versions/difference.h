@@ -1,13 +1,13 @@
 // Where two versions of the configuration differ, for people. No IO.
 #pragma once
 
-#include "app/versions/version.h"
+#include "versions/version.h"
 
-namespace kith::app {
+namespace kith::versions {
 
 // Objects with `key` or `file`, and `before` and `after` where there is one. Items of a list that all have
 // names are matched by those, as in "apps[wiki].upstream". Of a file there are the lines from the first that
 // differs, whose number is `line`, to the last. Long values are cut.
 json::array differences(const VersionContent& before, const VersionContent& after);
 
-}  // namespace kith::app
+}  // namespace kith::versions

@@ -1,4 +1,4 @@
-#include "app/versions/version.h"
+#include "versions/version.h"
 
 #include <boost/json/serialize.hpp>
 
@@ -7,7 +7,7 @@
 #include "state/rows.h"
 #include "storage/witness.h"
 
-namespace kith::app {
+namespace kith::versions {
 namespace {
 
 constexpr size_t kVersionIdDigits = 10;
@@ -114,4 +114,4 @@ uint64_t version_number(const rows::Row& row) {
   return row.id.size() == kVersionIdDigits ? parse_u64(row.id).value_or(0) : 0;
 }
 
-}  // namespace kith::app
+}  // namespace kith::versions

@@ -1,6 +1,6 @@
-#include "app/versions/stream_gate.h"
+#include "versions/stream_gate.h"
 
-namespace kith::app {
+namespace kith::versions {
 namespace {
 
 class NoConnection final : public net::StreamConnection {
@@ -39,4 +39,4 @@ std::unique_ptr<net::StreamHandler> gate_by_policies(std::unique_ptr<net::Stream
   return std::make_unique<StreamGate>(std::move(handler), health);
 }
 
-}  // namespace kith::app
+}  // namespace kith::versions

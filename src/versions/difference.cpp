@@ -1,4 +1,4 @@
-#include "app/versions/difference.h"
+#include "versions/difference.h"
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
@@ -8,7 +8,7 @@
 #include "base/utf8.h"
 #include "config/typing.h"
 
-namespace kith::app {
+namespace kith::versions {
 namespace {
 
 constexpr size_t kMaxShownBytes = 2000;  // of one side of a difference
@@ -148,4 +148,4 @@ json::array differences(const VersionContent& before, const VersionContent& afte
   return comparison.take();
 }
 
-}  // namespace kith::app
+}  // namespace kith::versions

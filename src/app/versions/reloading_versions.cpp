@@ -1,0 +1,108 @@
+#include "app/versions/reloading_versions.h"
+
+#include <boost/json/serialize.hpp>
+
+#include "app/configuration/changes.h"
+#include "app/versions/shared_part.h"
+#include "base/text.h"
+#include "config/schema.h"
+#include "config/typing.h"
+#include "crypto/hash.h"
+
+namespace kith::app {
+namespace {
+
+std::string line_of_problem(const config::Problem& problem) {
+  return problem.path.empty() ? problem.message : printable(problem.path, 300) + ": " + problem.message;
+}
+
+std::string error_lines(const Loaded& loaded) {
+  std::string lines;
+  for (const config::Problem& problem : loaded.problems)
+    if (problem.severity == config::Severity::error) lines += "\n" + line_of_problem(problem);
+  return lines;
+}
+
+// A hash is made to be stored, and some keys for a secret take the name of its file too.
+bool may_be_in_a_version(const std::string& path, const json::value& text, const Config& config,
+                         runtime::Files& files) {
+  if (path.ends_with(".passwordHash")) return true;
+  const std::string name(std::string_view(text.get_string()));
+  return files.exists(name.starts_with('/') ? name : config.directory + "/" + name);
+}
+
+}  // namespace
+
+std::optional<Config> ReloadingVersions::begin() {
+  std::optional<Config> amended;
+  begin_with([&](Content content) {
+    Loaded loaded = parts_.reloader.begin_with(overlay_of(std::move(content)), parts_.running);
+    if (loaded.ok()) amended = std::move(loaded.config);
+    return amended.has_value();
+  });
+  return amended;
+}
+
+std::string ReloadingVersions::file_digest(bool always) const {
+  if (!always && !parts_.running.overlay_digest.empty()) return "";
+  const json::object shared = shared_part(parts_.running.text.reveal_text()).value_or(json::object());
+  return hex(crypto::sha256(as_bytes(json::serialize(shared))));
+}
+
+runtime::Task<Result<versions::VersionContent>> ReloadingVersions::file_content() {
+  versions::VersionContent content;
+  config::Overlay recording;
+  recording.read_document = [&content](const std::string& name, const config::Overlay::ReadFile& read_file) {
+    Result<std::string> text = read_file();
+    if (text) content.documents[name] = config::as_utf8(*text);
+    return text;
+  };
+  runtime::Task<Result<Loaded>> trying = parts_.reloader.try_out(std::move(recording), nullptr);
+  KITH_CO_TRY(const Loaded loaded, co_await std::move(trying));
+  KITH_CO_TRY(content.settings, shared_part(loaded.config.text.reveal_text()));
+  visit_plain_secrets(content.settings, loaded.config.secrets,
+                      [&](const std::string& path, json::value& text) {
+                        if (!may_be_in_a_version(path, text, loaded.config, parts_.plane.ports().files))
+                          text = config::kMasked;
+                      });
+  co_return content;
+}
+
+runtime::Task<Result<std::vector<std::string>>> ReloadingVersions::try_out(Content content) {
+  config::Overlay overlay = content ? overlay_of(content) : config::Overlay();
+  runtime::Task<Result<Loaded>> trying = parts_.reloader.try_out(std::move(overlay), parts_.rehearse);
+  const Result<Loaded> loaded = co_await std::move(trying);
+  if (!loaded && loaded.error().code() == Code::unavailable) co_return loaded.error();
+  if (!loaded) co_return Error(Code::invalid, "\n" + loaded.error().message(), Side::config);
+  std::string errors = error_lines(*loaded);
+  if (content) {
+    visit_plain_secrets(
+        content->settings, loaded->config.secrets, [&](const std::string& path, json::value& text) {
+          if (may_be_in_a_version(path, text, loaded->config, parts_.plane.ports().files)) return;
+          errors +=
+              "\n" + printable(path, 300) +
+              ": a version holds no secret: write <name> or {{ env.NAME }}, and give each node the value";
+        });
+  }
+  if (!errors.empty()) co_return Error(Code::invalid, errors, Side::config);
+  std::vector<std::string> warnings;
+  warnings.reserve(loaded->problems.size());
+  for (const config::Problem& problem : loaded->problems) warnings.push_back(line_of_problem(problem));
+  if (loaded->config.gateway.apps.empty() && !parts_.running.gateway.apps.empty())
+    warnings.emplace_back("it has no apps, so every request for those that run now gets 404");
+  if (const Result<Changes> changes = compare(parts_.running, loaded->config);
+      changes && !changes->waiting.empty())
+    warnings.push_back("a restart is needed for " + in_words(changes->waiting));
+  co_return warnings;
+}
+
+runtime::Task<Result<void>> ReloadingVersions::run(Content content, uint64_t number) {
+  runtime::Task<Result<Reloader::Taken>> adopting =
+      parts_.reloader.adopt(content ? overlay_of(std::move(content)) : config::Overlay(),
+                            "version " + std::to_string(number) + " of the cluster");
+  const Result<Reloader::Taken> taken = co_await std::move(adopting);
+  if (!taken) co_return taken.error();
+  co_return Result<void>();
+}
+
+}  // namespace kith::app

@@ -1,0 +1,37 @@
+// Runs the versions of the cluster's configuration by reloading this node. On the control loop.
+#pragma once
+
+#include "app/configuration/reload.h"
+#include "versions/versions.h"
+
+namespace kith::app {
+
+class ReloadingVersions final : public versions::Versions {
+ public:
+  // All of these outlive this.
+  struct Parts {
+    admin::ControlPlane& plane;
+    Reloader& reloader;
+    runtime::Scope& scope;  // the reloader's
+    const Config& running;
+    Reloader::Rehearse rehearse;  // does all that a reload does, but for the last step
+    Log log;
+  };
+  explicit ReloadingVersions(Parts parts)
+      : Versions(parts.plane, parts.scope, parts.log), parts_(std::move(parts)) {}
+
+  // Before the node is built; blocks. The configuration by the version on this node's disk, unless that is
+  // the file's or cannot be used.
+  std::optional<Config> begin();
+  std::string file_digest(bool always) const override;
+  const Parts& parts() const { return parts_; }
+
+ private:
+  runtime::Task<Result<versions::VersionContent>> file_content() override;
+  runtime::Task<Result<std::vector<std::string>>> try_out(Content content) override;
+  runtime::Task<Result<void>> run(Content content, uint64_t number) override;
+
+  Parts parts_;
+};
+
+}  // namespace kith::app

@@ -1,0 +1,125 @@
+#include "versions/versions.h"
+
+#include <algorithm>
+
+#include "admin/api/pieces.h"
+
+namespace kith::versions {
+namespace {
+
+constexpr Duration kLookForVersionsEvery = 50ms;
+constexpr Duration kRetryVersionAfter = 10s;  // a secret or a certificate may have come since
+
+}  // namespace
+
+std::vector<rows::RowPtr> Versions::history() const {
+  std::vector<rows::RowPtr> found = plane_.store().list(admin::kConfigurationVersions);
+  std::erase_if(found, [](const rows::RowPtr& row) { return version_number(*row) == 0; });
+  std::ranges::sort(found, std::greater<>(), [](const rows::RowPtr& row) { return version_number(*row); });
+  return found;
+}
+
+rows::RowPtr Versions::current_row() const {
+  const std::vector<rows::RowPtr> all = history();
+  return all.empty() ? nullptr : all.front();
+}
+
+uint64_t Versions::current_number() const {
+  const rows::RowPtr row = current_row();
+  return row ? version_number(*row) : 0;
+}
+
+Result<ConfigVersion> Versions::find_version(uint64_t number) const {
+  if (number == 0) return ConfigVersion();
+  const rows::RowPtr row = plane_.store().find(admin::kConfigurationVersions, version_id(number));
+  if (!row) return Error(Code::not_found, "there is no version " + std::to_string(number));
+  return ConfigVersion::of(*row);
+}
+
+runtime::Task<Result<Versions::Content>> Versions::unpack(std::optional<PackedContent> packed) const {
+  if (!packed) co_return Content();
+  const std::function<Result<VersionContent>()> job = [&packed] { return unpack_content(*packed); };
+  runtime::Task<Result<VersionContent>> unpacking =
+      admin::in_pool<Result<VersionContent>>(plane_.ports(), job);
+  KITH_CO_TRY(VersionContent content, co_await std::move(unpacking));
+  co_return std::make_shared<VersionContent>(std::move(content));
+}
+
+runtime::Task<Result<VersionContent>> Versions::content_of(ConfigVersion version) {
+  runtime::Task<Result<Content>> unpacking = unpack(std::move(version.content));
+  KITH_CO_TRY(const Content content, co_await std::move(unpacking));
+  if (content) co_return std::move(*content);
+  co_return co_await file_content();
+}
+
+runtime::Task<Result<std::vector<std::string>>> Versions::check(std::optional<PackedContent> packed) {
+  runtime::Task<Result<Content>> unpacking = unpack(std::move(packed));
+  KITH_CO_TRY(Content content, co_await std::move(unpacking));
+  runtime::Task<Result<std::vector<std::string>>> trying = try_out(std::move(content));
+  co_return co_await std::move(trying);
+}
+
+// What fails here is tried again by follow(), which reports it.
+void Versions::begin_with(const std::function<bool(Content)>& load) {
+  const rows::RowPtr row = current_row();
+  if (!row) return;
+  if (const ConfigVersion version = ConfigVersion::of(*row); version.content) {
+    Result<VersionContent> content = unpack_content(*version.content);
+    if (!content || !load(std::make_shared<VersionContent>(std::move(*content)))) return;
+    log_.info("starting with a version of the cluster", {{"version", version.number}});
+  }
+  running_ = row;
+}
+
+void Versions::start() { scope_.spawn(follow()); }
+
+void Versions::fail(std::string problem) {
+  state_ = State::failed;
+  if (problem == problem_) return;
+  problem_ = std::move(problem);
+  log_.error("this node cannot run the cluster's configuration, and serves nobody", {{"error", problem_}});
+}
+
+runtime::Task<Result<void>> Versions::adopt(rows::RowPtr row) {
+  ConfigVersion version = row ? ConfigVersion::of(*row) : ConfigVersion();
+  runtime::Task<Result<Content>> unpacking = unpack(std::move(version.content));
+  KITH_CO_TRY(Content content, co_await std::move(unpacking));
+  runtime::Task<Result<void>> running = run(std::move(content), version.number);
+  KITH_CO_TRY_VOID(co_await std::move(running));
+  running_ = std::move(row);
+  co_return Result<void>();
+}
+
+// Rows are compared, and not numbers: a split may have left two versions with one number, of which one wins.
+runtime::Task<void> Versions::follow() {
+  runtime::Loop& loop = plane_.ports().loop;
+  const std::stop_token stop = scope_.stop_token();
+  std::optional<uint64_t> seen;
+  MonoTime retry_at{};
+  for (bool goes_on = true; goes_on;) {
+    const uint64_t revision = plane_.store().revision(admin::kConfigurationVersions);
+    const bool is_due = seen != revision || (state() == State::failed && loop.now() >= retry_at);
+    if (plane_.is_ready() && is_lost()) {
+      seen.reset();
+      fail("its database has lost versions; a member or a backup has to make up for them");
+    } else if (plane_.is_ready() && is_due) {
+      seen = revision;
+      const rows::RowPtr row = current_row();
+      Result<void> adopted;
+      if (row != running_) {
+        runtime::Task<Result<void>> adopting = adopt(row);
+        adopted = co_await std::move(adopting);
+      }
+      retry_at = loop.now() + kRetryVersionAfter;
+      if (adopted) {
+        problem_.clear();
+        state_ = State::current;
+      } else {
+        fail("version " + std::to_string(row ? version_number(*row) : 0) + ": " + adopted.error().message());
+      }
+    }
+    goes_on = co_await runtime::sleep(loop, kLookForVersionsEvery, stop);
+  }
+}
+
+}  // namespace kith::versions
