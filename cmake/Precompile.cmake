@@ -12,7 +12,9 @@ set(kith_headers_http ${kith_headers_base} runtime/ports.h http/exchange.h)
 set(kith_headers_gateway ${kith_headers_http})
 # ./dev test upgrade builds earlier releases with this file too, and 0.1.0 has no modes.
 if(EXISTS ${CMAKE_SOURCE_DIR}/src/gateway/mode.h)
-  list(APPEND kith_headers_gateway config/schema.h gateway/mode.h)
+  # No header with a block of the configuration belongs here: each new key would rebuild all targets above the gateway.
+  list(APPEND kith_headers_gateway base/json.h base/log.h config/schema.h http/client/client.h metrics/cells.h
+       net/stream_server.h runtime/scope.h runtime/sync.h state/session_store.h state/stores.h)
 endif()
 # CMake also names the header itself, in a form whose absolute path ccache hashes: another clone would miss the cache.
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "admin/extension.h"
+#include "gateway/config.h"
 #include "identity/connectors/continuity/config.h"
 #include "identity/connectors/continuity/failover_row.h"
 

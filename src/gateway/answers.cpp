@@ -6,7 +6,9 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "cluster/forward/forwarder.h"
+#include "gateway/config.h"
 #include "gateway/notices.h"
+#include "identity/connector.h"
 
 namespace kith::gateway {
 

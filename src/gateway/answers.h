@@ -10,7 +10,13 @@
 #include "gateway/context.h"
 #include "identity/pages.h"
 
+namespace kith::identity {
+struct Page;
+}
+
 namespace kith::gateway {
+
+enum class PageKind : uint8_t { error, login, choose, logout, logged_out, account };
 
 bool wants_html(const http::RequestHead& request);
 // A navigation of a browser, which can follow a login; not fetch, not an API client.

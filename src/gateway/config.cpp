@@ -1,5 +1,7 @@
 #include "gateway/config.h"
 
+#include "gateway/answers.h"
+
 namespace kith::gateway {
 
 std::string CookieConfig::effective_name() const {

@@ -8,6 +8,7 @@
 #include "gateway/answers.h"
 #include "gateway/assertion/assertions.h"
 #include "gateway/attributes/attributes.h"
+#include "gateway/config.h"
 #include "gateway/context.h"
 #include "gateway/hooks/hooks.h"
 #include "gateway/hooks/phases.h"
@@ -87,6 +88,13 @@ bool needs_expiry_hooks(const RequestContext& context) {
 }
 
 }  // namespace
+
+// A connector's place, routed before any app.
+struct Gateway::Callback {
+  identity::Connector::Place place;
+  identity::Connector* connector = nullptr;
+  bool is_logout = false;
+};
 
 Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
     : services_(std::move(services)),

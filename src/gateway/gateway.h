@@ -121,13 +121,7 @@ class Gateway final : public http::Handler {
   runtime::Task<void> close();
 
  private:
-  // A connector's place, routed before any app.
-  struct Callback {
-    identity::Connector::Place place;
-    identity::Connector* connector = nullptr;
-    bool is_logout = false;
-  };
-
+  struct Callback;
   class Visit;
   void prepare(RequestContext& context);
   identity::Connector* find_connector(const std::string& name) const;

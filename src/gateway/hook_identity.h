@@ -2,7 +2,7 @@
 #pragma once
 
 #include "gateway/hook_config.h"
-#include "identity/connector.h"
+#include "identity/identity.h"
 
 namespace kith::gateway {
 

@@ -1,6 +1,7 @@
 #include "gateway/login_notes.h"
 
 #include "gateway/notices.h"
+#include "identity/connector.h"
 
 namespace kith::gateway {
 namespace {

@@ -3,6 +3,7 @@
 #include "gateway/management.h"
 
 #include "gateway/answers.h"
+#include "gateway/config.h"
 #include "gateway/gateway.h"
 #include "gateway/login/login.h"
 #include "gateway/recheck/user_checks.h"

@@ -14,7 +14,7 @@
 #include "base/json.h"
 #include "base/result.h"
 #include "crypto/tls.h"
-#include "gateway/config.h"
+#include "gateway/app_config.h"
 #include "net/stream_server.h"
 
 namespace kith::state {

@@ -1,5 +1,6 @@
 #include "gateway/notices.h"
 
+#include "gateway/config.h"
 #include "gateway/hook_definition.h"
 #include "gateway/login/login.h"
 #include "gateway/login/return_target.h"

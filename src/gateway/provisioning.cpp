@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "gateway/answers.h"
+#include "gateway/config.h"
 #include "state/stores.h"
 
 namespace kith::gateway {

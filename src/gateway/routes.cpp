@@ -1,10 +1,12 @@
 #include "gateway/routes.h"
 
 #include "base/text.h"
+#include "gateway/config.h"
 #include "gateway/hooks/phases.h"
 #include "gateway/policy/wildcards.h"
 #include "gateway/session/signal_scopes.h"
 #include "gateway/upstream/headers.h"
+#include "gateway/user_apps.h"
 #include "identity/health.h"
 #include "state/stores.h"
 
@@ -62,7 +64,9 @@ Result<std::shared_ptr<const Routes>> make_routes(GatewayConfig config, const Pl
                                                   const Routes* former,
                                                   std::shared_ptr<const state::Stores> stores) {
   if (!stores) stores = state::make_placeholder_stores();
-  auto routes = std::make_shared<Routes>(Routes{.config = std::move(config),
+  const auto owned = std::make_shared<GatewayConfig>(std::move(config));
+  auto routes = std::make_shared<Routes>(Routes{.config_owner = owned,
+                                                .config = *owned,
                                                 .stores = std::move(stores),
                                                 .apps = {},
                                                 .router = {},
@@ -99,7 +103,7 @@ Result<std::shared_ptr<const Routes>> make_routes(GatewayConfig config, const Pl
   }
   auto health = clean_prefix(from.health.location);
   if (!health) return std::move(health).error().within("health.location");
-  routes->config.health.location = std::move(*health);
+  owned->health.location = std::move(*health);
 
   if (!from.single_logout.logout_url.empty()) {
     auto url = http::parse_url(from.single_logout.logout_url);
@@ -108,6 +112,12 @@ Result<std::shared_ptr<const Routes>> make_routes(GatewayConfig config, const Pl
     routes->logout_path = url->target.path;
   }
   return std::shared_ptr<const Routes>(std::move(routes));
+}
+
+const AccountPage* find_account_page(const GatewayConfig& config) {
+  for (const auto& [key, block] : config.blocks)
+    if (const AccountPage* page = find_mode<AccountPage>(block)) return page;
+  return nullptr;
 }
 
 }  // namespace kith::gateway

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "gateway/app_config.h"
 #include "gateway/client_address.h"
-#include "gateway/config.h"
 #include "gateway/mode_config.h"
 #include "gateway/policy/policy.h"
 #include "gateway/router.h"
@@ -30,7 +30,8 @@ struct App {
 };
 
 struct Routes {
-  GatewayConfig config;
+  std::shared_ptr<const GatewayConfig> config_owner;
+  const GatewayConfig& config;  // whoever reads it includes gateway/config.h
   std::shared_ptr<const state::Stores> stores;  // that the modes were built with
   std::vector<App> apps;  // those that get requests, top-level blocks among them
   Router router;  // host + path -> index into apps

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/json.h"
-#include "identity/connector.h"
+#include "identity/identity.h"
 #include "state/session_store.h"
 
 namespace kith::gateway {

@@ -39,10 +39,6 @@ class AccountPage {
 };
 
 // Null when the configuration has none.
-inline const AccountPage* find_account_page(const GatewayConfig& config) {
-  for (const auto& [key, block] : config.blocks)
-    if (const AccountPage* page = find_mode<AccountPage>(block)) return page;
-  return nullptr;
-}
+const AccountPage* find_account_page(const GatewayConfig& config);
 
 }  // namespace kith::gateway

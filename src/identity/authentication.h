@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "identity/connector.h"
+#include "identity/identity.h"
 
 namespace kith::identity {
 

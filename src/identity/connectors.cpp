@@ -1,5 +1,6 @@
 #include "identity/connectors.h"
 
+#include "identity/config.h"
 #include "identity/password_connector.h"
 #include "state/stores.h"
 

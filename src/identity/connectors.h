@@ -7,9 +7,9 @@
 #include <string>
 
 #include "base/log.h"
+#include "http/client/client.h"
 #include "identity/attempt_limiter.h"
-#include "identity/config.h"
-#include "identity/connector.h"
+#include "identity/identity.h"
 
 namespace kith::state {
 class Stores;
@@ -22,6 +22,7 @@ class Cells;
 namespace kith::identity {
 
 class ConnectorHealth;
+struct ConnectorSettings;
 
 // Client TLS contexts by profile name (`tls:` of the configuration).
 using TlsContexts = std::map<std::string, std::shared_ptr<const crypto::TlsSlot>, std::less<>>;
@@ -39,7 +40,7 @@ struct ConnectorServices {
 };
 
 // "" for a connector that could not be read.
-const std::string& connector_name(const ConnectorConfig& config);
+const std::string& connector_name(const std::shared_ptr<const ConnectorSettings>& config);
 
 // Everything that is wrong with one connector's configuration, without any IO; what make_connector
 // refuses, this refuses. Code::invalid, side config.

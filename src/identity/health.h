@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "identity/config.h"
+#include "identity/connector.h"
 #include "identity/connectors.h"
 
 namespace kith::metrics {

@@ -4,7 +4,9 @@
 
 #include <optional>
 
-#include "identity/connector.h"
+#include "base/result.h"
+#include "identity/identity.h"
+#include "runtime/task.h"
 
 namespace kith::identity {
 

@@ -5,7 +5,9 @@
 #include <optional>
 #include <string>
 
-#include "identity/connector.h"
+#include "base/result.h"
+#include "identity/identity.h"
+#include "runtime/task.h"
 
 namespace kith::identity {
 

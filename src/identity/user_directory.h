@@ -5,7 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "identity/connector.h"
+#include "base/result.h"
+#include "identity/identity.h"
+#include "runtime/task.h"
 
 namespace kith::identity {
 

@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "identity/connector.h"
+#include "identity/identity.h"
 
 namespace kith::identity {
 

@@ -10,7 +10,8 @@
 #include <string>
 #include <string_view>
 
-#include "identity/connector.h"
+#include "base/result.h"
+#include "identity/identity.h"
 
 namespace kith::state {
 class Stores;

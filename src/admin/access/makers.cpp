@@ -5,6 +5,7 @@
 #include "admin/access/known_users.h"
 #include "admin/access/roles.h"
 #include "base/text.h"
+#include "gateway/config.h"
 #include "gateway/recheck/user_checks.h"
 
 namespace kith::admin {

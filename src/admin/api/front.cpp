@@ -8,6 +8,7 @@
 #include "admin/api/playground.h"
 #include "base/text.h"
 #include "gateway/answers.h"
+#include "gateway/config.h"
 #include "gateway/context.h"
 #include "gateway/login_notes.h"
 

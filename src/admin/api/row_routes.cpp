@@ -8,6 +8,7 @@
 #include "admin/api/routes.h"
 #include "base/text.h"
 #include "base/text_search.h"
+#include "gateway/config.h"
 #include "identity/jose/strict_json.h"
 
 namespace kith::admin {

@@ -4,6 +4,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "base/text.h"
+#include "gateway/config.h"
 #include "gateway/policy/access.h"
 #include "gateway/policy/explanation.h"
 #include "gateway/policy/tool_explainer.h"

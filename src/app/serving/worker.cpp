@@ -4,6 +4,8 @@
 
 #include "admin/route_table.h"
 #include "app/outbound_proxy.h"
+#include "gateway/config.h"
+#include "identity/connector.h"
 
 namespace kith::app {
 namespace {

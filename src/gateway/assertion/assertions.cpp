@@ -5,6 +5,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "gateway/answers.h"
+#include "gateway/config.h"
 #include "gateway/hook_definition.h"
 
 namespace kith::gateway {

@@ -1,6 +1,7 @@
 #include "gateway/attributes/attributes.h"
 
 #include "gateway/policy/user_name.h"
+#include "identity/connector.h"
 #include "identity/user_directory.h"
 
 namespace kith::gateway {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "gateway/config.h"
 #include "gateway/hooks/runner.h"
 #include "gateway/upstream/headers.h"
 #include "http/chars.h"

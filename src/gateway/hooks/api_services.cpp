@@ -5,6 +5,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "base/text.h"
+#include "gateway/config.h"
 #include "gateway/hooks/runner.h"
 #include "http/chars.h"
 #include "identity/user_directory.h"

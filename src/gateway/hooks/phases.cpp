@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "gateway/config.h"
 #include "gateway/hooks/hooks.h"
 #include "gateway/hooks/runner.h"
 

@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "crypto/hash.h"
+#include "gateway/config.h"
 #include "gateway/login/login.h"
 
 namespace kith::gateway {

@@ -2,6 +2,7 @@
 // api.http are real, and bound by hooks.allowedHosts as in a node.
 #pragma once
 
+#include "gateway/config.h"
 #include "gateway/gateway.h"
 
 namespace kith::gateway {

@@ -3,6 +3,7 @@
 
 #include <string_view>
 
+#include "gateway/config.h"
 #include "gateway/context.h"
 #include "gateway/routes.h"
 #include "identity/authentication.h"

@@ -1,5 +1,6 @@
 #include "gateway/login/diagnosis.h"
 
+#include "gateway/config.h"
 #include "gateway/login/return_target.h"
 
 namespace kith::gateway {

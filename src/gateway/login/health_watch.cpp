@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "gateway/config.h"
 #include "identity/health.h"
 #include "metrics/cells.h"
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "gateway/config.h"
 #include "gateway/login/diagnosis.h"
 #include "gateway/login/return_target.h"
 #include "runtime/within.h"

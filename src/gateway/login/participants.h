@@ -3,6 +3,7 @@
 #pragma once
 
 #include "gateway/context.h"
+#include "identity/connector.h"
 
 namespace kith::gateway {
 

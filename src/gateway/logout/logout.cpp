@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/html.h"
 #include "base/text.h"
+#include "gateway/config.h"
 #include "gateway/hooks/runner.h"
 #include "gateway/login/login.h"
 #include "gateway/login/participants.h"

@@ -11,6 +11,7 @@
 
 #include "gateway/answers.h"
 #include "gateway/session/sealer.h"
+#include "identity/connector.h"
 #include "runtime/scope.h"
 
 namespace kith::state {

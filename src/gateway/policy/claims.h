@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "gateway/config.h"
-#include "identity/connector.h"
+#include "gateway/app_config.h"
+#include "identity/identity.h"
 
 namespace kith::gateway {
 

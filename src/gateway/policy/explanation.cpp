@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "gateway/config.h"
 #include "gateway/hook_definition.h"
 #include "gateway/policy/access.h"
 #include "gateway/policy/tool_explainer.h"

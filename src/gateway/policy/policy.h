@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/recycle.h"
-#include "gateway/config.h"
+#include "gateway/app_config.h"
 #include "gateway/policy/claims.h"
 #include "gateway/policy/pattern.h"
 #include "gateway/router.h"

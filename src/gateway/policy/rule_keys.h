@@ -2,7 +2,7 @@
 #pragma once
 
 #include "config/schema.h"
-#include "gateway/config.h"
+#include "gateway/app_config.h"
 
 namespace kith::gateway {
 

@@ -7,7 +7,7 @@
 
 #include "base/json.h"
 #include "base/result.h"
-#include "gateway/config.h"
+#include "gateway/app_config.h"
 #include "gateway/policy/opa.h"
 
 namespace kith::gateway {

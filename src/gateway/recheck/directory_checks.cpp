@@ -1,8 +1,10 @@
 #include "gateway/recheck/directory_checks.h"
 
 #include "base/codec.h"
+#include "gateway/config.h"
 #include "gateway/recheck/present_claims.h"
 #include "gateway/session/session_manager.h"
+#include "identity/connector.h"
 #include "identity/users.h"
 #include "metrics/cells.h"
 

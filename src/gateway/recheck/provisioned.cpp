@@ -1,5 +1,6 @@
 #include "gateway/recheck/provisioned.h"
 
+#include "gateway/config.h"
 #include "identity/user_names.h"
 #include "identity/users.h"
 

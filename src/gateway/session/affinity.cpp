@@ -1,6 +1,7 @@
 #include "gateway/session/affinity.h"
 
 #include "base/text.h"
+#include "gateway/config.h"
 #include "gateway/logout/logout_note.h"
 
 namespace kith::gateway {

@@ -6,7 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "gateway/config.h"
+#include "base/time.h"
+#include "gateway/cookie_config.h"
 #include "http/message.h"
 
 namespace kith::gateway {

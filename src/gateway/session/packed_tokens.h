@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "identity/connector.h"
+#include "identity/identity.h"
 
 namespace kith::gateway {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "identity/connector.h"
+#include "identity/identity.h"
 #include "store/session_state.h"
 
 namespace kith::gateway {

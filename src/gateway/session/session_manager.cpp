@@ -269,6 +269,11 @@ std::optional<std::string> SessionManager::renewed_cookie(const SessionView& vie
   return routes_.cookies.set_session(encode_session_cookie(view.known->cookie(), mac_keys_.get()));
 }
 
+runtime::Task<Result<void>> SessionManager::revoke(state::SessionKey key, state::EndReason reason,
+                                                   WallTime until) {
+  return end(key, reason, until, routes_.config.session.ack);
+}
+
 runtime::Task<Result<void>> SessionManager::revoke(const SessionView& view, state::EndReason reason,
                                                    WallTime now) {
   return end(view.known->key(), reason, latest_end(view, now), routes_.config.session.ack);

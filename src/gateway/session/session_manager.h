@@ -10,14 +10,13 @@
 #include <vector>
 
 #include "base/log.h"
-#include "gateway/config.h"
 #include "gateway/counters.h"
 #include "gateway/routes.h"
 #include "gateway/session/position_token.h"
 #include "gateway/session/sealer.h"
 #include "gateway/session/session_memo.h"
 #include "gateway/session/session_reference.h"
-#include "identity/connector.h"
+#include "identity/identity.h"
 #include "state/session_store.h"
 
 namespace kith::gateway {
@@ -98,9 +97,7 @@ class SessionManager {
   // Ends the session everywhere. True also when it was not known here.
   runtime::Task<Result<void>> revoke(const SessionView& view, state::EndReason reason, WallTime now);
   // The same without a cookie. until: when the session expires at the latest.
-  runtime::Task<Result<void>> revoke(state::SessionKey key, state::EndReason reason, WallTime until) {
-    return end(key, reason, until, routes_.config.session.ack);
-  }
+  runtime::Task<Result<void>> revoke(state::SessionKey key, state::EndReason reason, WallTime until);
   std::string reference_of(const state::SessionKey& key) const { return references_.of(key); }
 
   // Calls on_end later, on this loop and at most once, when the live session is revoked or reaches

@@ -7,6 +7,7 @@
 
 #include "cluster/forward/forwarder.h"
 #include "gateway/context.h"
+#include "http/config.h"
 
 namespace kith::gateway {
 

@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/text.h"
 #include "crypto/hash.h"
+#include "gateway/config.h"
 #include "identity/connectors/oidc/config.h"
 #include "identity/users.h"
 

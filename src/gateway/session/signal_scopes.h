@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "gateway/config.h"
+#include "gateway/app_config.h"
 #include "gateway/session/event_subject.h"
 #include "gateway/session/session_body.h"
 

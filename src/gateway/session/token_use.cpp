@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "gateway/config.h"
 #include "gateway/hook_definition.h"
 
 namespace kith::gateway {

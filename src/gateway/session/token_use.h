@@ -2,8 +2,8 @@
 // leak, and is not replicated.
 #pragma once
 
-#include "gateway/config.h"
-#include "identity/connector.h"
+#include "gateway/app_config.h"
+#include "identity/identity.h"
 
 namespace kith::gateway {
 

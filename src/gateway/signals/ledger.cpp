@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "crypto/hash.h"
+#include "gateway/config.h"
 #include "gateway/session/signal_scopes.h"
 #include "identity/authentication.h"
 #include "identity/connectors/oidc/config.h"

@@ -1,6 +1,7 @@
 #include "gateway/signals/signals.h"
 
 #include "gateway/answers.h"
+#include "gateway/config.h"
 #include "gateway/signals/provider_logout.h"
 #include "gateway/signals/receiver.h"
 #include "identity/connectors/oidc/oidc_connector.h"

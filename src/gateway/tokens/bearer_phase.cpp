@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "gateway/answers.h"
+#include "identity/connector.h"
 #include "identity/ldap/names.h"
 #include "identity/user_names.h"
 #include "identity/users.h"

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "base/codec.h"
+#include "gateway/config.h"
 #include "gateway/session/token_use.h"
+#include "identity/connector.h"
 
 namespace kith::gateway {
 namespace {

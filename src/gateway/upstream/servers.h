@@ -15,7 +15,7 @@
 
 #include "base/net.h"
 #include "base/time.h"
-#include "gateway/config.h"
+#include "gateway/app_config.h"
 
 namespace kith::gateway {
 

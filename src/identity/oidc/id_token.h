@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/time.h"
-#include "identity/connector.h"
+#include "identity/identity.h"
 #include "identity/jose/token.h"
 #include "identity/oidc/issuer.h"
 

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "gateway/account_keeper.h"
+#include "gateway/config.h"
 #include "gateway/token_issuer.h"
 #include "gateway/user_apps.h"
 #include "identity/users.h"

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "gateway/config.h"
 #include "identity/connectors/local/config.h"
 #include "modes/ldap/connection.h"
 #include "modes/ldap/service.h"

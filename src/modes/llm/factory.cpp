@@ -1,6 +1,7 @@
 #include "modes/llm/factory.h"
 
 #include "admin/control_plane.h"
+#include "gateway/config.h"
 #include "state/rows_store.h"
 
 namespace kith::modes::llm {

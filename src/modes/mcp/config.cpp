@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "gateway/config.h"
 #include "modes/mcp/accounts/addresses.h"
 #include "modes/mcp/bridge/openapi.h"
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 
+#include "gateway/config.h"
 #include "identity/jose/strict_json.h"
 #include "modes/mcp/access/admission.h"
 #include "modes/mcp/bridge/rest.h"

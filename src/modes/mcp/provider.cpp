@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "gateway/config.h"
 #include "gateway/upstream/servers.h"
 
 namespace kith::modes::mcp {

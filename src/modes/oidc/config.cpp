@@ -1,5 +1,6 @@
 #include "modes/oidc/config.h"
 
+#include "gateway/config.h"
 #include "modes/oidc/uris.h"
 
 namespace kith::modes::oidc {

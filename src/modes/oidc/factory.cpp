@@ -2,6 +2,7 @@
 
 #include <tuple>
 
+#include "gateway/config.h"
 #include "gateway/token_issuer.h"
 #include "modes/oidc/endpoints.h"
 #include "modes/oidc/tokens/local_tokens.h"

@@ -3,6 +3,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "base/text.h"
+#include "gateway/config.h"
 #include "modes/oidc/grants/user_claims.h"
 #include "modes/oidc/uris.h"
 

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "crypto/hash.h"
+#include "gateway/config.h"
 #include "gateway/relay/upstream.h"
 #include "gateway/upstream/headers.h"
 #include "modes/proxy/login_form.h"

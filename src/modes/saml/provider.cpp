@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "gateway/config.h"
+
 namespace kith::modes::saml {
 namespace {
 

@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "gateway/answers.h"
+#include "gateway/config.h"
 #include "gateway/login/login.h"
 #include "state/login_keys.h"
 

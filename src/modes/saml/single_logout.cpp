@@ -8,6 +8,7 @@
 
 #include "base/codec.h"
 #include "gateway/answers.h"
+#include "gateway/config.h"
 #include "gateway/login/login.h"
 #include "gateway/logout/logout.h"
 #include "identity/saml/logout_messages.h"

@@ -9,7 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "gateway/config.h"
 #include "gateway/gateway.h"
+#include "identity/connector.h"
 #include "modes/proxy/config.h"
 #include "runtime/sync.h"
 

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "crypto/hash.h"
+#include "gateway/config.h"
 #include "gateway/session/packed_tokens.h"
 #include "gateway/session/session_body.h"
 #include "gateway/session/token_use.h"

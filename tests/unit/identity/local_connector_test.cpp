@@ -4,6 +4,7 @@
 #include "crypto/hash.h"
 #include "crypto/password.h"
 #include "fakes.h"
+#include "identity/connector.h"
 #include "identity/connectors.h"
 #include "identity/connectors/local/config.h"
 #include "identity/pages.h"

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "fakes.h"
+#include "identity/connector.h"
 #include "identity/connectors.h"
 #include "identity/connectors/oidc/config.h"
 #include "identity/oidc/metadata.h"

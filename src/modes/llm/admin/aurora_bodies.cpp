@@ -6,6 +6,7 @@
 #include "base/json_text.h"
 #include "base/text.h"
 #include "config/yaml_json.h"
+#include "gateway/config.h"
 #include "modes/llm/config.h"
 #include "modes/llm/routing/fields.h"
 #include "modes/llm/rows/kinds.h"

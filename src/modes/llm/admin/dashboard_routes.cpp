@@ -1,5 +1,6 @@
 // /dashboard/*: what the gateway of this node has turned on, under the names by which Aurora's clients ask.
 
+#include "gateway/config.h"
 #include "modes/llm/admin/routes.h"
 #include "modes/llm/config.h"
 #include "modes/llm/rows/kinds.h"

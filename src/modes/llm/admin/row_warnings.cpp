@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "base/text_search.h"
+#include "gateway/config.h"
 #include "gateway/routes.h"
 #include "modes/llm/admin/aurora_bodies.h"
 #include "modes/llm/config.h"

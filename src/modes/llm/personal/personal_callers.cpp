@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include "gateway/config.h"
 #include "gateway/recheck/user_checks.h"
 #include "gateway/token_issuer.h"
 #include "gateway/tokens/refresh_phase.h"
 #include "gateway/user_apps.h"
+#include "identity/connector.h"
 #include "identity/users.h"
 #include "modes/llm/personal/key_rows.h"
 #include "modes/llm/personal/own_amount.h"

@@ -7,6 +7,7 @@
 #include "admin/control_plane.h"
 #include "base/text.h"
 #include "crypto/hash.h"
+#include "gateway/config.h"
 #include "identity/jose/strict_json.h"
 #include "modes/mcp/access/authorization_server.h"
 

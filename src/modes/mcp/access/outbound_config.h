@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "gateway/config.h"
+#include "gateway/app_config.h"
 
 namespace kith::modes::mcp {
 

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/codec.h"
+#include "gateway/config.h"
 #include "gateway/tokens/bearer_phase.h"
 #include "identity/jose/strict_json.h"
 #include "identity/user_names.h"

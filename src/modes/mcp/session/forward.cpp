@@ -1,5 +1,6 @@
 #include "modes/mcp/session/forward.h"
 
+#include "gateway/config.h"
 #include "gateway/upstream/headers.h"
 
 namespace kith::modes::mcp {

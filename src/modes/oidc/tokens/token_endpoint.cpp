@@ -2,6 +2,7 @@
 
 #include <boost/json/serialize.hpp>
 #include "gateway/attributes/attributes.h"
+#include "gateway/config.h"
 #include "gateway/recheck/user_checks.h"
 
 #include "identity/connectors/oidc/config.h"
