@@ -2,6 +2,8 @@
 #pragma once
 
 #include <boost/json/value.hpp>
+#include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -29,7 +31,13 @@ std::optional<bool> find_bool(const json::object& object, std::string_view key);
 std::optional<int64_t> find_int(const json::object& object, std::string_view key);  // not 1.0
 std::optional<uint64_t> find_uint(const json::object& object, std::string_view key);
 std::optional<double> find_double(const json::object& object, std::string_view key);  // any number
+// The same, but empty in place of null.
+const json::object& object_at(const json::object& object, std::string_view key);
+const json::array& array_at(const json::object& object, std::string_view key);
 // The strings of an array. Its other items are left out.
 std::vector<std::string> find_strings(const json::object& object, std::string_view key);
+
+// As find_uint, of an item of an array or any other value. It may be null.
+std::optional<uint64_t> to_uint(const json::value* value);
 
 }  // namespace kith

@@ -29,7 +29,10 @@ std::optional<int64_t> find_int(const json::object& object, std::string_view key
 }
 
 std::optional<uint64_t> find_uint(const json::object& object, std::string_view key) {
-  const json::value* value = find(object, key);
+  return to_uint(find(object, key));
+}
+
+std::optional<uint64_t> to_uint(const json::value* value) {
   if (value == nullptr) return std::nullopt;
   if (value->is_uint64()) return value->get_uint64();
   if (value->is_int64() && value->get_int64() >= 0) return static_cast<uint64_t>(value->get_int64());
@@ -42,11 +45,21 @@ std::optional<double> find_double(const json::object& object, std::string_view k
   return value->to_number<double>();
 }
 
+const json::object& object_at(const json::object& object, std::string_view key) {
+  static const json::object none;
+  const json::object* found = find_object(object, key);
+  return found != nullptr ? *found : none;
+}
+
+const json::array& array_at(const json::object& object, std::string_view key) {
+  static const json::array none;
+  const json::array* found = find_array(object, key);
+  return found != nullptr ? *found : none;
+}
+
 std::vector<std::string> find_strings(const json::object& object, std::string_view key) {
   std::vector<std::string> strings;
-  const json::array* items = find_array(object, key);
-  if (items == nullptr) return strings;
-  for (const json::value& item : *items)
+  for (const json::value& item : array_at(object, key))
     if (item.is_string()) strings.emplace_back(item.get_string());
   return strings;
 }

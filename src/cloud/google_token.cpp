@@ -19,11 +19,6 @@ Error bad_credentials(std::string_view problem) {
   return {Code::invalid, std::string("the Google credentials ").append(problem), Side::config};
 }
 
-json::object object_in(const json::object& holder, std::string_view key) {
-  const json::value* value = find(holder, key);
-  return value != nullptr && value->is_object() ? value->get_object() : json::object();
-}
-
 Result<void> need_members(const json::object& file, std::initializer_list<std::string_view> names) {
   for (const std::string_view name : names)
     if (find_string(file, name).empty()) return bad_credentials(std::string("have no ").append(name));
@@ -44,7 +39,7 @@ Result<json::object> parse_credentials(std::string_view text) {
     KITH_TRY_VOID(need_members(file, {"client_id", "client_secret", "refresh_token"}));
   } else if (type == "external_account") {
     KITH_TRY_VOID(need_members(file, {"audience", "subject_token_type", "token_url"}));
-    if (find_string(object_in(file, "credential_source"), "file").empty())
+    if (find_string(object_at(file, "credential_source"), "file").empty())
       return bad_credentials("have a credential_source that is no file");
   } else {
     return bad_credentials("have another type than service_account, authorized_user or external_account");
@@ -84,7 +79,7 @@ Result<AccessToken> by_refresh_token(const json::object& file, const std::string
 // Workload identity federation (RFC 8693, AIP-4117), perhaps as a service account.
 Result<AccessToken> by_exchange(const config::Surroundings& around, const json::object& file,
                                 const std::string& url, WallTime now) {
-  const json::object source = object_in(file, "credential_source"), format = object_in(source, "format");
+  const json::object source = object_at(file, "credential_source"), format = object_at(source, "format");
   KITH_TRY(std::string subject, read_credential(around, std::string(find_string(source, "file"))));
   if (find_string(format, "type") == "json" && is_json(subject))
     subject = text_of(member(trim_json(subject), find_string(format, "subject_token_field_name")));

@@ -33,10 +33,8 @@ bool is_later_news(const Known& told, const Known& held) {
 }
 
 std::optional<int64_t> known_time(const json::object& node, std::string_view key) {
-  const json::value* value = find(node, key);
-  if (value == nullptr || !value->is_int64()) return std::nullopt;
-  if (value->get_int64() < 0 || value->get_int64() > store::kMaxTimeMs) return std::nullopt;
-  return value->get_int64();
+  const std::optional<int64_t> time = find_int(node, key);
+  return time >= 0 && time <= store::kMaxTimeMs ? time : std::nullopt;
 }
 
 std::optional<Known> known_from(const json::value& value) {

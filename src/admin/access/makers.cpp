@@ -34,7 +34,7 @@ std::optional<Person> person_of_token(const json::object& fields) {
   return Person{.connector = std::string(find_string(person, "connector")),
                 .provider = std::string(find_string(person, "provider")),
                 .subject = std::string(find_string(person, "subject")),
-                .role_values = texts_at(person, "role_values")};
+                .role_values = find_strings(person, "role_values")};
 }
 
 std::vector<rows::RowPtr> tokens_of_user(const ControlPlane& plane, std::string_view provider,

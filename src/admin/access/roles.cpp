@@ -22,8 +22,8 @@ Role general_role(const AdminAccess& access, ClaimValues values) {
 
 Role role_in_team(const rows::Row& team, ClaimValues values) {
   const json::object fields = state::fields_of(team);
-  if (has_any_of(values, texts_at(fields, "operators"))) return Role::operator_;
-  return has_any_of(values, texts_at(fields, "viewers")) ? Role::viewer : Role::none;
+  if (has_any_of(values, find_strings(fields, "operators"))) return Role::operator_;
+  return has_any_of(values, find_strings(fields, "viewers")) ? Role::viewer : Role::none;
 }
 
 }  // namespace
@@ -32,15 +32,6 @@ Role role_named(std::string_view name) {
   for (const Role role : {Role::viewer, Role::operator_, Role::admin})
     if (name == to_string(role)) return role;
   return Role::none;
-}
-
-std::vector<std::string> texts_at(const json::object& fields, std::string_view key) {
-  std::vector<std::string> texts;
-  const json::value* list = find(fields, key);
-  if (list == nullptr || !list->is_array()) return texts;
-  for (const json::value& item : list->get_array())
-    if (item.is_string()) texts.emplace_back(item.get_string());
-  return texts;
 }
 
 Role role_of(const ControlPlane& plane, std::span<const std::string> values, std::string_view team) {

@@ -8,9 +8,7 @@
 
 namespace kith::admin {
 
-Role role_named(std::string_view name);  // none for any other text
-std::vector<std::string> texts_at(const json::object& fields, std::string_view key);
-
+Role role_named(std::string_view name);  
 // The greater of the general role and that in the team. team: empty for the general role alone.
 Role role_of(const ControlPlane& plane, std::span<const std::string> values, std::string_view team);
 

@@ -74,8 +74,7 @@ FieldCheck read_checked_body(const ControlRequest& request, const ApiSpec& spec,
 }
 
 int64_t integer_at(const json::object& object, std::string_view key, int64_t fallback) {
-  const json::value* value = find(object, key);
-  return value != nullptr && value->is_int64() ? value->get_int64() : fallback;
+  return find_int(object, key).value_or(fallback);
 }
 
 void add_missing_header(ControlReply& reply, const json::array& missing_nodes) {

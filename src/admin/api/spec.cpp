@@ -17,11 +17,6 @@ namespace {
 
 constexpr size_t kMaxPlainName = 128;
 
-const json::object* object_at(const json::object& parent, std::string_view key) {
-  const json::value* value = find(parent, key);
-  return value != nullptr ? value->if_object() : nullptr;
-}
-
 bool has_flag(const json::object& schema, std::string_view flag) {
   const json::value* value = find(schema, flag);
   return value != nullptr && *value == json::value(true);
@@ -138,8 +133,8 @@ ApiSpec::ApiSpec(const Extensions& extensions) : document_(make_document(extensi
 }
 
 const json::object* ApiSpec::find_operation(std::string_view method, std::string_view path) const {
-  const json::object* item = object_at(document_.at("paths").as_object(), path);
-  return item != nullptr ? object_at(*item, lower(method)) : nullptr;
+  const json::object* item = find_object(document_.at("paths").as_object(), path);
+  return item != nullptr ? find_object(*item, lower(method)) : nullptr;
 }
 
 bool ApiSpec::serves_teams(std::string_view method, std::string_view path) const {
@@ -177,14 +172,14 @@ json::value ApiSpec::inlined(const json::value& schema) const {
 
 FieldCheck ApiSpec::check(const json::object& schema, json::object& value, Source source,
                           const std::string& path) const {
-  const json::object* properties = object_at(schema, "properties");
-  const json::object* others = object_at(schema, "additionalProperties");
+  const json::object* properties = find_object(schema, "properties");
+  const json::object* others = find_object(schema, "additionalProperties");
   if (properties == nullptr && others == nullptr) return std::nullopt;
   const std::string prefix = path.empty() ? "" : path + ".";
   json::object kept;
   for (auto& member : value) {
     std::string field = prefix + printable(member.key(), 80);
-    const json::object* property = properties != nullptr ? object_at(*properties, member.key()) : others;
+    const json::object* property = properties != nullptr ? find_object(*properties, member.key()) : others;
     if (property == nullptr) return unknown_field(*properties, member.key(), std::move(field));
     const json::object& rules = resolve(*property);
     if (member.value().is_null() || (source == Source::request && has_flag(rules, "readOnly"))) continue;
@@ -231,7 +226,7 @@ FieldCheck ApiSpec::check_value(const json::object& schema, json::value& value, 
 }
 
 void ApiSpec::add_defaults(const json::object& schema, json::object& value) const {
-  const json::object* properties = object_at(schema, "properties");
+  const json::object* properties = find_object(schema, "properties");
   if (properties == nullptr) return;
   for (const auto& property : *properties) {
     const json::object& rules = resolve(property.value().as_object());

@@ -19,10 +19,8 @@ constexpr size_t kUploadPieceBytes = 4 << 20;
 constexpr size_t kMaxKeyFileBytes = 64 << 10;
 
 std::vector<std::string> texts_at(const json::object& body, std::string_view key) {
-  std::vector<std::string> texts;
-  if (const json::value* list = find(body, key); list != nullptr && list->is_array())
-    for (const json::value& each : list->get_array())
-      if (each.is_string()) texts.push_back(printable(each.get_string(), 1000));
+  std::vector<std::string> texts = find_strings(body, key);
+  for (std::string& text : texts) text = printable(text, 1000);
   return texts;
 }
 

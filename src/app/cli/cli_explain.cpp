@@ -8,12 +8,6 @@ namespace {
 
 constexpr Duration kSessionLookupTime = 5s;
 
-const json::array& array_at(const json::object& object, std::string_view key) {
-  static const json::array none;
-  const json::value* value = find(object, key);
-  return value != nullptr && value->is_array() ? value->get_array() : none;
-}
-
 // One of the user's sessions. Empty when no node runs, or the user is not logged in.
 json::object find_session(Shell& shell, const std::string& socket, const std::string& user,
                           const std::string& connector) {

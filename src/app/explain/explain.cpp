@@ -86,12 +86,6 @@ std::optional<identity::Identity> find_local_user(const gateway::GatewayConfig& 
   return std::nullopt;
 }
 
-const json::array& array_at(const json::object& object, std::string_view key) {
-  static const json::array none;
-  const json::value* value = find(object, key);
-  return value != nullptr && value->is_array() ? value->get_array() : none;
-}
-
 std::vector<identity::Identity> identities_in(const gateway::GatewayConfig& config,
                                               const json::object& session) {
   std::vector<identity::Identity> identities;

@@ -12,11 +12,6 @@ namespace {
 
 constexpr const char* kServiceAccountToken = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 
-const json::object* object_in(const json::object& parent, std::string_view key) {
-  const json::value* value = find(parent, key);
-  return value != nullptr ? value->if_object() : nullptr;
-}
-
 class Vault final : public SecretStore {
  public:
   Vault(ProviderUrl url, config::Surroundings around) : url_(std::move(url)), around_(std::move(around)) {
@@ -50,9 +45,9 @@ class Vault final : public SecretStore {
       KITH_TRY_VOID(log_in());
       KITH_TRY(response, call("GET", document, ""));
     }
-    const json::object* data = object_in(response.object, "data");
+    const json::object* data = find_object(response.object, "data");
     if (response.status != 200 || data == nullptr) return failure("reading " + document, response);
-    const json::object* versioned = object_in(*data, "metadata") ? object_in(*data, "data") : nullptr;
+    const json::object* versioned = find_object(*data, "metadata") ? find_object(*data, "data") : nullptr;
     return crypto::Secret(std::string_view(json::serialize(versioned != nullptr ? *versioned : *data)));
   }
 
@@ -161,7 +156,7 @@ class Vault final : public SecretStore {
     KITH_TRY(const cloud::BlockingResponse response, call("POST", "auth/token/renew-self", "{}"));
     // 412: a replica has not heard of the token yet. 429: a quota.
     if (response.status < 500 && response.status != 412 && response.status != 429)
-      note_lease(object_in(response.object, "auth"));
+      note_lease(find_object(response.object, "auth"));
     return {};
   }
 
@@ -187,7 +182,7 @@ class Vault final : public SecretStore {
     token_ = {};
     KITH_TRY(const cloud::BlockingResponse response,
              call("POST", "auth/" + mount + "/login", json::serialize(body)));
-    const json::object* auth = object_in(response.object, "auth");
+    const json::object* auth = find_object(response.object, "auth");
     if (auth == nullptr || find_string(*auth, "client_token").empty())
       return failure("the login at auth/" + mount, response);
     token_ = crypto::Secret(find_string(*auth, "client_token"));

@@ -142,14 +142,10 @@ Result<Reply> jwt_verify(HookCall& call, ApiArguments& given) {
     if (find_string(*terms, name).empty()) return misuse(std::string("needs the option ") + name);
   Result<json::object> claims = verified_claims(token, find_string(*terms, "keys"));
   if (!claims) return soft_failure(claims.error());
-  const auto time_of = [&claims](std::string_view name) {
-    const json::value* time = find(*claims, name);
-    return time != nullptr && time->is_number() ? time->to_number<double>() : 0;
-  };
   const int64_t now = unix_ms(call.runner->services.ports.loop.wall_now()) / 1000;
-  if (time_of("exp") <= static_cast<double>(now - kJwtSkewSeconds))
+  if (find_double(*claims, "exp").value_or(0) <= static_cast<double>(now - kJwtSkewSeconds))
     return malformed("the token has expired, or has no exp");
-  if (time_of("nbf") > static_cast<double>(now + kJwtSkewSeconds))
+  if (find_double(*claims, "nbf").value_or(0) > static_cast<double>(now + kJwtSkewSeconds))
     return malformed("the token is not valid yet");
   if (find_string(*claims, "iss") != find_string(*terms, "issuer"))
     return malformed("the token has another issuer");

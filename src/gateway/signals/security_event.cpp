@@ -49,11 +49,6 @@ constexpr KnownEvent kKnownEvents[] = {
 
 std::string type_of(const KnownEvent& known) { return std::string(known.family).append(known.name); }
 
-const json::object* object_in(const json::object& object, std::string_view name) {
-  const json::value* value = find(object, name);
-  return value == nullptr ? nullptr : value->if_object();
-}
-
 std::string format_of(const json::object& subject) {
   std::string format(find_string(subject, subject.contains("format") ? "format" : "subject_type"));
   std::ranges::replace(format, '-', '_');
@@ -104,8 +99,8 @@ Subjects read_complex_subject(const json::object& subject, const std::vector<std
   for (const std::string& member : critical)
     if (member != "user" && member != "session" && subject.contains(member))
       return std::vector<EventSubject>();
-  const json::object* user = object_in(subject, "user");
-  const json::object* session = object_in(subject, "session");
+  const json::object* user = find_object(subject, "user");
+  const json::object* session = find_object(subject, "session");
   if (subject.empty() || (user == nullptr && subject.contains("user"))) return std::nullopt;
   if (session == nullptr && subject.contains("session")) return std::nullopt;
   Subjects users = user == nullptr ? std::vector<EventSubject>() : read_user(*user);
@@ -192,7 +187,7 @@ SecurityEventToken read_security_events(const identity::jose::Token& token, cons
   const json::object& claims = token.claims;
   result.id = find_string(claims, "jti");
   const WallTime issued = end_of_second(identity::jose::optional_date(claims, "iat")->value_or(expected.now));
-  const json::object* events = object_in(claims, "events");
+  const json::object* events = find_object(claims, "events");
   if (events == nullptr || events->empty() || events->size() > kMaxEventsInToken)
     return malformed("events is not an object of 1 to 16 events");
   for (const auto& [type, value] : *events) {
@@ -202,8 +197,8 @@ SecurityEventToken read_security_events(const identity::jose::Token& token, cons
     const auto time = read_event_time(event.fields, issued);
     if (!time) return malformed("event_timestamp is not a number");
     event.time = *time;
-    const json::object* subject = object_in(claims.contains("sub_id") ? claims : event.fields,
-                                            claims.contains("sub_id") ? "sub_id" : "subject");
+    const json::object* subject = find_object(claims.contains("sub_id") ? claims : event.fields,
+                                              claims.contains("sub_id") ? "sub_id" : "subject");
     const bool needs_subject = event.type.starts_with(kCaep) || event.type.starts_with(kRisc);
     Subjects subjects =
         subject == nullptr ? std::nullopt : read_event_subject(*subject, event.type, expected);

@@ -26,9 +26,7 @@ Error stream_error(std::string_view what, const Transmitter::Response& response)
 }
 
 std::string_view delivery_field(const json::object& stream, std::string_view name) {
-  const json::value* delivery = find(stream, "delivery");
-  return delivery != nullptr && delivery->is_object() ? find_string(delivery->get_object(), name)
-                                                      : std::string_view();
+  return find_string(object_at(stream, "delivery"), name);
 }
 
 std::string with_stream_id(const std::string& endpoint, const std::string& id) {

@@ -9,12 +9,6 @@
 namespace kith::modes::account {
 namespace {
 
-const json::array& list_in(const json::object& fields, std::string_view name) {
-  static const json::array none;
-  const json::value* value = find(fields, name);
-  return value != nullptr && value->is_array() ? value->get_array() : none;
-}
-
 // Isolated, so that a name from right to left does not reorder the line.
 std::string text_html(const json::object& fields, std::string_view name) {
   return "<bdi>" + escape_html(find_string(fields, name)) + "</bdi>";
@@ -59,7 +53,7 @@ std::string item_html(const std::string& title, const std::string& detail, const
 
 std::string settings_html(const json::object& fields) {
   std::string html;
-  for (const json::value& each : list_in(fields, "clients")) {
+  for (const json::value& each : array_at(fields, "clients")) {
     const json::object& client = each.as_object();
     html += "<details><summary>" + escape_html(find_string(client, "name")) + "</summary><pre>" +
             escape_html(find_string(client, "settings")) + "</pre></details>\n";
@@ -94,7 +88,7 @@ class Overview {
 
   static std::string apps(const json::object& all) {
     std::string items;
-    for (const json::value& each : list_in(all, "apps")) {
+    for (const json::value& each : array_at(all, "apps")) {
       const json::object& app = each.as_object();
       const std::string url = escape_html(find_string(app, "url"));
       items += item_html(
@@ -105,7 +99,7 @@ class Overview {
 
   std::string sessions(const json::object& all) const {
     std::string items;
-    for (const json::value& each : list_in(all, "sessions")) {
+    for (const json::value& each : array_at(all, "sessions")) {
       const json::object& session = each.as_object();
       const std::string title =
           session.at("current").as_bool() ? "This browser" : "From " + text_html(session, "client_ip");
@@ -119,19 +113,19 @@ class Overview {
 
   std::string grants(const json::object& all) const {
     std::string items;
-    for (const json::value& each : list_in(all, "grants")) {
+    for (const json::value& each : array_at(all, "grants")) {
       const json::object& grant = each.as_object();
-      items +=
-          item_html(text_html(grant, "client"),
-                    "Since " + time_html(grant, "created") + ". " + words_html(list_in(grant, "scopes"), " "),
-                    button("end_grant", find_string(grant, "id"), "Revoke", find_string(grant, "client")));
+      items += item_html(
+          text_html(grant, "client"),
+          "Since " + time_html(grant, "created") + ". " + words_html(array_at(grant, "scopes"), " "),
+          button("end_grant", find_string(grant, "id"), "Revoke", find_string(grant, "client")));
     }
     return section_html("Clients and agents", items, "None has access.");
   }
 
   std::string accounts(const json::object& all) const {
     std::string items;
-    for (const json::value& each : list_in(all, "accounts")) {
+    for (const json::value& each : array_at(all, "accounts")) {
       const json::object& account = each.as_object();
       const std::string_view app = find_string(account, "app");
       items += item_html(text_html(account, "app"), "Since " + time_html(account, "created"),
@@ -142,7 +136,7 @@ class Overview {
 
   std::string keys(const json::object& models) const {
     std::string items;
-    for (const json::value& each : list_in(models, "keys")) {
+    for (const json::value& each : array_at(models, "keys")) {
       const json::object& key = each.as_object();
       const std::string_view id = find_string(key, "id"), name = find_string(key, "name");
       const bool is_rotated = key.at("rotated").as_bool(), is_expired = key.at("expired").as_bool();
@@ -163,7 +157,7 @@ class Overview {
 
   std::string keys_and_spending(const json::object& models) const {
     if (models.contains("error"))
-      return (list_in(models, "keys").empty() ? "" : keys(models)) + "<p>" + text_html(models, "error") +
+      return (array_at(models, "keys").empty() ? "" : keys(models)) + "<p>" + text_html(models, "error") +
              "</p>\n";
     std::string html =
         keys(models) +
@@ -172,13 +166,13 @@ class Overview {
             R"(<label for="name">Name of a new key</label><input id="name" name="subject" maxlength="100" required>)"
             R"(<button type="submit">Make a key</button>)");
     std::string budgets, usage;
-    for (const json::value& each : list_in(models, "budgets")) {
+    for (const json::value& each : array_at(models, "budgets")) {
       const json::object& budget = each.as_object();
       budgets += item_html(dollars_html(budget, "remaining") + " left of " + dollars_html(budget, "amount"),
                            dollars_html(budget, "spent") + " spent. " + text_html(budget, "id") + ", until " +
                                time_html(budget, "period_end"));
     }
-    for (const json::value& each : list_in(models, "usage")) {
+    for (const json::value& each : array_at(models, "usage")) {
       const json::object& used = each.as_object();
       usage += item_html(text_html(used, "model") + ": " + dollars_html(used, "total_cost"),
                          std::to_string(used.at("requests").as_int64()) + " calls, " +
@@ -189,7 +183,7 @@ class Overview {
     if (models.at("usage_is_partial").as_bool())
       html += "<p>A server did not answer, so some calls may be missing.</p>\n";
     html += "<h2>Models and settings</h2>\n<details><summary>Your models</summary><p>" +
-            words_html(list_in(models, "models"), "<br>") + "</p></details>\n";
+            words_html(array_at(models, "models"), "<br>") + "</p></details>\n";
     return html + settings_html(models);
   }
 

@@ -20,6 +20,10 @@ TEST(JsonMembers, GiveAValueOnlyOfTheirOwnTypeAndRange) {
   EXPECT_EQ(find_double(document, "half"), 0.5);
   EXPECT_EQ(find_double(document, "minus"), -1.0);
   EXPECT_NE(find_object(document, "map"), nullptr);
+  EXPECT_EQ(&object_at(document, "map"), find_object(document, "map"));
+  EXPECT_TRUE(object_at(document, "huge").empty());
+  EXPECT_TRUE(array_at(document, "map").empty());
+  EXPECT_EQ(to_uint(nullptr), std::nullopt);
   EXPECT_EQ(find_object(document, "list"), nullptr);
   EXPECT_EQ(find_array(document, "map"), nullptr);
   EXPECT_EQ(find_strings(document, "list"), (std::vector<std::string>{"a", "b"}));

@@ -35,11 +35,6 @@ runtime::Task<Result<GithubList>> read_github_list(const UserApi& api, const cha
   co_return list;
 }
 
-bool is_set(const json::object& object, std::string_view name) {
-  const json::value* value = find(object, name);
-  return value != nullptr && value->is_bool() && value->get_bool();
-}
-
 // The name as the configuration spells it; "" when the organization does not count.
 std::string counted_organization(const OauthConnectorConfig& config, std::string_view login) {
   if (config.organizations.empty()) return std::string(login);
@@ -86,7 +81,8 @@ runtime::Task<Result<ClaimMap>> read_github_user(const UserApi& api) {
   // Anybody can add any address to an account, so one that is not verified is left out.
   KITH_CO_TRY(const GithubList emails, co_await read_github_list(api, "/user/emails"));
   for (const json::object& entry : emails.items) {
-    if (!is_set(entry, "primary") || !is_set(entry, "verified") || find_string(entry, "email").empty())
+    if (!find_bool(entry, "primary").value_or(false) || !find_bool(entry, "verified").value_or(false) ||
+        find_string(entry, "email").empty())
       continue;
     known["email"] = find_string(entry, "email");
     known["email_verified"] = true;

@@ -10,18 +10,6 @@
 
 namespace kith::modes::llm {
 
-inline const json::object& object_at(const json::object& fields, std::string_view key) {
-  static const json::object none;
-  const json::value* value = find(fields, key);
-  return value != nullptr && value->is_object() ? value->get_object() : none;
-}
-
-inline const json::array& array_at(const json::object& fields, std::string_view key) {
-  static const json::array none;
-  const json::value* value = find(fields, key);
-  return value != nullptr && value->is_array() ? value->get_array() : none;
-}
-
 inline std::vector<std::string> strings_at(const json::object& fields, std::string_view key) {
   std::vector<std::string> strings;
   for (const json::value& item : array_at(fields, key))

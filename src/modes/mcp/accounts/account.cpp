@@ -38,9 +38,8 @@ Account account_of(const json::object& fields) {
 }
 
 WallTime time_at(const json::object& fields, std::string_view name, WallTime otherwise) {
-  const json::value* value = find(fields, name);
-  return value != nullptr && value->is_int64() && value->get_int64() >= 0 ? from_unix_ms(value->get_int64())
-                                                                          : otherwise;
+  const int64_t ms = find_int(fields, name).value_or(-1);
+  return ms >= 0 ? from_unix_ms(ms) : otherwise;
 }
 
 }  // namespace kith::modes::mcp

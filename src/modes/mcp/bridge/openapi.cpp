@@ -17,16 +17,6 @@ constexpr std::string_view kOperationMethods[] = {"GET", "PUT", "POST", "DELETE"
 
 Error unusable(std::string message) { return {Code::invalid, std::move(message), Side::config}; }
 
-const json::object* object_at(const json::object& parent, std::string_view name) {
-  const json::value* value = find(parent, name);
-  return value != nullptr ? value->if_object() : nullptr;
-}
-
-bool flag_at(const json::object& parent, std::string_view name, bool fallback = false) {
-  const json::value* value = find(parent, name);
-  return value != nullptr && value->is_bool() ? value->get_bool() : fallback;
-}
-
 Operation::Body body_kind_of(std::string_view media_type) {
   using Body = Operation::Body;
   const std::string type = lower(trim(media_type.substr(0, media_type.find(';'))));
@@ -46,9 +36,10 @@ Spelling spelling_of(const json::object& spec, bool is_form_by_default) {
   if (style == "matrix") spelling.style = Style::matrix;
   if (style == "deepObject") spelling.style = Style::deep_object;
   spelling.delimiter = style == "spaceDelimited" ? ' ' : style == "pipeDelimited" ? '|' : ',';
-  spelling.explode = flag_at(spec, "explode", is_form_by_default && (style.empty() || style == "form"));
-  spelling.allows_reserved =
-      is_form_by_default && find_string(spec, "in") != "cookie" && flag_at(spec, "allowReserved");
+  spelling.explode =
+      find_bool(spec, "explode").value_or(is_form_by_default && (style.empty() || style == "form"));
+  spelling.allows_reserved = is_form_by_default && find_string(spec, "in") != "cookie" &&
+                             find_bool(spec, "allowReserved").value_or(false);
   return spelling;
 }
 
@@ -90,7 +81,7 @@ std::string server_url_of(const json::value& entry) {
   const json::object* server = entry.if_object();
   if (server == nullptr) return "";
   std::string url(find_string(*server, "url"));
-  const json::object* variables = object_at(*server, "variables");
+  const json::object* variables = find_object(*server, "variables");
   if (variables == nullptr) return url;
   for (const auto& variable : *variables) {
     const std::string mark = std::string("{").append(variable.key()).append("}");
@@ -195,7 +186,7 @@ class OperationReader {
         (in == "header" && is_reserved_header(parameter.name)))
       return {};
     parameter.spelling = spelling_of(spec, in == "query" || in == "cookie");
-    const json::object* content = object_at(spec, "content");
+    const json::object* content = find_object(spec, "content");
     const bool has_content = content != nullptr && !content->empty() && content->begin()->value().is_object();
     if (has_content && body_kind_of(content->begin()->key()) == Operation::Body::json)
       parameter.spelling.style = Spelling::Style::json;
@@ -205,7 +196,8 @@ class OperationReader {
     KITH_TRY(json::value schema,
              schema_of(has_content ? content->begin()->value().get_object() : spec, spec));
     properties_[parameter.argument] = std::move(schema);
-    if (in == "path" || flag_at(spec, "required")) required_.emplace_back(parameter.argument);
+    if (in == "path" || find_bool(spec, "required").value_or(false))
+      required_.emplace_back(parameter.argument);
     operation_.parameters.push_back(std::move(parameter));
     return {};
   }
@@ -228,8 +220,8 @@ class OperationReader {
 
   Result<void> read_body(const json::value& value) {
     KITH_TRY(const json::object* spec, resolve(value));
-    const json::object* content = object_at(*spec, "content");
-    operation_.needs_body = flag_at(*spec, "required");
+    const json::object* content = find_object(*spec, "content");
+    operation_.needs_body = find_bool(*spec, "required").value_or(false);
     if (content == nullptr) return {};
     const json::object* media = nullptr;
     for (const auto& entry : *content) {
@@ -278,7 +270,7 @@ class OperationReader {
   }
 
   void read_encodings(const json::object& media) {
-    const json::object* encodings = object_at(media, "encoding");
+    const json::object* encodings = find_object(media, "encoding");
     if (encodings == nullptr) return;
     for (const auto& entry : *encodings) {
       const json::object* spec = entry.value().if_object();
@@ -319,7 +311,7 @@ class OperationReader {
 
   // Only when nothing of what the schema says is lost by it.
   bool can_flatten(const json::object& schema) const {
-    const json::object* properties = object_at(schema, "properties");
+    const json::object* properties = find_object(schema, "properties");
     const bool is_one_value =
         operation_.body == Operation::Body::text || operation_.body == Operation::Body::file;
     if (properties == nullptr || properties->empty() || is_one_value) return false;
@@ -336,7 +328,7 @@ class OperationReader {
   }
 
   void flatten(const json::object& schema) {
-    const json::object& properties = *object_at(schema, "properties");
+    const json::object& properties = *find_object(schema, "properties");
     properties_.insert(properties.begin(), properties.end());
     if (const json::value* required = find(schema, "required"))
       required_.insert(required_.end(), required->get_array().begin(), required->get_array().end());
@@ -403,7 +395,7 @@ class ApiReader {
   Api read() {
     const std::vector<std::string> urls = server_urls(document_.get_object());
     if (!urls.empty()) api_.server_url = urls.front();
-    const json::object* paths = object_at(document_.get_object(), "paths");
+    const json::object* paths = find_object(document_.get_object(), "paths");
     if (paths == nullptr) return std::move(api_);
     for (const auto& entry : *paths) note_ids(dereference(document_, entry.value()));
     for (const auto& entry : *paths) {
@@ -414,7 +406,7 @@ class ApiReader {
         continue;
       }
       for (const std::string_view method : kOperationMethods)
-        if (const json::object* spec = object_at(item->get_object(), lower(method)))
+        if (const json::object* spec = find_object(item->get_object(), lower(method)))
           read_operation(method, entry.key(), item->get_object(), *spec);
       if (item->get_object().contains("trace"))
         leave_out("TRACE", entry.key(), "it would show the credential");
@@ -426,7 +418,7 @@ class ApiReader {
   void note_ids(const json::value* item) {
     if (item == nullptr || !item->is_object()) return;
     for (const std::string_view method : kOperationMethods)
-      if (const json::object* spec = object_at(item->get_object(), lower(method)))
+      if (const json::object* spec = find_object(item->get_object(), lower(method)))
         ids_.insert(tool_name_of(find_string(*spec, "operationId")));
   }
 

@@ -23,17 +23,6 @@ double as_double(const json::value& number) {
   return number.is_uint64() ? static_cast<double>(number.get_uint64()) : number.get_double();
 }
 
-std::optional<double> number_at(const json::object& schema, std::string_view keyword) {
-  const json::value* value = find(schema, keyword);
-  if (value == nullptr || !value->is_number()) return std::nullopt;
-  return as_double(*value);
-}
-
-const json::array* array_at(const json::object& schema, std::string_view keyword) {
-  const json::value* value = find(schema, keyword);
-  return value != nullptr ? value->if_array() : nullptr;
-}
-
 bool is_same_value(const json::value& a, const json::value& b) {
   if (a.is_number() && b.is_number() && (a.is_double() || b.is_double())) return as_double(a) == as_double(b);
   return a == b;
@@ -53,20 +42,20 @@ Violation broken(const json::object& schema, std::string_view keyword) {
 
 Violation check_size(const json::object& schema, size_t size, std::string_view least, std::string_view most) {
   const auto count = static_cast<double>(size);
-  if (count < number_at(schema, least).value_or(count)) return broken(schema, least);
-  if (count > number_at(schema, most).value_or(count)) return broken(schema, most);
+  if (count < find_double(schema, least).value_or(count)) return broken(schema, least);
+  if (count > find_double(schema, most).value_or(count)) return broken(schema, most);
   return std::nullopt;
 }
 
 Violation check_number(const json::object& schema, double value) {
   if (!std::isfinite(value)) return "is too large";
-  if (value < number_at(schema, "minimum").value_or(value)) return broken(schema, "minimum");
-  if (value > number_at(schema, "maximum").value_or(value)) return broken(schema, "maximum");
-  if (value <= number_at(schema, "exclusiveMinimum").value_or(-HUGE_VAL))
+  if (value < find_double(schema, "minimum").value_or(value)) return broken(schema, "minimum");
+  if (value > find_double(schema, "maximum").value_or(value)) return broken(schema, "maximum");
+  if (value <= find_double(schema, "exclusiveMinimum").value_or(-HUGE_VAL))
     return broken(schema, "exclusiveMinimum");
-  if (value >= number_at(schema, "exclusiveMaximum").value_or(HUGE_VAL))
+  if (value >= find_double(schema, "exclusiveMaximum").value_or(HUGE_VAL))
     return broken(schema, "exclusiveMaximum");
-  const double step = number_at(schema, "multipleOf").value_or(0);
+  const double step = find_double(schema, "multipleOf").value_or(0);
   // 0.07 is no multiple of 0.01 in binary.
   if (step > 0 && std::abs(value / step - std::round(value / step)) > 1e-9 + std::abs(value / step) * 1e-15)
     return broken(schema, "multipleOf");
@@ -82,7 +71,7 @@ Violation check_type_and_choices(const json::object& schema, const json::value& 
   const auto is_it = [&value](const json::value& one) { return is_same_value(one, value); };
   if (const json::value* only = find(schema, "const"); only != nullptr && !is_it(*only))
     return broken(schema, "const");
-  const json::array* choices = array_at(schema, "enum");
+  const json::array* choices = find_array(schema, "enum");
   if (choices == nullptr || std::ranges::any_of(*choices, is_it)) return std::nullopt;
   const std::string shown = json::serialize(*choices);
   return "must be one of " + (shown.size() <= kMaxShownChoices ? shown : "the listed values");
@@ -101,7 +90,7 @@ class SchemaChecker {
     if (is_exhausted()) return "is too complex";
     ++depth_;
     Violation found = check_type_and_choices(schema, value);
-    if (const json::array* choices = array_at(schema, "enum"))
+    if (const json::array* choices = find_array(schema, "enum"))
       bytes_ += choices->size() * (found ? kBytesPerStep : kBytesPerElement);
     if (!found && value.is_number()) found = check_number(schema, as_double(value));
     if (!found && value.is_string()) found = check_string(schema, value.get_string());
@@ -135,7 +124,7 @@ class SchemaChecker {
 
   Violation check_array(const json::object& schema, const json::array& items) {
     if (Violation found = check_size(schema, items.size(), "minItems", "maxItems")) return found;
-    const json::array* first = array_at(schema, "prefixItems");
+    const json::array* first = find_array(schema, "prefixItems");
     const json::value* unique = find(schema, "uniqueItems");
     std::set<std::string> seen;
     for (size_t i = 0; i < items.size(); ++i) {
@@ -154,7 +143,7 @@ class SchemaChecker {
 
   Violation check_object(const json::object& schema, const json::object& object) {
     if (Violation found = check_size(schema, object.size(), "minProperties", "maxProperties")) return found;
-    if (const json::array* required = array_at(schema, "required")) {
+    if (const json::array* required = find_array(schema, "required")) {
       for (const json::value& name : *required)
         if (name.is_string() && !object.contains(name.get_string()))
           return json::serialize(name) + " is required";
@@ -187,13 +176,15 @@ class SchemaChecker {
                                       : nullptr;
       if (Violation found = apply(target, value)) return found;
     }
-    if (const json::array* all = array_at(schema, "allOf")) {
+    if (const json::array* all = find_array(schema, "allOf")) {
       for (const json::value& one : *all)
         if (Violation found = apply(&one, value)) return found;
     }
-    if (const json::array* any = array_at(schema, "anyOf"); any != nullptr && count_matches(*any, value) == 0)
+    if (const json::array* any = find_array(schema, "anyOf");
+        any != nullptr && count_matches(*any, value) == 0)
       return "matches none of its schemas";
-    if (const json::array* one = array_at(schema, "oneOf"); one != nullptr && count_matches(*one, value) != 1)
+    if (const json::array* one = find_array(schema, "oneOf");
+        one != nullptr && count_matches(*one, value) != 1)
       return "must match exactly one of its schemas";
     if (const json::value* other = find(schema, "not"); other != nullptr && !apply(other, value))
       return "matches a schema that it must not";

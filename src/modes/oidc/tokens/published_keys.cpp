@@ -28,10 +28,8 @@ state::SessionKey name_of_keys(std::string_view issuer, uint64_t number) {
 
 // nullopt unless it is from 0 to the last time that can be stored.
 std::optional<int64_t> find_whole(const json::object& object, std::string_view name) {
-  const json::value* value = find(object, name);
-  const int64_t* number = value != nullptr ? value->if_int64() : nullptr;
-  if (number == nullptr || *number < 0 || *number > store::kMaxTimeMs) return std::nullopt;
-  return *number;
+  const std::optional<int64_t> number = find_int(object, name);
+  return number >= 0 && number <= store::kMaxTimeMs ? number : std::nullopt;
 }
 
 std::optional<PublishedKey> decode_key(const json::object& entry) {
