@@ -1,11 +1,11 @@
 // A certificate and an order, as a cache or a disk may hold them. What is read is written and read again the
 // same, and any challenge that is read can be answered.
-#include "app/acme/records.h"
+#include "acme/records.h"
 #include "base/check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace kith;
-  using namespace kith::app::acme;
+  using namespace kith::acme;
   const ByteView bytes(data, size);
   KITH_CHECK(!unseal({crypto::Secret(Bytes(32, 1))}, "name", bytes));
   if (const std::optional<Issued> issued = decode_issued(as_text(bytes))) {

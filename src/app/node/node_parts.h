@@ -5,9 +5,9 @@
 
 #include <atomic>
 
+#include "acme/certificates.h"
 #include "admin/api/front.h"
 #include "admin/confirmation.h"
-#include "app/acme/certificates.h"
 #include "app/configuration/reload.h"
 #include "app/node/node_control.h"
 #include "app/node/state_folder.h"

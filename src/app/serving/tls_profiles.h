@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 
+#include "acme/listeners.h"
 #include "app/configuration/config.h"
 #include "base/log.h"
 #include "crypto/issuance.h"
@@ -13,7 +14,7 @@
 
 namespace kith::app {
 
-class TlsProfiles {
+class TlsProfiles final : public acme::Listeners {
  public:
   // ports: of the loop that it is used on. tickets: for servers.
   TlsProfiles(runtime::Ports& ports, std::shared_ptr<const crypto::TicketKeys> tickets, Log log)
@@ -40,10 +41,11 @@ class TlsProfiles {
   // Once, while the loop runs: from then on what is stapled is not renewed.
   runtime::Task<void> close() { return stapler_.close(); }
 
-  // For a profile with `acme`. Until then it keeps the certificate that it had, or has a self-signed one.
-  Result<void> serve(const std::string& profile, const crypto::CertifiedKey& certified);
-  // From now on the HTTP listener answers these challenges of TLS-ALPN-01, and no others.
-  void answer_challenges(std::vector<crypto::TlsHost> challenges);
+  Result<void> serve(const std::string& profile, const crypto::CertifiedKey& certified) override;
+  void answer_challenges(std::vector<crypto::TlsHost> challenges) override;
+  std::shared_ptr<const crypto::TlsSlot> client(const std::string& profile) const override {
+    return clients_.at(profile);
+  }
 
   const identity::TlsContexts& clients() const { return clients_; }
   // Of a profile with a certificate; null for "".

@@ -1,13 +1,13 @@
-#include "app/acme/certificate.h"
+#include "acme/certificate.h"
 
 #include <algorithm>
 
-#include "app/acme/ordering.h"
+#include "acme/ordering.h"
 #include "base/text.h"
 #include "crypto/hash.h"
 #include "runtime/sync.h"
 
-namespace kith::app::acme {
+namespace kith::acme {
 namespace {
 
 // A node without any certificate looks more often, since it may be about to get clients.
@@ -222,4 +222,4 @@ void Certificate::set_issued(Issued issued) {
   if (!stop_.stop_requested()) wiring_.on_change();
 }
 
-}  // namespace kith::app::acme
+}  // namespace kith::acme

@@ -1,4 +1,4 @@
-#include "app/acme/certificates.h"
+#include "acme/certificates.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 #include "crypto/hash.h"
 #include "runtime/sync.h"
 
-namespace kith::app::acme {
+namespace kith::acme {
 namespace {
 
 using ChallengeKind = http::AcmeConfig::Challenge;
@@ -17,7 +17,7 @@ constexpr Duration kSaveAgainAfter = 1min;
 
 }  // namespace
 
-Certificates::Certificates(Surroundings around, TlsProfiles& tls, std::unique_ptr<http::Client> client,
+Certificates::Certificates(Surroundings around, Listeners& tls, std::unique_ptr<http::Client> client,
                            Folder folder)
     : around_(std::move(around)), tls_(tls), client_(std::move(client)), folder_(std::move(folder)) {}
 
@@ -49,7 +49,7 @@ void Certificates::add(const std::string& profile, http::AcmeConfig config) {
   std::optional<Issued> former =
       known != entries_.end() ? known->second.certificate->issued() : load(profile);
   const bool is_from_disk = known == entries_.end() && former.has_value();
-  Certificate::Wiring wiring{*client_, scope_, tls_.clients().at(profile), [this] { publish(); }};
+  Certificate::Wiring wiring{*client_, scope_, tls_.client(profile), [this] { publish(); }};
   Entry& entry = entries_[profile];
   if (is_from_disk && former) entry.saved_chain = former->certified.chain_pem;
   entry.certificate = std::make_shared<Certificate>(around_, std::move(wiring), profile, std::move(config),
@@ -191,4 +191,4 @@ void Certificates::collect(metrics::Samples& out) const {
   }
 }
 
-}  // namespace kith::app::acme
+}  // namespace kith::acme

@@ -4,10 +4,10 @@
 
 #include <functional>
 
-#include "app/acme/client.h"
-#include "app/acme/records.h"
+#include "acme/client.h"
+#include "acme/records.h"
 
-namespace kith::app::acme {
+namespace kith::acme {
 
 // Nodes look at the order once a second, and all have to know a challenge before the authority asks one.
 inline constexpr Duration kChallengeSpread = 3s;
@@ -46,4 +46,4 @@ class Ordering {
   bool has_answered_ = false;
 };
 
-}  // namespace kith::app::acme
+}  // namespace kith::acme

@@ -5,11 +5,12 @@
 #include <map>
 #include <mutex>
 
-#include "app/acme/certificate.h"
-#include "app/serving/tls_profiles.h"
+#include "acme/certificate.h"
+#include "acme/listeners.h"
+#include "gateway/config.h"
 #include "metrics/samples.h"
 
-namespace kith::app::acme {
+namespace kith::acme {
 
 class Certificates {
  public:
@@ -19,7 +20,7 @@ class Certificates {
   };
 
   // The profiles outlive this.
-  Certificates(Surroundings around, TlsProfiles& tls, std::unique_ptr<http::Client> client, Folder folder);
+  Certificates(Surroundings around, Listeners& tls, std::unique_ptr<http::Client> client, Folder folder);
 
   // After the profiles have taken the same configuration. Blocks to read the file of a profile that is new.
   void configure(const gateway::GatewayConfig& config);
@@ -47,7 +48,7 @@ class Certificates {
   runtime::Task<void> save(std::string profile);
 
   const Surroundings around_;
-  TlsProfiles& tls_;
+  Listeners& tls_;
   const std::unique_ptr<http::Client> client_;
   const Folder folder_;
   std::optional<Result<crypto::Secret>> folder_key_;
@@ -58,4 +59,4 @@ class Certificates {
   runtime::Scope scope_;
 };
 
-}  // namespace kith::app::acme
+}  // namespace kith::acme

@@ -1,7 +1,7 @@
+#include "acme/records.h"
 #include "../../vectors/recorded.h"
-#include "app/acme/records.h"
 
-namespace kith::app::acme {
+namespace kith::acme {
 namespace {
 
 struct AcmeBytes : RecordedBytes {
@@ -53,4 +53,4 @@ TEST_F(AcmeBytes, OfWhatIsSealedUnderItsName) {
 }
 
 }  // namespace
-}  // namespace kith::app::acme
+}  // namespace kith::acme

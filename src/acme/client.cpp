@@ -1,4 +1,4 @@
-#include "app/acme/client.h"
+#include "acme/client.h"
 
 #include <boost/json/serialize.hpp>
 
@@ -6,7 +6,7 @@
 #include "crypto/hash.h"
 #include "http/retry_after.h"
 
-namespace kith::app::acme {
+namespace kith::acme {
 namespace {
 
 constexpr Duration kAcmeRequestTimeout = 10s;
@@ -168,4 +168,4 @@ runtime::Task<Result<std::string>> Client::new_order() {
   co_return made.location;
 }
 
-}  // namespace kith::app::acme
+}  // namespace kith::acme

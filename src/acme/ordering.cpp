@@ -1,4 +1,4 @@
-#include "app/acme/ordering.h"
+#include "acme/ordering.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "runtime/sync.h"
 
-namespace kith::app::acme {
+namespace kith::acme {
 namespace {
 
 constexpr Duration kShortestPoll = 1s, kLongestPoll = 10s;
@@ -144,4 +144,4 @@ runtime::Task<Result<void>> Ordering::pause(Duration time) {
   co_return Result<void>();
 }
 
-}  // namespace kith::app::acme
+}  // namespace kith::acme

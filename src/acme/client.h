@@ -6,7 +6,7 @@
 #include "http/config.h"
 #include "identity/jose/signing_key.h"
 
-namespace kith::app::acme {
+namespace kith::acme {
 
 struct Response {
   std::string location, body;
@@ -58,4 +58,4 @@ class Client {
   Duration asked_wait_{};
 };
 
-}  // namespace kith::app::acme
+}  // namespace kith::acme

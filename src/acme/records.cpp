@@ -1,4 +1,4 @@
-#include "app/acme/records.h"
+#include "acme/records.h"
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
@@ -10,7 +10,7 @@
 #include "crypto/aead.h"
 #include "crypto/hash.h"
 
-namespace kith::app::acme {
+namespace kith::acme {
 namespace {
 
 constexpr int64_t kRecordVersion = 1;
@@ -134,4 +134,4 @@ std::optional<crypto::Secret> unseal(const std::vector<crypto::Secret>& roots, s
   return std::nullopt;
 }
 
-}  // namespace kith::app::acme
+}  // namespace kith::acme

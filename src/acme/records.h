@@ -10,7 +10,7 @@
 #include "http/config.h"
 #include "runtime/ports.h"
 
-namespace kith::app::acme {
+namespace kith::acme {
 
 // Nodes whose profiles have the same directory and names share one certificate.
 std::string certificate_id(const http::AcmeConfig& config);
@@ -56,4 +56,4 @@ Bytes seal(const crypto::Secret& root, std::string_view name, const crypto::Secr
 std::optional<crypto::Secret> unseal(const std::vector<crypto::Secret>& roots, std::string_view name,
                                      ByteView sealed);
 
-}  // namespace kith::app::acme
+}  // namespace kith::acme

@@ -8,13 +8,13 @@
 
 #include <functional>
 
-#include "app/acme/records.h"
+#include "acme/records.h"
 #include "base/log.h"
 #include "http/client/client.h"
 #include "state/cookie_keys.h"
 #include "state/stores.h"
 
-namespace kith::app::acme {
+namespace kith::acme {
 
 // What the certificates of a node have in common. It outlives them, as does what it refers to.
 struct Surroundings {
@@ -80,4 +80,4 @@ class Certificate : public std::enable_shared_from_this<Certificate> {
   std::stop_source stop_;
 };
 
-}  // namespace kith::app::acme
+}  // namespace kith::acme

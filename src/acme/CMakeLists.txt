@@ -1,0 +1,1 @@
+kith_room(acme ROOMS admin)
