@@ -34,7 +34,11 @@ Result<PackedContent> pack_content(const VersionContent& content) {
   for (const auto& [name, text] : content.documents) documents[name] = text;
   json::object whole;
   whole["documents"] = std::move(documents);
-  whole["settings"] = content.settings;
+  // Release 0.3.0 would refuse the level among the settings, and ignores it beside them.
+  json::object& settings = whole["settings"].emplace_object();
+  for (const auto& member : content.settings)
+    if (member.key() != "compatibility") settings[member.key()] = member.value();
+  if (const json::value* level = find(content.settings, "compatibility")) whole["compatibility"] = *level;
   const std::string plain = json::serialize(whole);
   const Error too_large(Code::limit, "a version holds at most 24 MiB with its files, and 768 KiB compressed");
   if (plain.size() > VersionContent::kMaxBytes) return too_large;
@@ -59,6 +63,8 @@ Result<VersionContent> unpack_content(const PackedContent& packed) {
     return malformed;
   VersionContent content;
   content.settings = std::move(settings->get_object());
+  if (const json::value* level = find(parsed->get_object(), "compatibility"))
+    content.settings["compatibility"] = *level;
   for (const auto& document : documents->get_object()) {
     if (!document.value().is_string()) return malformed;
     content.documents[std::string(document.key())] = std::string_view(document.value().get_string());

@@ -23,7 +23,9 @@ class Page(NamedTuple):
 
 
 PAGES = {
-    "node": Page("The node", "install", "version features workers node control configuration health logger"),
+    "node": Page(
+        "The node", "install", "version compatibility features workers node control configuration health logger"
+    ),
     "http": Page("Listener, TLS and pages", "load-balancers", "http tls pages"),
     "session": Page("Sessions", "login", "session singleLogout assertions signals"),
     "control-plane": Page("Control plane", "control-plane", "admin cluster server storage"),

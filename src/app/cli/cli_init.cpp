@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <set>
 
+#include "app/configuration/compatibility.h"
 #include "app/configuration/keys.h"
 #include "base/text.h"
 #include "crypto/secret.h"
@@ -21,6 +22,7 @@ constexpr std::string_view kInitHead =
 # them -c FILE unless this is /etc/kith/kith.yaml. `kith config schema -o markdown` lists every key.
 # A value in angle brackets is a secret, from systemd's credentials or from secrets.yaml beside this file.
 version: "1"
+compatibility: "@LEVEL@"               # the defaults of this release, which an upgrade keeps
 @NODE@
 http:
   address: @HTTP@
@@ -135,6 +137,7 @@ std::string first_config(const InitOptions& options, const std::vector<std::stri
   const int offset = std::max(index, 0);
   const std::string name = "node-" + std::to_string(index + 1);
   const std::string state = is_system || is_spread ? "/var/lib/kith" : "data";
+  fill_mark(text, "@LEVEL@", level_name(kNewestLevel));
   fill_mark(text, "@NODE@", index < 0 ? "" : "node: { name: " + name + " }\n");
   fill_mark(text, "@HTTP@",
             is_spread

@@ -1,5 +1,10 @@
 #include "app/configuration/compatibility.h"
 
+#include <algorithm>
+
+#include "base/text.h"
+#include "config/typing.h"
+
 namespace kith::app {
 
 namespace {
@@ -8,27 +13,84 @@ std::vector<std::pair<std::string, Compatibility>> level_names() {
   return {{"0.2", Compatibility::v0_2}, {"0.3", Compatibility::v0_3}, {"0.4", Compatibility::v0_4}};
 }
 
+// A key without a value counts as missing.
+std::optional<config::Entry> extract_level_entry(config::Node& root) {
+  const auto found = std::ranges::find(root.entries, kLevelKey, &config::Entry::key);
+  if (found == root.entries.end()) return std::nullopt;
+  config::Entry entry = std::move(*found);
+  root.entries.erase(found);
+  if (entry.value.kind == config::Node::Kind::null) return std::nullopt;
+  return entry;
+}
+
+std::string level_variable(const config::Surroundings& around) {
+  const std::string value = around.env(kLevelVariable).value_or("");
+  return std::string(config::trim_space(value));
+}
+
 }  // namespace
+
+std::string level_name(Compatibility level) { return level_names().at(static_cast<size_t>(level)).first; }
+
+std::string release_name(Compatibility level) { return level_name(level) + ".0"; }
+
+std::optional<Compatibility> level_named(std::string_view name) {
+  for (const auto& [known, level] : level_names())
+    if (known == name) return level;
+  return std::nullopt;
+}
+
+std::string_view level_source_name(Config::LevelSource source) {
+  switch (source) {
+    case Config::LevelSource::variable: return "variable";
+    case Config::LevelSource::file: return "file";
+    case Config::LevelSource::version: return "version";
+    case Config::LevelSource::decided: break;
+  }
+  return "decided";
+}
 
 config::Key<Config> compatibility_key() {
   const config::Keys<gateway::GatewayConfig> keys = {
-      config::key("compatibility", &gateway::GatewayConfig::compatibility, config::choice(level_names()),
-                  "The release whose behavior holds where releases conflict. The variable KITH_COMPATIBILITY "
-                  "sets it where the file does not.")};
+      config::key(kLevelKey, &gateway::GatewayConfig::compatibility, config::choice(level_names()),
+                  "The release whose behavior holds where releases conflict. Without the key, the variable "
+                  "KITH_COMPATIBILITY sets it. Without both, it is 0.2 for an installation that comes "
+                  "directly from release 0.2.0, and 0.3 for any other.")};
   return config::of(&Config::gateway, keys).front();
 }
 
-Compatibility take_compatibility(config::Node& root, const config::Surroundings& around) {
-  auto entry = std::ranges::find(root.entries, "compatibility", &config::Entry::key);
-  if (entry == root.entries.end()) {
-    const std::string variable = around.env("KITH_COMPATIBILITY").value_or("");
-    if (variable.empty() || root.kind != config::Node::Kind::map) return around.compatibility;
-    entry =
-        root.entries.insert(entry, {"compatibility", {}, {config::Node::Kind::scalar, {}, variable, {}, {}}});
+Overrides take_overlay_and_level(config::Node& root, const config::Surroundings& around,
+                                 config::SecretProvider* secrets, Config& config) {
+  std::optional<config::Entry> entry = extract_level_entry(root);
+  if (entry) config.level_source = Config::LevelSource::file;
+  if (around.overlay.amend) around.overlay.amend(root);
+  if (std::optional<config::Entry> of_version = extract_level_entry(root)) {
+    entry = std::move(of_version);
+    config.level_source = Config::LevelSource::version;
   }
-  for (const auto& [name, level] : level_names())
-    if (name == entry->value.text) return level;
-  return around.compatibility;
+  Overrides overrides;
+  if (const std::string variable = level_variable(around);
+      !entry && !variable.empty() && root.kind == config::Node::Kind::map) {
+    entry = config::Entry{kLevelKey, {}, {config::Node::Kind::scalar, {}, variable, {}, {}}};
+    config.level_source = Config::LevelSource::variable;
+    overrides[kLevelKey] = kLevelVariable;
+  }
+  config.gateway.compatibility = around.compatibility;
+  if (!entry) return overrides;
+  // Through a reader, since the value may refer to a variable.
+  config::Problems told_by_the_decoding;
+  config::Reader reader("", around, secrets, told_by_the_decoding);
+  config::choice(level_names()).read(reader, entry->value, config.gateway.compatibility);
+  root.entries.push_back(std::move(*entry));
+  return overrides;
+}
+
+void check_level(const Config& config, config::Reader& reader) {
+  const std::string variable = level_variable(reader.around());
+  if (variable.empty() || reader.failed(kLevelKey) || level_named(variable) == config.gateway.compatibility)
+    return;
+  reader.warn_at(kLevelKey, std::string("overrules the variable ") + kLevelVariable + ", which is \"" +
+                                printable(variable, 20) + "\"");
 }
 
 }  // namespace kith::app

@@ -1,15 +1,31 @@
 // The key `compatibility` and its variable (docs/compatibility.md).
 #pragma once
 
-#include "app/configuration/config.h"
+#include <optional>
+
+#include "app/configuration/control_plane_config.h"
 #include "config/schema.h"
 
 namespace kith::app {
 
+inline constexpr const char* kLevelKey = "compatibility";
+inline constexpr const char* kLevelVariable = "KITH_COMPATIBILITY";
+inline constexpr Compatibility kNewestLevel = Compatibility::v0_4;
+
+std::string level_name(Compatibility level);    // "0.3"
+std::string release_name(Compatibility level);  // "0.3.0"
+std::optional<Compatibility> level_named(std::string_view name);
+std::string_view level_source_name(Config::LevelSource source);
+
 config::Key<Config> compatibility_key();
 
-// Before the decoding, since defaults depend on it: the key, else KITH_COMPATIBILITY, else the level of
-// `around`. A value that is no level is left for the decoding to report.
-Compatibility take_compatibility(config::Node& root, const config::Surroundings& around);
+// Lays the overlay over the file, and finds the level before the decoding, since defaults depend on it. The
+// level is the version's, else the file's, else the variable's, else that of `around`. A value that is no
+// level is left in the tree for the decoding to report. Returns the variable by its key, if it is used.
+Overrides take_overlay_and_level(config::Node& root, const config::Surroundings& around,
+                                 config::SecretProvider* secrets, Config& config);
+
+// After the decoding: warns of a variable that the key overrules.
+void check_level(const Config& config, config::Reader& reader);
 
 }  // namespace kith::app

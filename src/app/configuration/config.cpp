@@ -62,23 +62,25 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
     loaded.problems.push_back(
         {config::Severity::error, file, {1, 1}, "", "the configuration is empty", "", "", ""});
   } else if (document.complete) {
-    if (around.overlay.amend) around.overlay.amend(document.root);
+    Overrides overrides = take_overlay_and_level(document.root, around, secrets, loaded.config);
+    around.compatibility = loaded.config.gateway.compatibility;
     loaded.config.directory = around.directory;
     // As in Compose files: a place for anchors that nothing else reads.
     std::erase_if(document.root.entries,
                   [](const config::Entry& entry) { return entry.key.starts_with("x-"); });
-    around.compatibility = take_compatibility(document.root, around);
-    loaded.config.gateway.compatibility = around.compatibility;
     take_server_files(document.root, around);
-    const Overrides overrides = take_control_plane_variables(document.root, file, around, loaded.problems);
+    overrides.merge(take_control_plane_variables(document.root, file, around, loaded.problems));
     prepare_for_modes(document.root, file, around, loaded.problems);
     config::Reader reader(file, around, secrets, loaded.problems);
     config_codec().read(reader, document.root, loaded.config);
     complete_control_plane(loaded.config, file, reader);
     check_config(loaded.config, reader);
+    check_level(loaded.config, reader);
     telemetry::complete(loaded.config.telemetry, reader);
     blame_variables(overrides, loaded.problems);
     loaded.changes = reader.changes();
+    for (const BehaviorChange& change : loaded.changes)
+      if (!change.follows_level) loaded.config.corrections.push_back(change);
     loaded.config.secrets = reader.secret_digests();
     loaded.config.overlay_digest = around.overlay.digest;
     for (const std::string& digest : documents) loaded.config.documents_digest += digest;

@@ -33,8 +33,12 @@ struct ControlConfig {
 struct Config {
   // cluster: all but this node's own keys follow the current version (versions/versions.h).
   enum class Source : uint8_t { file, cluster };
+  // What has set gateway.compatibility. decided: nothing has (app/upgrade/origin.h).
+  enum class LevelSource : uint8_t { decided, variable, file, version };
 
   Source source = Source::file;
+  LevelSource level_source = LevelSource::decided;
+  std::vector<BehaviorChange> corrections;  // that concern this configuration and hold at every level
   std::string directory;  // where relative paths start
   crypto::Secret text;    // that it was read from, secrets among it perhaps
   config::SecretDigests secrets;

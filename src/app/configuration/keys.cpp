@@ -131,6 +131,7 @@ Keys<Config> make_top_keys(const std::vector<gateway::ModeType>& modes) {
   Keys<Config> keys = {
       key("version", &Config::version, any_scalar(),
           "Your own version label for this file. The heartbeat logs it as config_version."),
+      compatibility_key(),
       features_key().needs_restart(&Config::features,
                                    &Config::clusters_enabled),  // before the others: it decides what is read
       group<Config>("node", "The name and location of this node.", of(&Config::node, node_keys()))

@@ -36,6 +36,8 @@ class Reloader {
   void watch(runtime::Scope& scope, const Config& config);
   // An error says all that is wrong, line by line. In the same scope.
   runtime::Task<Result<Taken>> reload(std::string why);
+  // Likewise, with the text that runs: after the decided level has changed.
+  runtime::Task<Result<Taken>> load_again(std::string why) { return load_in_turn(std::move(why), false); }
 
   // The overlay holds for all later loads too, unless it is refused. The first blocks, and is for a node that
   // is not built yet. The second is as reload(), but does not read the file again.
@@ -53,6 +55,7 @@ class Reloader {
   runtime::Pool& pool() { return pool_; }  // for reloads and restarts alone, so that no load refuses one
   std::optional<RemoteSecrets::Status> provider_status() const;  // nullopt: the provider is not a service
   const std::shared_ptr<RemoteSecrets>& provider() const { return source_.remote; }  // null likewise
+  DecidedLevel& decided_level() const { return *source_.decided; }
 
  private:
   void note(const Config& running);

@@ -11,6 +11,8 @@
 
 namespace kith::app {
 
+struct DecidedLevel;
+
 struct SourceOptions {
   std::string config;           // -c / -config; "" = not given, "-" = standard input
   std::string secret_provider;  // -secretProvider; "" = not given
@@ -53,6 +55,8 @@ struct ConfigSource {
   std::function<std::string()> file_stamp = nullptr;
   // Where load takes its secrets from. Null: the provider is not a service.
   std::shared_ptr<RemoteSecrets> remote = nullptr;
+  // The compatibility level that load takes for a configuration that sets none.
+  std::shared_ptr<DecidedLevel> decided = nullptr;
 };
 
 // For ConfigSource::file_stamp: empty unless KITH_RELOAD_CONFIG or MAVERICS_RELOAD_CONFIG is true.
