@@ -13,11 +13,13 @@
 #include "app/cli/cli_migrate.h"
 #include "app/cli/cli_node.h"
 #include "app/cli/cli_scripts.h"
+#include "app/cli/cli_upgrade.h"
 #include "app/cli/current_version.h"
 #include "app/configuration/keys.h"
 #include "app/configuration/sources.h"
 #include "app/login/commands.h"
 #include "app/node/state_folder.h"
+#include "app/upgrade/changes_report.h"
 #include "app/version.h"
 #include "base/text.h"
 #include "config/yaml_text.h"
@@ -41,6 +43,7 @@ struct Options {
   ScriptTestOptions script;
   InitOptions init;
   LoginOptions login;
+  UpgradeOptions upgrade;
   demo::Options demo;
   std::string format = "text";
   std::string show_format = "yaml";
@@ -86,6 +89,7 @@ class Commands {
                        }};
     again.file_stamp = watch_config_file(options.source, shell_.around);
     if (remote_->is_open()) again.remote = remote_;
+    again.decided = decided_;
     if (options.source.config != "-") {
       again.run = options.arguments;
       again.check = check_arguments(options.source);
@@ -96,11 +100,18 @@ class Commands {
   int validate(const Options& options) {
     Loaded loaded = load(options);
     if (loaded.ok()) warn_of_state_folder(options.source.config, loaded);
+    const Compatibility level = loaded.config.gateway.compatibility;
+    const BehaviorChanges above = changes_above(level, loaded.changes);
     if (options.format == "json") {
       json::object out{{"valid", loaded.ok()}, {"problems", config::to_json(loaded.problems)}};
+      out["compatibility"] = level_as_json(level, loaded.config.level_source, decided_->found.decision);
+      out["higher_levels"] = changes_as_json(above);
       shell_.out << json::serialize(out) << '\n';
       return loaded.ok() ? kDone : kFailed;
     }
+    // Beside the result, which scripts compare.
+    if (loaded.ok() && !above.empty())
+      shell_.err << "A higher compatibility level would change this:\n" << changes_as_text(above);
     size_t errors = 0;
     for (const config::Problem& problem : loaded.problems) {
       shell_.out << config::to_line(problem) << '\n';
@@ -121,6 +132,13 @@ class Commands {
     json::value shown = show_config(loaded.config);
     shell_.out << (options.show_format == "json" ? json::serialize(shown) + "\n" : config::to_yaml(shown));
     return kDone;
+  }
+
+  int upgrade_check(const Options& options) {
+    UpgradeOptions chosen = options.upgrade;
+    chosen.as_json = chosen.as_json || options.format == "json";
+    const Loaded loaded = load_in_force(options, chosen.socket);
+    return check_upgrade(shell_, chosen, loaded, decided_->found);
   }
 
   int migrate(const Options& options) { return migrate_config(shell_, options.source); }
@@ -197,9 +215,10 @@ class Commands {
   }
 
   // With the cluster's current version in the place of the file's shared keys.
-  Loaded load_in_force(const Options& options) {
+  Loaded load_in_force(const Options& options, const std::string& socket = "") {
     Loaded loaded = load(options);
     if (!loaded.ok() || loaded.config.source != Config::Source::cluster) return loaded;
+    if (!socket.empty()) loaded.config.control = {.socket = socket, .is_default = false};
     const Result<std::optional<config::Overlay>> version = ask_for_current_version(loaded.config);
     if (!version)
       shell_.err << "warning: this goes by the file, since no node tells the cluster's version: "
@@ -229,6 +248,14 @@ class Commands {
     if (input_) text = &*input_;
     config::Surroundings around = shell_.around;
     around.overlay = overlay;
+    if (!decided_) {
+      // Only the configuration says where the data is that decides its level.
+      Loaded first = load_from_sources(options.source, around, text, remote_.get());
+      decided_ = std::make_shared<DecidedLevel>(find_decision(first.config, shell_.files));
+      if (first.config.level_source != Config::LevelSource::decided || decided_->level == around.compatibility)
+        return first;
+    }
+    around.compatibility = decided_->level;
     return load_from_sources(options.source, std::move(around), text, remote_.get());
   }
 
@@ -247,6 +274,7 @@ class Commands {
   Shell& shell_;
   const RunNode& run_node_;
   std::optional<crypto::Secret> input_;
+  std::shared_ptr<DecidedLevel> decided_;  // from the first load on
   const std::shared_ptr<RemoteSecrets> remote_ = std::make_shared<RemoteSecrets>();
 };
 
@@ -400,6 +428,7 @@ void declare_node_commands(CLI::App& app, const Declare& command, NodeOptions& o
                               "Restart the running node without refusing connections, to upgrade it or to "
                               "apply settings that need a restart",
                               [&] { return node.restart(); });
+  restart->add_flag("--force", options.is_forced, "Go back to an earlier release, whatever that loses");
   CLI::App* forget = command(app, "forget", "Forget a node that is gone for good and stop dialing it",
                              [&] { return node.forget(); });
   forget->add_option("node", options.node, "The node's id, a prefix of its id, or its name")->required();
@@ -521,6 +550,21 @@ void declare_explain(CLI::App& app, const Declare& command, Options& all, Comman
   add_format(*explain, options.format, {"text", "json"});
 }
 
+void declare_upgrade(CLI::App& app, const Declare& command, Options& all, Commands& commands) {
+  CLI::App* upgrade = app.add_subcommand("upgrade", "Check what an upgrade to this program changes");
+  upgrade->fallthrough()->require_subcommand(1);
+  CLI::App* check = command(*upgrade, "check", "List the changes that concern this installation",
+                            [&] { return commands.upgrade_check(all); });
+  check->footer("Exit status: 0 no change concerns it, 3 some do, 1 it would not start or cannot be checked.\n" +
+                config_footer());
+  check->add_option("--from", all.upgrade.from, "The release that ran last (default: by the node or its data)")
+      ->check(CLI::IsMember({"0.1.0", "0.2.0", "0.3.0", "0.4.0"}));
+  check->add_option("--socket", all.upgrade.socket,
+                    "The node's control socket (default: from the configuration)");
+  check->add_flag("--json", all.upgrade.as_json, "The same as -o json");
+  add_format(*check, all.format, {"text", "json"});
+}
+
 void declare_first_steps(CLI::App& app, const Declare& command, Options& all, Commands& commands) {
   CLI::App* demo = command(app, "demo", "Run three nodes on this machine and show what they do",
                            [&] { return commands.demo(all); });
@@ -627,6 +671,7 @@ void declare(CLI::App& app, Options& options, Commands& commands, NodeCommands& 
   declare_first_steps(app, command, options, commands);
   declare_login(app, command, options.login, shell);
   declare_explain(app, command, options, commands);
+  declare_upgrade(app, command, options, commands);
   declare_script_tests(app, command, options, commands);
   declare_node_commands(app, command, options.node, node_commands);
   declare_session_commands(app, command, options.node, node_commands);

@@ -213,8 +213,34 @@ bool NodeCommands::wait_for_health(const std::function<bool(const Result<Control
   return false;
 }
 
+bool NodeCommands::begin_restart() {
+  const Result<std::string> at = socket();
+  if (!at) {
+    shell_.err << "kith: " << at.error().message() << '\n';
+    return false;
+  }
+  const auto wish = [&] {
+    return shell_.ask_node(*at, "POST", options_.is_forced ? "/v1/restart?force=true" : "/v1/restart",
+                           std::chrono::seconds(options_.timeout_seconds));
+  };
+  Result<ControlAnswer> answer = wish();
+  // The node refuses once for the sake of earlier commands, which print no warnings.
+  if (answer && find_bool(answer->body, "needs_force") == std::optional(false)) answer = wish();
+  if (!answer) {
+    complain(answer.error(), *at);
+    return false;
+  }
+  if (answer->status / 100 != 2) {
+    shell_.err << "kith: " << find_string(answer->body, "error") << '\n';
+    return false;
+  }
+  for (const std::string& warning : find_strings(answer->body, "warnings"))
+    shell_.err << "warning: " << printable(warning, 600) << '\n';
+  return true;
+}
+
 int NodeCommands::restart() {
-  if (!ask("POST", "/v1/restart")) return kFailed;
+  if (!begin_restart()) return kFailed;
   shell_.err << "restarting: requests in flight finish, new connections wait\n";
   std::string status;
   json::object health;

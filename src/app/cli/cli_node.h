@@ -46,6 +46,7 @@ struct NodeOptions {
   std::string publish, keep;       // roots replace: durations; "": not said
   bool takes_standby = false;  // health
   bool at_once = false;  // roots replace
+  bool is_forced = false;  // restart
   AdminOptions admin;
   BackupOptions backup;
   VersionOptions versions;
@@ -93,6 +94,8 @@ class NodeCommands {
   Result<std::string> socket() const;
   // The body of an answer with the status 2xx; says what is wrong otherwise.
   std::optional<json::object> ask(const std::string& method, const std::string& path);
+  // Asks for a restart, and prints what an earlier release would lose. False: the node goes on as it is.
+  bool begin_restart();
   // Asks until the node's answer, its status or the failure, is as is_there says; false: not in time.
   bool wait_for_health(const std::function<bool(const Result<ControlAnswer>&)>& is_there);
   std::string session_query() const;

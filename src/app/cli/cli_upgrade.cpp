@@ -1,0 +1,194 @@
+#include "app/cli/cli_upgrade.h"
+
+#include <boost/json/serialize.hpp>
+
+#include "app/cli/cli_table.h"
+#include "app/configuration/compatibility.h"
+#include "app/upgrade/row_changes.h"
+#include "app/version.h"
+#include "state/rows.h"
+
+namespace kith::app {
+namespace {
+
+constexpr Duration kUpgradeCheckPatience = 30s;
+constexpr size_t kMaxExportLine = 4 << 20;
+
+// What the check knows of an installation beside its file.
+struct Installation {
+  Compatibility release = Compatibility::v0_2;
+  std::string_view known_by = "assumed";  // or flag, node or data
+  Decision decision;
+  bool may_look_new = false;  // to a start of this program, although an earlier release runs it
+  Compatibility level = Compatibility::v0_3;
+  Config::LevelSource level_source = Config::LevelSource::decided;
+  std::vector<StoredRow> rows;
+};
+
+Result<std::vector<StoredRow>> rows_of_node(Shell& shell, const std::string& socket) {
+  std::vector<StoredRow> found;
+  for (const NamedKind& of : kChangedKinds) {
+    const HearLine hear = [&found, &of](std::string_view line) {
+      const Result<json::value> parsed = parse_json(line, {.max_bytes = kMaxExportLine, .max_depth = 64});
+      if (!parsed || !parsed->is_object()) return true;
+      const json::object& row = parsed->get_object();
+      if (const json::object* body = find_object(row, "body"); body && find_string(row, "state") == "live")
+        found.push_back({of.kind, std::string(find_string(row, "id")), *body});
+      return true;
+    };
+    KITH_TRY(const ControlAnswer answer,
+             shell.listen_to_node(socket, "/v1/export?kind=" + std::string(of.name), hear));
+    // The node keeps no rows, or none of this kind.
+    if (answer.status == 404 || answer.status == 400) continue;
+    if (answer.status != 200) return Error(Code::unavailable, std::string(find_string(answer.body, "error")));
+  }
+  return found;
+}
+
+Result<std::vector<StoredRow>> rows_of_database(const Config& config) {
+  std::vector<StoredRow> found;
+  if (!config.control_plane.enabled) return found;
+  KITH_TRY(const std::vector<rows::RowPtr> all, read_stored_rows(config.state_path));
+  for (const rows::RowPtr& row : all)
+    if (row->state == rows::State::live && std::ranges::count(kChangedKinds, row->kind, &NamedKind::kind) > 0)
+      found.push_back({row->kind, row->id, state::fields_of(*row)});
+  return found;
+}
+
+// What the other members show by their releases.
+std::vector<Decision> shown_by_members(const json::object& members) {
+  std::vector<Decision> shown;
+  for (const json::value& cluster : list_of(members, "clusters")) {
+    if (!cluster.is_object()) continue;
+    for (const json::value& member : list_of(cluster.get_object(), "members")) {
+      if (!member.is_object() || is_true(member.get_object(), "self")) continue;
+      if (const auto release = release_of(find_string(member.get_object(), "version")))
+        shown.push_back(shown_by(*release));
+    }
+  }
+  return shown;
+}
+
+// The node's environment may have the variable, and this command's may not.
+void take_level_of_node(Shell& shell, const std::string& socket, Installation& found) {
+  const Result<ControlAnswer> status = shell.ask_node(socket, "GET", "/v1/status", kUpgradeCheckPatience);
+  const json::object* shown = status ? find_object(status->body, "compatibility") : nullptr;
+  if (shown == nullptr || found.level_source != Config::LevelSource::decided) return;
+  const std::string_view source = find_string(*shown, "source");
+  if (source == level_source_name(Config::LevelSource::variable)) {
+    found.level_source = Config::LevelSource::variable;
+  } else if (source != level_source_name(Config::LevelSource::decided)) {
+    return;  // the file that is checked no longer has that key
+  }
+  found.level = level_named(find_string(*shown, "level")).value_or(found.level);
+}
+
+Result<void> look_at_node(Shell& shell, const std::string& socket, const json::object& members,
+                          Installation& found) {
+  const std::optional<Compatibility> release = release_of(find_string(members, "version"));
+  if (!release) return Error(Code::protocol, "the node does not say its version");
+  found.release = *release;
+  found.known_by = "node";
+  if (*release < kNewestLevel) {
+    if (*release == Compatibility::v0_3 && !found.decision.is_settled) found.decision = shown_by(*release);
+    found.decision = decide(found.decision, shown_by_members(members));
+    if (found.level_source == Config::LevelSource::decided) found.level = found.decision.level();
+  } else {
+    take_level_of_node(shell, socket, found);
+  }
+  KITH_TRY(found.rows, rows_of_node(shell, socket));
+  return {};
+}
+
+Result<Installation> look_at_installation(Shell& shell, const UpgradeOptions& options, const Config& config,
+                                          const FoundDecision& on_disk) {
+  Installation found;
+  found.decision = on_disk.decision;
+  found.level = config.gateway.compatibility;
+  found.level_source = config.level_source;
+  if (on_disk.is_stored || on_disk.decision.former_release()) {
+    found.release = on_disk.is_stored ? kNewestLevel : on_disk.decision.level();
+    found.known_by = "data";
+  }
+  std::string socket = options.socket;
+  if (socket.empty() && config.control.enabled) socket = config.control.socket;
+  const Result<ControlAnswer> members =
+      socket.empty() ? Result<ControlAnswer>(Error(Code::not_found, "no socket"))
+                     : shell.ask_node(socket, "GET", "/v1/members", kUpgradeCheckPatience);
+  const bool has_no_node =
+      !members && (members.error().code() == Code::not_found || members.error().code() == Code::refused);
+  if (has_no_node && options.socket.empty()) {
+    Result<std::vector<StoredRow>> stored = rows_of_database(config);
+    if (!stored) return std::move(stored).error().within("cannot read " + config.state_path);
+    found.rows = std::move(*stored);
+  } else {
+    Result<void> seen = members ? look_at_node(shell, socket, members->body, found) : members.error();
+    if (!seen) return std::move(seen).error().within("cannot ask the node at " + socket);
+  }
+  if (const std::optional<Compatibility> given = release_of(options.from)) {
+    found.release = *given;
+    found.known_by = "flag";
+  }
+  found.may_look_new = found.release == Compatibility::v0_2 && found.known_by != "assumed" &&
+                       found.level_source == Config::LevelSource::decided && !found.decision.former_release();
+  return found;
+}
+
+std::string heading_of_upgrade(const Installation& found, const json::object& level) {
+  std::string text = "From release " + release_name(found.release);
+  if (found.known_by == "node") text += ", which the node runs,";
+  if (found.known_by == "data") text += ", which has written the data,";
+  text.append(" to ").append(version()).append(".\n");
+  if (found.known_by == "assumed")
+    text += "No node runs and no data shows the release, so this is the oldest. --from names another.\n";
+  return text + "Compatibility level " + cell(level, "level") + " (" + cell(level, "reason") + ").\n";
+}
+
+}  // namespace
+
+int check_upgrade(Shell& shell, const UpgradeOptions& options, const Loaded& loaded,
+                  const FoundDecision& on_disk) {
+  if (loaded.config.state_path.empty()) {  // there is no file, or it is no YAML
+    for (const config::Problem& problem : loaded.problems) shell.err << config::to_line(problem) << '\n';
+    return kFailed;
+  }
+  const Result<Installation> found = look_at_installation(shell, options, loaded.config, on_disk);
+  if (!found) {
+    shell.err << "kith: " << found.error().message() << '\n';
+    return kFailed;
+  }
+  BehaviorChanges all = loaded.changes;
+  for (BehaviorChange& change : changes_of_rows(found->rows)) all.push_back(std::move(change));
+  BehaviorChanges changes = changes_since(found->release, found->level, all);
+  if (found->may_look_new)
+    changes.insert(changes.begin(),
+                   BehaviorChange{Compatibility::v0_3, true, kLevelKey,
+                                  "nothing on the disk shows release 0.2.0, so a start of this program takes "
+                                  "the installation for a new one",
+                                  std::string("set ") + kLevelVariable + "=0.2 before the upgrade"});
+  const BehaviorChanges above = changes_above(found->level, all);
+  const json::object level = level_as_json(found->level, found->level_source, found->decision);
+  const int status = !loaded.ok() ? kFailed : changes.empty() ? kDone : kHasChanges;
+  if (options.as_json) {
+    json::object report;
+    report["from"] = release_name(found->release);
+    report["from_source"] = found->known_by;
+    report["to"] = version();
+    report["compatibility"] = level;
+    report["valid"] = loaded.ok();
+    report["problems"] = config::to_json(loaded.problems);
+    report["changes"] = changes_as_json(changes);
+    report["higher_levels"] = changes_as_json(above);
+    shell.out << json::serialize(report) << '\n';
+    return status;
+  }
+  shell.out << heading_of_upgrade(*found, level);
+  for (const config::Problem& problem : loaded.problems) shell.out << config::to_line(problem) << '\n';
+  if (!changes.empty()) shell.out << "\nThe upgrade changes this:\n" << changes_as_text(changes);
+  if (!above.empty()) shell.out << "\nA higher level would change this:\n" << changes_as_text(above);
+  if (status == kFailed) shell.out << "\nThis program would not start with the configuration.\n";
+  if (status == kDone) shell.out << "\nNo change of the upgrade concerns this installation.\n";
+  return status;
+}
+
+}  // namespace kith::app

@@ -1,0 +1,21 @@
+// kith upgrade check: what an upgrade to this program changes for one installation (docs/guides/upgrade.md).
+#pragma once
+
+#include "app/cli/cli.h"
+#include "app/upgrade/stored_level.h"
+
+namespace kith::app {
+
+inline constexpr int kHasChanges = 3;  // the upgrade can go on, and changes something for this installation
+
+struct UpgradeOptions {
+  std::string from;    // a release; "": that of the node, or of its data
+  std::string socket;  // "": from the configuration, and there need be no node
+  bool as_json = false;
+};
+
+// Returns the exit status. Reads the node or its files, and changes neither.
+int check_upgrade(Shell& shell, const UpgradeOptions& options, const Loaded& loaded,
+                  const FoundDecision& on_disk);
+
+}  // namespace kith::app

@@ -1,0 +1,26 @@
+// Changes of behavior, as `kith upgrade check`, `kith validate` and the status tell of them. No IO.
+#pragma once
+
+#include <span>
+
+#include "app/configuration/config.h"
+#include "app/upgrade/origin.h"
+
+namespace kith::app {
+
+using BehaviorChanges = std::vector<BehaviorChange>;
+
+// What is different at this level for somebody who comes from that release.
+BehaviorChanges changes_since(Compatibility release, Compatibility level,
+                              std::span<const BehaviorChange> all);
+// What only a higher level would change.
+BehaviorChanges changes_above(Compatibility level, std::span<const BehaviorChange> all);
+
+json::array changes_as_json(std::span<const BehaviorChange> changes);
+// A paragraph for each, with its remedy.
+std::string changes_as_text(std::span<const BehaviorChange> changes);
+
+// `level`, `source`, and `reason`: a clause for people, such as "set by KITH_COMPATIBILITY".
+json::object level_as_json(Compatibility level, Config::LevelSource source, const Decision& decision);
+
+}  // namespace kith::app
