@@ -85,6 +85,20 @@ class Chart(ProcessTest):
         self.install("one", {"replicaCount": 5, "secrets": {"extra": {"corp": "x"}}})
         self.assertEqual(self.get("v1", "secrets", "one-kith")["data"], {**keys, "corp": "eA=="})
 
+    def level(self, release):
+        [container] = self.get("apps/v1", "statefulsets", release)["spec"]["template"]["spec"]["containers"]
+        return [one["value"] for one in container["env"] if one["name"] == "KITH_COMPATIBILITY"]
+
+    def test_only_a_new_installation_gets_the_newest_level_and_keeps_it(self):
+        for values in ({}, {"replicaCount": 5}):
+            self.install("new", values)
+            self.assertEqual(self.level("new-kith"), ["0.4"])
+        self.install("new", {"env": [{"name": "KITH_COMPATIBILITY", "value": "0.3"}]})
+        self.assertEqual(self.level("new-kith"), ["0.3"])
+        for values in ({"secrets": {"existingSecret": "mine"}}, {}, {}):
+            self.install("old", values)
+            self.assertEqual(self.level("old-kith"), [])
+
     def test_its_other_values_install_too(self):
         values = {
             "ipFamily": "IPv6",

@@ -133,6 +133,9 @@ class BareSystems(ProcessTest):
         self.assertEqual(root.sh("stat -c '%U:%G %a' /etc/kith/secrets.yaml"), "root:kith 640\n")
         self.assertTrue((root.path / "etc/systemd/system/multi-user.target.wants/kith.service").is_symlink())
 
+        self.assertEqual(root.sh("cat /etc/default/kith"), "KITH_COMPATIBILITY=0.4\n")
+        self.assertNotIn("compatibility", root.sh("cat /etc/kith/kith.yaml"))
+
         node = self.serve(root)
         root.sh("kith admin auth-keys create name=before-the-upgrade; echo 'workers: 1' >> /etc/kith/kith.yaml")
         files = "cat /etc/kith/kith.yaml /etc/kith/secrets.yaml"

@@ -10,6 +10,7 @@ image:
 imagePullSecrets: []
 
 # Kith's configuration, such as connectors and apps. It is merged over what the chart renders.
+# A new installation with generated keys gets the newest compatibility level. With keys of yours, set `compatibility` here.
 config: {}
 # Merged over the chart's entry of `clusters`, such as failover or admission.
 cluster: {}

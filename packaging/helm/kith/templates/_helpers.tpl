@@ -25,6 +25,20 @@ labels: {{- include "kith.labels" . | nindent 2 }}
 {{- .Values.secrets.existingSecret | default (include "kith.name" .) -}}
 {{- end -}}
 
+{{/*
+The compatibility level that the release was installed with, or nothing. The generated Secret remembers it, and outlives
+the release as the volumes do. `helm template` takes every upgrade for an installation, so only new keys prove one.
+*/}}
+{{- define "kith.installedLevel" -}}
+{{- $former := lookup "v1" "Secret" .Release.Namespace (include "kith.name" .) -}}
+{{- $secrets := .Values.secrets -}}
+{{- if $former -}}
+{{ dig "metadata" "annotations" "kith/compatibility" "" $former }}
+{{- else if and .Release.IsInstall (not (or $secrets.existingSecret $secrets.provider (hasKey $secrets.extra "mesh-key"))) -}}
+0.4
+{{- end -}}
+{{- end -}}
+
 {{/* A number in a values file is a float, which would be printed with an exponent. */}}
 {{- define "kith.image" -}}
 {{- $tag := .Values.image.tag | default .Chart.AppVersion -}}

@@ -6,6 +6,9 @@ metadata: {{- include "kith.metadata" . | nindent 2 }}
   annotations:
     # The volumes outlive the release, and cannot be read without these keys.
     helm.sh/resource-policy: keep
+    {{- with include "kith.installedLevel" . }}
+    kith/compatibility: {{ . | quote }}
+    {{- end }}
 type: Opaque
 data:
   {{- range $name := list "master-key" "mesh-key" "journal-key" }}

@@ -3,6 +3,9 @@
 {{- $forwards := dig "http" "routing" "enabled" false (include "kith.config" . | fromYaml) -}}
 {{- $ready := "/readyz" -}}
 {{- if and (include "kith.hasStandbys" .) $forwards }}{{ $ready = "/readyz?standby=ok" }}{{ end -}}
+{{- $level := include "kith.installedLevel" . -}}
+{{- if hasKey .Values.config "compatibility" }}{{ $level = "" }}{{ end -}}
+{{- range .Values.env }}{{ if eq .name "KITH_COMPATIBILITY" }}{{ $level = "" }}{{ end }}{{ end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "kith.metadata" . | nindent 2 }}
@@ -49,6 +52,10 @@ spec:
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
             - name: KITH_SECRET_PROVIDER
               value: {{ .Values.secrets.provider | default "credentials:///etc/kith-secrets" | quote }}
+            {{- with $level }}
+            - name: KITH_COMPATIBILITY
+              value: {{ . | quote }}
+            {{- end }}
             {{- with .Values.env }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             {{- range $name, $port := .Values.ports }}
