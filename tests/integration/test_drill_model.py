@@ -186,6 +186,21 @@ class Campaigns(unittest.TestCase):
         self.assertEqual(plays, 2)
         self.assertIn("It did not fail in the same way when played again.", output)
 
+    def test_a_finding_counts_only_if_the_story_holds_with_the_control(self):
+        control_fails = [True, False]
+
+        def play(job):
+            fails = job.programs.present == "planted" or control_fails.pop(0)
+            return Outcome(self.STORY, self.FINDING if fails else None)
+
+        with tempfile.TemporaryDirectory() as folder, contextlib.redirect_stdout(io.StringIO()) as output:
+            with mock.patch("drill.campaign.play", play):
+                campaign = Campaign(Programs("planted"), 1, itertools.repeat(self.STORY), pathlib.Path(folder))
+                campaign.control = Programs("plain")
+                campaign.run(minutes=1, jobs=1, ends_at_first=True)
+        self.assertIn("1-1.story does not count", output.getvalue())
+        self.assertEqual((campaign.stories, len(campaign.failures)), (2, 1))
+
 
 @dataclasses.dataclass(eq=False)
 class Member:

@@ -47,12 +47,14 @@ part_drill() {
 }
 
 # drill_plants WORD: each patch goes into a copy of the working tree. Its second line names the parts of the stories.
+# A story counts only if it holds without the patch.
 drill_plants() {
   local copy="$root/build/drill-plants" plant name parts options status missed=0
   local plants=(tools/drill/plants/*"$1"*.patch)
   [[ -f "${plants[0]}" ]] || die "no plant of the drill is named $1"
   need_quick_build
   need_packages "to plant bugs" git=git patch=patch
+  build_preset quick kith
   for plant in "${plants[@]}"; do
     rm -rf "$copy" && mkdir -p "$copy"
     git ls-files -co --exclude-standard -z | tar -c --null --ignore-failed-read -T - | tar -x -C "$copy"
@@ -60,7 +62,7 @@ drill_plants() {
     say "planted: $(head -n 1 "$plant")"
     (cd "$copy" && CCACHE_BASEDIR="$copy" build_preset quick kith)
     read -r -a parts < <(sed -n '2s/^Seen with: //p' "$plant")
-    options=(--bin "$copy/build/quick/kith" --minutes 20 --first)
+    options=(--bin "$copy/build/quick/kith" --control build/quick/kith --minutes 20 --first)
     for name in "${parts[@]}"; do options+=(--with "$name"); done
     status=0
     drill "${options[@]}" || status=$?

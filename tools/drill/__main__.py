@@ -62,6 +62,9 @@ def options_given() -> argparse.Namespace:
         help="the program of the previous release (KITH_0_3_0_BIN, or else a build from the history)",
     )
     parser.add_argument(
+        "--control", type=program, metavar="FILE", help="count a random story only if it holds with this program"
+    )
+    parser.add_argument(
         "--jobs", type=int, default=os.cpu_count(), metavar="N", help="random stories at once (one a core)"
     )
     parser.add_argument(
@@ -91,6 +94,8 @@ def options_given() -> argparse.Namespace:
         parser.error("--known takes no STORY")
     if options.wanted and (options.known or options.stories):
         parser.error("--with is for random stories; a file names its own topology and parts")
+    if options.control and (options.known or options.stories):
+        parser.error("--control is for random stories")
     if options.shrink and not options.stories:
         parser.error("--shrink needs a STORY")
     return options
@@ -149,6 +154,8 @@ def main() -> int:
         sys.exit(f"drill: {problem}")
     print(f"seed {options.seed}, for {counted(options.minutes, 'minute')}", flush=True)
     campaign = Campaign(programs, options.seed, draw_casts(options.seed, usable, options.wanted), FOLDER)
+    if options.control:
+        campaign.control = Programs(options.control, options.previous)
     try:
         campaign.run(options.minutes, options.jobs, options.first)
     finally:

@@ -40,6 +40,7 @@ class Campaign:
         self._casts = enumerate(casts, 1)
         self._lock = threading.Lock()
         self._end = math.inf
+        self.control: Optional[Programs] = None  # a finding that these show too does not count
         self._command = f"./dev drill --bin {programs.present}"
 
     @property
@@ -60,12 +61,12 @@ class Campaign:
         # Without root the stories share the machine's network.
         size = (Ports.end - Ports.first) // jobs
         ports = (Ports.first + place * size, Ports.first + (place + 1) * size)
-        while self._has_time and not (ends_at_first and self._seen):
+        while self._has_time and not (ends_at_first and self.failures):
             with self._lock:
                 number, cast = next(self._casts)
             name = f"{self.seed}-{number}"
             outcome = play(Job(cast, self.programs, seed=name, ports=ports))
-            if self._end and self._is_news(outcome):
+            if self._end and self._is_news(outcome) and not self._shows_in_control(name, outcome, ports):
                 self.report(name, outcome, ports)
 
     def _is_news(self, outcome: Outcome) -> bool:
@@ -80,6 +81,19 @@ class Campaign:
             if is_new:
                 self._seen.add(signature)
         return is_new
+
+    def _shows_in_control(self, name: str, outcome: Outcome, ports: PortRange) -> bool:
+        if not self.control or not outcome.finding:
+            return False
+        again = play(Job(outcome.story, self.control, ports=ports))
+        if not again.finding and not again.error:
+            return False
+        path = self.folder / f"{name}.story"
+        self._save(path, outcome, "It does not hold with the control either.")
+        print(f"{path} does not count: it does not hold with the control either.", flush=True)
+        with self._lock:
+            self._seen.discard(outcome.finding.signature)
+        return True
 
     def _replayed(
         self, story: Story, like: Finding, ports: PortRange, patience: float = PATIENCE_SECONDS
