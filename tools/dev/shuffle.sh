@@ -19,7 +19,7 @@ cmd_shuffle() {
     shift
   done
   ((rounds)) || die "--rounds needs at least 1"
-  prepare_results
+  prepare_results shuffle
   need_slow_peers
   build_preset debug "${process_programs[@]}"
   unset "${!released_commits[@]}"

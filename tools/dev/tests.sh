@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2154
-# ./dev test: a tier is a row of parts. Each part leaves its tests' results in build/test, and summary.py adds them up.
+# ./dev test: a tier is a row of parts. Each part leaves its tests' results in build/test/WORD, and summary.py adds them up.
 
-results="$root/build/test"
 # The hashes of the tree and of the test programs that last passed the whole first tier.
 last_pass="$root/build/debug/last-pass.json"
 further_parts=(lint docs analyzer files sanitized tsan worlds integration netns e2e upgrade packages drill)
@@ -30,7 +29,7 @@ cmd_test() {
   elif [[ -n "$chosen" && " all slow changed unit processes ${further_parts[*]} " != *" $chosen "* ]]; then
     die "$chosen is no room of src/ or src/modes/, and no part (all slow changed unit processes ${further_parts[*]})"
   fi
-  prepare_results
+  prepare_results "${chosen:-first}"
   if [[ "$chosen" == changed && ! -f "$last_pass" ]]; then
     say "./dev test has not passed in this clone yet, so everything runs"
     chosen=""
@@ -51,7 +50,9 @@ cmd_test() {
   python3 tools/dev/summary.py "$results" "$((SECONDS - started))" "$budget_minutes"
 }
 
+# prepare_results WORD: the results of other commands stay, so that the times of all tests can be read after .ci/run.
 prepare_results() {
+  results="$root/build/test/$1"
   rm -rf "$results"
   mkdir -p "$results"
   need_packages "to build" "${build_packages[@]}"
