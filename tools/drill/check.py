@@ -57,6 +57,8 @@ class Checker:
         self._given_up: set[tuple[Fact, Node]] = set()
 
     def finding(self, rule: str, kind: str, act: str, detail: str, circumstances: set[str]) -> Finding:
+        if self.world.act == "jump-clock" or any(node.is_ahead for node in self.world.nodes):
+            circumstances = circumstances | {"clock-ahead"}
         present = frozenset(circumstances | self.world.circumstances)
         return Finding(rule, kind, act, self.world.act, present, self.story.topology, detail)
 
@@ -106,7 +108,7 @@ class Checker:
             circumstances.add("other-site")
         elif write and not write.is_known(node):
             circumstances.add("unjoined" if write.scope in node.unjoined else "unheard")
-        if write and node in write.misread_by:
+        if write and node in write.misread_by and self.story.topology != "redis":  # there Redis has the sessions
             circumstances.add("misread")
         if expected.works:
             rule, text = ("given", "is refused") if works is False else ("health", "gets no answer")

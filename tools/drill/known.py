@@ -84,6 +84,13 @@ KNOWN = [
         BARS,
         circumstances=["full-disk", "origin-stopped"],
     ),
+    Known(
+        "a-repaired-disk-is-still-called-read-only",
+        ["health"],
+        ["read-only disk"],
+        topologies=["init"],
+        words="kith.db.state/probe.",
+    ),
     Known("adding-a-journal-forgets-revocations", ["taken"], ["bearer token"], steps=["add-journal-at-once"]),
     Known(
         "adding-a-journal-forgets-grants",
@@ -96,11 +103,17 @@ KNOWN = [
         ["given"],
         ["session", "MCP account"],
         steps=["jump-clock", "set-clock", "replace-roots"],
-        circumstances=["wrong-clock"],
+        circumstances=["clock-ahead"],
         earlier=["replace-roots"],
     ),
     Known("a-wrong-clock-drops-a-login", ["given"], ["session"], circumstances=["misread"]),
     Known("a-wrong-clock-drops-a-logout", ["taken"], ["session"], ["log-out"], circumstances=["misread"]),
+    Known(
+        "a-change-dated-in-the-future-is-hidden",
+        ["given"],
+        ["audit entry"],
+        circumstances=["previous-release", "dated-ahead"],
+    ),
     Known(
         "an-export-with-scim-rows-cannot-be-imported",
         ["refused"],

@@ -72,7 +72,7 @@ class Node:
         self.install(program)
         self.is_running = self.is_paused = self.is_cut_off = False
         self.disk_fault = ""  # "full" or "read-only"
-        self.lacks_secret = self.has_wrong_clock = False
+        self.lacks_secret = self.has_wrong_clock = self.is_ahead = False
         self.unjoined: set[Scope] = set()  # it began with an empty disk, and has not met these members since
         self.identity = 0  # counts its empty disks
         self.left_behind: set[Node] = set()  # the members that it had at its last stop

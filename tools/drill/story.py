@@ -35,8 +35,8 @@ class Finding:
     step: str  # the act after which it showed
     # other-site: the node does not share the write's store. unheard: it does, and cannot have got the write.
     # unjoined: likewise, and it has met no member since its disk was empty. written-alone: such a node made the write.
-    # misread: the node had a wrong clock when it got the write, or loaded it from its disk.
-    # full-disk, read-only-disk, origin-stopped, origin-replaced: what was the matter with the node that made it.
+    # misread: the node's clock was ahead when it got the write, or loaded it from its disk. clock-ahead: in this step.
+    # full-disk, read-only-disk, dated-ahead, origin-stopped, origin-replaced: what was the matter with the node that made it.
     # two-nodes-gone, all-disks-lost, previous-release, wrong-clock: what has happened earlier in the story.
     circumstances: frozenset[str]
     topology: str

@@ -157,9 +157,11 @@ class World:
         if store is Store.OUTSIDE and not confirmed:
             write.witnesses.clear()
         write.missed_by = {node for node in self.nodes if not node.is_running and origin in node.left_behind}
-        write.misread_by = {node for node in self.nodes if node.has_wrong_clock and node is not origin}
+        write.misread_by = {node for node in self.nodes if node.is_ahead and node is not origin}
         if origin.disk_fault:
             write.circumstances.add(f"{origin.disk_fault}-disk")
+        if origin.is_ahead:
+            write.circumstances.add("dated-ahead")
         if scope in origin.unjoined:
             write.circumstances.add("written-alone")
         if store is Store.REVOCATIONS and self.is_misled(origin):
@@ -323,7 +325,7 @@ class World:
         if any(self.is_misled(node) for node in self.nodes):
             self.doubt_holdings()
         for write in self.model.writes:
-            write.misread_by.update(node for node in self.nodes if node.has_wrong_clock and not write.is_known(node))
+            write.misread_by.update(node for node in self.nodes if node.is_ahead and not write.is_known(node))
 
     def _demand_process(self, node: Node) -> None:
         if node.is_running and not node.process.alive():

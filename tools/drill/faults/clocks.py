@@ -25,7 +25,7 @@ def set_clock(world: World, via: Node, how: str) -> None:
     """The clock of {via} is set two days {how}."""
     need(not any(node.has_wrong_clock for node in world.nodes))
     world.notes[f"clock of {via}"].set(SHIFTS[how])
-    via.has_wrong_clock = True
+    via.has_wrong_clock, via.is_ahead = True, how == "ahead"
     world.circumstances.add("wrong-clock")
     if not world.is_misled(via) and not soon(lambda: via.state() == "wrong_clock"):
         raise Broken("warning", "wrong clock", f"{via} says {via.state()!r}")
@@ -51,4 +51,4 @@ def jump_clock(world: World, via: Node) -> None:
 def repair(world: World) -> None:
     for node in world.nodes:
         world.notes[f"clock of {node}"].set(0)
-        node.has_wrong_clock = False
+        node.has_wrong_clock = node.is_ahead = False

@@ -1,0 +1,4 @@
+topology init
+parts releases
+set-clock b ahead
+make-team b

@@ -1,0 +1,3 @@
+topology init
+make-read-only b
+repair-disk b
