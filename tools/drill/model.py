@@ -54,7 +54,9 @@ class Write:
     circumstances: set[str] = dataclasses.field(default_factory=set)
     missed_by: set[Node] = dataclasses.field(default_factory=set)  # stopped, with the origin as a member on their disk
     is_misdated: bool = False  # by a wrong clock that its node could not notice
-    misread_by: set[Node] = dataclasses.field(default_factory=set)  # may have got or loaded it with a clock that was ahead
+    misread_by: set[Node] = dataclasses.field(
+        default_factory=set
+    )  # may have got or loaded it with a clock that was ahead
 
     def is_known(self, node: Node) -> bool:
         return self.scope is Scope.OUTSIDE or node in self.in_memory

@@ -70,8 +70,8 @@ runtime::Task<ControlReply> stream_log(ControlPlane& plane, const LogKind& log, 
   if (auto error = log.read_query(request, plane.now(), query)) co_return error->reply();
   query["log"] = log.name;
   query["counts"] = 0;
-  // The period ends with today, and the stream may not.
-  if (request.get("end_date").empty()) query["to_ms"] = integer_at(query, "to_ms") + kTailLifetime / 1ms;
+  // The stream may last beyond today.
+  if (request.get("end_date").empty()) query["to_ms"] = unix_ms(plane.now() + 24h) + kTailLifetime / 1ms;
   const auto tail = std::make_shared<LogTail>(plane, std::move(query));
   runtime::Task<std::string> skipping = tail->read();
   (void)co_await std::move(skipping);

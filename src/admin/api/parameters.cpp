@@ -36,7 +36,8 @@ FieldCheck read_period(const ControlRequest& request, WallTime now, int64_t days
   const int64_t to_ms = last_ms.value_or(unix_ms(now) / kDayMs * kDayMs) + kDayMs;
   if (first_ms && *first_ms >= to_ms) return FieldError{"start_date", "is after the end"};
   query["from_ms"] = first_ms.value_or(days == 0 ? 0 : std::max<int64_t>(0, to_ms - days * kDayMs));
-  query["to_ms"] = to_ms;
+  // Without any period it also covers what a node with a clock that is ahead has dated in the future.
+  query["to_ms"] = days == 0 && !first_ms && !last_ms ? kLatestMs : to_ms;
   return std::nullopt;
 }
 

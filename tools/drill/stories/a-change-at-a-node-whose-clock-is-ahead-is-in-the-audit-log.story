@@ -1,0 +1,4 @@
+topology init
+set-clock b ahead
+make-team b
+correct-clock
