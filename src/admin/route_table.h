@@ -13,6 +13,10 @@
 #include "base/json.h"
 #include "http/exchange.h"
 
+namespace kith::gateway {
+struct RequestContext;
+}
+
 namespace kith::admin {
 
 enum class Role : uint8_t { none, viewer, operator_, admin };  // each may do what those before it may
@@ -78,6 +82,8 @@ runtime::Task<void> send_failure(http::Exchange& exchange, ControlReply failure,
 struct RouteOptions {
   size_t max_body_bytes = 0;  // 0: the body is not read
   bool audits_itself = false;
+  // At the admin API, gets the request of an admitted caller in place of the action.
+  runtime::Task<void> (*intercept)(gateway::RequestContext& context) = nullptr;
 };
 
 class RouteTable {

@@ -26,7 +26,9 @@ namespace kith::gateway {
 struct Checks;
 struct ModeServices;
 struct Place;
+struct ToolCall;
 struct UpstreamPool;
+class KeyIssuer;
 class Mode;
 class TokenIssuer;
 
@@ -58,12 +60,22 @@ class ModeFactory {
   virtual json::object status() const { return {}; }
   // Null unless the mode issues tokens. It lasts as long as the factory.
   virtual TokenIssuer* token_issuer() { return nullptr; }
+  // Null unless users make keys for themselves in this mode. It lasts as long as the factory.
+  virtual KeyIssuer* key_issuer() { return nullptr; }
   // For `kith users show`: adds lists of what the mode keeps for a user. connectors: the user's own, then
   // those that lead to it. On any loop; the arguments outlive the task.
   virtual runtime::Task<Result<void>> add_holdings(runtime::Loop& /*loop*/,
                                                    const std::vector<std::string>& /*connectors*/,
                                                    const std::string& /*subject*/,
                                                    json::object& /*holdings*/) {
+    co_return Result<void>();
+  }
+  // Whether the mode keeps users' keys, or their accounts at other services. These outlast sessions and
+  // revocations, so disabling a user has to end them.
+  virtual bool keeps_accounts() const { return false; }
+  // Deletes them, as far as this node's store has them. app: "" = of all apps. On any loop.
+  virtual runtime::Task<Result<void>> end_accounts(runtime::Loop& /*loop*/, std::string /*connector*/,
+                                                   std::string /*subject*/, std::string /*app*/) {
     co_return Result<void>();
   }
 };
@@ -96,6 +108,12 @@ class ModeConfig {
   virtual Duration bearer_max_age() const { return Duration(0); }
   // The requests that the app gets. A mode with endpoints of its own derives them from its keys.
   virtual std::vector<std::string> route_patterns(const AppConfig& app) const { return app.route_patterns; }
+  // For `kith explain --tool`, with the members of docs/reference/cli.md. It asks no server. Empty: the mode
+  // has no tools.
+  virtual Result<json::object> explain_call(const GatewayConfig& /*gateway*/,
+                                            const ToolCall& /*call*/) const {
+    return json::object();
+  }
   // At the start and, on a pool thread, for each reload. A failure (side config) leaves the node as it was.
   // Null: the app gets no requests, since it only describes a client to another mode.
   virtual Result<std::shared_ptr<ModeFactory>> build(const ModeSetup& setup) const = 0;

@@ -4,7 +4,7 @@
 
 #include "admin/access/makers.h"
 #include "base/text.h"
-#include "gateway/account_keeper.h"
+#include "gateway/mode_config.h"
 #include "identity/ldap/names.h"
 #include "users/user_admin.h"
 
@@ -210,10 +210,8 @@ runtime::Task<Result<json::object>> UserAdmin::report(json::object question) {
   }
   const std::shared_ptr<const gateway::Routes> routes = parts_.routes();
   for (const gateway::App& app : routes->apps) {
-    auto* keeper =
-        question.contains("ends_accounts") ? dynamic_cast<gateway::AccountKeeper*>(app.mode.get()) : nullptr;
-    for (size_t i = 0; keeper != nullptr && i < connectors.size(); ++i) {
-      runtime::Task<Result<void>> ending = keeper->end_accounts(parts_.loop, connectors[i], subject, "");
+    for (size_t i = 0; question.contains("ends_accounts") && i < connectors.size(); ++i) {
+      runtime::Task<Result<void>> ending = app.mode->end_accounts(parts_.loop, connectors[i], subject, "");
       KITH_CO_TRY_VOID(co_await std::move(ending));
     }
     if (question.contains("ends_accounts")) continue;
@@ -232,9 +230,7 @@ runtime::Task<Result<void>> UserAdmin::end_accounts(const UserStatus& status) {
   question["ends_accounts"] = true;
   runtime::Task<Result<json::object>> ending = report(question);
   KITH_CO_TRY_VOID(co_await std::move(ending));
-  const auto has_accounts = [](const gateway::App& app) {
-    return dynamic_cast<gateway::AccountKeeper*>(app.mode.get()) != nullptr;
-  };
+  const auto has_accounts = [](const gateway::App& app) { return app.mode->keeps_accounts(); };
   if (!parts_.has_separate_stores || std::ranges::none_of(parts_.routes()->apps, has_accounts))
     co_return Result<void>();
   Holdings unused;

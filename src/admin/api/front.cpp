@@ -5,7 +5,6 @@
 #include "admin/access/makers.h"
 #include "admin/access/roles.h"
 #include "admin/access/tokens.h"
-#include "admin/api/playground.h"
 #include "base/text.h"
 #include "gateway/answers.h"
 #include "gateway/config.h"
@@ -55,7 +54,8 @@ runtime::Task<void> refuse(gateway::RequestContext& context, int status, std::st
 
 runtime::Task<void> serve_caller(RouteTable& routes, gateway::RequestContext& context, runtime::Loop& loop,
                                  RouteTable::Match match, Caller caller) {
-  if (match.route != nullptr && match.route->path() == kPlaygroundRoute) return pass_to_llm_gateway(context);
+  if (match.route != nullptr && match.route->options.intercept != nullptr)
+    return match.route->options.intercept(context);
   return routes.serve(loop, context.exchange, std::move(match), std::move(caller), ErrorStyle::typed);
 }
 

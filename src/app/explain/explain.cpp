@@ -7,7 +7,7 @@
 #include "gateway/config.h"
 #include "gateway/policy/access.h"
 #include "gateway/policy/explanation.h"
-#include "gateway/policy/tool_explainer.h"
+#include "gateway/policy/tool_call.h"
 #include "http/chars.h"
 #include "identity/connectors/local/config.h"
 
@@ -195,17 +195,15 @@ std::string_view unseen_state_of(const std::string& user) {
 
 Result<json::object> explain_tool(const gateway::Routes& routes, const gateway::ToolCall& call) {
   const auto found = routes.router.find(call.host, call.path);
-  const auto* explainer =
-      found ? dynamic_cast<const gateway::ToolExplainer*>(routes.apps[*found].config.mode.get()) : nullptr;
   json::object told{{"app", nullptr},
                     {"policy", nullptr},
                     {"decision", "no_route"},
                     {"why", "no MCP endpoint has this URL"},
                     {"notes", json::array()}};
-  if (explainer != nullptr) {
-    Result<json::object> explained = explainer->explain_call(routes.config, call);
+  if (found) {
+    Result<json::object> explained = routes.apps[*found].config.mode->explain_call(routes.config, call);
     if (!explained) return Error(explained.error().code(), explained.error().message(), Side::config);
-    told = *std::move(explained);
+    if (!explained->empty()) told = *std::move(explained);
   }
   told["method"] = "POST";
   told["host"] = call.host;

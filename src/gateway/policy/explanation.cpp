@@ -5,7 +5,7 @@
 #include "gateway/config.h"
 #include "gateway/hook_definition.h"
 #include "gateway/policy/access.h"
-#include "gateway/policy/tool_explainer.h"
+#include "gateway/policy/tool_call.h"
 
 namespace kith::gateway {
 

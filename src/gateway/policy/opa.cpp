@@ -7,7 +7,7 @@
 #include "config/typing.h"
 #include "gateway/context.h"
 #include "gateway/gateway.h"
-#include "gateway/policy/tool_explainer.h"
+#include "gateway/policy/tool_call.h"
 #include "identity/outbound.h"
 #include "rego/policy.h"
 

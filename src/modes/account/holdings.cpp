@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "gateway/account_keeper.h"
 #include "gateway/config.h"
 #include "gateway/token_issuer.h"
 #include "gateway/user_apps.h"
@@ -46,8 +45,7 @@ Holdings::Holdings(const gateway::AccountUser& user, gateway::SessionManager& se
     : user_(user), loop_(user.node.ports.loop), sessions_(sessions), has_own_host_(has_own_host) {
   for (const gateway::App& app : user.context.routes.apps) {
     if (gateway::TokenIssuer* issuer = app.mode->token_issuer()) issuer_ = issuer;
-    auto* keys = dynamic_cast<gateway::SelfService*>(app.mode.get());
-    if (keys != nullptr && keys->offers_keys()) keys_ = keys;
+    if (gateway::KeyIssuer* keys = app.mode->key_issuer()) keys_ = keys;
   }
 }
 
@@ -148,7 +146,7 @@ Task<Result<json::array>> Holdings::list_accounts() {
   const std::vector<std::string> connectors(1, user_.who.connector);
   json::object held;
   for (const gateway::App& app : user_.context.routes.apps) {
-    if (dynamic_cast<gateway::AccountKeeper*>(app.mode.get()) == nullptr) continue;
+    if (!app.mode->keeps_accounts()) continue;
     KITH_CO_TRY_VOID(co_await app.mode->add_holdings(loop_, connectors, user_.who.subject, held));
   }
   const json::value* accounts = find(held, "mcp_accounts");
@@ -198,9 +196,7 @@ Task<Result<void>> Holdings::end_account(const std::string& app_name) {
   KITH_CO_TRY(const json::array accounts, co_await list_accounts());
   if (!has_entry(accounts, "app", app_name)) co_return not_yours();
   for (const gateway::App& app : user_.context.routes.apps) {
-    auto* keeper = dynamic_cast<gateway::AccountKeeper*>(app.mode.get());
-    if (keeper == nullptr) continue;
-    auto ending = keeper->end_accounts(loop_, user_.who.connector, user_.who.subject, app_name);
+    auto ending = app.mode->end_accounts(loop_, user_.who.connector, user_.who.subject, app_name);
     KITH_CO_TRY_VOID(co_await std::move(ending));
   }
   co_return Result<void>();

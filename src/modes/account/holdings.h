@@ -2,8 +2,8 @@
 // no id names another's. The JSON is that of docs/reference/account-api.md.
 #pragma once
 
+#include "gateway/key_issuer.h"
 #include "gateway/mode.h"
-#include "gateway/self_service.h"
 
 namespace kith::gateway {
 class TokenIssuer;
@@ -21,7 +21,7 @@ class Holdings {
   Holdings(const gateway::AccountUser& user, gateway::SessionManager& sessions, bool has_own_host);
 
   Task<Result<json::object>> describe();
-  // subject: the thing's id, or the name of a new key. A new key is given back. Errors are as SelfService's.
+  // subject: the thing's id, or the name of a new key. A new key is given back. Errors are as KeyIssuer's.
   Task<Result<json::object>> act(Action action, std::string subject);
 
  private:
@@ -40,7 +40,7 @@ class Holdings {
   gateway::SessionManager& sessions_;
   const bool has_own_host_;
   gateway::TokenIssuer* issuer_ = nullptr;
-  gateway::SelfService* keys_ = nullptr;
+  gateway::KeyIssuer* keys_ = nullptr;
 };
 
 }  // namespace kith::modes::account

@@ -6,7 +6,7 @@
 
 namespace kith::modes::llm {
 
-class GatewayFactory final : public gateway::ModeFactory, public KeyService {
+class GatewayFactory final : public KeyService {
  public:
   GatewayFactory(const std::shared_ptr<const LlmConfig>& config, const gateway::ModeSetup& setup,
                  const state::Store& responses, const GatewayFactory* former);

@@ -8,7 +8,7 @@
 
 #include "gateway/mode_config.h"
 #include "gateway/policy/opa.h"
-#include "gateway/policy/tool_explainer.h"
+#include "gateway/policy/tool_call.h"
 #include "modes/mcp/access/outbound_config.h"
 
 namespace kith::modes::mcp {
@@ -49,7 +49,7 @@ struct EndpointConfig {  // endpoints[]
   bool has_app(const std::string& name) const;
 };
 
-struct ProviderConfig final : gateway::ModeConfig, gateway::ToolExplainer {
+struct ProviderConfig final : gateway::ModeConfig {
   static constexpr std::string_view kType = "mcpProvider";
 
   bool enabled = true;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "gateway/account_keeper.h"
 #include "modes/mcp/endpoint.h"
 
 namespace kith::modes::mcp {
@@ -38,7 +37,7 @@ bool is_principal_of(const Principal& principal, const Strings& connectors, cons
          });
 }
 
-class McpFactory final : public gateway::ModeFactory, public gateway::AccountKeeper {
+class McpFactory final : public gateway::ModeFactory {
  public:
   McpFactory(std::shared_ptr<const Provider> provider, state::SessionStore& records, const McpFactory* former)
       : provider_(std::move(provider)),
@@ -95,6 +94,7 @@ class McpFactory final : public gateway::ModeFactory, public gateway::AccountKee
   }
 
   // Also of an app that has another type now, since that may change back.
+  bool keeps_accounts() const override { return true; }
   Task<Result<void>> end_accounts(runtime::Loop& loop, std::string connector, std::string subject,
                                   std::string app) override {
     AccountStore store(records_, loop);

@@ -5,9 +5,9 @@
 
 #include "admin/api/every_node.h"
 #include "admin/api/pieces.h"
-#include "admin/api/playground.h"
 #include "base/text.h"
 #include "modes/llm/admin/aurora_bodies.h"
+#include "modes/llm/admin/playground.h"
 #include "modes/llm/admin/provider_metrics.h"
 #include "modes/llm/admin/routes.h"
 #include "modes/llm/factory.h"
@@ -309,10 +309,7 @@ void serve_models(RouteTable& table, ControlPlane& plane) {
   table.on("POST /v1/runtime/refresh",
            [&plane](const ControlRequest&) { return refresh_models(gateway_of(plane), plane.ports().loop); });
   serve_provider_tests(table, plane);
-  // The admin API's front passes it on before it gets here.
-  table.on("POST " + std::string(admin::kPlaygroundRoute), [](const ControlRequest&) {
-    return reply_now(control_failure(404, "only the admin API has this route"));
-  });
+  serve_playground(table);
   table.on("GET /v1/guardrails/types",
            [&plane](const ControlRequest&) { return reply_now(guardrail_types(plane.spec())); });
   table.on("GET /v1/workflows/guardrails", when_ready(plane, [&plane](const ControlRequest&) {

@@ -1,23 +1,24 @@
 // Personal keys as the account page and the administration of users see them.
 #pragma once
 
-#include "gateway/account_keeper.h"
-#include "gateway/self_service.h"
+#include "gateway/key_issuer.h"
+#include "gateway/mode_config.h"
 #include "modes/llm/serving/services.h"
 
 namespace kith::modes::llm {
 
-class KeyService : public gateway::SelfService, public gateway::AccountKeeper {
+class KeyService : public gateway::ModeFactory, public gateway::KeyIssuer {
  public:
   explicit KeyService(const state::Stores& stores) : stores_(stores) {}
 
   virtual const NodeServices& node() const = 0;
 
-  bool offers_keys() const override { return node().config->self_service.enabled; }
+  KeyIssuer* key_issuer() override { return node().config->self_service.enabled ? this : nullptr; }
   Json describe_keys(gateway::AccountUser user) override;
   Json make_key(gateway::AccountUser user, std::string name) override;
   Json rotate_key(gateway::AccountUser user, std::string id) override;
   Json delete_key(gateway::AccountUser user, std::string id) override;
+  bool keeps_accounts() const override { return true; }
   // Deletes the user's keys, unless an app is named.
   runtime::Task<Result<void>> end_accounts(runtime::Loop& loop, std::string connector, std::string subject,
                                            std::string app) override;

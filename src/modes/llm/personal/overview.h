@@ -1,7 +1,7 @@
 // What a person reads about their use of models (docs/reference/account-api.md).
 #pragma once
 
-#include "gateway/self_service.h"
+#include "gateway/key_issuer.h"
 #include "modes/llm/personal/person.h"
 #include "modes/llm/serving/services.h"
 #include "modes/llm/usage/metering.h"

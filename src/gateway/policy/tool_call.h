@@ -1,5 +1,4 @@
-// For `kith explain --tool`. The configuration of a mode that decides about calls of tools also derives from
-// this, so the command line reaches it without knowing the mode.
+// What `kith explain --tool` asks a mode (ModeConfig::explain_call), and helpers for the explanation.
 #pragma once
 
 #include <string>
@@ -28,12 +27,5 @@ Result<OpaDecision> evaluate_opa(const OpaConfig& opa, const json::value& input,
 // As the configuration spells them.
 std::string_view name_of(Condition::Op op);
 std::string_view name_of(Rule::Join join);
-
-class ToolExplainer {
- public:
-  virtual ~ToolExplainer() = default;
-  // The members are described in docs/reference/cli.md. It asks no server.
-  virtual Result<json::object> explain_call(const GatewayConfig& gateway, const ToolCall& call) const = 0;
-};
 
 }  // namespace kith::gateway

@@ -1,9 +1,9 @@
-#include "admin/api/playground.h"
+#include "modes/llm/admin/playground.h"
 
-#include "admin/route_table.h"
-#include "gateway/mode_config.h"
+#include "gateway/context.h"
+#include "modes/llm/config.h"
 
-namespace kith::admin {
+namespace kith::modes::llm {
 namespace {
 
 constexpr std::string_view kChatPath = "/v1/chat/completions";
@@ -12,7 +12,7 @@ constexpr std::string_view kChatPath = "/v1/chat/completions";
 bool aim_at_llm_gateway(const gateway::Routes& routes, http::RequestHead& request) {
   for (size_t i = 0; i < routes.apps.size(); ++i) {
     const gateway::AppConfig& app = routes.apps[i].config;
-    if (app.mode->type() != "llm") continue;
+    if (app.mode->type() != LlmConfig::kType) continue;
     for (const std::string& pattern : app.mode->route_patterns(app)) {
       if (!pattern.ends_with(kChatPath)) continue;
       const size_t slash = pattern.find('/');
@@ -27,13 +27,14 @@ bool aim_at_llm_gateway(const gateway::Routes& routes, http::RequestHead& reques
   return false;
 }
 
-}  // namespace
-
+// Turns the request into a chat completion with the key in X-Kith-Key, which the gateway then serves as any
+// other. The caller's own credentials stay behind. Responds only with a failure.
 runtime::Task<void> pass_to_llm_gateway(gateway::RequestContext& context) {
   http::RequestHead request = context.request();
   if (!aim_at_llm_gateway(context.routes, request)) {
     runtime::Task<void> refusing =
-        send_failure(context.exchange, control_failure(409, "this node serves no models"), ErrorStyle::typed);
+        send_failure(context.exchange, admin::control_failure(409, "this node serves no models"),
+                     admin::ErrorStyle::typed);
     co_return co_await std::move(refusing);
   }
   const http::Headers given = std::exchange(request.headers, {});
@@ -47,4 +48,13 @@ runtime::Task<void> pass_to_llm_gateway(gateway::RequestContext& context) {
   context.is_passed_to_apps = true;
 }
 
-}  // namespace kith::admin
+}  // namespace
+
+void serve_playground(admin::RouteTable& table) {
+  const auto refuse = [](const admin::ControlRequest&) {
+    return admin::reply_now(admin::control_failure(404, "only the admin API has this route"));
+  };
+  table.on("POST /v1/playground/chat", refuse, {.intercept = pass_to_llm_gateway});
+}
+
+}  // namespace kith::modes::llm

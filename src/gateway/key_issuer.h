@@ -1,5 +1,5 @@
-// A mode whose keys users make for themselves, as the account page sees it. Its ModeFactory also derives from
-// this. The JSON is that of docs/reference/account-api.md.
+// The keys that users make for themselves in a mode, as the account page sees them. The JSON is that of
+// docs/reference/account-api.md.
 #pragma once
 
 #include <string>
@@ -20,12 +20,11 @@ struct AccountUser {
 };
 
 // Errors of the side client are for the user to read: denied, invalid, not_found, conflict or limit.
-class SelfService {
+class KeyIssuer {
  public:
   using Json = runtime::Task<Result<json::object>>;
 
-  virtual ~SelfService() = default;
-  virtual bool offers_keys() const = 0;
+  virtual ~KeyIssuer() = default;
   // The user's keys, and what they may use and have used.
   virtual Json describe_keys(AccountUser user) = 0;
   // Both give the new key with its `value`.
