@@ -168,15 +168,21 @@ runtime::Task<void> Certificates::save(std::string profile) {
   }
 }
 
-void Certificates::add_concerns(std::vector<std::string>& concerns) const {
+void Certificates::add_warnings(metrics::Warnings& out) const {
+  static constexpr metrics::WarningKind kNotIssued{
+      "certificate_not_issued", metrics::Severity::warning,
+      "Check that the node reaches the ACME server, and that the server reaches each domain."};
+  static constexpr metrics::WarningKind kUnsaved{"certificate_unsaved", metrics::Severity::warning,
+                                                 "Give the node a state folder that it can write to."};
   for (const auto& [profile, entry] : entries_) {
     const std::string subject = "the TLS profile " + profile + " ";
     if (const std::string problem = entry.certificate->problem(); !problem.empty())
-      concerns.push_back(subject + problem);
+      out.push_back({kNotIssued, subject + problem});
     // Authorities issue only a few certificates a week for the same names.
     if (folder_.prefix.empty() || !entry.save_error.empty())
-      concerns.push_back(subject + "cannot save its certificate, so a stop of all nodes orders another: " +
-                         (folder_.prefix.empty() ? "there is no state folder" : entry.save_error));
+      out.push_back({kUnsaved, subject +
+                                   "cannot save its certificate, so a stop of all nodes orders another: " +
+                                   (folder_.prefix.empty() ? "there is no state folder" : entry.save_error)});
   }
 }
 

@@ -9,6 +9,7 @@
 #include "acme/listeners.h"
 #include "gateway/config.h"
 #include "metrics/samples.h"
+#include "metrics/warning.h"
 
 namespace kith::acme {
 
@@ -29,7 +30,7 @@ class Certificates {
 
   // From any thread: the key authorization for a token of HTTP-01, or "".
   std::string find_answer(std::string_view token) const;
-  void add_concerns(std::vector<std::string>& concerns) const;
+  void add_warnings(metrics::Warnings& out) const;
   void collect(metrics::Samples& out) const;
 
  private:

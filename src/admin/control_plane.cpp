@@ -4,8 +4,20 @@
 #include "admin/api/routes.h"
 #include "admin/backup/backups.h"
 #include "admin/losses.h"
+#include "base/text.h"
+#include "identity/connectors/continuity/failover_row.h"
 
 namespace kith::admin {
+namespace {
+
+constexpr metrics::WarningKind kFailoverForced{
+    "failover_forced", metrics::Severity::warning,
+    "When the preferred provider works again, delete the failover with kith admin failovers delete."};
+constexpr metrics::WarningKind kDatabaseFailing{
+    "database_failing", metrics::Severity::critical,
+    "Make room on the disk of storage.sqlite.path, or make that disk writable."};
+
+}  // namespace
 
 ControlPlane::ControlPlane(ControlPlaneConfig config, std::string node_name, Extensions extensions,
                            runtime::Ports& ports, Log log)
@@ -66,16 +78,27 @@ Result<void> ControlPlane::attach(cluster::Cluster* cluster, RouteTable& table, 
 void ControlPlane::start() {
   store_->start();
   if (replicator_) replicator_->start();
-  for (const auto& service : services_) service->start();
+  Group::start();
 }
 
-runtime::Task<void> ControlPlane::leave(MonoTime deadline) {
-  for (const auto& service : services_) co_await service->leave(deadline);
+part::Readiness ControlPlane::readiness() const {
+  if (is_restoring_) return {part::Health::syncing, "backups", "a backup is being restored"};
+  if (!is_ready()) return {part::Health::syncing, "rows", "the members' rows have not been fetched yet"};
+  return Group::readiness();
+}
+
+void ControlPlane::add_warnings(metrics::Warnings& out) const {
+  for (const rows::RowPtr& row : store_->list(identity::kFailoverKind))
+    out.push_back({kFailoverForced,
+                   "connector " + printable(row->id) +
+                       ": a failover is forced, and health does not decide: see kith admin failovers list"});
+  Group::add_warnings(out);
+  if (!store_->failure().empty()) out.push_back({kDatabaseFailing, store_->failure()});
 }
 
 runtime::Task<void> ControlPlane::stop() {
   if (replicator_) co_await replicator_->stop();
-  for (const auto& service : services_) co_await service->stop();
+  for (Part* part : parts()) co_await part->stop();
   co_await store_->stop();
 }
 
@@ -109,7 +132,7 @@ void ControlPlane::collect(metrics::Samples& out) const {
   out.gauge("rows_unsaved", "Rows from other members that are not on the disk yet.", {}, store_->unsaved());
   out.gauge("rows_database_failing", "1 if the last write to the database failed.", {},
             store_->failure().empty() ? 0 : 1);
-  for (const auto& service : services_) service->collect(out);
+  Group::collect(out);
   if (!replicator_) return;
   Duration lag{};
   for (const auto& [id, peer] : replicator_->peers())

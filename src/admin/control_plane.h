@@ -19,18 +19,22 @@ struct Reports {
   json::array missing_nodes;
 };
 
-class ControlPlane {
+class ControlPlane final : public part::Group {
  public:
   // Opens the database and loads it. The ports are the control loop's.
   static Result<std::unique_ptr<ControlPlane>> open(ControlPlaneConfig config, std::string node_name,
                                                     const Extensions& extensions, runtime::Ports& ports,
                                                     Log log);
+  ~ControlPlane() override { clear(); }  // its parts refer to its members
   // Before start(). cluster: the one that shares the rows, or null. requests: how many the node has served.
   Result<void> attach(cluster::Cluster* cluster, RouteTable& table, PresentRoutes routes,
                       std::function<uint64_t()> requests);
-  void start();
-  runtime::Task<void> leave(MonoTime deadline);  // after the last request, before the cluster leaves
-  runtime::Task<void> stop();                    // after the cluster's and the listeners'
+  // Its parts start and stop in the order in which they were kept, while the rows' database is open.
+  void start() override;
+  part::Readiness readiness() const override;
+  void collect(metrics::Samples& out) const override;
+  void add_warnings(metrics::Warnings& out) const override;
+  runtime::Task<void> stop() override;
 
   // From any thread.
   bool is_ready() const { return (!replicator_ || replicator_->is_ready()) && !is_restoring_; }
@@ -58,7 +62,6 @@ class ControlPlane {
   // Before start(). They outlive every request, and are for any thread. Null until then.
   void set_users(const KnownUsers& users) { users_ = &users; }
   const KnownUsers* users() const { return users_; }
-  void collect(metrics::Samples& out) const;
 
   // Saves the rows together with an audit entry, and spreads them. Returns the fields `confirmed` and
   // `waiting_for` of the response. Fails as RowStore::write.
@@ -66,18 +69,6 @@ class ControlPlane {
                                             std::string target);
   // Records a change that is no row's and has happened already.
   runtime::Task<void> audit(Caller caller, std::string action, std::string target);
-
-  // For Extension::attach. The mode's request path finds the service with state::Stores::service<S>().
-  template <class S>
-  S& keep(std::unique_ptr<S> service) {
-    services_by_type_[typeid(S)] = service.get();
-    return static_cast<S&>(*services_.emplace_back(std::move(service)));
-  }
-  template <class I>
-  void offer(I& service) {  // one that is kept, under an interface that rooms below this one can name
-    services_by_type_[typeid(I)] = &service;
-  }
-  const state::ServicesByType& services() const { return services_by_type_; }
 
   // Adds members to this node's report for each query with this `op`. The query outlives the task.
   using Reporter = std::function<runtime::Task<Report>(const json::object& query)>;
@@ -104,11 +95,9 @@ class ControlPlane {
   std::unique_ptr<storage::RowStore> store_;
   cluster::Cluster* cluster_ = nullptr;
   std::unique_ptr<storage::Replicator> replicator_;
-  std::vector<std::unique_ptr<Service>> services_;
-  Losses* losses_ = nullptr;  // one of them
-  state::ServicesByType services_by_type_;
+  Losses* losses_ = nullptr;  // one of the parts
   std::map<std::string, std::vector<Reporter>, std::less<>> reporters_;
-  Backups* backups_ = nullptr;  // one of the services
+  Backups* backups_ = nullptr;  // likewise
   std::atomic<bool> is_restoring_{false};
   const KnownUsers* users_ = nullptr;
   PresentRoutes routes_;

@@ -1,4 +1,4 @@
-// What a mode adds to the control plane: kinds of rows, routes, its part of the OpenAPI document and a status
+// What a mode adds to a node: parts, kinds of rows, routes, its share of the OpenAPI document and a status
 // (docs/decisions/0041-extensions.md). Its ModeType points to one, which lasts as long as the program.
 #pragma once
 
@@ -7,6 +7,7 @@
 #include "admin/api/kinds.h"
 #include "gateway/routes.h"
 #include "metrics/alarm.h"
+#include "part/group.h"
 
 namespace kith::admin {
 
@@ -27,23 +28,15 @@ struct Extension {
   // YAML, merged into the document in order: maps member by member, and other values replace.
   std::vector<std::string> openapi{};
   TextFormats formats{};  // that its schemas use
-  // Adds the other routes, and services (ControlPlane::keep). Runs once on a node that keeps rows, whatever
-  // apps it has: after the rows are loaded and before the cluster starts. A failure ends the start.
+  // Adds the other routes, and the parts that need rows (plane.keep). Runs once on a node that keeps rows,
+  // whatever apps it has: after the rows are loaded and before the cluster starts. A failure ends the start.
   Result<void> (*attach)(RouteTable& table, ControlPlane& plane) = nullptr;
+  // Likewise on every node, for the other parts (parts.keep). They start after the control plane.
+  Result<void> (*add_parts)(part::Group& parts, runtime::Ports& ports, const Log& log) = nullptr;
   std::optional<StatusRoute> status{};
   // Replaces the filters and columns of the audit log, for the one mode that reports entries to it.
   const LogKind* audit_log = nullptr;
   std::span<const metrics::Alarm> alarms{};  // of its gauges, for the warnings of the status
-};
-
-// What a mode keeps running from the start of a node to its stop, through reloads. On the control loop.
-class Service {
- public:
-  virtual ~Service() = default;
-  virtual void start() = 0;
-  virtual runtime::Task<void> leave(MonoTime deadline) = 0;  // as ControlPlane::leave
-  virtual runtime::Task<void> stop() = 0;                    // before the rows' database is closed
-  virtual void collect(metrics::Samples& out) const = 0;
 };
 
 using PresentRoutes = std::function<std::shared_ptr<const gateway::Routes>()>;  // for the control loop

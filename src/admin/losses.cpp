@@ -12,6 +12,9 @@ namespace {
 
 constexpr const char* kAcceptLossOp = "accept_loss";
 constexpr Duration kLookForMembersEvery = 200ms;
+constexpr metrics::WarningKind kOtherDatabase{
+    "other_database", metrics::Severity::critical,
+    "Set storage.sqlite.path to the former file, or move that file away if the node is meant to be empty."};
 
 std::string with_commas(const std::vector<std::string>& names) {
   std::string text;
@@ -39,7 +42,6 @@ Losses::Losses(ControlPlane& plane, RouteTable& table) : plane_(plane), log_(pla
        .pack = [this] { return storage::RowWitness{.loss = plane_.store().loss()}.to_json(); },
        .take = [this](const json::object& packed,
                       bool is_database) { take_lost_rows(packed, is_database); }});
-  watch([this] { return other_databases_concern(); });
   plane.on_report(kAcceptLossOp, [this](const json::object& query) { return accept_here(query); });
   table.on("POST /v1/storage/accept-loss",
            [this](ControlRequest request) { return accept_everywhere(std::move(request.caller)); },
@@ -55,9 +57,10 @@ Losses::Losses(ControlPlane& plane, RouteTable& table) : plane_(plane), log_(pla
 void Losses::start() {
   if (!others_.with_state.empty() || (!others_.with_rows.empty() && plane_.cluster() != nullptr))
     timer_ = plane_.ports().loop.call_after(kLookForMembersEvery, [this] { look_for_members(); });
-  std::vector<std::string> concerns;
-  add_concerns(concerns);
-  for (const std::string& concern : concerns) log_.error("stored state is missing", {{"detail", concern}});
+  metrics::Warnings warnings;
+  add_warnings(warnings);
+  for (const metrics::Warning& each : warnings)
+    log_.error("stored state is missing", {{"detail", each.message}});
 }
 
 runtime::Task<void> Losses::stop() {
@@ -130,11 +133,12 @@ json::array Losses::report() const {
   return shut;
 }
 
-void Losses::add_concerns(std::vector<std::string>& concerns) const {
+void Losses::add_warnings(metrics::Warnings& out) const {
   for (const Source& source : sources_)
-    if (const std::optional<Loss> loss = source.look()) concerns.push_back(sentence_of(source.name, *loss));
-  for (const auto& look : concerns_)
-    if (std::string concern = look(); !concern.empty()) concerns.push_back(std::move(concern));
+    if (const std::optional<Loss> loss = source.look())
+      out.push_back({kStateLost, sentence_of(source.name, *loss)});
+  if (std::string found = other_databases_concern(); !found.empty())
+    out.push_back({kOtherDatabase, std::move(found)});
 }
 
 void Losses::collect(metrics::Samples& out) const {

@@ -10,8 +10,11 @@ namespace kith::admin {
 
 inline constexpr std::string_view kAcceptLossCommand = "kith admin storage accept-loss";
 inline constexpr std::string_view kLostInBackup = "the restored backup is of a node that had lost them";
+inline constexpr metrics::WarningKind kStateLost{
+    "state_lost", metrics::Severity::critical,
+    "Start a member that has the state, restore a backup, or run kith admin storage accept-loss."};
 
-class Losses final : public Service {
+class Losses final : public part::Part {
  public:
   struct Loss {
     int64_t since_ms = 0;
@@ -31,11 +34,8 @@ class Losses final : public Service {
 
   Losses(ControlPlane& plane, RouteTable& table);
   void add(Source source) { sources_.push_back(std::move(source)); }  // before start()
-  // Of something else that is wrong with a file. It gives a sentence, or nothing.
-  void watch(std::function<std::string()> concern) { concerns_.push_back(std::move(concern)); }
 
   json::array report() const;  // for GET /storage
-  void add_concerns(std::vector<std::string>& concerns) const;
   void tell_members(json::object& node_info) const;
 
   // A loss travels in a backup, or restoring that would open what is shut. Empty: nothing is.
@@ -43,9 +43,9 @@ class Losses final : public Service {
   void take(const json::object& packed, bool is_database);  // before the backup's rows and counts are merged
 
   void start() override;
-  runtime::Task<void> leave(MonoTime /*deadline*/) override { co_return; }
   runtime::Task<void> stop() override;
   void collect(metrics::Samples& out) const override;
+  void add_warnings(metrics::Warnings& out) const override;
 
  private:
   std::optional<Loss> lost_rows() const;
@@ -61,7 +61,6 @@ class Losses final : public Service {
   ControlPlane& plane_;
   const Log log_;
   std::vector<Source> sources_;
-  std::vector<std::function<std::string()>> concerns_;
   int64_t accepted_ms_ = 0;  // of the last loss of rows that was accepted, which a member may still report
   OtherDatabases others_;
   bool is_alone_ = false;  // it became ready without a member

@@ -1,30 +1,14 @@
 // Whether this node should get requests, as the rest of the process knows it.
 #pragma once
 
-#include <cstdint>
 #include <string_view>
 
 #include "cluster/standing.h"
+#include "part/health.h"
 
 namespace kith::gateway {
 
-// wrong_clock: what ends by time would be judged wrongly here. standby: another node leads an active_passive
-// cluster. no_majority: in the smaller part of a split, and configured not to serve there. left: another
-// process took this node's place, and only a restart helps. key_refused: every member that this node reached
-// has refused its pre-shared key; refused: likewise, for its cluster's name, its version or by admission.
-enum class Health : uint8_t {
-  starting,
-  syncing,
-  up,
-  wrong_clock,
-  standby,
-  no_majority,
-  draining,
-  left,
-  key_refused,
-  refused,
-  wrong_configuration  // it cannot run the cluster's current version
-};
+using part::Health;
 
 std::string_view to_string(Health health);  // as the status says it: "up"
 

@@ -22,13 +22,13 @@ std::string with_labels(std::string_view sentence, const Labels& labels) {
 
 }  // namespace
 
-void add_sentences(const Samples& samples, std::span<const Alarm> alarms, std::vector<std::string>& out) {
+void add_warnings(const Samples& samples, std::span<const Alarm> alarms, Warnings& out) {
   for (const Alarm& alarm : alarms) {
     const auto family = samples.families().find(std::string(alarm.gauge));
     if (family == samples.families().end()) continue;
     for (const auto& [labels, series] : family->second.series)
       if (alarm.above ? series.value > *alarm.above : series.value == 0)
-        out.push_back(with_labels(alarm.sentence, labels));
+        out.push_back({alarm.kind, with_labels(alarm.sentence, labels)});
   }
 }
 

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "metrics/samples.h"
+#include "metrics/warning.h"
 
 namespace kith::metrics {
 
@@ -13,9 +14,10 @@ struct Alarm {
   std::string_view gauge;       // with its prefix
   std::optional<double> above;  // none: 0 is the bad value
   std::string_view sentence;    // {NAME} stands for a label
+  WarningKind kind;
 };
 
 // One for each series that has a bad value.
-void add_sentences(const Samples& samples, std::span<const Alarm> alarms, std::vector<std::string>& out);
+void add_warnings(const Samples& samples, std::span<const Alarm> alarms, Warnings& out);
 
 }  // namespace kith::metrics

@@ -11,6 +11,7 @@
 
 #include "admin/config.h"
 #include "metrics/cells.h"
+#include "metrics/warning.h"
 #include "roots/root_exchange.h"
 #include "roots/root_ring.h"
 #include "roots/roots_file.h"
@@ -86,7 +87,7 @@ class Roots {
   Result<void> merge(const crypto::Secret& export_of_roots);
 
   json::array describe() const;  // without the secrets
-  void add_concerns(std::vector<std::string>& concerns) const;
+  void add_warnings(metrics::Warnings& out) const;
   void collect(metrics::Samples& out) const;
 
  private:

@@ -40,17 +40,24 @@ json::array Roots::describe() const {
   return list;
 }
 
-void Roots::add_concerns(std::vector<std::string>& concerns) const {
-  concerns.insert(concerns.end(), found_.problems.begin(), found_.problems.end());
+void Roots::add_warnings(metrics::Warnings& out) const {
+  static constexpr metrics::WarningKind kUnreadable{"roots_unreadable", metrics::Severity::critical,
+                                                    "Let the node get the roots from the former key, a "
+                                                    "member or a backup. Then delete the unreadable file."};
+  static constexpr metrics::WarningKind kUnsaved{"roots_unsaved", metrics::Severity::critical,
+                                                 "Make room in the state folder, or make it writable."};
+  static constexpr metrics::WarningKind kOutdated{"roots_member_outdated", metrics::Severity::warning,
+                                                  "Upgrade these members."};
+  for (const std::string& problem : found_.problems) out.push_back({kUnreadable, problem});
   if (!save_failure_.empty())
-    concerns.push_back("the root secrets cannot be saved, and a stop may lose them: " + save_failure_);
+    out.push_back({kUnsaved, "the root secrets cannot be saved, and a stop may lose them: " + save_failure_});
   for (const auto& [name, holding] : holdings_) {
     if (!holding.exchange || !holding.cookies.latest_replacement()) continue;
     if (const std::vector<std::string> outdated = holding.exchange->outdated(); !outdated.empty())
-      concerns.push_back(
-          "the root secrets were replaced, and these members are of a release that cannot use "
-          "the new ones: " +
-          in_words(outdated));
+      out.push_back({kOutdated,
+                     "the root secrets were replaced, and these members are of a release that cannot use "
+                     "the new ones: " +
+                         in_words(outdated)});
   }
 }
 

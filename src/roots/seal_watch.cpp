@@ -44,12 +44,15 @@ void SealWatch::look() {
   unreadable_ = std::move(found);
 }
 
-void SealWatch::add_concerns(std::vector<std::string>& concerns) {
+void SealWatch::add_warnings(metrics::Warnings& out) {
+  static constexpr metrics::WarningKind kSealed{
+      "credentials_sealed", metrics::Severity::critical,
+      "Add the former key to storage.keys.old, or write the credentials again."};
   look();
   if (unreadable_.empty()) return;
-  concerns.push_back(
-      "credentials cannot be unsealed, and their rows are not in use: " + in_words(unreadable_) +
-      ". Write them again, or give this node the key that sealed them");
+  out.push_back(
+      {kSealed, "credentials cannot be unsealed, and their rows are not in use: " + in_words(unreadable_) +
+                    ". Write them again, or give this node the key that sealed them"});
 }
 
 void SealWatch::collect(metrics::Samples& out) {

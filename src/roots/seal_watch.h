@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin/control_plane.h"
+#include "metrics/warning.h"
 
 namespace kith::roots {
 
@@ -11,7 +12,7 @@ class SealWatch {
   explicit SealWatch(const admin::ControlPlane& plane);
 
   // Both look first.
-  void add_concerns(std::vector<std::string>& concerns);
+  void add_warnings(metrics::Warnings& out);
   void collect(metrics::Samples& out);
 
  private:

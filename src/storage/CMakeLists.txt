@@ -1,1 +1,1 @@
-kith_room(storage ROOMS cluster rows platform PRIVATE_LIBS PkgConfig::sqlite3)
+kith_room(storage ROOMS cluster rows part platform PRIVATE_LIBS PkgConfig::sqlite3)

@@ -1,1 +1,1 @@
-kith_room(telemetry ROOMS base crypto runtime config metrics http)
+kith_room(telemetry ROOMS base crypto runtime config metrics part http)

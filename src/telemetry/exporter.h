@@ -5,11 +5,12 @@
 #include <functional>
 
 #include "http/client/client.h"
+#include "part/part.h"
 #include "telemetry/otlp.h"
 
 namespace kith::telemetry {
 
-class Exporter {
+class Exporter final : public part::Part {
  public:
   using Scrape = std::function<runtime::Task<metrics::Samples>()>;
 
@@ -18,11 +19,11 @@ class Exporter {
                                                 TelemetryConfig config, Resource own, Scrape scrape, Log log);
 
   Tracer* tracer() { return config_.processors.empty() ? nullptr : &tracer_; }
-  void start();
+  void start() override;
   // Sends what is left, once and briefly.
-  runtime::Task<void> stop();
+  runtime::Task<void> stop() override;
 
-  void collect(metrics::Samples& out) const;
+  void collect(metrics::Samples& out) const override;
 
  private:
   struct Collector {

@@ -91,16 +91,17 @@ class UserPart final : public admin::BackupPart {
 
 }  // namespace
 
-void add_user_parts(admin::Backups& backups, UserStore& store) {
+void add_user_parts(part::BackupParts& out, UserStore& store) {
   const bool is_replicated = !store.clusters().empty();
-  backups.add(std::make_unique<UserPart>(
+  out.push_back(std::make_unique<UserPart>(
       admin::BackupPart::Traits{.name = "user_statuses", .is_replicated = is_replicated}, store,
       std::vector{kUserStatuses}));
-  backups.add(std::make_unique<UserPart>(admin::BackupPart::Traits{.name = "users",
-                                                                   .stage = admin::BackupPart::Stage::sealed,
-                                                                   .may_be_clear = true,
-                                                                   .is_replicated = is_replicated},
-                                         store, std::vector{kUserRecords, kUserSubjects}));
+  out.push_back(
+      std::make_unique<UserPart>(admin::BackupPart::Traits{.name = "users",
+                                                           .stage = admin::BackupPart::Stage::sealed,
+                                                           .may_be_clear = true,
+                                                           .is_replicated = is_replicated},
+                                 store, std::vector{kUserRecords, kUserSubjects}));
 }
 
 }  // namespace kith::users

@@ -8,6 +8,6 @@
 namespace kith::users {
 
 // The store outlives the backups' start and stop.
-void add_user_parts(admin::Backups& backups, UserStore& store);
+void add_user_parts(part::BackupParts& out, UserStore& store);
 
 }  // namespace kith::users

@@ -43,6 +43,7 @@ class UserStore {
   runtime::Task<void> write(std::vector<rows::RowPtr> rows, storage::AuditEntry entry,
                             admin::Confirmation& confirmation);
   storage::RowStore& rows() { return *rows_; }
+  const storage::RowStore& rows() const { return *rows_; }
   const std::vector<cluster::Cluster*>& clusters() const { return options_.clusters; }
 
   std::optional<admin::Losses::Loss> loss() const;

@@ -37,6 +37,10 @@ class Status(ProcessTest):
 
         wait_until(lambda: "cluster main: b is not a member" in warnings(), 30, warnings, 0.2)
         self.assertIn("the last reload was refused", warnings())
+        status = json.loads(self.kith(made.a, "status", "-o", "json").stdout)
+        self.assertEqual([one["message"] for one in status["warning_details"]], status["warnings"])
+        self.assertLessEqual({"member_missing", "reload_refused"}, {one["code"] for one in status["warning_details"]})
+        self.assertIn("see the log\n  reload_refused: Correct what", self.kith(made.a, "status").stdout)
         gone = self.kith(made.b, "status")
         self.assertEqual((gone.returncode, gone.stdout), (1, ""))
         self.assertIn("no node is running there", gone.stderr)
@@ -80,6 +84,7 @@ class Status(ProcessTest):
         lines = api.get("/metrics")["text"].splitlines()
         others = 'kith_cluster_members_with_other_config{cluster="main"} 1'
         self.assertLessEqual({"kith_warnings 2", "kith_config_restart_needed 1", others}, set(lines))
+        self.assertIn('kith_warnings_by_code{code="restart_needed",severity="warning"} 1', lines)
         changed.clear()
         self.reload(made.a)
         for node in made.nodes:
@@ -104,6 +109,9 @@ class Status(ProcessTest):
         made.b.set_secrets({"mesh-psk": new_psk()})
         made.b.start(ready=False).wait_status("key_refused")
         self.assertIn("this node is not ready (key_refused): see kith members", self.warnings(made.b))
+        said = self.kith(made.b, "status").stdout
+        self.assertRegex(said, "not ready +clusters: the members refuse this node's pre-shared key")
+        self.assertIn("\n  node_not_ready (critical): ", said)
 
     def test_an_only_upstream_is_unhealthy_while_it_fails_every_request(self):
         made = self.make_cluster(names=("a",)).start()

@@ -1,8 +1,9 @@
 """A mode that is one folder and one line (tests/modes) answers its own endpoint, reads a form and redeems a code once:
-on one node, on three in a cluster, and on three that share nothing but a Redis. It also keeps a kind of row and serves
-admin routes. kith-toy lacks the LLM gateway, and so shows what a program is without it."""
+on one node, on three in a cluster, and on three that share nothing but a Redis. It also keeps a kind of row, serves
+admin routes and adds a part to the node. kith-toy lacks the LLM gateway, and so shows what a program is without it."""
 
 import concurrent.futures
+import contextlib
 import json
 import re
 import struct
@@ -234,6 +235,62 @@ class ToyRows(ProcessTest):
         self.b.call("POST", "/import", json.dumps(deleted).encode())
         self.assertEqual(self.c.call("POST", "/import?overwrite=true", json.dumps(row).encode())["written"], 0)
         self.assertEqual(self.a.get("/storage")["kinds"]["1"]["count"], 0)
+
+
+class ToyPart(ProcessTest):
+    """The node asks the toy's part all that it asks its own."""
+
+    def test_without_a_control_plane_it_decides_readiness_warns_and_stops_in_order(self):
+        toy = {"name": "toy", "type": "toy", "routePatterns": ["/toy"], "closed": True}
+
+        def customize(config, _node):
+            config["apps"] = [toy]
+
+        made = cluster.Cluster(self.run_, program("kith-toy"), ("a",), customize=customize)
+        node = made.a.start(ready=False)
+
+        def ask(*words):
+            command = [program("kith-toy"), *words, "-c", node.config_file, "-o", "json"]
+            return json.loads(subprocess.run(command, capture_output=True, text=True, timeout=60).stdout or "{}")
+
+        waiting = {"part": "tally", "reason": "a toy is closed"}
+        process.wait_until(lambda: ask("status").get("not_ready") == waiting, 30, lambda: ask("status"), 0.2)
+        self.assertEqual(node.status(), (503, "syncing"))
+        toy["closed"] = False
+        node.write_config()
+        ask("reload")
+        node.wait_status("up")
+        self.assertEqual([ask("status")[member] for member in ("not_ready", "warning_details")], [None, []])
+
+        with contextlib.closing(Browser(made.origin).route(node.address)) as browser:
+            self.assertEqual({browser.get("/toy/hello").status for _ in range(100)}, {200})
+        message = "the toy has greeted a hundred times"
+        tired = {"code": "toy_tired", "severity": "warning", "message": message, "remedy": "Start the node anew."}
+        self.assertEqual([ask("status")[member] for member in ("warnings", "warning_details")], [[message], [tired]])
+
+        self.assertEqual(node.stop(), 0)
+        order = ["cluster started", "the tally starts", "serving", "draining", "the tally drains", "the tally leaves"]
+        order += ["left the cluster", "the tally disconnects", "the tally stops", "stopped"]
+        self.assertEqual([line["msg"] for line in node.log_lines() if line["msg"] in order], order)
+
+    def test_its_state_is_in_a_backup(self):
+        apps = [{"name": "toy", "type": "toy", "routePatterns": ["/toy"]}]
+        config = self.run_.path("toy.yaml", json.dumps({"apps": apps, "http": {"drain": {"delay": "0s"}}}))
+        node = admin.EnvironmentNode(self.run_, program("kith-toy"), "a")
+        node.env.update(KITH_CONFIG=str(config), CLUSTER_ENABLED="false")
+        node.start()
+
+        def greetings():
+            return re.search(r"^kith_toy_greetings_total (\d+)$", node.api.get("/metrics")["text"], re.MULTILINE)[1]
+
+        for _ in range(3):
+            node.api.send("GET", "//toy/hello")
+        self.assertEqual(node.command("backup", "saved.db").returncode, 0)
+        node.process.kill()
+        node.start()
+        self.assertEqual(greetings(), "0")
+        restored = node.command("restore", "saved.db")
+        self.assertEqual((restored.returncode, greetings()), (0, "3"), restored.stderr)
 
 
 class ToyBesideKith(ProcessTest):

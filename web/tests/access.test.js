@@ -27,3 +27,13 @@ test("a warning stands once, with the nodes that have it", () => {
   assert.deepEqual(lines(["c"], [{ node_id: "c", status: "offline" }]), ["a: disk", "a, b: budget"]);
   assert.match(lines(["c"], [{ node_id: "c", status: "online" }])[2], /^c: no status/);
 });
+
+test("a warning has its remedy if any node that has it gives one", () => {
+  const detail = { code: "disk_full", severity: "critical", message: "disk", remedy: "Make room." };
+  const reports = [
+    { node_id: "old", warnings: ["disk", "budget"] },
+    { node_id: "new", warnings: ["disk"], warning_details: [detail] },
+  ];
+  const details = attentionOf(reports, [], []).map((concern) => concern.detail);
+  assert.deepEqual(details, [detail, undefined]);
+});

@@ -126,7 +126,8 @@ runtime::Task<void> Front::serve_health(http::Exchange& exchange) const {
   http::ResponseHead head;
   head.status = is_ok ? 200 : 503;
   head.headers.add("Cache-Control", "no-store");
-  std::string body = std::string(R"({"status":")").append(is_ok ? "ok" : to_string(health)).append("\"}");
+  std::string body =
+      std::string(R"({"status":")").append(is_ok ? "ok" : gateway::to_string(health)).append("\"}");
   std::string type = "application/json";
   (void)co_await exchange.respond(std::move(head), std::move(body), std::move(type));
 }

@@ -269,7 +269,7 @@ paths:
   /status:
     get:
       operationId: getStatus
-      summary: What `kith status` says of this node, with what needs attention as `warnings`.
+      summary: What `kith status` says of this node, with what needs attention as `warnings` and `warning_details`.
       x-role: viewer
       responses:
         "200":

@@ -1,8 +1,7 @@
 // This node's audit log of changes, as a part of a backup.
 #pragma once
 
-#include "admin/backup/part.h"
-#include "admin/control_plane.h"
+#include "admin/backup/backups.h"
 
 namespace kith::admin {
 

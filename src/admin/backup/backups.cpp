@@ -15,6 +15,13 @@ namespace {
 constexpr Duration kListPatience = 3s;
 constexpr Duration kPagePatience = 30s;  // a merge waits for a disk, and may ask all members
 
+constexpr metrics::WarningKind kBackupFailing{
+    "backup_failing", metrics::Severity::warning,
+    "Mend the cause, such as a full disk. The warning ends with this node's next backup."};
+constexpr metrics::WarningKind kRestoreIncomplete{
+    "restore_incomplete", metrics::Severity::critical,
+    "Restore the original backup again, or start the node on a sound copy of it."};
+
 std::string folder_of(const ControlPlane& plane) {
   const std::string& chosen = plane.config().storage.backups.directory;
   return chosen.empty() ? plane.store().path() + ".backups" : chosen;
@@ -31,7 +38,6 @@ Error no_such_backup(const std::string& name, const json::array& missing_nodes) 
 
 Backups::Backups(ControlPlane& plane)
     : plane_(plane), log_(plane.log().named("backups")), folder_(folder_of(plane)) {
-  add(make_audit_part(plane));
   if (plane.config().storage.backups.every > 0s) schedule_ = std::make_unique<BackupSchedule>(*this);
   plane.on_report("backup.list", [this](const json::object&) { return report_list(); });
   plane.on_report("backup.parts", [this](const json::object&) { return report_parts(); });
@@ -67,13 +73,16 @@ void Backups::collect(metrics::Samples& out) const {
             schedule_ && !schedule_->trouble().empty() ? 1 : 0);
 }
 
-void Backups::add_concerns(std::vector<std::string>& out) const {
-  if (schedule_ && !schedule_->trouble().empty()) out.push_back(schedule_->trouble());
+void Backups::add_warnings(metrics::Warnings& out) const {
+  if (schedule_ && !schedule_->trouble().empty()) out.push_back({kBackupFailing, schedule_->trouble()});
   if (!own_backup_lacks_.empty())
-    out.push_back("the database is a backup that is not fully restored: " + own_backup_lacks_ +
-                  (plane_.is_ready() ? "; `kith restore` with the original file completes it"
-                                     : "; the node is not ready until it is started on a sound copy"));
+    out.push_back({kRestoreIncomplete,
+                   "the database is a backup that is not fully restored: " + own_backup_lacks_ +
+                       (plane_.is_ready() ? "; `kith restore` with the original file completes it"
+                                          : "; the node is not ready until it is started on a sound copy")});
 }
+
+void Backups::add_backup_parts(part::BackupParts& out) { out.push_back(make_audit_part(plane_)); }
 
 std::string Backups::new_name() {
   last_named_ = std::max(plane_.now(), last_named_ + 1ms);

@@ -7,12 +7,21 @@
 #pragma once
 
 #include "admin/backup/folder.h"
-#include "admin/backup/part.h"
 #include "admin/control_plane.h"
 
 namespace kith::admin {
 
+using part::BackupPage;
+using part::BackupPart;
+
 class BackupSchedule;
+
+inline std::string_view word_of_part(std::string_view name) { return name.substr(0, name.find('/')); }
+
+// "1 key", "2 keys".
+inline std::string counted(int64_t count, std::string_view noun) {
+  return std::to_string(count).append(" ").append(noun).append(count == 1 ? "" : "s");
+}
 
 struct RestoreOptions {
   std::optional<rows::Kind> only;  // the rows of this kind, and nothing else
@@ -31,7 +40,7 @@ struct KeyWrapping {
       unwrap;
 };
 
-class Backups final : public Service {
+class Backups final : public part::Part {
  public:
   struct Member {
     std::optional<NodeId> id;  // none: this node
@@ -54,14 +63,15 @@ class Backups final : public Service {
   // restored. Blocks, and fails when that backup is damaged or too new.
   Result<void> look_at_database();
   // These two before the start as well.
-  void add(std::unique_ptr<BackupPart> part) { parts_.push_back(std::move(part)); }
+  void hold(part::BackupParts parts) { parts_ = std::move(parts); }
   void wrap_keys_with(KeyWrapping wrapping) { wrapping_ = std::move(wrapping); }
 
   void start() override;
   runtime::Task<void> leave(MonoTime deadline) override;
   runtime::Task<void> stop() override;
   void collect(metrics::Samples& out) const override;
-  void add_concerns(std::vector<std::string>& out) const;
+  void add_warnings(metrics::Warnings& out) const override;
+  void add_backup_parts(part::BackupParts& out) override;
 
   std::string new_name();  // by the time, and never the same twice
   // In this node's folder. Returns it as list() would.
@@ -84,7 +94,7 @@ class Backups final : public Service {
   const BackupFolder& folder() const { return folder_; }
   const KeyWrapping& wrapping() const { return wrapping_; }
   const Log& log() const { return log_; }
-  const std::vector<std::unique_ptr<BackupPart>>& parts() const { return parts_; }
+  const part::BackupParts& parts() const { return parts_; }
   BackupPart* find_part(std::string_view name) const;
   std::vector<BackupPart*> takers_of(std::string_view name) const;  // that part, or those that take strays
   Members members() const;
@@ -106,7 +116,7 @@ class Backups final : public Service {
   ControlPlane& plane_;
   Log log_;
   const BackupFolder folder_;
-  std::vector<std::unique_ptr<BackupPart>> parts_;
+  part::BackupParts parts_;
   std::unique_ptr<BackupSchedule> schedule_;  // null: there is none
   KeyWrapping wrapping_;
   WallTime last_named_{};

@@ -158,7 +158,7 @@ class TablePart final : public BackupPart {
 
 // A revocation of a table that the node no longer has goes into all of its tables. A lone node's table has
 // another name than a member's own, since a member looks for marks in its cluster's.
-void add_table_parts(Backups& backups, const BackedTable& table) {
+void add_table_parts(part::BackupParts& out, ControlPlane& plane, const BackedTable& table) {
   const bool is_replicated = table.cluster != nullptr;
   std::string suffix = table.is_alone ? "" : "/";
   if (is_replicated) suffix += table.cluster->name();
@@ -169,8 +169,8 @@ void add_table_parts(Backups& backups, const BackedTable& table) {
                             .is_replicated = is_replicated,
                             .takes_strays = table.is_main,
                             .guard = "revocations"};
-  backups.add(std::make_unique<TablePart>(std::move(revocations), backups.plane(), table, Sort::revocation));
-  backups.add(std::make_unique<TablePart>(std::move(grants), backups.plane(), table, Sort::grant));
+  out.push_back(std::make_unique<TablePart>(std::move(revocations), plane, table, Sort::revocation));
+  out.push_back(std::make_unique<TablePart>(std::move(grants), plane, table, Sort::grant));
 }
 
 }  // namespace kith::admin

@@ -15,6 +15,6 @@ struct BackedTable {
 };
 
 // All that the table refers to outlives the backups' start and stop.
-void add_table_parts(Backups& backups, const BackedTable& table);
+void add_table_parts(part::BackupParts& out, ControlPlane& plane, const BackedTable& table);
 
 }  // namespace kith::admin

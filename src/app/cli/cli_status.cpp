@@ -48,6 +48,8 @@ int NodeCommands::status() {
   };
   out << text("node") << " is " << text("status") << " (kith " << text("version") << ", running for "
       << uptime_text(number("uptime_seconds")) << ")\n";
+  if (const json::object* waiting = find_object(*body, "not_ready"))
+    row("not ready", status_text(*waiting, "part") + ": " + status_text(*waiting, "reason"));
   row("address", text("address"));
   row("workers", text("workers"));
   row("memory", std::to_string(number("memory_bytes") >> 20) + " MiB");
@@ -70,8 +72,14 @@ int NodeCommands::status() {
   row("secrets", text("secret_provider"));
   const json::array warnings = status_list(*body, "warnings");
   if (warnings.empty() && exit_status == kDone) out << "Nothing needs attention.\n";
-  for (const json::value& warning : warnings)
-    if (warning.is_string()) out << "warning: " << printable(warning.get_string(), 600) << '\n';
+  const json::array details = status_list(*body, "warning_details");  // a node of release 0.3.0 has none
+  for (size_t i = 0; i < warnings.size(); ++i) {
+    if (warnings[i].is_string()) out << "warning: " << printable(warnings[i].get_string(), 600) << '\n';
+    if (const json::object* detail = i < details.size() ? details[i].if_object() : nullptr)
+      out << "  " << status_text(*detail, "code")
+          << (status_text(*detail, "severity") == "critical" ? " (critical): " : ": ")
+          << status_text(*detail, "remedy") << '\n';
+  }
   return exit_status;
 }
 

@@ -65,81 +65,34 @@ Node::Node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSource 
                                                       [this] { return runtime_.control().wall_now(); }),
            log_.named("tls")) {}
 
-gateway::Health Node::health() const {
-  if (aim_ != Aim::serve) return gateway::Health::draining;
-  if (!serving_) return gateway::Health::starting;
-  for (const auto& cluster : clusters_) {
-    const mesh::Refusal refusal = cluster->refusal();
-    // A cluster that logins do not depend on fails alone: the node is degraded, and goes on.
-    const bool is_secondary =
-        session_cluster_ != nullptr && cluster.get() != session_cluster_ && cluster.get() != routing_cluster_;
-    if (refusal != mesh::Refusal::none && is_secondary) continue;
-    if (refusal == mesh::Refusal::unknown_key || refusal == mesh::Refusal::retired_key)
-      return gateway::Health::key_refused;
-    if (refusal != mesh::Refusal::none) return gateway::Health::refused;
-    switch (cluster->phase()) {
-      case cluster::Phase::syncing: return gateway::Health::syncing;
-      case cluster::Phase::ready: break;
-      case cluster::Phase::draining: return gateway::Health::draining;
-      case cluster::Phase::left: return gateway::Health::left;
-    }
-    if (!roots_->has_caught_up(*cluster)) return gateway::Health::syncing;
-    if (cluster->has_wrong_clock()) return gateway::Health::wrong_clock;
-  }
-  if (!has_users()) return gateway::Health::syncing;
-  if (plane_ && !plane_->is_ready()) return gateway::Health::syncing;
-  const versions::Versions::State of_versions =
-      versions_ ? versions_->state() : versions::Versions::State::current;
-  if (of_versions == versions::Versions::State::behind) return gateway::Health::syncing;
-  if (of_versions == versions::Versions::State::failed) return gateway::Health::wrong_configuration;
+part::Readiness Node::readiness() const {
+  using part::Health;
+  if (aim_ != Aim::serve) return {Health::draining, "node", "it is stopping"};
+  if (!serving_) return {Health::starting, "node", "it is starting"};
+  if (const part::Readiness found = parts_.readiness(); found.health != Health::up) return found;
   switch (standing().kind) {
     case cluster::Standing::Kind::serves: break;
-    case cluster::Standing::Kind::standby: return gateway::Health::standby;
-    case cluster::Standing::Kind::no_majority: return gateway::Health::no_majority;
-  }
-  return gateway::Health::up;
-}
-
-// The first cluster that does not let this node serve decides. A request can be forwarded to its leader
-// only over the session cluster's links.
-cluster::Standing Node::standing() const {
-  MonoTime now = runtime_.control().now();
-  for (const auto& cluster : clusters_) {
-    cluster::Standing standing = cluster->standing(now);
-    if (standing.kind == cluster::Standing::Kind::serves) continue;
-    if (cluster.get() != session_cluster_) standing.leader.reset();
-    return standing;
+    case cluster::Standing::Kind::standby: return {Health::standby, "clusters", "this node does not lead"};
+    case cluster::Standing::Kind::no_majority:
+      return {Health::no_majority, "clusters", "this node reaches no majority"};
   }
   return {};
 }
 
 bool Node::fresh() const {
-  return session_cluster_ == nullptr || session_cluster_->fresh(runtime_.control().now());
+  return clusters_.sessions == nullptr || clusters_.sessions->fresh(runtime_.control().now());
 }
 
 bool Node::degraded() const {
   const storage::Replicator* rows = plane_ ? plane_->replicator() : nullptr;
   if (rows != nullptr && rows->is_ready() && rows->is_degraded()) return true;
-  return std::any_of(clusters_.begin(), clusters_.end(), [](const auto& cluster) {
+  return std::any_of(clusters_.all.begin(), clusters_.all.end(), [](const auto& cluster) {
     return cluster->degraded() || cluster->refusal() != mesh::Refusal::none;
   });
 }
 
 void Node::start() {
-  start_keeping();
-  for (auto& cluster : clusters_) cluster->start();
-  carry_marks_into_cluster();
-  roots_->start();
-  start_users();
-  if (plane_) plane_->start();
-  control_->start();
-  if (admin_) admin_ports().loop.post([this] { admin_->start(); });
-  start_heartbeat();
-  watch_memory();
-  acme_->start();
-  if (telemetry_) telemetry_->start();
-  reloader_.watch(reload_scope_, config_);
-  if (versions_) versions_->start();
+  parts_.start();
   serving_ = true;
   for (const Endpoint& unused : runtime_.close_unused())
     log_.warn("a socket was handed to this node for an address where it does not listen",
@@ -184,31 +137,6 @@ runtime::Task<void> Node::open_doors_when_ready() {
     if (!slept) co_return;
   }
   if (aim_ == Aim::serve) open_doors();
-}
-
-void Node::start_heartbeat() {
-  const gateway::HealthConfig& health = config_.gateway.health;
-  heartbeat_.reset();
-  if (health.heartbeat)
-    heartbeat_ =
-        std::make_unique<Heartbeat>(runtime_.control(), health.heartbeat_interval, health.heartbeat_level,
-                                    name_, std::string(version()), config_.version, log_.named("telemetry"));
-}
-
-void Node::watch_memory() {
-  const uint64_t most = uint64_t{config_.gateway.http.server.max_memory_mib} << 20;
-  memory_watch_.reset();
-  if (most == 0) body_budget_.set_capacity(http::BodyBudget::kUnlimited);
-  if (most > 0)
-    memory_watch_.emplace(runtime_.control(), most, is_short_of_memory_, body_budget_, log_.named("memory"));
-}
-
-state::ServicesByType Node::node_services() {
-  state::ServicesByType services = plane_ ? plane_->services() : state::ServicesByType();
-  services[typeid(identity::PasswordPool)] = &password_pool_;
-  services[typeid(http::BodyBudget)] = &body_budget_;
-  if (plane_) services[typeid(identity::LoginLog)] = &login_log_;
-  return services;
 }
 
 int Node::run() {

@@ -13,6 +13,16 @@ const state::Store& store_for_certificates(const state::Stores& stores) {
   return of_rows.keys ? of_rows : state::events_store(stores);
 }
 
+struct AcmePart final : part::Part {
+  void reload(const gateway::Routes& routes) override { certificates->configure(routes.config); }
+  void start() override { certificates->start(); }
+  void collect(metrics::Samples& out) const override { certificates->collect(out); }
+  void add_warnings(metrics::Warnings& out) const override { certificates->add_warnings(out); }
+  runtime::Task<void> drain() override { return certificates->close(); }
+
+  std::unique_ptr<acme::Certificates> certificates;
+};
+
 }  // namespace
 
 Result<void> Node::build_acme() {
@@ -25,13 +35,13 @@ Result<void> Node::build_acme() {
   acme::Surroundings around{ports, store, store.keys ? store.keys : cookie_keys_, may_order,
                             log_.named("acme")};
   acme::Certificates::Folder folder{folder_.is_held() ? folder_.path("certificate-") : "",
-                                    [this] { return folder_key("certificates-key"); }};
-  acme_ = std::make_unique<acme::Certificates>(
+                                    [this] { return journals_.folder_key("certificates-key"); }};
+  auto made = std::make_unique<AcmePart>();
+  made->certificates = std::make_unique<acme::Certificates>(
       std::move(around), tls_, http::make_client(ports, {.proxy = outbound_proxy().value_or(nullptr)}),
       std::move(folder));
-  acme_->configure(config_.gateway);
-  concerns_.emplace_back([this](std::vector<std::string>& concerns) { acme_->add_concerns(concerns); });
-  metrics_.add_collector([this](metrics::Samples& out) { acme_->collect(out); });
+  const acme::Certificates& certificates = *made->certificates;
+  acme_ = std::move(made);
 
   const http::HttpConfig& http = config_.gateway.http;
   if (!http.redirect) return {};
@@ -42,7 +52,8 @@ Result<void> Node::build_acme() {
     };
   auto opened = http::Redirect::open(
       runtime_.worker_ports(0), *http.redirect, std::move(options),
-      [this](std::string_view token) { return acme_->find_answer(token); }, log_.named("redirect"));
+      [&certificates](std::string_view token) { return certificates.find_answer(token); },
+      log_.named("redirect"));
   if (!opened) return std::move(opened).error().within("http.redirect.address");
   redirect_ = std::move(*opened);
   return {};

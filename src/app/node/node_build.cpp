@@ -9,6 +9,7 @@
 #include "admin/traffic_control.h"
 #include "app/configuration/keys.h"
 #include "app/node/node_parts.h"
+#include "app/node/node_users.h"
 #include "app/serving/left_sessions.h"
 #include "app/serving/node_stores.h"
 #include "app/version.h"
@@ -19,12 +20,6 @@
 #include "versions/stream_gate.h"
 
 namespace kith::app {
-
-cluster::Cluster* Node::find_cluster(const std::string& name) {
-  for (auto& cluster : clusters_)
-    if (cluster->name() == name) return cluster.get();
-  return nullptr;
-}
 
 Result<void> Node::build_clusters() {
   if (!config_.clusters_enabled) return {};
@@ -52,7 +47,7 @@ Result<void> Node::build_clusters() {
         .key_without_file = passing_key,
         .dns = dns_.get(),
         .disk = &runtime_.disk(),
-        .state_journal = state_journal(entry),
+        .state_journal = journals_.state_journal(entry),
         .members_file =
             folder_.is_held() ? folder_.path("members-" + http::encode_component(entry.name)) : "",
         .keeps_rows = plane_ && config_.control_plane.storage.cluster == entry.name,
@@ -63,10 +58,10 @@ Result<void> Node::build_clusters() {
         .doorkeeper = doorkeeper_,
     };
     Log log = log_.named(several ? "cluster " + entry.name : "cluster");
-    KITH_TRY(auto opened,
-             cluster::Cluster::open(with_node_key(entry), std::move(options), ports, std::move(log)));
-    digests_.push_back(std::make_unique<ConfigDigests>(*opened, digest));
-    clusters_.push_back(std::move(opened));
+    KITH_TRY(auto opened, cluster::Cluster::open(journals_.with_node_key(entry), std::move(options), ports,
+                                                 std::move(log)));
+    clusters_.digests.push_back(std::make_unique<ConfigDigests>(*opened, digest));
+    clusters_.all.push_back(std::move(opened));
   }
   return {};
 }
@@ -84,13 +79,13 @@ Result<void> Node::add_stream_server(const net::StreamOptions& options,
 
 Result<void> Node::build_caches() {
   std::map<std::string, redis::PubSub*> channels;
-  for (auto& cluster : clusters_) {
+  for (auto& cluster : clusters_.all) {
     redis::Executor::serve(cluster->cache());
     channels_.push_back(std::make_unique<redis::PubSub>(cluster->cache()));
     channels[cluster->name()] = channels_.back().get();
   }
   for (const redis::CacheConfig& entry : config_.caches) {
-    cluster::Cluster* cluster = find_cluster(entry.cluster);
+    cluster::Cluster* cluster = clusters_.find(entry.cluster);
     if (cluster == nullptr || !entry.has_endpoint) continue;
     auto endpoint = std::make_unique<redis::Endpoint>(
         entry.endpoint, cluster->cache(), entry.name, entry.ack, *channels[entry.cluster],
@@ -113,8 +108,8 @@ Result<void> Node::build_control() {
               {{"error", opened.error().message()}});
   serve_node(*control_, {.name = name_,
                          .loop = runtime_.control(),
-                         .clusters = clusters_,
-                         .digests = digests_,
+                         .clusters = clusters_.all,
+                         .digests = clusters_.digests,
                          .health = *this,
                          .workers = workers_,
                          .leave =
@@ -127,20 +122,19 @@ Result<void> Node::build_control() {
                                    reload_scope_, service_.reloading(reloader_.reload("control socket")));
                              },
                          .restart = [this] { return runtime::await_in(reload_scope_, restart()); }});
-  admin::serve_events(*control_, runtime_.control(), clusters_);
+  admin::serve_events(*control_, runtime_.control(), clusters_.all);
   return {};
 }
 
 Result<void> Node::attach_control_plane() {
   const admin::ControlPlaneConfig& config = config_.control_plane;
   const admin::PresentRoutes routes = [this] { return routes_; };
-  KITH_TRY_VOID(plane_->attach(find_cluster(config.storage.cluster), *control_, routes, [this] {
+  KITH_TRY_VOID(plane_->attach(clusters_.find(config.storage.cluster), *control_, routes, [this] {
     uint64_t requests = 0;
     for (const auto& worker : workers_) requests += worker->counters().requests.value();
     return requests;
   }));
-  metrics_.add_collector([this](metrics::Samples& out) { plane_->collect(out); });
-  plane_->watch_members([this] { return other_configurations(); });
+  plane_->watch_members([this] { return clusters_.other_configurations(); });
   admin::serve_traffic(*control_, {.loop = runtime_.control(),
                                    .node_id = plane_->node_id(),
                                    .routes = routes,
@@ -152,7 +146,6 @@ Result<void> Node::attach_control_plane() {
 }
 
 Result<void> Node::build_admin() {
-  metrics_.add_collector([this](metrics::Samples& out) { collect_metrics(out); });
   if (!config_.admin.enabled) return {};
   auto scrape_there = [this] {
     return runtime::run_on<std::string>(admin_ports().loop, runtime_.control(), [this] { return scrape(); });
@@ -177,16 +170,16 @@ Result<std::shared_ptr<const state::CookieKeys>> Node::build_sessions() {
     return std::make_shared<const state::CookieKeys>(std::move(redis_.cookie_keys));
   const http::RoutingConfig& routing = config_.gateway.http.routing;
   if (routing.enabled) {
-    routing_cluster_ = find_cluster(routing.cluster);
-    if (routing_cluster_ == nullptr)
+    clusters_.routing = clusters_.find(routing.cluster);
+    if (clusters_.routing == nullptr)
       return Error(Code::invalid, "http.routing.cluster.name: no running cluster '" + routing.cluster + "'",
                    Side::config);
   }
   if (session.store == Store::local) {
     local_sessions_ = state::make_local_session_store(session.local_capacity, session.idle_timeout,
                                                       session.max_per_user > 0);
-    if (routing_cluster_ != nullptr)
-      routed_sessions_ = std::make_unique<state::RoutedSessions>(*local_sessions_, routing_cluster_->self());
+    if (clusters_.routing != nullptr)
+      routed_sessions_ = std::make_unique<state::RoutedSessions>(*local_sessions_, clusters_.routing->self());
     crypto::Secret former_key;
     if (auto former = unpack_sessions(memory.reveal())) {
       log_.info("sessions are taken over", {{"count", former->sessions.size()}});
@@ -194,16 +187,16 @@ Result<std::shared_ptr<const state::CookieKeys>> Node::build_sessions() {
       left_records_ = std::move(former->records);
       put_back(std::move(*former), *local_sessions_, runtime_.control());
     }
-    return routed_sessions_ ? routing_cluster_->cookie_keys() : roots_->own_cookie_keys(former_key);
+    return routed_sessions_ ? clusters_.routing->cookie_keys() : roots_->own_cookie_keys(former_key);
   }
-  session_cluster_ = find_cluster(session.cluster);
-  if (session_cluster_ == nullptr)
+  clusters_.sessions = clusters_.find(session.cluster);
+  if (clusters_.sessions == nullptr)
     return Error(Code::invalid, "session.store.cluster.name: no running cluster '" + session.cluster + "'",
                  Side::config);
   // Whoever may be asked to forward a request has to read its cookie.
-  auto cookie_keys = (routing_cluster_ != nullptr ? routing_cluster_ : session_cluster_)->cookie_keys();
-  admin::name_sessions(*session_cluster_, cookie_keys);
-  attempts_.on_stopped([cluster = session_cluster_](std::string_view limit, const IpAddress& client) {
+  auto cookie_keys = (clusters_.routing != nullptr ? clusters_.routing : clusters_.sessions)->cookie_keys();
+  admin::name_sessions(*clusters_.sessions, cookie_keys);
+  attempts_.on_stopped([cluster = clusters_.sessions](std::string_view limit, const IpAddress& client) {
     cluster->events().tell(Level::warn, "login.limited", {{"client_ip", client.text()}, {"limit", limit}});
   });
   return cookie_keys;
@@ -212,14 +205,6 @@ Result<std::shared_ptr<const state::CookieKeys>> Node::build_sessions() {
 // The commands of the control socket on sessions, grants and caches.
 void Node::serve_state() {
   const gateway::SessionConfig& session = config_.gateway.session;
-  auto token_age = [this] {
-    Duration longest(0);
-    for (const identity::ConnectorConfig& entry : config_.gateway.connectors)
-      longest = std::max(longest, entry->bearer_max_age());
-    for (const auto& [key, block] : config_.gateway.blocks)
-      longest = std::max(longest, block.mode->bearer_max_age());
-    return longest;
-  };
   auto connectors = [this] {
     std::vector<std::string> names;
     names.reserve(config_.gateway.connectors.size());
@@ -236,25 +221,25 @@ void Node::serve_state() {
   const admin::UserSessions of_users = admin::serve_sessions(
       *control_, {.loop = runtime_.control(),
                   .store = sessions(),
-                  .cluster = session_cluster_,
+                  .cluster = clusters_.sessions,
                   .cookie_keys = cookie_keys_,
                   .connectors = connectors,
                   .longest = std::chrono::duration_cast<std::chrono::milliseconds>(session.max_timeout),
-                  .token_age = token_age,
+                  .token_age = [this] { return longest_token(config_.gateway); },
                   .confirmer = *confirmer_,
                   .global = global_revocations_.get(),
                   .find_present = find_present,
                   .log = log_.named("sessions")});
-  serve_users(of_users);
+  users_->control->serve(*control_, of_users);
   admin::serve_grants(
-      *control_, {runtime_.control(), sessions(), session_cluster_, *confirmer_, log_.named("sessions")});
+      *control_, {runtime_.control(), sessions(), clusters_.sessions, *confirmer_, log_.named("sessions")});
   admin::serve_status_routes(*control_, admin_extensions(), [this] { return routes_; });
   std::vector<admin::CacheControl::Entry> caches;
   for (const redis::CacheConfig& entry : config_.caches) {
     const bool has_sessions = redis_.sessions && entry.name == session.redis_cache;
     if (auto redis = redis_.caches.find(entry.name); redis != redis_.caches.end())
       caches.push_back({entry, nullptr, redis->second.get(), has_sessions ? redis_.sessions.get() : nullptr});
-    if (auto* cluster = find_cluster(entry.cluster)) caches.push_back({entry, &cluster->cache()});
+    if (auto* cluster = clusters_.find(entry.cluster)) caches.push_back({entry, &cluster->cache()});
   }
   admin::serve_caches(*control_, {runtime_.control(), std::move(caches), log_.named("caches")});
 }
@@ -269,6 +254,9 @@ Result<void> Node::build() {
   KITH_TRY_VOID(build_clusters());
   build_roots();
   if (plane_) KITH_TRY_VOID(attach_control_plane());
+  for (const admin::Extension* mode : admin_extensions())
+    if (mode->add_parts != nullptr)
+      KITH_TRY_VOID(mode->add_parts(mode_parts_, runtime_.control_ports(), log_));
   KITH_TRY_VOID(tls_.load(config_));
   KITH_TRY_VOID(build_caches());
   KITH_TRY(redis_, build_redis(config_, runtime_, tls_.clients(), log_));
@@ -278,31 +266,30 @@ Result<void> Node::build() {
   KITH_TRY(cookie_keys_, build_sessions());
   observed_sessions_ = std::make_unique<gateway::ObservedSessions>(build_users(build_global_revocations()));
   const std::shared_ptr<state::Stores> stores = build_stores(
-      config_, clusters_, redis_, plane_.get(), *local_records_, runtime_.control_ports().entropy);
+      config_, clusters_.all, redis_, plane_.get(), *local_records_, runtime_.control_ports().entropy);
   stores_ = stores;
   put_back_cache(left_records_, stores_->main().cache, runtime_.control());
-  keep_records(uses_local_records() ? *local_records_ : stores_->main().records);
-  add_users_to(*stores);
+  journals_.keep_records(std::exchange(left_records_, {}), plane_.get());
+  offer_services(*stores);
   share_counts();
   KITH_TRY_VOID(build_telemetry());
   KITH_TRY_VOID(build_workers());
   KITH_TRY_VOID(build_acme());
   KITH_TRY_VOID(build_mode_listeners());
   KITH_TRY_VOID(build_admin());
-  if (plane_) build_backups();
   serve_state();
   serve_versions();
   serve_diagnostics();
   if (plane_) serve_dashboard_routes();
-  report_damage();
+  list_parts();
 
-  if (session_cluster_ == nullptr && routing_cluster_ == nullptr) return {};
+  if (clusters_.sessions == nullptr && clusters_.routing == nullptr) return {};
   std::vector<cluster::Worker> handlers;
   handlers.reserve(workers_.size());
   for (size_t i = 0; i < workers_.size(); ++i)
     handlers.push_back({&runtime_.worker(i), &workers_[i]->handler(), &workers_[i]->scope()});
   // Requests are taken from the members of one cluster; a node that does not route itself still takes them.
-  cluster::Cluster* from = routing_cluster_ != nullptr ? routing_cluster_ : session_cluster_;
+  cluster::Cluster* from = clusters_.routing != nullptr ? clusters_.routing : clusters_.sessions;
   from->hub().set_workers(std::move(handlers));
   return {};
 }
@@ -321,15 +308,14 @@ Result<void> Node::build_mode_listeners() {
 Result<void> Node::build_workers() {
   KITH_TRY(routes_, gateway::make_routes(config_.gateway, place(), nullptr, stores_));
   sessions().observe(*routes_);
-  tell_users_of_routes();
   const Serving serving{routes_, std::make_shared<const gateway::TlsContexts>(tls_.clients())};
   const auto setup = std::make_shared<const WorkerSetup>(
       WorkerSetup{.node_name = name_,
                   .workers = runtime_.worker_count(),
                   .sessions = sessions(),
                   .stores = *stores_,
-                  .session_cluster = session_cluster_,
-                  .routing_cluster = routing_cluster_,
+                  .session_cluster = clusters_.sessions,
+                  .routing_cluster = clusters_.routing,
                   .cookie_keys = cookie_keys_,
                   .limits = counters_,
                   .strict_limits = counting_cluster_ != nullptr ? &counting_cluster_->counters() : nullptr,
@@ -337,7 +323,7 @@ Result<void> Node::build_workers() {
                   .health = *this,
                   .tls = tls_.http(),
                   .clients = std::make_shared<http::ClientConnections>(),
-                  .is_short_of_memory = is_short_of_memory_,
+                  .is_short_of_memory = vitals_.is_short_of_memory(),
                   .metrics = metrics_,
                   .tracer = telemetry_ ? telemetry_->tracer() : nullptr,
                   .management = front_.get(),

@@ -4,9 +4,9 @@
 namespace kith::app {
 
 void Node::share_counts() {
-  counting_cluster_ = session_cluster_;
+  counting_cluster_ = clusters_.sessions;
   if (counting_cluster_ == nullptr && plane_)
-    counting_cluster_ = find_cluster(config_.control_plane.storage.cluster);
+    counting_cluster_ = clusters_.find(config_.control_plane.storage.cluster);
   if (counting_cluster_ != nullptr) counting_cluster_->counters().share(counters_);
   const Bytes left = std::move(left_counts_);
   const auto merged = counters_.merge_all(counting_life(), left, runtime_.control().wall_now());

@@ -26,7 +26,7 @@ std::vector<std::string> idle_edits(const Config& running, const Config& fresh) 
 runtime::Task<Result<Reloader::Taken>> Node::apply(Config fresh) {
   KITH_CO_TRY(Changes changes, compare(config_, fresh));
   KITH_CO_TRY_VOID(co_await serve_anew(changes.next));
-  std::vector<std::string> refused = reload_clusters(fresh.clusters);
+  std::vector<std::string> refused = clusters_.reconfigure(fresh.clusters);
   if (const std::vector<std::string> idle = idle_edits(config_, fresh); !idle.empty()) {
     refused.push_back("the edits of " + in_words(idle) +
                       ", which follow the cluster's version: use `kith config apply`");
@@ -40,10 +40,9 @@ runtime::Task<Result<Reloader::Taken>> Node::apply(Config fresh) {
     log_.info("the master key has changed: the former one is refused");
   }
   const auto digest = shared_digest(config_);
-  for (const auto& digests : digests_) digests->change(digest);
+  for (const auto& digests : clusters_.digests) digests->change(digest);
   if (config_.logger != former.logger) sink_->change(config_.logger);
-  if (config_.gateway.health != former.gateway.health || config_.version != former.version) start_heartbeat();
-  if (config_.gateway.http.server.max_memory_mib != former.gateway.http.server.max_memory_mib) watch_memory();
+  vitals_.follow_reload(former);
   log_.info("reloaded", {{"changed", changes.changed.empty() ? "nothing" : in_words(changes.changed)}});
   if (!changes.waiting.empty())
     log_.warn("some changes take effect at the next start only", {{"keys", in_words(changes.waiting)}});
@@ -78,39 +77,17 @@ runtime::Task<Result<void>> Node::serve_anew(const Config& next, bool is_rehears
   }
 
   tls_.take(std::move(profiles), next.gateway.http);
-  acme_->configure(next.gateway);
   for (size_t i = 0; i < workers_.size(); ++i)
     runtime_.worker(i).post([worker = workers_[i].get()] { worker->take_prepared(); });
   routes_ = std::move(routes);
   sessions().observe(*routes_);
-  tell_users_of_routes();
+  parts_.reload(*routes_);
   // After that on each loop: who hears that the configuration is taken over finds it everywhere.
   for (size_t i = 0; i < workers_.size(); ++i) {
     auto renew = [worker = workers_[i].get(), serving] { return worker->renew_checks(serving); };
     (void)co_await runtime::run_on<bool>(ports.loop, runtime_.worker(i), renew);
   }
   co_return Result<void>();
-}
-
-// Of clusters the pre-shared keys and admission. Returns what is refused, and why.
-std::vector<std::string> Node::reload_clusters(const std::vector<cluster::ClusterConfig>& fresh) {
-  std::vector<std::string> refused;
-  for (const cluster::ClusterConfig& entry : fresh) {
-    cluster::Cluster* running = find_cluster(entry.name);
-    if (running == nullptr) continue;
-    if (running->reload_admission(entry.admission))
-      log_.info("admission reloaded", {{"cluster", entry.name}, {"banned", entry.admission.banned.size()}});
-    auto reloaded = running->reload_keys(entry.psks);
-    if (!reloaded) {
-      log_.error("the new pre-shared keys are refused; the cluster goes on with those it has",
-                 {{"cluster", entry.name}, {"error", reloaded.error().message()}});
-      refused.push_back("the new pre-shared keys of cluster " + entry.name + ": " +
-                        reloaded.error().message());
-    } else if (*reloaded) {
-      log_.info("pre-shared keys reloaded", {{"cluster", entry.name}, {"keys", entry.psks.size()}});
-    }
-  }
-  return refused;
 }
 
 }  // namespace kith::app

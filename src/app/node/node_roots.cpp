@@ -1,8 +1,83 @@
-// Wires the root secrets to the clusters, the rows and the reports.
+// Wires the root secrets to the clusters, the rows and the backups.
+#include "admin/backup/backups.h"
 #include "app/node/node_parts.h"
 #include "roots/root_routes.h"
+#include "roots/seal_watch.h"
 
 namespace kith::app {
+namespace {
+
+// Each member's, since a node with local sessions has a root that it shares with nobody.
+class RootsBackup final : public part::BackupPart {
+ public:
+  RootsBackup(roots::Roots& roots, std::string node_id)
+      : BackupPart({.name = "roots", .stage = Stage::keys, .is_replicated = true}),
+        roots_(roots),
+        node_id_(std::move(node_id)) {}
+
+  runtime::Task<Result<part::BackupPage>> read(std::string /*cursor*/) override {
+    part::BackupPage page;
+    page.items.emplace_back(roots_.exported().reveal_text());
+    co_return page;
+  }
+
+  runtime::Task<Result<size_t>> merge(json::array items) override {
+    if (items.size() != 1 || !items.front().is_string())
+      co_return Error(Code::invalid, "the root secrets are malformed");
+    const json::array before = roots_.describe();
+    KITH_CO_TRY_VOID(roots_.merge(crypto::Secret(std::string_view(items.front().get_string()))));
+    has_news_ = roots_.describe() != before;
+    co_return has_news_ ? size_t{1} : size_t{0};
+  }
+
+  runtime::Task<std::vector<std::string>> confirm() override {
+    if (!has_news_ && roots_.is_on_disk()) co_return std::vector<std::string>();
+    runtime::Task<std::vector<std::string>> confirming = roots_.confirm();
+    std::vector<std::string> lacking = co_await std::move(confirming);
+    if (!roots_.is_on_disk()) lacking.push_back(node_id_);
+    co_return lacking;
+  }
+
+ private:
+  roots::Roots& roots_;
+  const std::string node_id_;
+  bool has_news_ = false;  // in the last merge
+};
+
+// The clusters' readiness includes the roots, since each cluster has its own.
+class RootsPart final : public part::Part {
+ public:
+  RootsPart(roots::Roots& roots, admin::ControlPlane* plane)
+      : roots_(roots),
+        plane_(plane),
+        seal_watch_(plane ? std::make_unique<roots::SealWatch>(*plane) : nullptr) {}
+
+  void add_backup_parts(part::BackupParts& out) override {
+    plane_->backups().wrap_keys_with(
+        {.wrap = [this](ByteView key) { return roots_.wrap(key); },
+         .unwrap = [this](
+                       std::string_view wrapped,
+                       const std::vector<std::string>& former) { return roots_.unwrap(wrapped, former); }});
+    out.push_back(std::make_unique<RootsBackup>(roots_, plane_->node_id()));
+  }
+  void start() override { roots_.start(); }
+  void collect(metrics::Samples& out) const override {
+    roots_.collect(out);
+    if (seal_watch_) seal_watch_->collect(out);
+  }
+  void add_warnings(metrics::Warnings& out) const override {
+    roots_.add_warnings(out);
+    if (seal_watch_) seal_watch_->add_warnings(out);
+  }
+  runtime::Task<void> disconnect() override { return roots_.stop(); }
+
+ private:
+  roots::Roots& roots_;
+  admin::ControlPlane* const plane_;                    // null: the node keeps no rows
+  const std::unique_ptr<roots::SealWatch> seal_watch_;  // likewise
+};
+
+}  // namespace
 
 void Node::build_roots() {
   const Log log = log_.named("roots");
@@ -10,24 +85,17 @@ void Node::build_roots() {
   roots_ = std::make_unique<roots::Roots>(
       std::move(options), roots::configured_keys(config_.control_plane, config_.clusters, config_.clusters),
       runtime_.control_ports(), log);
-  const cluster::Cluster* of_rows = plane_ ? find_cluster(config_.control_plane.storage.cluster) : nullptr;
-  for (const auto& cluster : clusters_)
+  const cluster::Cluster* of_rows = plane_ ? clusters_.find(config_.control_plane.storage.cluster) : nullptr;
+  for (const auto& cluster : clusters_.all)
     roots_->attach(*cluster, cluster.get() == of_rows ? &plane_->store() : nullptr);
   if (plane_ && of_rows == nullptr) roots_->attach_alone(plane_->store());
-  if (plane_) seal_watch_ = std::make_unique<roots::SealWatch>(*plane_);
+  clusters_.has_roots = [this](const cluster::Cluster& cluster) { return roots_->has_caught_up(cluster); };
+  roots_part_ = std::make_unique<RootsPart>(*roots_, plane_.get());
   roots::serve_roots(*control_, {.roots = *roots_,
                                  .session = config_.gateway.session,
                                  .storage = config_.control_plane.storage,
                                  .plane = plane_.get(),
                                  .log = log});
-  concerns_.emplace_back([this](std::vector<std::string>& concerns) {
-    roots_->add_concerns(concerns);
-    if (seal_watch_) seal_watch_->add_concerns(concerns);
-  });
-  metrics_.add_collector([this](metrics::Samples& out) {
-    roots_->collect(out);
-    if (seal_watch_) seal_watch_->collect(out);
-  });
 }
 
 }  // namespace kith::app

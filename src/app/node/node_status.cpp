@@ -2,7 +2,6 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include "app/configuration/changes.h"
 #include "app/configuration/redacted_config.h"
 #include "app/node/node_parts.h"
 #include "app/outbound_proxy.h"
@@ -10,18 +9,14 @@
 #include "app/status/status_report.h"
 #include "app/status/warnings.h"
 #include "app/version.h"
-#include "cluster/metrics.h"
-#include "cluster/status.h"
 #include "config/typing.h"
 #include "gateway/request_metrics.h"
-#include "identity/connectors/continuity/failover_row.h"
 #include "platform/process_metrics.h"
 #include "runtime/sync.h"
 
 namespace kith::app {
 
 void Node::collect_metrics(metrics::Samples& out) {
-  const MonoTime now = runtime_.control().now();
   collect_node(config_, reloader_.outcome(), health(), out);
   if (const auto secrets = reloader_.provider_status())
     out.gauge("secret_provider_up",
@@ -29,14 +24,10 @@ void Node::collect_metrics(metrics::Samples& out) {
               secrets->error.empty());
   out.gauge("config_restart_needed", "Settings that were reloaded and take effect at the next start only.",
             {}, last_reload_.waiting.size());
-  for (size_t i = 0; i < clusters_.size(); ++i)
-    out.gauge("cluster_members_with_other_config", "Members of this version that run another configuration.",
-              {{"cluster", clusters_[i]->name()}}, digests_[i]->differing_members().size());
-  if (telemetry_) telemetry_->collect(out);
   platform::collect_process(started_, out);
-  gateway::collect(*routes_, now, out);
+  gateway::collect(*routes_, runtime_.control().now(), out);
   for (const auto& worker : workers_) gateway::collect(worker->counters(), out);
-  for (const auto& cluster : clusters_) cluster::collect(*cluster, now, out);
+  parts_.collect(out);
   if (!sessions().is_elsewhere())
     out.gauge("sessions", "Sessions on this node, ended ones included until they would expire.", {},
               sessions().size());
@@ -48,42 +39,22 @@ runtime::Task<metrics::Samples> Node::sample() {
     (void)co_await runtime::run_on<bool>(runtime_.control(), runtime_.worker(i), update);
   }
   metrics::Samples samples = metrics_.scrape();
-  const size_t count = warnings(samples).size();
-  samples.gauge("warnings", "What needs attention: the warnings of kith status.", {}, count);
+  collect_metrics(samples);
+  const metrics::Warnings found = warnings(samples);
+  samples.gauge("warnings", "What needs attention: the warnings of kith status.", {}, found.size());
+  for (const metrics::Warning& each : found)
+    samples.gauge(
+        "warnings_by_code", "The warnings of kith status that have this code.",
+        {{"code", std::string(each.kind.code)}, {"severity", std::string(name_of(each.kind.severity))}}, 1);
   co_return samples;
 }
 
-std::string Node::other_configurations() const {
-  for (size_t i = 0; i < clusters_.size(); ++i) {
-    const std::vector<std::string> names = digests_[i]->differing_members();
-    if (names.empty()) continue;
-    return "cluster " + clusters_[i]->name() + ": another configuration than this node's runs on " +
-           in_words(names);
-  }
-  return "";
-}
-
-std::vector<std::string> Node::warnings(const metrics::Samples& samples) {
-  const runtime::Loop& loop = runtime_.control();
-  Warnings found;
+metrics::Warnings Node::warnings(const metrics::Samples& samples) {
+  metrics::Warnings found;
   warn_of_health(health(), found);
-  for (const auto& cluster : clusters_)
-    warn_of_members(cluster::status_of(*cluster, loop.now(), loop.wall_now()), found);
-  if (std::string others = other_configurations(); !others.empty()) found.push_back(std::move(others));
-  if (!last_reload_.waiting.empty())
-    found.push_back("a restart is needed for what has changed in " + in_words(last_reload_.waiting));
-  for (const std::string& refused : last_reload_.refused)
-    found.push_back("the last reload left out " + refused);
-  if (plane_) {
-    for (const rows::RowPtr& row : plane_->store().list(identity::kFailoverKind))
-      found.push_back("connector " + printable(row->id) +
-                      ": a failover is forced, and health does not decide: see kith admin failovers list");
-  }
-  for (const auto& add_concerns : concerns_) add_concerns(found);
-  warn_of_metrics(samples, config_, loop.wall_now(), found);
-  if (const auto secrets = reloader_.provider_status(); secrets && !secrets->error.empty())
-    found.push_back("the secret provider cannot be read, and its last values stay in force: " +
-                    secrets->error);
+  parts_.add_warnings(found);
+  warn_of_reloads(last_reload_, reloader_.provider_status(), found);
+  warn_of_metrics(samples, config_, runtime_.control().wall_now(), found);
   return found;
 }
 
@@ -114,16 +85,13 @@ void Node::serve_diagnostics() {
 
 runtime::Task<admin::ControlReply> Node::status() {
   const metrics::Samples samples = co_await sample();
-  const runtime::Loop& loop = runtime_.control();
-  json::array clusters;
-  for (const auto& cluster : clusters_)
-    clusters.push_back(cluster::status_of(*cluster, loop.now(), loop.wall_now()));
+  const json::array clusters = clusters_.statuses();
   const auto secrets = reloader_.provider_status();
   admin::ControlReply reply;
   reply.body = status_report({.node = name_,
-                              .health = health(),
+                              .readiness = readiness(),
                               .started = started_,
-                              .now = loop.wall_now(),
+                              .now = runtime_.control().wall_now(),
                               .workers = workers_.size(),
                               .config = config_,
                               .samples = samples,

@@ -9,8 +9,6 @@
 namespace kith::app {
 namespace {
 
-// Handing over the last writes and telling the members, after the last request was answered.
-constexpr Duration kLeaveTimeout = 3s;
 // How long the installed program may take to say that it would start.
 constexpr Duration kCheckTimeout = 20s;
 // A restart waits until no request in flight is older than kShort, and looks every kLook.
@@ -75,15 +73,10 @@ runtime::Task<bool> Node::drain_worker(size_t index, MonoTime deadline) {
   co_return true;
 }
 
-runtime::Task<bool> Node::stop_admin_listener() {
-  co_await admin_->stop(admin_ports().loop.now() + kLeaveTimeout);
-  co_return true;
-}
-
 runtime::Task<void> Node::shut_down() {
   runtime::Loop& loop = runtime_.control();
   // The status is down already; balancers get a moment to see it before connections are turned away.
-  for (auto& cluster : clusters_) cluster->set_draining();
+  for (auto& cluster : clusters_.all) cluster->set_draining();
   co_await reload_scope_.close();
   control_->end_api_streams();
   const http::HttpConfig& http = config_.gateway.http;
@@ -95,7 +88,7 @@ runtime::Task<void> Node::shut_down() {
   if (aim_ == Aim::restart) left_.sockets = runtime_.keep_listening();
   MonoTime deadline = loop.now() + http.drain_timeout;
   runtime::Timer cut = loop.call_at(deadline, [this] {
-    for (auto& cluster : clusters_) cluster->hub().reset_all();
+    for (auto& cluster : clusters_.all) cluster->hub().reset_all();
   });
   // All, before anything ends: whoever then connects anew must not meet a worker that is ending, too.
   runtime::Scope doors;
@@ -103,16 +96,11 @@ runtime::Task<void> Node::shut_down() {
   co_await doors.close();
   runtime::Scope drains;
   for (size_t i = 0; i < workers_.size(); ++i) drains.spawn(drain_on(i, deadline));
-  drains.spawn(acme_->close());
+  drains.spawn(parts_.drain());
   drains.spawn(tls_.close());
   co_await drains.close();
-  co_await leave_users();
-  if (plane_) co_await plane_->leave(loop.now() + kLeaveTimeout);
-  for (auto& cluster : clusters_) {
-    co_await cluster->leave(loop.now() + kLeaveTimeout);
-    co_await cluster->stop();
-  }
-  co_await roots_->stop();
+  for (part::Part* each : parts_.parts()) co_await each->leave(loop.now() + kLeaveTimeout);
+  co_await parts_.disconnect();
   if (aim_ == Aim::restart && local_sessions_) {
     Bytes records = state::pack_local_records(*local_records_);
     pack_cache(stores_->main().cache, loop.now(), records);
@@ -120,16 +108,7 @@ runtime::Task<void> Node::shut_down() {
         pack_sessions(*local_sessions_, cookie_keys_->current()->front(), loop.wall_now(), records);
   }
   if (aim_ == Aim::restart) left_.counts = counters_.all_slots(counting_life());
-  if (telemetry_) co_await telemetry_->stop();
-  heartbeat_.reset();
-  memory_watch_.reset();
-  auto stop_listener = [this] { return stop_admin_listener(); };
-  if (admin_) (void)co_await runtime::run_on<bool>(loop, admin_ports().loop, stop_listener);
-  co_await control_->stop(loop.now() + kLeaveTimeout);
-  if (plane_) co_await plane_->stop();
-  co_await stop_users();
-  if (local_journal_) co_await local_journal_->close();
-  if (redis_.sessions) co_await redis_.sessions->stop();
+  co_await parts_.stop();
   service_.stop();
   log_.info("stopped");
   runtime_.stop();

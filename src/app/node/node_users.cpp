@@ -1,8 +1,10 @@
-// Wires the users to the stores, the clusters, the backups and the reports (docs/decisions/0052-users.md).
+// Wires the users to the stores, the clusters and the control plane.
 #include "app/node/node_users.h"
 
 #include <algorithm>
 
+#include "admin/losses.h"
+#include "app/node/node_parts.h"
 #include "identity/connectors/continuity/config.h"
 #include "users/user_backup.h"
 
@@ -10,6 +12,8 @@ namespace kith::app {
 namespace {
 
 constexpr Duration kLookAtStatusesEvery = 100ms;
+constexpr metrics::WarningKind kUsersUnsaved{"users_unsaved", metrics::Severity::critical,
+                                             "Make room in the state folder, or make it writable."};
 
 std::vector<std::string> ways_to(const gateway::GatewayConfig& config, const std::string& connector) {
   std::vector<std::string> names;
@@ -56,17 +60,51 @@ runtime::Task<admin::ControlReply> accept_lost_users(users::UserStore& store, st
 
 }  // namespace
 
+void NodeUsers::reload(const gateway::Routes& routes) {
+  records.consult(routes.stores->service<gateway::Provisioning>(), routes.config.connectors);
+}
+
+void NodeUsers::add_backup_parts(part::BackupParts& out) { users::add_user_parts(out, store); }
+
+void NodeUsers::start() {
+  store.start();
+  scope.spawn(follow_statuses(*this, loop));
+}
+
+part::Readiness NodeUsers::readiness() const {
+  if (store.is_ready()) return {};
+  return {part::Health::syncing, "users", "the members' users have not been fetched yet"};
+}
+
+void NodeUsers::collect(metrics::Samples& out) const {
+  out.gauge("users", "User records.", {}, store.table().count(users::kUserRecords));
+  if (reports_loss) admin::collect_shut(out, "users", store.loss().has_value());
+}
+
+void NodeUsers::add_warnings(metrics::Warnings& out) const {
+  // A disk that is full or read-only is told of for the whole folder.
+  if (store.rows().unsaved() > 0 && !store.rows().failure().empty())
+    out.push_back({kUsersUnsaved, "Changes to users cannot be saved: " + store.rows().failure()});
+  if (const auto loss = store.loss(); loss && reports_loss)
+    out.push_back({admin::kStateLost, admin::sentence_of("users", *loss)});
+}
+
+runtime::Task<void> NodeUsers::leave(MonoTime /*deadline*/) {
+  co_await scope.close();
+  co_await store.leave();
+}
+
 state::SessionStore& Node::build_users(state::SessionStore& sessions) {
   users::UserStore::Options options;
   options.is_out_of_reach = folder_.is_unreadable();
   if (folder_.is_held() || options.is_out_of_reach) {
     options.path = folder_.path("users.db");
-    options.key = folder_.is_held() ? folder_key("users-key")
+    options.key = folder_.is_held() ? journals_.folder_key("users-key")
                                     : Result<crypto::Secret>(Error(Code::io, folder_.problem()));
   }
   options.node_name = name_;
   options.audit_retention = config_.control_plane.storage.audit_retention;
-  for (cluster::Cluster* cluster : {session_cluster_, events_cluster_})
+  for (cluster::Cluster* cluster : {clusters_.sessions, clusters_.events})
     if (cluster != nullptr && std::ranges::count(options.clusters, cluster) == 0)
       options.clusters.push_back(cluster);
   const Log log = log_.named("users");
@@ -85,25 +123,17 @@ state::SessionStore& Node::build_users(state::SessionStore& sessions) {
                                        });
           },
       .routes = [this] { return routes_; },
-      .has_separate_stores = events_cluster_ != nullptr,
-      .may_have_unknown_peers = redis_.sessions && events_cluster_ == nullptr,
+      .has_separate_stores = clusters_.events != nullptr,
+      .may_have_unknown_peers = redis_.sessions && clusters_.events == nullptr,
       .log = log,
       .plane = plane_.get()});
   if (plane_) plane_->set_users(users_->records);
-  metrics_.add_collector([this](metrics::Samples& out) {
-    out.gauge("users", "User records.", {}, users_->store.table().count(users::kUserRecords));
-  });
   watch_lost_users();
   return users_->sessions.emplace(sessions, users_->disabled);
 }
 
 void Node::watch_lost_users() {
   users::UserStore& store = users_->store;
-  concerns_.emplace_back([&store](std::vector<std::string>& concerns) {
-    // A disk that is full or read-only is told of for the whole folder.
-    if (store.rows().unsaved() > 0 && !store.rows().failure().empty())
-      concerns.push_back("Changes to users cannot be saved: " + store.rows().failure());
-  });
   if (plane_) {
     plane_->losses().add({.name = "users",
                           .look = [&store] { return store.loss(); },
@@ -114,17 +144,17 @@ void Node::watch_lost_users() {
   }
   control_->on("POST /v1/storage/accept-loss",
                [this, &store](const admin::ControlRequest&) { return accept_lost_users(store, name_); });
-  concerns_.emplace_back([&store](std::vector<std::string>& concerns) {
-    if (const auto loss = store.loss()) concerns.push_back(admin::sentence_of("users", *loss));
-  });
-  metrics_.add_collector(
-      [&store](metrics::Samples& out) { admin::collect_shut(out, "users", store.loss().has_value()); });
+  users_->reports_loss = true;
   if (const auto loss = store.loss())
     log_.named("users").error("stored state is missing", {{"detail", admin::sentence_of("users", *loss)}});
 }
 
-void Node::add_users_to(state::Stores& stores) {
-  state::ServicesByType services = node_services();
+void Node::offer_services(state::Stores& stores) {
+  state::ServicesByType services = plane_ ? plane_->services() : state::ServicesByType();
+  services.insert(mode_parts_.services().begin(), mode_parts_.services().end());
+  services[typeid(identity::PasswordPool)] = &password_pool_;
+  services[typeid(http::BodyBudget)] = &body_budget_;
+  if (plane_) services[typeid(identity::LoginLog)] = &login_log_;
   services[typeid(identity::Users)] = static_cast<identity::Users*>(&users_->records);
   services[typeid(users::UserControl)] = static_cast<users::UserControl*>(&*users_->control);
   stores.set_rows(stores.rows(), std::move(services));
@@ -132,28 +162,5 @@ void Node::add_users_to(state::Stores& stores) {
     return std::make_unique<users::WithoutDisabledUsers>(records, users_->disabled);
   });
 }
-
-void Node::serve_users(const admin::UserSessions& sessions) {
-  users_->control->serve(*control_, sessions);
-  if (plane_) users::add_user_parts(plane_->backups(), users_->store);
-}
-
-void Node::tell_users_of_routes() {
-  users_->records.consult(stores_->service<gateway::Provisioning>(), routes_->config.connectors);
-}
-
-void Node::start_users() {
-  users_->store.start();
-  users_->scope.spawn(follow_statuses(*users_, runtime_.control()));
-}
-
-bool Node::has_users() const { return users_->store.is_ready(); }
-
-runtime::Task<void> Node::leave_users() {
-  co_await users_->scope.close();
-  co_await users_->store.leave();
-}
-
-runtime::Task<void> Node::stop_users() { return users_->store.stop(); }
 
 }  // namespace kith::app

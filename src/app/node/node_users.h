@@ -1,20 +1,31 @@
-// The parts that keep a node's users. Only node*.cpp include this.
+// The users of a node, as one of its parts (docs/decisions/0052-users.md).
 #pragma once
 
-#include "app/node/node_parts.h"
+#include "part/part.h"
 #include "users/user_admin.h"
 
 namespace kith::app {
 
-struct NodeUsers {
+struct NodeUsers final : part::Part {
   NodeUsers(users::UserStore::Options options, runtime::Ports& ports, const Log& log)
-      : store(std::move(options), ports, log), records(store, disabled, ports.loop, log) {}
+      : store(std::move(options), ports, log), records(store, disabled, ports.loop, log), loop(ports.loop) {}
+
+  void reload(const gateway::Routes& routes) override;
+  void add_backup_parts(part::BackupParts& out) override;
+  void start() override;
+  part::Readiness readiness() const override;
+  void collect(metrics::Samples& out) const override;
+  void add_warnings(metrics::Warnings& out) const override;
+  runtime::Task<void> leave(MonoTime deadline) override;
+  runtime::Task<void> stop() override { return store.stop(); }
 
   users::UserStore store;
   users::DisabledUsers disabled{store};
   users::UserRecords records;
   std::optional<users::WithoutDisabledUsers> sessions;
   std::optional<users::UserAdmin> control;
+  runtime::Loop& loop;
+  bool reports_loss = false;  // no control plane does
   runtime::Scope scope;
 };
 

@@ -2,8 +2,56 @@
 #include "app/configuration/changes.h"
 #include "app/node/node_parts.h"
 #include "app/versions/version_routes.h"
+#include "versions/agreement.h"
 
 namespace kith::app {
+namespace {
+
+using versions::Agreement;
+using versions::Versions;
+
+constexpr metrics::WarningKind kVersionFailed{
+    "config_version_failed", metrics::Severity::critical,
+    "Give the node the secret or file that it lacks, or run kith config rollback."};
+constexpr metrics::WarningKind kVersionUnconfirmed{
+    "config_version_unconfirmed", metrics::Severity::warning,
+    "Start the missing nodes, or run kith forget for those that are gone."};
+
+class VersionsPart final : public part::Part {
+ public:
+  explicit VersionsPart(Versions& kept) : versions_(kept), agreement_(kept) {}
+  Agreement& agreement() { return agreement_; }
+
+  void start() override { versions_.start(); }
+  part::Readiness readiness() const override {
+    const Versions::State state = versions_.state();
+    if (state == Versions::State::behind)
+      return {part::Health::syncing, "versions", "the members' configuration has not been fetched yet"};
+    if (state == Versions::State::failed)
+      return {part::Health::wrong_configuration, "versions", "this node cannot run the current version"};
+    return {};
+  }
+  void collect(metrics::Samples& out) const override {
+    out.gauge("config_version", "The version of the cluster's configuration that runs. 0 is the node's file.",
+              {}, versions_.running_number());
+  }
+  void add_warnings(metrics::Warnings& out) const override {
+    const storage::Replicator* rows = versions_.plane().replicator();
+    if (versions_.state() == Versions::State::failed)
+      out.push_back({kVersionFailed, "This node cannot run the cluster's configuration, and serves nobody: " +
+                                         versions_.problem()});
+    if (versions_.state() == Versions::State::current && rows != nullptr && rows->is_degraded())
+      out.push_back({kVersionUnconfirmed,
+                     "This node runs version " + std::to_string(versions_.running_number()) +
+                         " of the configuration, and a node that it has not reached may have a later one"});
+  }
+
+ private:
+  Versions& versions_;
+  Agreement agreement_;
+};
+
+}  // namespace
 
 // So a node never has its file's policies in force in place of a version that it knows.
 void Node::begin_with_version() {
@@ -31,22 +79,9 @@ runtime::Task<Result<void>> Node::rehearse(Config fresh) {
 }
 
 void Node::serve_versions() {
-  if (versions_) agreement_ = std::make_unique<versions::Agreement>(*versions_);
-  serve_version_routes(*control_, versions_.get(), agreement_.get());
-  if (!versions_) return;
-  concerns_.emplace_back([this](std::vector<std::string>& concerns) {
-    if (versions_->state() == versions::Versions::State::failed)
-      concerns.push_back("This node cannot run the cluster's configuration, and serves nobody: " +
-                         versions_->problem());
-    if (versions_->state() == versions::Versions::State::current && plane_->replicator() != nullptr &&
-        plane_->replicator()->is_degraded())
-      concerns.push_back("This node runs version " + std::to_string(versions_->running_number()) +
-                         " of the configuration, and a node that it has not reached may have a later one");
-  });
-  metrics_.add_collector([this](metrics::Samples& out) {
-    out.gauge("config_version", "The version of the cluster's configuration that runs. 0 is the node's file.",
-              {}, versions_->running_number());
-  });
+  auto made = versions_ ? std::make_unique<VersionsPart>(*versions_) : nullptr;
+  serve_version_routes(*control_, versions_.get(), made ? &made->agreement() : nullptr);
+  versions_part_ = std::move(made);
 }
 
 }  // namespace kith::app

@@ -35,8 +35,17 @@ json::object summarize_cluster(const json::object& cluster) {
 
 json::object status_report(const StatusFacts& facts) {
   const gateway::GatewayConfig& served = facts.config.gateway;
-  json::array warnings(facts.warnings.begin(), facts.warnings.end());
-  json::array clusters, apps, connectors;
+  json::array warnings, details, clusters, apps, connectors;
+  for (const auto& [kind, message] : facts.warnings) {
+    warnings.emplace_back(message);
+    details.push_back(json::object{{"code", kind.code},
+                                   {"severity", name_of(kind.severity)},
+                                   {"message", message},
+                                   {"remedy", kind.remedy}});
+  }
+  json::value not_ready;
+  if (facts.readiness.health != part::Health::up)
+    not_ready = json::object{{"part", facts.readiness.part}, {"reason", facts.readiness.reason}};
   for (const json::value& cluster : facts.clusters)
     clusters.push_back(summarize_cluster(cluster.as_object()));
   for (const gateway::AppConfig& app : served.apps) apps.emplace_back(app.name);
@@ -46,7 +55,8 @@ json::object status_report(const StatusFacts& facts) {
   return {
       {"node", facts.node},
       {"version", version()},
-      {"status", gateway::to_string(facts.health)},
+      {"status", gateway::to_string(facts.readiness.health)},
+      {"not_ready", std::move(not_ready)},
       {"started", format_rfc3339(facts.started)},
       {"uptime_seconds", (facts.now - facts.started) / 1s},
       {"address",
@@ -60,7 +70,8 @@ json::object status_report(const StatusFacts& facts) {
       {"connections", total_of(facts, "kith_connections_open")},
       {"memory_bytes", total_of(facts, "process_resident_memory_bytes")},
       {"secret_provider", facts.secrets != nullptr ? json::value(facts.secrets->provider) : json::value()},
-      {"warnings", std::move(warnings)}};
+      {"warnings", std::move(warnings)},
+      {"warning_details", std::move(details)}};
 }
 
 }  // namespace kith::app

@@ -1,18 +1,18 @@
-// What needs attention on a node, in plain sentences. `kith status` and the dashboard show them, and the
-// gauge kith_warnings counts them. Each is derived from the present state, so it ends when its cause does.
+// The warnings that belong to no part: those of the node's health, its members, its reloads and its metrics.
 #pragma once
 
-#include "app/configuration/config.h"
+#include "app/configuration/reload.h"
 #include "gateway/health.h"
-#include "metrics/samples.h"
+#include "metrics/alarm.h"
 
 namespace kith::app {
 
-using Warnings = std::vector<std::string>;
-
-void warn_of_health(gateway::Health health, Warnings& warnings);
+void warn_of_health(gateway::Health health, metrics::Warnings& warnings);
 // cluster: from cluster::status_of().
-void warn_of_members(const json::object& cluster, Warnings& warnings);
-void warn_of_metrics(const metrics::Samples& samples, const Config& config, WallTime now, Warnings& warnings);
+void warn_of_members(const json::object& cluster, metrics::Warnings& warnings);
+void warn_of_reloads(const Reloader::Taken& last, const std::optional<RemoteSecrets::Status>& secrets,
+                     metrics::Warnings& warnings);
+void warn_of_metrics(const metrics::Samples& samples, const Config& config, WallTime now,
+                     metrics::Warnings& warnings);
 
 }  // namespace kith::app

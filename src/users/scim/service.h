@@ -12,12 +12,11 @@
 
 namespace kith::users::scim {
 
-class ScimService final : public admin::Service, public gateway::Provisioning {
+class ScimService final : public part::Part, public gateway::Provisioning {
  public:
   explicit ScimService(admin::ControlPlane& plane);
 
   void start() override;
-  runtime::Task<void> leave(MonoTime /*deadline*/) override { co_return; }
   runtime::Task<void> stop() override { return scope_.close(); }
   void collect(metrics::Samples& out) const override;
 

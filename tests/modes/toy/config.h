@@ -9,6 +9,7 @@ namespace kith::modes::toy {
 
 struct ToyConfig final : gateway::ModeConfig {
   std::string greeting = "hello";
+  bool is_closed = false;
   std::string cache;  // "": the main store
 
   std::string_view type() const override { return "toy"; }

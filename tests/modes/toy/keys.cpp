@@ -12,6 +12,7 @@ namespace kith::modes::toy {
 gateway::ModeType mode_type() {
   config::Keys<ToyConfig> own = {
       config::key("greeting", &ToyConfig::greeting, config::text(), "The response to `GET .../hello`."),
+      config::key("closed", &ToyConfig::is_closed, config::flag(), "Keeps the node from being ready."),
       config::key("cache", &ToyConfig::cache, config::name("the name of a cache"), "Where codes are kept."),
   };
   auto keys = gateway::app_keys("toy", "Kith issues and redeems codes.") + gateway::route_keys() +

@@ -1,6 +1,7 @@
 #include "modes/toy/notes.h"
 
 #include "admin/api/routes.h"
+#include "modes/toy/tally.h"
 
 namespace kith::modes::toy {
 namespace {
@@ -48,6 +49,11 @@ Result<void> attach(admin::RouteTable& table, admin::ControlPlane& plane) {
   return {};
 }
 
+Result<void> add_parts(part::Group& parts, runtime::Ports& /*ports*/, const Log& log) {
+  parts.keep(std::make_unique<Tally>(log.named("toy")));
+  return {};
+}
+
 }  // namespace
 
 const admin::Extension& admin_extension() {
@@ -55,6 +61,7 @@ const admin::Extension& admin_extension() {
       .kinds = kKinds,
       .openapi = {kOpenApi},
       .attach = attach,
+      .add_parts = add_parts,
       .status = admin::StatusRoute{"/toy", "toy", "getToy", "The greeting of the first toy."}};
   return extension;
 }

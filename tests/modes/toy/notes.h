@@ -1,4 +1,4 @@
-// The toy's kind of row, and its part of the admin API.
+// What the toy adds to a node: a kind of row, admin routes and a part.
 #pragma once
 
 #include "admin/extension.h"

@@ -12,6 +12,7 @@
 #include "http/read_body.h"
 #include "modes/toy/config.h"
 #include "modes/toy/notes.h"
+#include "modes/toy/tally.h"
 #include "state/stores.h"
 
 namespace kith::modes::toy {
@@ -33,6 +34,7 @@ struct Settings {
   std::string kind;
   const state::Store& store;
   const state::Rows* rows;  // null: the node keeps none
+  Tally* tally;             // null: no node runs, as in `kith explain`
 };
 
 class Toy final : public gateway::Mode {
@@ -53,7 +55,10 @@ class Toy final : public gateway::Mode {
  private:
   runtime::Task<Response> route(gateway::RequestContext& context) {
     const std::string& path = context.request().target.path;
-    if (path.ends_with("/hello")) co_return Response{200, settings_.greeting};
+    if (path.ends_with("/hello")) {
+      settings_.tally->count_one();
+      co_return Response{200, settings_.greeting};
+    }
     if (path.ends_with("/note")) co_return note(context.request().target.query);
     if (context.request().method != "POST") co_return Response{404, "no such endpoint"};
     auto body = co_await http::read_form(context.exchange, kMaxFormBytes);
@@ -121,8 +126,8 @@ class ToyFactory final : public gateway::ModeFactory {
 
 Result<std::shared_ptr<gateway::ModeFactory>> ToyConfig::build(const gateway::ModeSetup& setup) const {
   KITH_TRY(const state::Store* store, setup.stores.find(cache));
-  return std::shared_ptr<gateway::ModeFactory>(
-      std::make_shared<ToyFactory>(Settings{greeting, "toy/" + setup.app.name, *store, setup.stores.rows()}));
+  return std::shared_ptr<gateway::ModeFactory>(std::make_shared<ToyFactory>(Settings{
+      greeting, "toy/" + setup.app.name, *store, setup.stores.rows(), setup.stores.service<Tally>()}));
 }
 
 }  // namespace kith::modes::toy

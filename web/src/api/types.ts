@@ -113,4 +113,13 @@ export interface NodeStatus {
   started: string;
   memory_bytes: number;
   warnings: string[];
+  /** A node of release 0.3.0 has none. */
+  warning_details?: WarningDetail[];
+}
+
+export interface WarningDetail {
+  code: string;
+  severity: "warning" | "critical";
+  message: string;
+  remedy: string;
 }

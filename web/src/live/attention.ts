@@ -1,13 +1,14 @@
 // The warnings of all nodes as one list, in which a warning that several nodes have stands once.
-import type { ClusterNode, NodeStatus } from "../api/types";
+import type { ClusterNode, NodeStatus, WarningDetail } from "../api/types";
 import { some } from "../ui/format";
 
 export interface Concern {
   where: string;
   what: string;
+  detail?: WarningDetail;
 }
 
-type Reporting = Pick<NodeStatus, "warnings"> & { node_id: string };
+type Reporting = Pick<NodeStatus, "warnings" | "warning_details"> & { node_id: string };
 
 export function attentionOf(
   reports: Reporting[],
@@ -17,9 +18,11 @@ export function attentionOf(
   const holders = new Map<string, string[]>();
   for (const { node_id, warnings } of reports)
     for (const warning of new Set(warnings)) holders.set(warning, [...(holders.get(warning) ?? []), node_id]);
-  const concerns = [...holders].map(([what, ids]) => ({
+  const details = reports.flatMap((report) => report.warning_details ?? []);
+  const concerns: Concern[] = [...holders].map(([what, ids]) => ({
     where: ids.length > 1 && ids.length === reports.length && silent.length === 0 ? "All nodes" : some(ids),
     what,
+    detail: details.find(({ message }) => message === what),
   }));
   // Of a node that is offline the others tell.
   const online = silent.filter((id) => nodes.some((node) => node.node_id === id && node.status === "online"));

@@ -51,9 +51,15 @@ function Attention() {
           The cluster is {status.status}: {reason}. <Link to="/cluster">See the nodes</Link>
         </Notice>
       )}
-      {concerns.map(({ where, what }) => (
-        <Notice key={what} tone="warn">
+      {concerns.map(({ where, what, detail }) => (
+        <Notice key={what} tone={detail?.severity === "critical" ? "bad" : "warn"}>
           <b>{where}</b>: {what}
+          {detail && (
+            <>
+              <br />
+              <code>{detail.code}</code> {detail.remedy}
+            </>
+          )}
         </Notice>
       ))}
     </Card>

@@ -29,13 +29,10 @@ Result<std::string> stated_user_path(std::string_view text) {
 }
 
 // Every node with rows votes on limits, but a missing majority matters only where models can be called.
-class BlockedLimits final : public admin::Service {
+class BlockedLimits final : public part::Part {
  public:
   explicit BlockedLimits(Metering& metering) : metering_(metering) {}
 
-  void start() override {}
-  runtime::Task<void> leave(MonoTime /*deadline*/) override { co_return; }
-  runtime::Task<void> stop() override { co_return; }
   void collect(metrics::Samples& out) const override {
     out.gauge("llm_limits_blocked", "1 if this node has providers, and no majority for strict limits.", {},
               !metering_.quotas().has_quorum() && has_providers() ? 1 : 0);

@@ -14,11 +14,21 @@ bool is_provider_healthy(const Provider& provider, WallTime now) {
 
 std::span<const metrics::Alarm> gateway_alarms() {
   static constexpr std::array<metrics::Alarm, 3> kAlarms = {{
-      {"kith_llm_provider_healthy", std::nullopt,
-       "the model provider {provider} is failing: see kith admin providers get status"},
-      {"kith_llm_limits_blocked", 0,
-       "this node reaches no majority for strict limits and budgets, and refuses calls under them"},
-      {"kith_llm_usage_database_failing", 0, "the usage of models cannot be recorded: see the log"},
+      {"kith_llm_provider_healthy",
+       std::nullopt,
+       "the model provider {provider} is failing: see kith admin providers get status",
+       {"llm_provider_failing", metrics::Severity::warning,
+        "Check the provider's credential and its status. Calls go to their fallbacks meanwhile."}},
+      {"kith_llm_limits_blocked",
+       0,
+       "this node reaches no majority for strict limits and budgets, and refuses calls under them",
+       {"llm_limits_blocked", metrics::Severity::critical,
+        "Start the other nodes, or mend the network between them."}},
+      {"kith_llm_usage_database_failing",
+       0,
+       "the usage of models cannot be recorded: see the log",
+       {"llm_usage_failing", metrics::Severity::critical,
+        "Make room on the disk of storage.sqlite.path, or make that disk writable."}},
   }};
   return kAlarms;
 }

@@ -12,13 +12,10 @@ bool is_provider_healthy(const Provider& provider, WallTime now);
 std::span<const metrics::Alarm> gateway_alarms();
 
 // The plane outlives it.
-class ProviderMetrics final : public admin::Service {
+class ProviderMetrics final : public part::Part {
  public:
   explicit ProviderMetrics(const admin::ControlPlane& plane) : plane_(plane) {}
 
-  void start() override {}
-  runtime::Task<void> leave(MonoTime /*deadline*/) override { co_return; }
-  runtime::Task<void> stop() override { co_return; }
   void collect(metrics::Samples& out) const override;
 
  private:

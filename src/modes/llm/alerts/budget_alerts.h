@@ -20,13 +20,10 @@ struct Alert {
 };
 
 // On the control loop, unless a method says otherwise.
-class BudgetAlerts final : public admin::Service {
+class BudgetAlerts final : public part::Part {
  public:
   explicit BudgetAlerts(Metering& metering) : metering_(metering), refunds_(metering.plane().store()) {}
 
-  void start() override {}
-  runtime::Task<void> leave(MonoTime /*deadline*/) override { co_return; }
-  runtime::Task<void> stop() override { co_return; }
   void collect(metrics::Samples& out) const override;
 
   // From any thread. A strict budget refuses calls before its last cent is spent, which counts as 100 %.

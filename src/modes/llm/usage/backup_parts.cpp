@@ -1,11 +1,12 @@
-#include "modes/llm/usage/backup_parts.h"
-
+// What the gateway adds to a backup: the slots of limits and budgets, and the records of requests
+// (docs/formats/backups.md).
 #include <sqlite3.h>
 
 #include <boost/json/serialize.hpp>
 
 #include "admin/backup/backups.h"
 #include "base/text.h"
+#include "modes/llm/usage/metering.h"
 #include "modes/llm/usage/usage_queries.h"
 
 namespace kith::modes::llm {
@@ -252,15 +253,14 @@ class UsagePart final : public BackupPart {
 
 }  // namespace
 
-void add_backup_parts(Metering& metering, UsageStore& usage) {
-  admin::ControlPlane& plane = metering.plane();
-  plane.backups().add(std::make_unique<SpendingPart>(metering));
-  plane.backups().add(std::make_unique<UsagePart>(plane, usage));
-  plane.on_report("usage.held", [&usage](const json::object& query) {
-    return usage.read([&query](const std::string& path) { return find_held_records(path, query); });
+void Metering::add_backup_parts(part::BackupParts& out) {
+  out.push_back(std::make_unique<SpendingPart>(*this));
+  out.push_back(std::make_unique<UsagePart>(plane_, usage_));
+  plane_.on_report("usage.held", [this](const json::object& query) {
+    return usage_.read([&query](const std::string& path) { return find_held_records(path, query); });
   });
-  plane.on_report("usage.since", [&usage](const json::object& query) {
-    return usage.read([&query](const std::string& path) { return sum_records_since(path, query); });
+  plane_.on_report("usage.since", [this](const json::object& query) {
+    return usage_.read([&query](const std::string& path) { return sum_records_since(path, query); });
   });
 }
 

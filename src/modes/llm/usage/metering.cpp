@@ -1,7 +1,6 @@
 #include "modes/llm/usage/metering.h"
 
 #include "modes/llm/factory.h"
-#include "modes/llm/usage/backup_parts.h"
 #include "modes/llm/usage/usage_queries.h"
 #include "state/cas_store.h"
 
@@ -49,13 +48,6 @@ void Metering::attach() {
        .accept = [this] { return end_loss("the loss was accepted"); },
        .pack = [this] { return pack_loss(); },
        .take = [this](const json::object& packed, bool /*is_database*/) { take_loss(packed); }});
-  plane_.losses().watch([this] {
-    if (!quotas_->sync().has_twin()) return std::string();
-    return "a member has a copy of " + quota_file_.path() +
-           ", so calls under strict limits get 503. Stop the node with the copy, delete its files *.limits* "
-           "and *.usage*, and start it again";
-  });
-  add_backup_parts(*this, usage_);
   plane_.on_report("log", [this](const json::object& query) { return report_log(query); });
   plane_.on_report("reprice", [this](const json::object& query) { return report_repricing(query); });
   plane_.on_report("totals", [this](const json::object& query) {
@@ -85,6 +77,16 @@ runtime::Task<void> Metering::stop() {
 
 void Metering::set_retention(Retention retention) {
   loop_.post([this, retention] { usage_.set_retention(retention); });
+}
+
+void Metering::add_warnings(metrics::Warnings& out) const {
+  static constexpr metrics::WarningKind kCopied{
+      "limits_file_copied", metrics::Severity::critical,
+      "Give each node its own files, and never start a new node on a copy of a running one."};
+  if (quotas_->sync().has_twin())
+    out.push_back({kCopied, "a member has a copy of " + quota_file_.path() +
+                                ", so calls under strict limits get 503. Stop the node with the copy, delete "
+                                "its files *.limits* and *.usage*, and start it again"});
 }
 
 void Metering::collect(metrics::Samples& out) const {

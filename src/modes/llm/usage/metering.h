@@ -9,7 +9,7 @@
 
 namespace kith::modes::llm {
 
-class Metering final : public admin::Service, private metering::QuotaPorts {
+class Metering final : public part::Part, private metering::QuotaPorts {
  public:
   // Blocks until the quotas are loaded. The plane has its cluster, which has not started yet.
   static Result<std::unique_ptr<Metering>> open(admin::ControlPlane& plane);
@@ -17,6 +17,8 @@ class Metering final : public admin::Service, private metering::QuotaPorts {
   runtime::Task<void> leave(MonoTime deadline) override;
   runtime::Task<void> stop() override;
   void collect(metrics::Samples& out) const override;
+  void add_warnings(metrics::Warnings& out) const override;
+  void add_backup_parts(part::BackupParts& out) override;  // in backup_parts.cpp
 
   // After a backup of that time has been merged into the quotas.
   void note_restored(int64_t backup_ms);

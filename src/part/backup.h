@@ -3,6 +3,7 @@
 // On the control loop.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -11,7 +12,7 @@
 #include "base/time.h"
 #include "runtime/task.h"
 
-namespace kith::admin {
+namespace kith::part {
 
 struct BackupPage {
   // A page ends once its items take this much as JSON. One item may take up to 1 MiB.
@@ -68,12 +69,6 @@ class BackupPart {
  private:
   const Traits traits_;
 };
+using BackupParts = std::vector<std::unique_ptr<BackupPart>>;
 
-inline std::string_view word_of_part(std::string_view name) { return name.substr(0, name.find('/')); }
-
-// "1 key", "2 keys".
-inline std::string counted(int64_t count, std::string_view noun) {
-  return std::to_string(count).append(" ").append(noun).append(count == 1 ? "" : "s");
-}
-
-}  // namespace kith::admin
+}  // namespace kith::part

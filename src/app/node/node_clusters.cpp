@@ -1,0 +1,131 @@
+#include "app/node/node_clusters.h"
+
+#include "app/configuration/changes.h"
+#include "app/status/warnings.h"
+#include "cluster/metrics.h"
+#include "cluster/status.h"
+
+namespace kith::app {
+namespace {
+
+constexpr metrics::WarningKind kOtherConfiguration{
+    "config_differs", metrics::Severity::warning,
+    "Give all members the same files, and reload each of them."};
+constexpr metrics::WarningKind kCloned{"node_cloned", metrics::Severity::critical,
+                                       "Give each node its own node key, and never copy a node's files."};
+
+}  // namespace
+
+cluster::Cluster* NodeClusters::find(const std::string& name) const {
+  for (const auto& cluster : all)
+    if (cluster->name() == name) return cluster.get();
+  return nullptr;
+}
+
+// The first cluster that does not let this node serve decides. A request can be forwarded to its leader
+// only over the session cluster's links.
+cluster::Standing NodeClusters::standing() const {
+  MonoTime now = loop_.now();
+  for (const auto& cluster : all) {
+    cluster::Standing standing = cluster->standing(now);
+    if (standing.kind == cluster::Standing::Kind::serves) continue;
+    if (cluster.get() != sessions) standing.leader.reset();
+    return standing;
+  }
+  return {};
+}
+
+json::array NodeClusters::statuses() const {
+  json::array found;
+  for (const auto& cluster : all)
+    found.push_back(cluster::status_of(*cluster, loop_.now(), loop_.wall_now()));
+  return found;
+}
+
+std::string NodeClusters::other_configurations() const {
+  for (size_t i = 0; i < all.size(); ++i) {
+    const std::vector<std::string> names = digests[i]->differing_members();
+    if (names.empty()) continue;
+    return "cluster " + all[i]->name() + ": another configuration than this node's runs on " +
+           in_words(names);
+  }
+  return "";
+}
+
+std::vector<std::string> NodeClusters::reconfigure(const std::vector<cluster::ClusterConfig>& fresh) {
+  std::vector<std::string> refused;
+  for (const cluster::ClusterConfig& entry : fresh) {
+    cluster::Cluster* running = find(entry.name);
+    if (running == nullptr) continue;
+    if (running->reload_admission(entry.admission))
+      log_.info("admission reloaded", {{"cluster", entry.name}, {"banned", entry.admission.banned.size()}});
+    auto reloaded = running->reload_keys(entry.psks);
+    if (!reloaded) {
+      log_.error("the new pre-shared keys are refused; the cluster goes on with those it has",
+                 {{"cluster", entry.name}, {"error", reloaded.error().message()}});
+      refused.push_back("the new pre-shared keys of cluster " + entry.name + ": " +
+                        reloaded.error().message());
+    } else if (*reloaded) {
+      log_.info("pre-shared keys reloaded", {{"cluster", entry.name}, {"keys", entry.psks.size()}});
+    }
+  }
+  return refused;
+}
+
+void NodeClusters::start() {
+  for (const auto& cluster : all) cluster->start();
+}
+
+part::Readiness NodeClusters::readiness() const {
+  using part::Health;
+  for (const auto& cluster : all) {
+    const mesh::Refusal refusal = cluster->refusal();
+    // A cluster that logins do not depend on fails alone: the node is degraded, and goes on.
+    const bool is_secondary = sessions != nullptr && cluster.get() != sessions && cluster.get() != routing;
+    if (refusal != mesh::Refusal::none && is_secondary) continue;
+    if (refusal == mesh::Refusal::unknown_key || refusal == mesh::Refusal::retired_key)
+      return {Health::key_refused, "clusters", "the members refuse this node's pre-shared key"};
+    if (refusal != mesh::Refusal::none) return {Health::refused, "clusters", "the members refuse this node"};
+    switch (cluster->phase()) {
+      case cluster::Phase::syncing: return {Health::syncing, "clusters", "this node has not caught up yet"};
+      case cluster::Phase::ready: break;
+      case cluster::Phase::draining: return {Health::draining, "clusters", "this node is leaving"};
+      case cluster::Phase::left: return {Health::left, "clusters", "this node has left"};
+    }
+    if (!has_roots(*cluster))
+      return {Health::syncing, "roots", "the members' root secrets have not been fetched yet"};
+    if (cluster->has_wrong_clock())
+      return {Health::wrong_clock, "clusters", "this node's clock differs from the members'"};
+  }
+  return {};
+}
+
+void NodeClusters::collect(metrics::Samples& out) const {
+  for (size_t i = 0; i < all.size(); ++i) {
+    cluster::collect(*all[i], loop_.now(), out);
+    out.gauge("cluster_members_with_other_config", "Members of this version that run another configuration.",
+              {{"cluster", all[i]->name()}}, digests[i]->differing_members().size());
+    out.gauge("cluster_cloned", "1 while this node is not ready because another one has its node key.",
+              {{"cluster", all[i]->name()}}, all[i]->refusal() == mesh::Refusal::clone ? 1 : 0);
+  }
+}
+
+void NodeClusters::add_warnings(metrics::Warnings& out) const {
+  for (const json::value& status : statuses()) warn_of_members(status.as_object(), out);
+  if (std::string others = other_configurations(); !others.empty())
+    out.push_back({kOtherConfiguration, std::move(others)});
+  for (const cluster::ClusterConfig& entry : config_.clusters) {
+    const cluster::Cluster* running = find(entry.name);
+    if (running != nullptr && running->refusal() == mesh::Refusal::clone)
+      out.push_back({kCloned, "cluster " + entry.name + ": " + cluster::clone_advice(entry.node_key_file)});
+  }
+}
+
+runtime::Task<void> NodeClusters::disconnect() {
+  for (const auto& cluster : all) {
+    co_await cluster->leave(loop_.now() + kLeaveTimeout);
+    co_await cluster->stop();
+  }
+}
+
+}  // namespace kith::app

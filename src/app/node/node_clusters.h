@@ -1,0 +1,44 @@
+// The clusters of a node, as one of its parts.
+#pragma once
+
+#include "app/status/config_digests.h"
+#include "part/part.h"
+
+namespace kith::app {
+
+// The fields are set while the node is built, and do not change after that.
+struct NodeClusters final : part::Part {
+  // running: the node's configuration, which outlives this.
+  NodeClusters(const Config& running, runtime::Loop& loop, Log log)
+      : config_(running), loop_(loop), log_(std::move(log)) {}
+
+  cluster::Cluster* find(const std::string& name) const;  // null: the node does not run it
+  cluster::Standing standing() const;                     // from any thread
+  json::array statuses() const;                           // from cluster::status_of()
+  std::string other_configurations() const;               // a sentence, or nothing
+  // Takes the pre-shared keys and admission. Returns what is refused, and why.
+  std::vector<std::string> reconfigure(const std::vector<cluster::ClusterConfig>& fresh);
+
+  void start() override;
+  part::Readiness readiness() const override;
+  void collect(metrics::Samples& out) const override;
+  void add_warnings(metrics::Warnings& out) const override;
+  runtime::Task<void> disconnect() override;
+
+  std::vector<std::unique_ptr<cluster::Cluster>> all;
+  std::vector<std::unique_ptr<ConfigDigests>> digests;     // of each
+  cluster::Cluster* sessions = nullptr;                    // null: sessions are in Redis or local
+  cluster::Cluster* routing = nullptr;                     // null: nothing is forwarded
+  cluster::Cluster* events = nullptr;                      // null: marks go to no other cluster
+  std::function<bool(const cluster::Cluster&)> has_roots;  // those of its members; for any thread
+
+ private:
+  const Config& config_;
+  runtime::Loop& loop_;
+  const Log log_;
+};
+
+// How long a part has to hand over its last writes and to tell the members.
+inline constexpr Duration kLeaveTimeout = 3s;
+
+}  // namespace kith::app

@@ -1,0 +1,222 @@
+#include "app/node/node_journals.h"
+
+#include <algorithm>
+
+#include "admin/backup/table_parts.h"
+#include "cluster/links/node_key.h"
+#include "journal/file.h"
+#include "roots/disk_key.h"
+#include "state/local_records.h"
+
+namespace kith::app {
+namespace {
+
+constexpr std::string_view kLocalJournal = "local";
+// How long `kith status` tells of damage, which needs no repair but explains why users had to log in again.
+constexpr auto kDamageShown = std::chrono::hours(24);
+
+constexpr metrics::WarningKind kNodeKeyUnsaved{
+    "node_key_unsaved", metrics::Severity::warning,
+    "Make the folder of nodeKey.file writable, and restart the node."};
+constexpr metrics::WarningKind kFolderUnwritable{
+    "state_folder_unwritable", metrics::Severity::critical,
+    "Give the node a state folder of its own, on a disk that has room and that its user may write to."};
+constexpr metrics::WarningKind kJournalDamaged{
+    "journal_damaged", metrics::Severity::warning,
+    "Check the disk. Clients get new tokens when their users log in, and the warning ends after a day."};
+constexpr metrics::WarningKind kGrantsWithheld{
+    "grants_withheld", metrics::Severity::critical,
+    "See kith members for the former members, and start or forget each of them."};
+
+runtime::Task<bool> sync_journal(cluster::StateJournal* journal) {
+  if (journal == nullptr) co_return false;
+  co_return co_await journal->wait(true);
+}
+
+// What a damaged key has sealed is lost either way.
+Result<crypto::Secret> load_or_replace_key(const std::string& path, platform::Runtime& machine) {
+  runtime::Ports& ports = machine.control_ports();
+  auto key = roots::load_disk_key(path, ports.files, ports.entropy);
+  if (key || key.error().code() != Code::invalid) return key;
+  KITH_TRY_VOID(machine.disk().rename(path, path + ".unreadable"));
+  return roots::load_disk_key(path, ports.files, ports.entropy);
+}
+
+}  // namespace
+
+Duration longest_token(const gateway::GatewayConfig& config) {
+  Duration longest(0);
+  for (const identity::ConnectorConfig& entry : config.connectors)
+    longest = std::max(longest, entry->bearer_max_age());
+  for (const auto& [key, block] : config.blocks) longest = std::max(longest, block.mode->bearer_max_age());
+  return longest;
+}
+
+Result<crypto::Secret> NodeJournals::folder_key(std::string_view name) {
+  return load_or_replace_key(folder_.path(name), runtime_);
+}
+
+// Files without their key are opened all the same, with one that fits none, so that they count as damaged.
+cluster::StateJournalOptions NodeJournals::state_journal(std::string_view name) {
+  cluster::StateJournalOptions options{.token_age = longest_token(config_.gateway)};
+  if (!folder_.is_held() && !folder_.is_unreadable()) return options;
+  runtime::Ports& ports = runtime_.control_ports();
+  const std::string directory = folder_.path(name);
+  auto key = folder_.is_held() ? load_or_replace_key(folder_.path("journal-key"), runtime_)
+                               : Result<crypto::Secret>(Error(Code::io, folder_.problem()));
+  if (key) {
+    options.files = {.directory = directory, .key = std::move(*key)};
+    return options;
+  }
+  state_problem_ = key.error().message();
+  if (folder_.is_held() && !ports.files.exists(directory)) return options;
+  Bytes random(journal::kSealKeyBytes);
+  ports.entropy.fill(random);
+  options.files = {.directory = directory, .key = crypto::Secret(std::move(random))};
+  return options;
+}
+
+cluster::StateJournalOptions NodeJournals::state_journal(const cluster::ClusterConfig& entry) {
+  if (!entry.journal.directory.empty()) return {.token_age = longest_token(config_.gateway)};
+  return state_journal("cluster-" + http::encode_component(entry.name));
+}
+
+// A node key that the disk does not take costs the node its name among the members, and nothing else. Any
+// other failure is a mistake in the configuration, which Cluster::open reports.
+cluster::ClusterConfig NodeJournals::with_node_key(cluster::ClusterConfig entry) {
+  runtime::Ports& ports = runtime_.control_ports();
+  if (entry.node_key_file.empty() || ports.files.exists(entry.node_key_file)) return entry;
+  const auto made =
+      cluster::load_node_key(entry.node_key_file, ports.files, ports.entropy, log_.named("cluster"));
+  if (made || (folder_.is_usable() && !is_disk_fault(made.error()))) return entry;
+  log_.warn("the node key cannot be saved: this node has a new id at each start",
+            {{"cluster", entry.name}, {"error", made.error().message()}});
+  node_key_problems_.push_back(made.error().message());
+  entry.node_key_file.clear();
+  return entry;
+}
+
+void NodeJournals::keep_records(const Bytes& handed_over, admin::ControlPlane* plane) {
+  plane_ = plane;
+  cluster::StateJournalOptions options;
+  if (uses_local_records()) options = state_journal(kLocalJournal);
+  if (!options.files.directory.empty()) {
+    local_journal_ =
+        cluster::StateJournal::open(std::move(options), runtime_.disk(), runtime_.control_ports(),
+                                    *state::local_table(local_records_), log_.named("journal"));
+    // Its grants are this node's alone, but any member may have revoked their user.
+    if (cluster::Cluster* events = clusters_.events) {
+      local_journal_->withhold_while([events] { return events->may_lack_revocations(); });
+      if (local_journal_->has_read_grants()) events->await_former_members_without_end();
+    }
+    state::keep_local_records(local_records_, *local_journal_);
+  }
+  state::restore_local_records(local_records_, handed_over, runtime_.control().wall_now());
+  has_own_memory_ = !handed_over.empty();
+  if (const std::string& why = folder_.is_usable() ? state_problem_ : folder_.problem(); !why.empty())
+    log_.warn("the state folder cannot be written",
+              {{"reason", why}, {"a_stop_loses", lost_at_a_stop(config_)}});
+}
+
+// A node that has been alone has marks there, whatever it is now.
+bool NodeJournals::uses_local_records() const {
+  if (config_.gateway.session.store == gateway::SessionConfig::Store::local) return true;
+  if (clusters_.sessions == nullptr && clusters_.events == nullptr) return true;
+  return folder_.is_held() && runtime_.control_ports().files.exists(folder_.path("local"));
+}
+
+// What a node revoked while it had no cluster. Only until it has met a member: later the marks of its own
+// table may be those that stand in for a damaged journal, and concern no other node.
+void NodeJournals::carry_marks_into_cluster() {
+  static constexpr size_t kBatchBytes = 64 << 10;
+  cluster::Cluster* cluster = clusters_.events != nullptr ? clusters_.events : clusters_.sessions;
+  if (cluster == nullptr || !cluster->former_members().all().empty()) return;
+  if (!folder_.is_held() || (local_journal_ && local_journal_->has_ended_all())) return;
+  replication::SnapshotCursor cursor;
+  for (bool has_more = true; has_more;) {
+    std::vector<replication::StateEntry> entries;
+    has_more = state::local_table(local_records_)->next(cursor, kBatchBytes, entries);
+    for (const replication::StateEntry& entry : entries) {
+      if (entry.store != replication::StoreId::mark) return;  // they come first
+      const std::optional<store::Mark> mark = store::Mark::decode(entry.state);
+      if (!mark) continue;
+      replication::Op op;
+      op.dot.origin.node = cluster->id();
+      op.store = entry.store;
+      op.kind = static_cast<uint8_t>(store::MarkOp::set);
+      op.key = entry.key;
+      op.hlc = mark->hlc;
+      op.expires_ms = mark->keep_until_ms;
+      if (cluster->tables().apply(op, runtime_.control().wall_now()) == store::Merged::marked)
+        cluster->writes().append(std::move(op));
+    }
+  }
+}
+
+void NodeJournals::add_backup_parts(part::BackupParts& out) {
+  for (const auto& cluster : clusters_.all)
+    admin::add_table_parts(out, *plane_,
+                           {.cluster = cluster.get(), .is_main = cluster.get() == clusters_.sessions});
+  if (uses_local_records())
+    admin::add_table_parts(out, *plane_,
+                           {.local = &local_records_,
+                            .is_main = clusters_.sessions == nullptr,
+                            .is_alone = clusters_.all.empty(),
+                            .sync_local = [this] { return sync_journal(local_journal_.get()); }});
+}
+
+// The former program's memory has all that its journal had.
+void NodeJournals::start() {
+  if (!local_journal_) return;
+  local_journal_->start();
+  (void)local_journal_->settle(has_own_memory_);
+}
+
+runtime::Task<void> NodeJournals::stop() {
+  if (local_journal_) co_await local_journal_->close();
+}
+
+std::vector<const cluster::StateJournal*> NodeJournals::state_journals() const {
+  std::vector<const cluster::StateJournal*> journals;
+  if (local_journal_) journals.push_back(local_journal_.get());
+  for (const auto& cluster : clusters_.all)
+    if (cluster->state_journal() != nullptr) journals.push_back(cluster->state_journal());
+  return journals;
+}
+
+// A disk that was full at the start may have room by now, which the journals know.
+std::string NodeJournals::why_not_durable() const {
+  const auto journals = state_journals();
+  for (const cluster::StateJournal* journal : journals)
+    if (!journal->failing().empty()) return journal->failing();
+  if (!state_problem_.empty()) return state_problem_;
+  return journals.empty() ? folder_.problem() : "";
+}
+
+void NodeJournals::collect(metrics::Samples& out) const {
+  out.gauge("state_durable", "0 while the node cannot write to its state folder.", {},
+            why_not_durable().empty());
+}
+
+void NodeJournals::add_warnings(metrics::Warnings& out) const {
+  for (const std::string& why : node_key_problems_)
+    out.push_back({kNodeKeyUnsaved,
+                   "The node key cannot be saved, so this node has a new id at each start: " + why + "."});
+  if (const std::string why = why_not_durable(); !why.empty())
+    out.push_back({kFolderUnwritable, "The state folder cannot be written (" + why + "). A stop loses " +
+                                          lost_at_a_stop(config_) + "."});
+  const bool is_recent = runtime_.control().wall_now() - started_ < kDamageShown;
+  for (const cluster::StateJournal* journal : state_journals()) {
+    if (journal->has_ended_all() && is_recent)
+      out.push_back(
+          {kJournalDamaged, "The journal in " + journal->directory() +
+                                " was damaged, so all grants and tokens from before the start were ended."});
+    if (journal->is_withholding() && journal->has_read_grants())
+      out.push_back(
+          {kGrantsWithheld,
+           "Grants from before the start are refused until the former members are back, which may have "
+           "revoked them. Start those members, or give them up with kith forget."});
+  }
+}
+
+}  // namespace kith::app

@@ -1,0 +1,61 @@
+// The journals and keys that a node keeps in its state folder without being configured to, and what it says
+// when it cannot (docs/decisions/0046-state-folder.md).
+#pragma once
+
+#include "admin/control_plane.h"
+#include "app/node/node_clusters.h"
+#include "app/node/state_folder.h"
+#include "platform/runtime.h"
+
+namespace kith::app {
+
+// How long after its issue some bearer token is accepted.
+Duration longest_token(const gateway::GatewayConfig& config);
+
+class NodeJournals final : public part::Part {
+ public:
+  // All of them outlive this. local_records: the session table that belongs to no cluster.
+  NodeJournals(const Config& running, const StateFolder& folder, platform::Runtime& machine,
+               const NodeClusters& clusters, state::SessionStore& local_records, Log log)
+      : config_(running),
+        folder_(folder),
+        runtime_(machine),
+        clusters_(clusters),
+        local_records_(local_records),
+        log_(std::move(log)) {}
+
+  Result<crypto::Secret> folder_key(std::string_view name);  // made if it is missing or damaged
+  // These two for a cluster that is about to be opened.
+  cluster::StateJournalOptions state_journal(const cluster::ClusterConfig& entry);
+  cluster::ClusterConfig with_node_key(cluster::ClusterConfig entry);
+  // Once the clusters have their roles. handed_over: the records from before a restart. plane: may be null.
+  void keep_records(const Bytes& handed_over, admin::ControlPlane* plane);
+  void carry_marks_into_cluster();  // once the clusters have started
+
+  void add_backup_parts(part::BackupParts& out) override;
+  void start() override;
+  void collect(metrics::Samples& out) const override;
+  void add_warnings(metrics::Warnings& out) const override;
+  runtime::Task<void> stop() override;
+
+ private:
+  cluster::StateJournalOptions state_journal(std::string_view name);
+  bool uses_local_records() const;
+  std::vector<const cluster::StateJournal*> state_journals() const;
+  std::string why_not_durable() const;
+
+  const Config& config_;
+  const StateFolder& folder_;
+  platform::Runtime& runtime_;
+  const NodeClusters& clusters_;
+  state::SessionStore& local_records_;
+  const Log log_;
+  const WallTime started_ = runtime_.control().wall_now();
+  admin::ControlPlane* plane_ = nullptr;
+  std::unique_ptr<cluster::StateJournal> local_journal_;  // of the local records; may be null
+  bool has_own_memory_ = false;                           // records were handed over
+  std::string state_problem_;                             // why the journals have no key
+  std::vector<std::string> node_key_problems_;
+};
+
+}  // namespace kith::app

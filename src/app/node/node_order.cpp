@@ -1,0 +1,68 @@
+// The list of a node's parts. They start, leave and disconnect in this order, and stop in the reverse one.
+#include "admin/backup/backups.h"
+#include "app/node/node_parts.h"
+#include "app/node/node_users.h"
+#include "runtime/sync.h"
+
+namespace kith::app {
+namespace {
+
+// What only has a place in the order. Either function may be empty.
+class Step final : public part::Part {
+ public:
+  using Stop = std::function<runtime::Task<void>()>;
+  Step(std::function<void()> start, Stop stop) : start_(std::move(start)), stop_(std::move(stop)) {}
+
+  void start() override {
+    if (start_) start_();
+  }
+  runtime::Task<void> stop() override { return stop_ ? stop_() : Part::stop(); }
+
+ private:
+  const std::function<void()> start_;
+  const Stop stop_;
+};
+
+runtime::Task<bool> stop_listener_here(admin::Listener& listener, runtime::Loop& here) {
+  co_await listener.stop(here.now() + kLeaveTimeout);
+  co_return true;
+}
+
+runtime::Task<void> stop_listener(admin::Listener& listener, runtime::Loop& from, runtime::Loop& there) {
+  auto stop = [&listener, &there] { return stop_listener_here(listener, there); };
+  (void)co_await runtime::run_on<bool>(from, there, stop);
+}
+
+}  // namespace
+
+void Node::list_parts() {
+  const auto step = [this](std::function<void()> start, Step::Stop stop = nullptr) {
+    parts_.keep(std::make_unique<Step>(std::move(start), std::move(stop)));
+  };
+  if (redis_.sessions) step(nullptr, [this] { return redis_.sessions->stop(); });
+  parts_.add(&journals_);
+  parts_.add(&clusters_);
+  step([this] { journals_.carry_marks_into_cluster(); });
+  parts_.add(roots_part_.get());
+  parts_.add(users_.get());
+  parts_.add(plane_.get());
+  for (part::Part* of_a_mode : mode_parts_.parts()) parts_.add(of_a_mode);
+  step([this] { control_->start(); },
+       [this] { return control_->stop(runtime_.control().now() + kLeaveTimeout); });
+  if (admin_)
+    step([this] { admin_ports().loop.post([this] { admin_->start(); }); },
+         [this] { return stop_listener(*admin_, runtime_.control(), admin_ports().loop); });
+  parts_.add(&vitals_);
+  parts_.add(acme_.get());
+  parts_.add(telemetry_.get());
+  step([this] { reloader_.watch(reload_scope_, config_); });
+  parts_.add(versions_part_.get());
+
+  parts_.reload(*routes_);
+  if (!plane_) return;
+  part::BackupParts backed_up;
+  parts_.add_backup_parts(backed_up);
+  plane_->backups().hold(std::move(backed_up));
+}
+
+}  // namespace kith::app

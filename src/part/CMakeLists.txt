@@ -1,0 +1,1 @@
+kith_room(part ROOMS base runtime metrics)

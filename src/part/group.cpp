@@ -1,0 +1,51 @@
+#include "part/group.h"
+
+#include "runtime/scope.h"
+
+namespace kith::part {
+
+void Group::reload(const gateway::Routes& routes) {
+  for (Part* part : parts_) part->reload(routes);
+}
+
+void Group::add_backup_parts(BackupParts& out) {
+  for (Part* part : parts_) part->add_backup_parts(out);
+}
+
+void Group::start() {
+  for (Part* part : parts_) part->start();
+}
+
+Readiness Group::readiness() const {
+  for (const Part* part : parts_)
+    if (const Readiness found = part->readiness(); found.health != Health::up) return found;
+  return {};
+}
+
+void Group::collect(metrics::Samples& out) const {
+  for (const Part* part : parts_) part->collect(out);
+}
+
+void Group::add_warnings(metrics::Warnings& out) const {
+  for (const Part* part : parts_) part->add_warnings(out);
+}
+
+runtime::Task<void> Group::drain() {
+  runtime::Scope all;
+  for (Part* part : parts_) all.spawn(part->drain());
+  co_await all.close();
+}
+
+runtime::Task<void> Group::leave(MonoTime deadline) {
+  for (Part* part : parts_) co_await part->leave(deadline);
+}
+
+runtime::Task<void> Group::disconnect() {
+  for (Part* part : parts_) co_await part->disconnect();
+}
+
+runtime::Task<void> Group::stop() {
+  for (size_t i = parts_.size(); i > 0; --i) co_await parts_[i - 1]->stop();
+}
+
+}  // namespace kith::part

@@ -1,0 +1,51 @@
+// A node is a list of parts (docs/decisions/0077-parts.md).
+//
+// Problem: a feature that the node wires by hand is easily left out of the status, a backup or the shutdown.
+// Idea: each feature is a Part, and the node asks every part each question. A part overrides what concerns
+// it. Every method runs on the control loop, unless it says otherwise.
+#pragma once
+
+#include "metrics/samples.h"
+#include "metrics/warning.h"
+#include "part/backup.h"
+#include "part/health.h"
+
+namespace kith::gateway {
+struct Routes;
+}
+
+namespace kith::part {
+
+// Why a node should get no requests. The texts last as long as the part.
+struct Readiness {
+  Health health = Health::up;
+  std::string_view part{}, reason{};  // "users", "it has not yet fetched the members' users"
+};
+
+class Part {
+ public:
+  virtual ~Part() = default;
+
+  // Once before start(), and then whenever a reload has put other routes in force. It cannot refuse them.
+  virtual void reload(const gateway::Routes& /*routes*/) {}
+  // Once before start(), on a node with a control plane. What is added may refer to this part.
+  virtual void add_backup_parts(BackupParts& /*out*/) {}
+  // In the order of the list. What can fail was done when the part was made.
+  virtual void start() {}
+
+  // From any thread, for every request: read atomics, and nothing else.
+  virtual Readiness readiness() const { return {}; }
+  virtual void collect(metrics::Samples& /*out*/) const {}
+  virtual void add_warnings(metrics::Warnings& /*out*/) const {}
+
+  // A node ends in these four steps. First all parts at once, while the last requests are served.
+  virtual runtime::Task<void> drain() { co_return; }
+  // In the order of the list, after the last request: hands over to the members what they need.
+  virtual runtime::Task<void> leave(MonoTime /*deadline*/) { co_return; }
+  // In the order of the list: the clusters are left, and what runs over their links ends.
+  virtual runtime::Task<void> disconnect() { co_return; }
+  // In reverse order: ends the part's tasks, and closes its files.
+  virtual runtime::Task<void> stop() { co_return; }
+};
+
+}  // namespace kith::part
