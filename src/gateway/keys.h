@@ -71,7 +71,7 @@ template <class M>
 std::pair<std::string, config::Codec<AppConfig>> app_type(config::Keys<AppConfig> keys) {
   config::Codec<AppConfig> codec = config::object<AppConfig>(std::move(keys));
   codec.read = [read = codec.read](config::Reader& reader, const config::Node& node, AppConfig& app) {
-    edit_mode<M>(app);
+    edit_mode<M>(app).take_defaults(reader.around().compatibility);
     read(reader, node, app);
   };
   return {std::string(M().type()), std::move(codec)};

@@ -58,6 +58,8 @@ class ModeFactory {
   virtual std::vector<ModeListener> listeners() const { return {}; }
   // For the mode's status route (admin/extension.h): its work on this node, without secrets.
   virtual json::object status() const { return {}; }
+  // For the response to a reload: what is still in force although the configuration no longer has it.
+  virtual std::vector<std::string> notices(WallTime /*now*/) const { return {}; }
   // Null unless the mode issues tokens. It lasts as long as the factory.
   virtual TokenIssuer* token_issuer() { return nullptr; }
   // Null unless users make keys for themselves in this mode. It lasts as long as the factory.
@@ -95,6 +97,8 @@ class ModeConfig {
   virtual ~ModeConfig() = default;
   // The app's `type`, or the key of the top-level block.
   virtual std::string_view type() const = 0;
+  // Before the keys are read: sets the defaults that depend on the level.
+  virtual void take_defaults(Compatibility /*level*/) {}
   // Reports what the table of keys cannot. path: of the app.
   virtual void check(const Checks& checks, const std::string& path, const AppConfig& app) const = 0;
   // Whether an app without policies denies everything, which is worth a warning.
