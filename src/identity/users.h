@@ -33,6 +33,8 @@ enum class Proof : uint8_t {
   login,  // also a password that was checked
 };
 
+class DirectoryIds;  // directory_ids.h
+
 // From any loop, and no method waits.
 class Users {
  public:
@@ -51,6 +53,7 @@ class Users {
   // A directory or provider was asked about a user again. `present` has the subject of the login, and the
   // claims as they are now. The record is written only if it changes.
   virtual void note_check(const Identity& present, WallTime when, bool is_gone) = 0;
+  virtual DirectoryIds* directory_ids() { return nullptr; }
 };
 
 Error disabled_user();  // denied

@@ -118,6 +118,10 @@ Result<UserRecords::Choice> UserRecords::choose_subject(const Identity& identity
                      ": check idAttribute, and that the service account may read it",
                  Side::config);
   }
+  if (const rows::RowPtr former = link(SubjectLink::former_id, connector, id)) {
+    if (const std::optional<UserRecord> own = record(connector, former->body))
+      return Choice{.subject = former->body, .is_linked = true, .id = own->immutable_id};
+  }
   if (const rows::RowPtr linked = link(SubjectLink::immutable_id, connector, id)) {
     // Otherwise another node had given the subject away first.
     const std::optional<UserRecord> own = record(connector, linked->body);
@@ -139,6 +143,58 @@ Result<UserRecords::Choice> UserRecords::choose_subject(const Identity& identity
   // It follows from the id, so nodes that have not heard of each other choose the same.
   const std::string hash = subject_row_id(SubjectLink::immutable_id, connector, id);
   return Choice{identity.subject + "~" + hex(as_bytes(hash).first(kSuffixBytes)), false, holder->subject};
+}
+
+UserRecords::Standing UserRecords::standing_of(const Identity& entry) const {
+  const std::string id = immutable_id_of(entry);
+  if (id.empty()) return {};
+  for (const SubjectLink by : {SubjectLink::former_id, SubjectLink::immutable_id})
+    if (const rows::RowPtr linked = link(by, entry.connector, id))
+      return {Standing::Kind::known, linked->body};
+  std::optional<UserRecord> user = renamed_to(entry);
+  if (!user) user = holder_of_name(entry);
+  if (!user || !are_two_people(user->immutable_id, id) ||
+      identity::ldap::fold_case(user->username) != identity::ldap::fold_case(entry.subject))
+    return {};
+  // In doubt, a newcomer gets no leaver's subject, and a disabled user gets no new one.
+  const bool is_barred = !disabled_.of(user_key(user->connector, user->subject)).empty();
+  const std::string name = shown_text(first_value(entry, "name"));
+  if (!is_barred && !name.empty() && !user->name.empty() && name != user->name) return {};
+  return {Standing::Kind::in_doubt, user->subject, is_barred && name == user->name};
+}
+
+std::vector<std::string> UserRecords::known_names(std::string_view connector) const {
+  std::vector<std::string> names;
+  for (const rows::RowPtr& row : store_.table().all(kUserRecords)) {
+    std::optional<UserRecord> user = decode_user(row->body, false);
+    if (user && user->connector == connector && !user->immutable_id.empty() && !user->username.empty())
+      names.push_back(std::move(user->username));
+  }
+  return names;
+}
+
+// The record gets the new id, so that a node of release 0.3.0 follows a directory that was rebuilt.
+void UserRecords::take_new_ids(std::span<const Identity> entries) {
+  const std::lock_guard lock(mutex_);
+  if (!may_write()) return;
+  for (const Identity& entry : entries) {
+    const Standing standing = standing_of(entry);
+    if (standing.kind != Standing::Kind::in_doubt) continue;
+    std::optional<UserRecord> user = record(entry.connector, standing.subject, true);
+    if (!user) continue;
+    const auto bind = [&](SubjectLink by, std::string_view text) {
+      write(kUserSubjects, subject_row_id(by, entry.connector, text), standing.subject);
+    };
+    bind(SubjectLink::former_id, user->immutable_id);
+    user->immutable_id = immutable_id_of(entry);
+    write_record(*user, true);
+    bind(SubjectLink::immutable_id, user->immutable_id);
+    if (!have_ids_changed(entry.connector)) bind(SubjectLink::changed_ids, "");
+  }
+}
+
+bool UserRecords::have_ids_changed(std::string_view connector) const {
+  return link(SubjectLink::changed_ids, connector, "") != nullptr;
 }
 
 // Until the members' rows are here, this node cannot know who was first.
@@ -219,9 +275,10 @@ Result<void> UserRecords::admit(Identity& identity, Proof proof) {
   if (!is_ready()) return Error(Code::unavailable, "this node has yet to get the users of its members");
   if (proof != Proof::none && disabled_.is_unknown())
     return Error(Code::unavailable, "this node has lost who is disabled");
-  const std::string id = immutable_id_of(identity);
+  std::string id = immutable_id_of(identity);
   const std::lock_guard lock(mutex_);
   KITH_TRY(const Choice choice, choose_subject(identity, id));
+  if (!choice.id.empty()) id = choice.id;
   give_subject(identity, choice.subject);
   gateway::Provisioned verdict = gateway::Provisioned::allowed;
   if (proof != Proof::none)

@@ -6,11 +6,12 @@
 
 #include "admin/access/known_users.h"
 #include "gateway/provisioning.h"
+#include "identity/directory_ids.h"
 #include "users/disabled_users.h"
 
 namespace kith::users {
 
-class UserRecords final : public admin::KnownUsers {
+class UserRecords final : public admin::KnownUsers, private identity::DirectoryIds {
  public:
   // All outlive this.
   UserRecords(UserStore& store, const DisabledUsers& disabled, const runtime::Clock& clock, Log log)
@@ -22,6 +23,7 @@ class UserRecords final : public admin::KnownUsers {
   std::string immutable_id(std::string_view connector, std::string_view subject) const override;
   void note_check(const identity::Identity& present, WallTime when, bool is_gone) override;
   std::optional<Maker> maker(std::string_view connector, std::string_view subject) const override;
+  identity::DirectoryIds* directory_ids() override { return this; }
 
   // From now on admit() also refuses whom SCIM has disabled. provisioning: outlives this, or is null.
   void consult(gateway::Provisioning* provisioning, std::vector<identity::ConnectorConfig> connectors);
@@ -40,7 +42,13 @@ class UserRecords final : public admin::KnownUsers {
     std::string subject;
     bool is_linked = false;   // the immutable id leads to it already
     std::string holder = {};  // the subject of somebody else who has had the name
+    std::string id = {};      // that the record keeps, where the user has come with a former one
   };
+
+  Standing standing_of(const identity::Identity& entry) const override;
+  std::vector<std::string> known_names(std::string_view connector) const override;
+  void take_new_ids(std::span<const identity::Identity> entries) override;
+  bool have_ids_changed(std::string_view connector) const override;
 
   rows::RowPtr link(SubjectLink by, std::string_view connector, std::string_view text) const;
   std::optional<UserRecord> holder_of_name(const identity::Identity& identity) const;

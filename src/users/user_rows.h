@@ -61,6 +61,8 @@ enum class SubjectLink : uint8_t {
   folded_name = 2,   // of a directory's subject that is not in lower case
   reused_name = 3,   // the subject itself, once somebody else has come under that name
   present_name = 4,  // of a directory's user, in lower case, where that is not the subject
+  former_id = 5,     // that a directory gave its user before, or that another of its servers gives
+  changed_ids = 6,   // of no text: the connector has links of the type former_id
 };
 std::string subject_row_id(SubjectLink link, std::string_view connector, std::string_view text);
 

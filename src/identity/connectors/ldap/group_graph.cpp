@@ -16,7 +16,7 @@ void append_indexed(const std::unordered_map<std::string, std::vector<size_t>>& 
 }  // namespace
 
 GroupGraph::GroupGraph(const Entries& groups, const GroupNames& names, bool nested)
-    : nested_(nested), names_(groups.size()), parents_(groups.size()) {
+    : nested_(nested), namesakes_(names.namesakes()), names_(groups.size()), parents_(groups.size()) {
   for (size_t i = 0; i < groups.size(); ++i) {
     const SearchEntry& group = groups[i];
     names_[i] = names.of(group);
@@ -50,6 +50,7 @@ std::vector<std::string> GroupGraph::groups_of(const SearchEntry& user) const {
       if (nested_) level.insert(level.end(), parents_[group].begin(), parents_[group].end());
     }
   }
+  namesakes_.add_names(names);
   return {names.begin(), names.end()};
 }
 

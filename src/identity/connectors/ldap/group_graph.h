@@ -23,6 +23,7 @@ class GroupGraph {
   void add_parents(const SearchEntry& entry, std::vector<size_t>& out) const;
 
   bool nested_;
+  Namesakes namesakes_;
   std::vector<std::string> names_;
   std::vector<std::vector<size_t>> parents_;  // of each group
   Index by_dn_, by_sid_, by_member_, by_member_uid_;

@@ -28,6 +28,25 @@ struct NamedGroup {
 
 }  // namespace
 
+void Namesakes::note(std::vector<std::string> values, std::vector<std::string> names) {
+  Shared& shared = by_first_value_[values.front()];
+  shared = {std::move(values), std::move(names)};
+}
+
+void Namesakes::add_names(std::set<std::string>& groups) const {
+  if (by_first_value_.empty()) return;
+  std::vector<std::string> names;
+  for (const std::string& group : groups) {
+    const auto found = by_first_value_.find(group);
+    if (found == by_first_value_.end()) continue;
+    const Shared& shared = found->second;
+    if (std::ranges::all_of(shared.values,
+                            [&groups](const std::string& one) { return groups.contains(one); }))
+      names.insert(names.end(), shared.names.begin(), shared.names.end());
+  }
+  groups.insert(names.begin(), names.end());
+}
+
 GroupNames::GroupNames(const std::string& name_attribute, const Entries& groups) {
   std::unordered_map<std::string, std::vector<NamedGroup>> by_name;
   for (const SearchEntry& entry : groups) {
@@ -46,6 +65,13 @@ GroupNames::GroupNames(const std::string& name_attribute, const Entries& groups)
       by_dn_[group.key] =
           keeps_name && !group.is_named_as_other_dn() ? group.name : group.qualified_name(name_attribute);
     }
+    if (namesakes.size() == 1 || has_owner) continue;
+    std::vector<std::string> values, names;
+    for (const NamedGroup& group : namesakes) {
+      values.push_back(by_dn_[group.key]);
+      if (!first_rdn_value(group.name)) names.push_back(group.name);
+    }
+    namesakes_.note(std::move(values), std::move(names));
   }
 }
 

@@ -5,11 +5,27 @@
 // which a domain gives out once.
 #pragma once
 
+#include <set>
 #include <unordered_map>
 
 #include "identity/connectors/ldap/searches.h"
 
 namespace kith::identity::ldap {
+
+// Who is in all groups of a name is also in the one that a rule means by it.
+class Namesakes {
+ public:
+  // values: by which the groups go. names: their common name, as each spells it.
+  void note(std::vector<std::string> values, std::vector<std::string> names);
+  // Adds each name of which a user has all groups.
+  void add_names(std::set<std::string>& groups) const;
+
+ private:
+  struct Shared {
+    std::vector<std::string> values, names;
+  };
+  std::unordered_map<std::string, Shared> by_first_value_;
+};
 
 class GroupNames {
  public:
@@ -20,10 +36,12 @@ class GroupNames {
   const std::string& of(const SearchEntry& group) const;
   // The names that several groups have.
   const std::vector<std::string>& shared() const { return shared_; }
+  const Namesakes& namesakes() const { return namesakes_; }
 
  private:
   std::unordered_map<std::string, std::string> by_dn_;
   std::vector<std::string> shared_;
+  Namesakes namesakes_;
 };
 
 }  // namespace kith::identity::ldap

@@ -36,8 +36,9 @@ Error too_many_groups() { return Error(Code::limit, "a user has more than 4096 g
 
 }  // namespace
 
-Groups::Groups(const LdapConnectorConfig& config, Log log)
+Groups::Groups(const LdapConnectorConfig& config, metrics::RaisedGauges& faults, Log log)
     : config_(config),
+      faults_(faults),
       log_(std::move(log)),
       is_group_(*parse_filter("(|(member=*)(objectClass=group)(objectClass=groupOfNames)"
                               "(objectClass=groupOfUniqueNames)(objectClass=posixGroup))")) {
@@ -185,6 +186,9 @@ GroupNames Groups::name_groups(const Entries& groups) {
   GroupNames names(config_.groups.name_attribute, groups);
   for (const std::string& name : names.shared()) {
     if (reported_.size() == kMaxReportedNames || !reported_.insert(name).second) continue;
+    faults_.raise("ldap_connector_shared_group_name",
+                  "Above 0 when several groups were found to have this name since the last reload.",
+                  {{"connector", config_.name}, {"group", printable(name)}});
     log_.warn("several groups have one name, and are told apart by their DNs",
               {{"connector", config_.name},
                {"group", printable(name)},
@@ -226,6 +230,7 @@ runtime::Task<Result<std::vector<std::string>>> Groups::find(Connection& connect
   std::set<std::string> sorted;
   for (const SearchEntry& group : own) sorted.insert(names.of(group));
   sorted.erase("");
+  names.namesakes().add_names(sorted);
   co_return std::vector<std::string>(sorted.begin(), sorted.end());
 }
 

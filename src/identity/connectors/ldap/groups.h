@@ -9,13 +9,14 @@
 #include "base/log.h"
 #include "identity/connectors/ldap/config.h"
 #include "identity/connectors/ldap/group_graph.h"
+#include "metrics/raised_gauges.h"
 
 namespace kith::identity::ldap {
 
 // Arguments that are references outlive the calls, and the configuration outlives this.
 class Groups {
  public:
-  Groups(const LdapConnectorConfig& config, Log log);
+  Groups(const LdapConnectorConfig& config, metrics::RaisedGauges& faults, Log log);
 
   // The names, sorted. user: with uid, objectSid and primaryGroupID.
   runtime::Task<Result<std::vector<std::string>>> find(Connection& connection, const SearchEntry& user);
@@ -42,6 +43,7 @@ class Groups {
   GroupNames name_groups(const Entries& groups);
 
   const LdapConnectorConfig& config_;
+  metrics::RaisedGauges& faults_;
   const Log log_;
   const Filter is_group_;
   std::vector<std::string> domains_;

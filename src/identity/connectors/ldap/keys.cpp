@@ -156,6 +156,21 @@ Keys<LdapConnectorConfig> directory_keys() {
   };
 }
 
+void note_directory_changes(config::Reader& reader, const std::string& path,
+                            const LdapConnectorConfig& ldap) {
+  if (ldap.id_attribute.empty()) {
+    reader.note_change({Compatibility::v0_3, false, path + ".idAttribute",
+                        "a renamed user keeps their subject, and the next holder of a name gets a new one",
+                        "use the claim username where the present name is needed"});
+  }
+  if (ldap.groups.enabled) {
+    reader.note_change({Compatibility::v0_3, false, path + ".groups",
+                        "where several groups have one name, only members of all of them get that name",
+                        "kith status names such groups and their rules: name a DN there, or narrow "
+                        "groups.baseDN"});
+  }
+}
+
 }  // namespace
 
 void LdapConnectorConfig::check_keys(const ConnectorChecks& checks, const std::string& path) const {
@@ -179,6 +194,7 @@ void LdapConnectorConfig::check_keys(const ConnectorChecks& checks, const std::s
                    "without a service account users are not checked again after their login: set "
                    "serviceAccountUsername, or recheck.enabled: false");
   }
+  note_directory_changes(reader, path, *this);
   for (const char* own : {"sub", "username", "dn", "kith.id"}) {
     if (attribute_mapping.contains(own))
       reader.error_at(path + ".attributeMapping", std::string("Kith sets the claim ") + own + " itself");

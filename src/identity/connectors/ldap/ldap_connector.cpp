@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "identity/connectors.h"
+#include "identity/connectors/ldap/changed_ids.h"
 #include "identity/connectors/ldap/queries.h"
 #include "identity/connectors/ldap/server_pool.h"
 #include "identity/health.h"
@@ -54,8 +55,11 @@ class LdapConnector final : public PasswordConnector, public UserDirectory, publ
         log_(services.log),
         records_(users_of(services.stores)),
         health_(services.health),
-        queries_(config_, log_),
-        servers_(config_, services.ports, std::move(tls), services.metrics, services.log) {}
+        faults_(services.metrics),
+        queries_(config_, faults_, log_),
+        servers_(config_, services.ports, std::move(tls), services.metrics, services.log),
+        ids_(config_, queries_, servers_, records_ != nullptr ? records_->directory_ids() : nullptr, faults_,
+             log_) {}
 
   UserDirectory* user_directory() override { return this; }
   Rechecker* rechecker() override {
@@ -180,7 +184,7 @@ class LdapConnector final : public PasswordConnector, public UserDirectory, publ
     const std::string key = found.is_by_key ? login.username : std::string();
     KITH_CO_TRY(const bool is_own, co_await owns_subject(connection, *user, key));
     if (!is_own) co_return wrong_password();
-    co_return Result<void>();
+    co_return co_await ids_.settle(connection, login.identity);
   }
 
   // The search has shown that the typed name is of one entry. Its first name may be another's as well, such
@@ -208,7 +212,7 @@ class LdapConnector final : public PasswordConnector, public UserDirectory, publ
     KITH_CO_TRY(const auto user, co_await queries_.find_user(connection, login.username, dn));
     if (!user) co_return wrong_password();
     KITH_CO_TRY(login.identity, co_await queries_.identify(connection, *user));
-    co_return Result<void>();
+    co_return co_await ids_.settle(connection, login.identity);
   }
 
   runtime::Task<Result<void>> bind_user(Connection& connection, const std::string& dn, const Login& login) {
@@ -233,12 +237,16 @@ class LdapConnector final : public PasswordConnector, public UserDirectory, publ
     KITH_CO_TRY(const bool is_own, co_await owns_subject(connection, *user, username));
     if (!is_own) co_return Result<void>();
     KITH_CO_TRY(found, co_await queries_.identify(connection, *user));
-    co_return Result<void>();
+    co_return co_await ids_.settle(connection, *found);
   }
 
   runtime::Task<Result<void>> list(Connection& connection, std::vector<Identity>& users) {
     KITH_CO_TRY_VOID(co_await queries_.bind_service_account(connection));
     KITH_CO_TRY(users, co_await queries_.list_users(connection));
+    for (size_t i = 0; i < users.size(); ++i) {
+      if (i % kAdmittedPerTurn == kAdmittedPerTurn - 1) (void)co_await runtime::sleep(loop_, 1us);
+      KITH_CO_TRY_VOID(co_await ids_.settle(connection, users[i]));
+    }
     co_return Result<void>();
   }
 
@@ -246,6 +254,12 @@ class LdapConnector final : public PasswordConnector, public UserDirectory, publ
                                          std::optional<ClaimMap>& claims) {
     KITH_CO_TRY_VOID(co_await queries_.bind_service_account(connection));
     KITH_CO_TRY(claims, co_await queries_.recheck(connection, identity, loop_.wall_now()));
+    if (claims) co_return Result<void>();
+    KITH_CO_TRY(std::optional<Claim> id, co_await ids_.find_other_id(connection, identity));
+    if (!id) co_return Result<void>();
+    Identity renewed = identity;
+    renewed.claims[std::string(kIdClaim)] = *std::move(id);
+    KITH_CO_TRY(claims, co_await queries_.recheck(connection, renewed, loop_.wall_now()));
     co_return Result<void>();
   }
 
@@ -254,8 +268,10 @@ class LdapConnector final : public PasswordConnector, public UserDirectory, publ
   const Log log_;
   Users* const records_;                                 // may be null
   const std::shared_ptr<const ConnectorHealth> health_;  // may be null
+  metrics::RaisedGauges faults_;
   Queries queries_;
   ServerPool servers_;
+  ChangedIds ids_;
 };
 
 // Null when no server uses TLS.

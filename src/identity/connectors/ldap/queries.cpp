@@ -64,11 +64,11 @@ std::optional<Claim> claim_of(const SearchEntry& entry, const std::string& attri
 
 }  // namespace
 
-Queries::Queries(const LdapConnectorConfig& config, Log log)
+Queries::Queries(const LdapConnectorConfig& config, metrics::RaisedGauges& faults, Log log)
     : config_(config),
       username_key_(config.username_key),
       log_(std::move(log)),
-      groups_(config, log_),
+      groups_(config, faults, log_),
       claims_(config.attribute_mapping) {
   for (const auto& [claim, attribute] : kUsualClaims) claims_.emplace(claim, attribute);
   for (const std::string_view attribute : kUsualAttributes) claims_.emplace(attribute, attribute);
@@ -194,6 +194,39 @@ runtime::Task<Result<Identity>> Queries::identify(Connection& connection, const 
                 {{"connector", config_.name}, {"user_id", identity.subject}, {"claim", claim}});
   }
   co_return identity;
+}
+
+runtime::Task<Result<std::vector<Identity>>> Queries::collect_entries(Connection& connection,
+                                                                      const Filter& filter,
+                                                                      size_t most) const {
+  Search search = user_search(config_.base_dns, filter);
+  search.request.size_limit = static_cast<int32_t>(most);
+  std::vector<Identity> entries;
+  auto searching = search_each(connection, search, [&](const SearchEntry& user) {
+    if (entries.size() < most && has_subject(user)) entries.push_back(identity_of(user, {}));
+    return Result<void>();
+  });
+  KITH_CO_TRY_VOID(co_await std::move(searching));
+  co_return entries;
+}
+
+runtime::Task<Result<std::vector<Identity>>> Queries::find_entries(Connection& connection,
+                                                                   std::span<const std::string> names) const {
+  std::vector<Filter> terms;
+  terms.reserve(names.size());
+  for (const std::string& name : names) terms.push_back(equality_filter(username_key_, name));
+  const Filter any = combine_filters(FilterNode::Kind::disjunction, terms);
+  KITH_CO_TRY(std::vector<Identity> entries, co_await collect_entries(connection, any, 2 * names.size()));
+  std::map<std::string, size_t> counts;
+  for (const Identity& entry : entries) ++counts[fold_case(entry.subject)];
+  std::erase_if(entries, [&counts](const Identity& entry) { return counts[fold_case(entry.subject)] > 1; });
+  co_return entries;
+}
+
+runtime::Task<Result<std::vector<Identity>>> Queries::find_some_entries(Connection& connection,
+                                                                        size_t most) const {
+  const Filter any = presence_filter(username_key_);
+  co_return co_await collect_entries(connection, any, most);
 }
 
 runtime::Task<Result<std::vector<Identity>>> Queries::list_users(Connection& connection) {

@@ -10,7 +10,7 @@ namespace kith::identity::ldap {
 // Arguments that are references outlive the calls.
 class Queries {
  public:
-  Queries(const LdapConnectorConfig& config, Log log);
+  Queries(const LdapConnectorConfig& config, metrics::RaisedGauges& faults, Log log);
 
   // Does nothing when the connection has those rights already.
   runtime::Task<Result<void>> bind_service_account(Connection& connection) const;
@@ -27,6 +27,10 @@ class Queries {
   // With the user's groups.
   runtime::Task<Result<Identity>> identify(Connection& connection, const SearchEntry& user);
   runtime::Task<Result<std::vector<Identity>>> list_users(Connection& connection);
+  // Without their groups: the users who have these names, leaving out a name that several have, or any few.
+  runtime::Task<Result<std::vector<Identity>>> find_entries(Connection& connection,
+                                                            std::span<const std::string> names) const;
+  runtime::Task<Result<std::vector<Identity>>> find_some_entries(Connection& connection, size_t most) const;
   // As Rechecker::recheck. Fails on the side of the client when the server's response leaves a doubt.
   runtime::Task<Result<std::optional<ClaimMap>>> recheck(Connection& connection, const Identity& before,
                                                          WallTime now);
@@ -42,6 +46,8 @@ class Queries {
 
   Search user_search(const std::vector<std::string>& bases, const Filter& filter) const;
   runtime::Task<Result<Match>> match(Connection& connection, Search& search, const std::string& domain) const;
+  runtime::Task<Result<std::vector<Identity>>> collect_entries(Connection& connection, const Filter& filter,
+                                                               size_t most) const;
   // Fails unless another user can be read beside the entry `dn`, or with "" anywhere.
   runtime::Task<Result<void>> find_witness(Connection& connection, const std::string& id_attribute,
                                            const std::string& dn) const;

@@ -42,6 +42,19 @@ runtime::Task<Result<void>> ServerPool::run(Work work) {
   co_return result;
 }
 
+runtime::Task<bool> ServerPool::run_at_all(Work work) {
+  bool has_succeeded = true;
+  for (Server& server : servers_) {
+    if (server.ejected_until > ports_.loop.now()) {
+      has_succeeded = false;
+      continue;
+    }
+    const Result<void> result = co_await run_at(server, work);
+    has_succeeded = has_succeeded && result.has_value();
+  }
+  co_return has_succeeded;
+}
+
 // When its ejection is over, one request tries a server while the others go on avoiding it.
 std::vector<ServerPool::Server*> ServerPool::next_order() {
   const MonoTime now = ports_.loop.now();

@@ -22,6 +22,9 @@ class ServerPool {
   // It may therefore begin several times. Fails with unavailable when no server is left.
   using Work = std::function<runtime::Task<Result<void>>(Connection& connection)>;
   runtime::Task<Result<void>> run(Work work);
+  // From within run(), whose place among maxConnections it shares: runs the work at each server that is not
+  // ejected. False unless it has succeeded at all servers.
+  runtime::Task<bool> run_at_all(Work work);
 
  private:
   // A server that failed is asked last for so long: twice as long after each failure in a row.
