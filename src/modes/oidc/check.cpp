@@ -130,6 +130,20 @@ void check_scopes_and_audiences(const gateway::Checks& checks, const std::string
   }
 }
 
+void note_client_changes(config::Reader& reader, const std::string& path, const ClientConfig& client) {
+  if (client.uses_redirects() && !reader.has(path + ".voluntaryACR")) {
+    reader.note_change({Compatibility::v0_3, true, path + ".voluntaryACR",
+                        "a login that is of none of the client's acr_values is refused",
+                        "set voluntaryACR: true if the client sends acr_values only as a wish"});
+  }
+  for (const auto& [name, mapping] : client.claims) {
+    if (!mapping.is_bare || name == "sub" || is_standard_claim(name)) continue;
+    reader.note_change({Compatibility::v0_3, true, (path + ".claimsMapping.").append(name),
+                        "a number, true or false of the identity provider keeps its type, and is no text",
+                        "put the claim between {{ and }} if the client reads it as a text"});
+  }
+}
+
 void check_claims(config::Reader& reader, const std::string& path, const ClientConfig& client) {
   for (const auto& [name, value] : client.constant_claims) {
     const std::string here = (path + ".constantClaims.").append(name);
@@ -202,6 +216,11 @@ void ProviderConfig::check(const gateway::Checks& checks, const std::string& pat
   config::Reader& reader = checks.reader;
   check_urls(reader, path + ".discovery", *this);
   check_signing_keys(reader, path + ".jwks", keys);
+  if (!keys.empty()) {
+    reader.note_change({Compatibility::v0_3, true, path + ".jwks",
+                        "a key that is removed stays valid until its tokens have expired",
+                        "after a leak, also run kith sessions revoke --everybody"});
+  }
   if (!cache.empty() && cache != kLocalCache && !contains(checks.caches, cache))
     config::unknown_name(reader, path + ".cache", "cache", cache, checks.caches);
   if (cache.empty() && !checks.clusters.empty() &&
@@ -230,6 +249,7 @@ void ClientConfig::check(const gateway::Checks& checks, const std::string& path,
   check_users(checks, path, *this);
   check_scopes_and_audiences(checks, path, *this);
   check_claims(reader, path, *this);
+  note_client_changes(reader, path, *this);
   check_refresh_tokens(reader, path + ".refreshToken", *this);
   check_registration(checks, path, *this);
   http::check_tls_reference(reader, checks.gateway.tls, path + ".tls", tls);

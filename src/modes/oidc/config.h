@@ -185,7 +185,8 @@ struct ClientConfig final : gateway::ModeConfig, gateway::ListedApp, gateway::OA
   bool allow_offline_access = true, outlives_logout = false, rotates_refresh_tokens = true;
 
   bool require_pkce = false, require_par = false, require_dpop = false, require_consent = false;
-  bool voluntary_acr = false;  // voluntaryACR
+  bool voluntary_acr = false;     // voluntaryACR
+  bool keeps_claim_types = true;  // false: claimsMapping makes texts of numbers and flags
   RegistrationConfig registration;
 
   bool allows(GrantType type) const;
@@ -203,6 +204,10 @@ struct ClientConfig final : gateway::ModeConfig, gateway::ListedApp, gateway::OA
   Result<std::string> id_for_logins() const override;
 
   std::string_view type() const override { return "oidc"; }
+  void take_defaults(Compatibility level) override {
+    voluntary_acr = level == Compatibility::v0_2;
+    keeps_claim_types = level > Compatibility::v0_2;
+  }
   void check(const gateway::Checks& checks, const std::string& path,
              const gateway::AppConfig& app) const override;
   bool needs_policies() const override { return false; }

@@ -84,12 +84,29 @@ class ProviderFactory final : public gateway::ModeFactory, private gateway::Toke
                   const ProviderFactory* former)
       : provider_(std::move(provider)),
         secrets_(std::move(secrets)),
-        state_(former != nullptr ? former->state_ : make_node_state()) {}
+        state_(former != nullptr ? former->state_ : make_node_state()),
+        former_kids_(former != nullptr ? configured_kids(*former->provider_) : std::set<std::string>()) {}
 
   std::unique_ptr<gateway::Mode> make(const gateway::ModeServices& services) override {
     return make_endpoints(services, *provider_, *state_, secrets_ ? secrets_ : services.node.cookie_keys);
   }
   gateway::TokenIssuer* token_issuer() override { return this; }
+
+  // Other nodes may have listed a key that this one has never loaded.
+  std::vector<std::string> notices(WallTime now) const override {
+    if (!provider_->keeps_removed_keys) return {};
+    std::set<std::string> removed = state_->keys.listed_of_jwks(now);
+    removed.insert(former_kids_.begin(), former_kids_.end());
+    for (const std::string& kid : configured_kids(*provider_)) removed.erase(kid);
+    std::vector<std::string> sentences;
+    sentences.reserve(removed.size());
+    for (const std::string& kid : removed) {
+      sentences.push_back("the signing key " + kid +
+                          " is no longer in oidcProvider.jwks, and stays valid until its tokens have "
+                          "expired: if it has leaked, run kith sessions revoke --everybody");
+    }
+    return sentences;
+  }
 
   const std::string& issuer() const override { return provider_->issuer(); }
   bool serves_metadata_at(std::string_view url) const override {
@@ -232,6 +249,7 @@ class ProviderFactory final : public gateway::ModeFactory, private gateway::Toke
   const std::shared_ptr<const Provider> provider_;
   const std::shared_ptr<const state::CookieKeys> secrets_;
   const std::shared_ptr<NodeState> state_;
+  const std::set<std::string> former_kids_;  // of `jwks` before the reload
 };
 
 }  // namespace

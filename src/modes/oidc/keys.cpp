@@ -304,7 +304,7 @@ Keys<ClientConfig> registration_keys() {
           "Asks each user to allow the client and its scopes."),
       key("voluntaryACR", &C::voluntary_acr, flag(),
           "Takes the client's `acr_values` as a wish: they are passed on, and a login of another class "
-          "counts."),
+          "counts. At the compatibility level 0.2 the default is true."),
       key("registration", &C::registration, registration_codec(),
           "Admits clients that are not configured, such as MCP clients. They get this app's users, scopes, "
           "audiences and lifetimes, and each authorization needs the user's consent."),

@@ -88,6 +88,12 @@ void Services::count_logout(const Client& client, std::string_view result) {
       .add();
 }
 
+void Services::report_missing_auth_time(const Client& client, const std::string& connector) {
+  faults_.raise("oidc_auth_time_missing",
+                "Above 0 when a client's max_age has failed for want of an auth_time since the last reload.",
+                {{"client_id", client.configured().id()}, {"connector", connector}});
+}
+
 void Services::report_reuse(const RequestContext& context, const Client& client, std::string_view kind,
                             const GrantId& grant) {
   node.metrics

@@ -8,6 +8,7 @@
 #include "gateway/mode.h"
 #include "gateway/session/sealer.h"
 #include "identity/cached.h"
+#include "metrics/raised_gauges.h"
 #include "modes/oidc/grants/backchannel.h"
 #include "modes/oidc/grants/grant_store.h"
 #include "modes/oidc/tokens/signer.h"
@@ -83,6 +84,7 @@ class Services {
   bool take_quota(std::string_view name, uint64_t most);
 
   void count_tokens(const Client& receiver, std::string_view grant_type);
+  void report_missing_auth_time(const Client& client, const std::string& connector);
   void count_logout(const Client& client, std::string_view result);
   // kind: "code" or "refresh_token".
   void report_reuse(const RequestContext& context, const Client& client, std::string_view kind,
@@ -93,6 +95,7 @@ class Services {
 
  private:
   std::map<std::pair<const Client*, std::string_view>, metrics::Counter*> token_counters_;
+  metrics::RaisedGauges faults_{node.metrics.get()};
 };
 
 // Bytes that a client or a code carries, inline if they are at most `max_inline`, else in the cache with a

@@ -209,7 +209,8 @@ Keys<Sp> assertion_keys() {
           "The authentication context to state when the identity provider names none by a URI. It is not "
           "stated after a failover, nor of a password at Kith's own form that is of another class."),
       key("ignoreRequestedAuthnContext", &Sp::ignores_requested_context, flag(),
-          "For an application that asks for a context by habit, and works with any."),
+          "For an application that asks for a context by habit, and works with any. At the compatibility "
+          "level 0.2 the default is true."),
       key("claimsMapping", &Sp::claims,
           map_of(gateway::claim_or_template(), "a map from attribute names to connector.claim"),
           "The attributes. A list becomes several values, and a claim that the user lacks is left out."),

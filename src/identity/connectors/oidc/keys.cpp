@@ -191,8 +191,7 @@ Keys<Oidc> login_keys() {
           "The claim that identifies a user for good, such as `oid`. Without it `sub` does."),
       key("assumeFreshLogin", &Oidc::assume_fresh_login, flag(),
           "For a provider that sends no `auth_time`: believes that it has authenticated the user anew when "
-          "it "
-          "was asked to. Users can get around that."),
+          "it was asked to. Users can get around that. At the compatibility level 0.2 the default is true."),
       key("disablePKCE", &Oidc::disable_pkce, flag(),
           "Turns PKCE off, for providers that do not support it."),
       params_key("oauthExtraParams", &Oidc::extra_params, text("a text", 1000),
@@ -278,10 +277,14 @@ Keys<Oidc> other_keys() {
 std::vector<ConnectorType> connector_types() {
   std::vector<std::string> names;
   for (const Habits& habits : named_providers()) names.emplace_back(habits.type);
-  const Codec<Oidc> codec =
+  Codec<Oidc> codec =
       object(connector_keys<Oidc>(names, "An OpenID Connect provider. A provider's name brings its habits.") +
              provider_keys() + client_keys() + login_keys() + logout_keys() + token_keys() +
              group_mapping_keys<Oidc>() + scim_keys<Oidc>() + other_keys());
+  codec.read = [read = codec.read](config::Reader& reader, const config::Node& node, Oidc& out) {
+    out.assume_fresh_login = reader.around().compatibility == Compatibility::v0_2;
+    read(reader, node, out);
+  };
   std::vector<ConnectorType> types;
   types.reserve(names.size());
   for (const std::string& type : names) types.push_back(connector_type(type, codec));

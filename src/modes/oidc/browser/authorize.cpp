@@ -166,6 +166,10 @@ class Authorizer {
         co_return oauth_error("unmet_authentication_requirements", "The login is of none of the acr_values.");
       if (has_tried && (user.identity == nullptr || !has_logged_in_since()))
         co_return oauth_error("access_denied", "The user did not log in.");
+      if (has_tried && request_.max_age && !identity::authentication_time(*user.identity)) {
+        services_.report_missing_auth_time(client, identity::provider_of(*user.identity));
+        co_return oauth_error("login_required", "The identity provider sent no auth_time for max_age.");
+      }
       if (has_tried || is_silent)
         co_return oauth_error("login_required", "The user is not logged in as the request demands.");
       co_return co_await begin_login(user);

@@ -76,10 +76,9 @@ json::value as_sent(const gateway::ClaimValues& claim) {
   return items;
 }
 
-json::value mapped_value(std::string_view name, const gateway::Template& mapping,
+json::value mapped_value(const Client& client, std::string_view name, const gateway::Template& mapping,
                          const gateway::Claims& claims) {
-  const bool is_standard = std::ranges::count(kStandardClaims, name, &StandardClaim::name) > 0;
-  if (!is_standard && mapping.is_bare) {
+  if (!is_standard_claim(name) && mapping.is_bare && client.config.keeps_claim_types) {
     const std::optional<gateway::ClaimValues> claim = claims.find(mapping.parts.front().text);
     return claim ? as_sent(*claim) : json::value();
   }
@@ -104,8 +103,9 @@ json::object collect_claims(const Client& client, const gateway::Claims& claims,
     // The connector has vouched for its own address, which the mapped one may not be.
     if (standard.name == "email_verified" && client.config.claims.contains("email")) {
       const auto own = who.claims.find("email");
-      if (own == who.claims.end() || typed_claim("email", own->second.values, false) !=
-                                         mapped_value("email", client.config.claims.at("email"), claims))
+      if (own == who.claims.end() ||
+          typed_claim("email", own->second.values, false) !=
+              mapped_value(client, "email", client.config.claims.at("email"), claims))
         continue;
     }
     auto found = who.claims.find(standard.name);
@@ -115,7 +115,7 @@ json::object collect_claims(const Client& client, const gateway::Claims& claims,
       set(standard.name, typed_claim(standard.name, found->second.values, found->second.list));
   }
   for (const auto& [name, mapping] : client.config.claims)
-    if (name != "sub") set(name, mapped_value(name, mapping, claims));
+    if (name != "sub") set(name, mapped_value(client, name, mapping, claims));
   for (const auto& [name, value] : client.config.constant_claims) collected[name] = value;
   return collected;
 }
@@ -268,6 +268,10 @@ void hand_user_over(const Client* from, const Client* to, const gateway::Identit
     }
   }
   user.claims = json::serialize(handed);
+}
+
+bool is_standard_claim(std::string_view name) {
+  return std::ranges::count(kStandardClaims, name, &StandardClaim::name) > 0;
 }
 
 bool is_claim_of_tokens(std::string_view name) { return contains(kClaimsOfTokens, name); }

@@ -50,4 +50,7 @@ json::array authentication_methods(const User& user);
 
 Strings supported_claims();
 
+// Of OpenID Connect Core section 5.1, or `groups`. Such a claim has a type of its own.
+bool is_standard_claim(std::string_view name);
+
 }  // namespace kith::modes::oidc

@@ -66,6 +66,11 @@ class KeyRing::Round {
       offer_configured();
     }
     std::erase_if(ring_.list_, [this](const auto& each) { return each.second.until <= now_; });
+    if (!provider_.keeps_removed_keys) {
+      std::erase_if(ring_.list_, [this](const auto& each) {
+        return !each.second.period && !configured_.contains(each.first);
+      });
+    }
     choose_signers();
     trim_list();
     Loaded loaded;
@@ -222,6 +227,21 @@ class KeyRing::Round {
   std::map<crypto::Digest, jose::SigningKey> derived_;
 };
 
+std::set<std::string> configured_kids(const Provider& provider) {
+  std::set<std::string> kids;
+  for (const KeyConfig& entry : provider.config.keys)
+    kids.insert(as_published(*entry.key(), entry.effective_algorithm()).kid);
+  return kids;
+}
+
+std::set<std::string> KeyRing::listed_of_jwks(WallTime now) const {
+  const std::lock_guard lock(listed_mutex_);
+  std::set<std::string> kids;
+  for (const auto& [kid, until] : listed_of_jwks_)
+    if (until > now) kids.insert(kid);
+  return kids;
+}
+
 KeyRing::Loaded KeyRing::load(const Provider& provider, const state::CookieKeys::List& secrets,
                               const std::optional<Listed>& listed, WallTime now) {
   const std::lock_guard lock(mutex_);
@@ -231,6 +251,12 @@ KeyRing::Loaded KeyRing::load(const Provider& provider, const state::CookieKeys:
     merge_keys(list_, listed->keys);
   }
   Loaded loaded = Round(*this, provider, secrets, now).run();
+  {
+    const std::lock_guard copying(listed_mutex_);
+    listed_of_jwks_.clear();
+    for (const auto& [kid, one] : list_)
+      if (!one.period) listed_of_jwks_.emplace(kid, one.until);
+  }
   if (listed) {
     PublishedKeys stored = listed->keys;
     if (merge_keys(stored, list_)) loaded.to_write = list_;

@@ -51,6 +51,8 @@ class KeyRing {
   // Blocks, so it is called in a pool. From any thread. listed: nullopt when the store does not respond.
   Loaded load(const Provider& provider, const state::CookieKeys::List& secrets,
               const std::optional<Listed>& listed, WallTime now);
+  // The kids that some `jwks` has had, and that the last load found listed. Does not wait for a load.
+  std::set<std::string> listed_of_jwks(WallTime now) const;
 
  private:
   class Round;
@@ -61,6 +63,10 @@ class KeyRing {
   std::optional<state::SessionKey> list_name_;
   PublishedKeys list_;
   std::set<std::string> configured_;  // the kids of `jwks` at the last load
+  mutable std::mutex listed_mutex_;
+  std::map<std::string, WallTime> listed_of_jwks_;  // until when
 };
+
+std::set<std::string> configured_kids(const Provider& provider);  // of `jwks`
 
 }  // namespace kith::modes::oidc
