@@ -152,8 +152,19 @@ void Roots::hold_former_psk(const std::string& name, cluster::Cluster& cluster) 
 }
 
 void Roots::configure(ConfiguredKeys keys) {
+  if (keys.psks != keys_.psks || keys.of_master != keys_.of_master) keys_changed_ = ports_.loop.wall_now();
   keys_ = std::move(keys);
   tend();
+}
+
+bool Roots::has_outlived_a_key(bool with_earlier_runs) const {
+  return std::ranges::any_of(holdings_, [&](const auto& entry) {
+    const Holding& holding = entry.second;
+    if (holding.cluster == nullptr) return false;
+    if (const std::optional<Root> latest = holding.cookies.latest_replacement())
+      return keys_changed_ && latest->created < *keys_changed_;
+    return keys_changed_ || (with_earlier_runs && holding.has_outlived_key);
+  });
 }
 
 runtime::Task<void> Roots::stop() {

@@ -52,6 +52,9 @@ class Roots {
 
   void start();  // after the clusters'. Blocks until the file is written
   void configure(ConfiguredKeys keys);
+  // Whether a pre-shared key or the master key has changed, and the roots that it gave or guarded still sign.
+  // with_earlier_runs: also where the change was before this node started.
+  bool has_outlived_a_key(bool with_earlier_runs) const;
   runtime::Task<void> stop();  // after the clusters'
 
   // From any thread: whether this node has taken the roots of the members that it found.
@@ -122,6 +125,7 @@ class Roots {
 
   Options options_;
   ConfiguredKeys keys_;
+  std::optional<WallTime> keys_changed_;  // a pre-shared key or the master key, since the start
   runtime::Ports& ports_;
   Log log_;
   std::map<std::string, Holding> holdings_;  // by the name of the cluster; "": the node's own

@@ -268,6 +268,8 @@ int NodeCommands::reload() {
     if (key.is_string()) shell_.out << "changed: " << printable(key.as_string(), 200) << '\n';
   for (const json::value& key : list_of(*body, "waiting"))
     if (key.is_string()) shell_.out << "waits for a restart: " << printable(key.as_string(), 200) << '\n';
+  for (const json::value& notice : list_of(*body, "notices"))
+    if (notice.is_string()) shell_.out << "note: " << printable(notice.as_string(), 400) << '\n';
   const json::array& refused = list_of(*body, "refused");
   for (const json::value& what : refused)
     if (what.is_string()) shell_.err << "kith: refused: " << printable(what.as_string(), 400) << '\n';

@@ -76,7 +76,8 @@ runtime::Task<admin::ControlReply> reload(const NodeControl& node) {
   co_return admin::ControlReply{200,
                                 {{"changed", list_of(taken->changed)},
                                  {"waiting", list_of(taken->waiting)},
-                                 {"refused", list_of(taken->refused)}}};
+                                 {"refused", list_of(taken->refused)},
+                                 {"notices", list_of(taken->notices)}}};
 }
 
 }  // namespace

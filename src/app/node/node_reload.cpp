@@ -2,6 +2,8 @@
 #include "app/configuration/changes.h"
 #include "app/node/node_parts.h"
 #include "app/versions/shared_part.h"
+#include "gateway/mode_config.h"
+#include "gateway/routes.h"
 #include "runtime/sync.h"
 #include "versions/difference.h"
 
@@ -19,6 +21,19 @@ std::vector<std::string> idle_edits(const Config& running, const Config& fresh) 
     if (const std::string_view key = find_string(difference.get_object(), "key"); !key.empty())
       keys.emplace_back(key);
   return keys;
+}
+
+// They follow from the state, since a watched file may have been taken before the operator's reload.
+std::vector<std::string> notices_of(const gateway::Routes& routes, const roots::Roots& roots, WallTime now) {
+  std::vector<std::string> notices;
+  for (const gateway::App& app : routes.apps)
+    if (app.mode) std::ranges::move(app.mode->notices(now), std::back_inserter(notices));
+  if (roots.has_outlived_a_key(false)) {
+    notices.emplace_back(
+        "a new pre-shared key or master key leaves the signing keys as they were: if the former key has "
+        "leaked, run kith roots replace --now");
+  }
+  return notices;
 }
 
 }  // namespace
@@ -47,6 +62,7 @@ runtime::Task<Result<Reloader::Taken>> Node::apply(Config fresh) {
   if (!changes.waiting.empty())
     log_.warn("some changes take effect at the next start only", {{"keys", in_words(changes.waiting)}});
   last_reload_ = {std::move(changes.changed), std::move(changes.waiting), std::move(refused)};
+  last_reload_.notices = notices_of(*routes_, *roots_, runtime_.control_ports().loop.wall_now());
   co_return last_reload_;
 }
 
