@@ -71,6 +71,10 @@ class AppChecker {
       check_attr_providers(checks_, path, app);
       check_policies(checks_, path, app);
       check_rate_limits(path + ".rateLimits", app.rate_limits);
+      if (app.logout_path.empty()) continue;
+      reader_.note_change({Compatibility::v0_3, true, path + ".logoutPath",
+                           "a logout reaches the application first, and deletes the host's other cookies",
+                           "use singleLogout.logoutURL in its place if those cookies have to stay"});
     }
   }
 

@@ -7,6 +7,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
+#include "gateway/config.h"
 #include "gateway/login/return_target.h"
 #include "gateway/logout/logout.h"
 #include "gateway/logout/logout_note.h"
@@ -80,11 +81,15 @@ void end_application_cookies(const RequestContext& context, http::ResponseHead& 
   }
 }
 
+bool involves_application(const RequestContext& context) {
+  return context.routes.config.compatibility > Compatibility::v0_2;
+}
+
 bool LogoutFlow::reaches_application(const RequestContext& context) {
   const http::RequestHead& request = context.request();
   return context.own_place == OwnPlace::logout && context.app != nullptr && context.session.live &&
          context.app->config.mode->relays() && (request.method == "GET" || request.method == "POST") &&
-         request.upgrade.empty() && is_from_here(request, context.client);
+         involves_application(context) && request.upgrade.empty() && is_from_here(request, context.client);
 }
 
 runtime::Task<void> LogoutFlow::pass_on(RequestContext& context, runtime::Task<void> serving) {

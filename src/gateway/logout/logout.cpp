@@ -28,6 +28,7 @@ bool is_untold(const std::vector<std::string>& visited) { return std::ranges::co
 
 // Whether the request's app, or else the one at the root of its host, keeps a session of its own.
 bool has_own_logout(const RequestContext& context) {
+  if (!involves_application(context)) return false;
   if (context.app != nullptr && !context.app->config.logout_path.empty()) return true;
   const auto at_root = context.routes.router.find(context.request().host, "/");
   return at_root && !context.routes.apps[*at_root].config.logout_path.empty();
@@ -122,7 +123,8 @@ runtime::Task<void> LogoutFlow::begin(RequestContext& context, LogoutRequest req
     context.exchange.adapt_response(
         [&context](http::ResponseHead& head) { end_application_cookies(context, head); });
   }
-  if (known && !request.confirmed && is_from_script(context.request())) return answer_script(context);
+  if (known && !request.confirmed && involves_application(context) && is_from_script(context.request()))
+    return answer_script(context);
   if (request.return_url.size() > kMaxReturnUrl) {
     log_.warn("the URL to return to after the logout is too long", {{"request_id", context.request_id}});
     request.return_url.clear();
