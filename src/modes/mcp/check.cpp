@@ -171,6 +171,11 @@ void ProviderConfig::check(const gateway::Checks& checks, const std::string& pat
   if (std::set(paths.begin(), paths.end()).size() != paths.size())
     reader.error_at(path + ".transports", "two endpoints have the same path");
   check_endpoints(checks, path, *this);
+  if (sessions_enabled && !reader.has(path + ".offeredRevision")) {
+    reader.note_change({Compatibility::v0_3, true, path + ".offeredRevision",
+                        "in front of a server with sessions, a client's first server/discover is refused",
+                        "set offeredRevision: latest if a client knows only the revision 2026-07-28"});
+  }
   check_outward_names(checks, path, *this);
   check_call_limits(reader, path + ".rateLimits", rate_limits);
   if (!checks.clusters.empty() && !checks.gateway.http.routing.enabled && (sessions_enabled || sse_enabled))
@@ -205,7 +210,13 @@ void ServerConfig::check(const gateway::Checks& checks, const std::string& path,
   check_call_limits(reader, path + ".rateLimits", settings.rate_limits);
   check_tools(reader, path + ".tools", settings.tools);
   std::optional<Api> api;
-  if (is_bridge()) api = check_api(reader, path + ".openapi", settings, app.name);
+  if (is_bridge()) {
+    api = check_api(reader, path + ".openapi", settings, app.name);
+    reader.note_change({Compatibility::v0_3, true, path + ".openapi",
+                        "uploads, operations with the styles label and matrix, and without a policy also "
+                        "operations without an id become tools",
+                        "name the tools in authorization.inbound.policies, in place of a *"});
+  }
   for (const NameProblem& problem :
        find_name_problems(settings, settings.prefix_for(app.name), api ? &*api : nullptr))
     reader.warn_at(path + "." + problem.key, problem.message);

@@ -98,7 +98,9 @@ Result<Api> ServerSettings::read_api(std::string_view document, const std::strin
   options.own_header = outbound.header;
   options.prefix = prefix_for(app_name);
   // A policy that was written for the ids would let a name that is made up pass as "any other tool".
-  options.makes_up_names = takes_operations_without_id.value_or(policies.empty() && !opa.is_set());
+  options.makes_up_names =
+      takes_operations_without_id.value_or(takes_all_forms && policies.empty() && !opa.is_set());
+  options.takes_all_forms = takes_all_forms;
   options.has_base_url = !url.empty();
   return read_openapi(document, options);
 }

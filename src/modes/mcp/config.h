@@ -91,6 +91,7 @@ struct ProviderConfig final : gateway::ModeConfig {
   ProviderConfig for_endpoint(size_t index) const;
 
   std::string_view type() const override { return kType; }
+  void take_defaults(Compatibility level) override { always_offers_modern = level == Compatibility::v0_2; }
   void check(const gateway::Checks& checks, const std::string& path,
              const gateway::AppConfig& app) const override;
   bool needs_policies() const override { return false; }
@@ -141,6 +142,7 @@ struct ServerSettings {
   std::shared_ptr<const std::string> spec_file;  // what spec_uri holds, unless that is a URL
   Duration spec_refresh = 5min;
   std::optional<bool> takes_operations_without_id;  // none: unless the app has a policy
+  bool takes_all_forms = true;                      // as ApiOptions has it
 
   std::string prefix_for(const std::string& app_name) const;
   bool has_spec_url() const { return spec_uri.starts_with("https://") || spec_uri.starts_with("http://"); }
@@ -166,6 +168,7 @@ struct ProxyConfig final : ServerConfig {
 
 struct BridgeConfig final : ServerConfig {
   std::string_view type() const override { return "mcpBridge"; }
+  void take_defaults(Compatibility level) override { settings.takes_all_forms = level > Compatibility::v0_2; }
 };
 
 }  // namespace kith::modes::mcp

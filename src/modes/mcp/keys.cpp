@@ -146,7 +146,8 @@ Keys<ProviderConfig> provider_keys() {
           "transports.stream.path. The SSE transport serves the first."),
       key("offeredRevision", &P::always_offers_modern, choice<bool>({{"auto", false}, {"latest", true}}),
           "With auto, server/discover is refused where an older server keeps sessions, so that clients fall "
-          "back to initialize and lose nothing. With latest it always offers 2026-07-28."),
+          "back to initialize and lose nothing. With latest it always offers 2026-07-28. At the "
+          "compatibility level 0.2 the default is latest."),
       group<P>("transports", "How clients connect.",
                {group<P>("stream", "Streamable HTTP.", stream_keys()),
                 group<P>("sse", "HTTP with SSE, the transport of revision 2024-11-05.", sse_keys())}),

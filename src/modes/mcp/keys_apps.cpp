@@ -154,7 +154,7 @@ Keys<gateway::AppConfig> bridge_app_keys() {
             optional_key(
                 "operationsWithoutID", &S::takes_operations_without_id, flag(),
                 "Whether they become tools, named by method and path. By default they do only in an app "
-                "without an inbound policy."),
+                "without an inbound policy, and not at the compatibility level 0.2."),
             server_tls_key()})
            .required()});
 }

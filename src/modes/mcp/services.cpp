@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "gateway/config.h"
+
 namespace kith::modes::mcp {
 namespace {
 
@@ -92,6 +94,8 @@ Services::Services(const gateway::ModeServices& services, const Provider& provid
       credentials(node, state.exchanged),
       auditor(node, provider, state.recent),
       session_gauge(node.metrics->gauge("mcp_sessions", "MCP sessions that this node owns.")),
+      sees_all_fallbacks(!services.routes.config.http.routing.enabled ||
+                         services.routes.config.session.store != gateway::SessionConfig::Store::local),
       request_id_prefix_("\"kith-" + random_key().hex().substr(0, 16) + "-") {}
 
 std::string Services::next_request_id() {

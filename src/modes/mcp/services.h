@@ -102,6 +102,8 @@ struct Services {
   Credentials credentials;
   Auditor auditor;
   metrics::Gauge& session_gauge;
+  const bool
+      sees_all_fallbacks;  // false: other nodes serve the same clients, and share no cache with this one
   boost::intrusive::list<Call, boost::intrusive::constant_time_size<false>> calls;
 
   // Which app has a name that several could have, for a user (methods/catalog.h).

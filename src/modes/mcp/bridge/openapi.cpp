@@ -43,6 +43,16 @@ Spelling spelling_of(const json::object& spec, bool is_form_by_default) {
   return spelling;
 }
 
+bool needs_rare_form(const Operation& operation) {
+  const bool is_upload =
+      operation.body == Operation::Body::multipart || operation.body == Operation::Body::file;
+  return (is_upload && operation.needs_body) ||
+         std::ranges::any_of(operation.parameters, [](const auto& one) {
+           return one.spelling.style == Spelling::Style::label ||
+                  one.spelling.style == Spelling::Style::matrix;
+         });
+}
+
 bool is_file_schema(const json::object& schema) {
   return find_string(schema, "format") == "binary" || find_string(schema, "type") == "file" ||
          (schema.contains("contentMediaType") && !schema.contains("contentEncoding"));
@@ -467,6 +477,9 @@ class ApiReader {
     OperationReader reader(document_, api_, options_.own_header);
     Result<Operation> operation = reader.read(item, spec, std::move(begun), name);
     if (!operation) return leave_out(method, path, operation.error().message());
+    if (!options_.takes_all_forms && needs_rare_form(*operation))
+      return leave_out(method, path,
+                       "uploads and the styles label and matrix need the compatibility level 0.3");
     if (has_own_server) warn(method, path, "has a server of its own, and is sent to baseURL");
     if (reader.lacks_body()) warn(method, path, "is sent without its body, which is multipart and no form");
     api_.tools.push_back(name);

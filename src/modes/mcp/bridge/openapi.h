@@ -69,6 +69,8 @@ struct ApiOptions {
   std::string prefix;      // of the tools
   bool makes_up_names = true;  // for operations without an id of their own, which are otherwise left out
   bool has_base_url = false;   // it stands for all servers of the document
+  // False: operations that need an upload, or the style label or matrix, are left out.
+  bool takes_all_forms = true;
 };
 
 // invalid, side config.

@@ -2,6 +2,7 @@
 
 #include "modes/mcp/methods/calls.h"
 #include "modes/mcp/methods/catalog.h"
+#include "modes/mcp/methods/fallbacks.h"
 #include "modes/mcp/methods/questions.h"
 #include "modes/mcp/methods/references.h"
 #include "modes/mcp/methods/relay.h"
@@ -161,6 +162,7 @@ Task<void> serve_initialize(Call& call, Reply& reply) {
                         : refusal(400, kInvalidParams, "The params need a protocolVersion.");
   if (refused) co_return co_await reply.refuse(call.message.id, *refused);
   call.reply = &reply;
+  co_await note_fallback(call);
   const std::vector<Description> descriptions = co_await describe_apps(call);
   std::string result = describe_all(call, descriptions);
   result =
@@ -170,10 +172,14 @@ Task<void> serve_initialize(Call& call, Reply& reply) {
 
 Task<void> respond_to_discover(Call& call, Reply& reply) {
   const std::vector<Description> descriptions = co_await describe_apps(call);
-  if (may_decline_discover(call) && is_session_better(call.services.provider, descriptions)) {
+  bool is_declined = may_decline_discover(call) && is_session_better(call.services.provider, descriptions);
+  if (is_declined) is_declined = !co_await cannot_fall_back(call);
+  if (is_declined) {
     // As a legacy server has it. An error of the modern era would keep the client from falling back.
-    const Refusal older =
-        refusal(400, kServerError, "The servers of this endpoint need a session. Begin with initialize.");
+    const Refusal older = refusal(
+        400, kServerError,
+        "The servers of this endpoint need a session. Begin with initialize, or connect again in a few "
+        "seconds.");
     co_return co_await reply.refuse(call.message.id, older);
   }
   std::string result = describe_all(call, descriptions);
