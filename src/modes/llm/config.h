@@ -114,8 +114,13 @@ struct LlmConfig final : gateway::ModeConfig {
   std::map<std::string, OutsideService> guardrail_services;
   std::optional<OutsideService> budget_webhook;
   SelfServiceConfig self_service;
+  // Without api_version. The last dated one: those before 2024-12-01-preview know no reasoning models.
+  std::string_view azure_api_version = "2025-04-01-preview";
+  bool keeps_system_messages =
+      false;  // within a conversation, for chat models that are not known to refuse them
 
   std::string_view type() const override { return kType; }
+  void take_defaults(Compatibility level) override;
   bool needs_policies() const override { return false; }
   void check(const gateway::Checks& checks, const std::string& path,
              const gateway::AppConfig& app) const override;

@@ -8,6 +8,7 @@
 #include "config/checks.h"
 #include "http/keys.h"
 #include "modes/llm/admin/extension.h"
+#include "modes/llm/changes.h"
 #include "modes/llm/config.h"
 #include "modes/llm/keys_cloud.h"
 #include "modes/llm/routing/pool.h"
@@ -245,7 +246,7 @@ Keys<LlmConfig> gateway_keys() {
           "How long a provider may take to begin its response, and stay silent within it."),
       key("heartbeat", &L::heartbeat, config::duration(0s, 1h),
           "After this much silence a client's stream gets a comment, so that no balancer cuts it. 0s sends "
-          "none."),
+          "none, and is the default at the compatibility level 0.2."),
       key("tokenUserPath", &L::token_user_path, gateway::template_text(),
           "The user path of a caller with a bearer token, such as \"/team/{{ corp.department }}\". By "
           "default "
@@ -446,6 +447,7 @@ void LlmConfig::check(const gateway::Checks& checks, const std::string& path,
     if (find_provider_type(name) == nullptr)
       reader.warn_at(path + ".passthrough.types", printable(name) + " is no type of provider");
   check_model_names(reader, *this);
+  note_changes_since_0_2(reader, *this);
   const bool may_have_keys =
       reader.has("server") || reader.has("cluster") || reader.has("storage") || reader.has("admin.connector");
   check_self_service(checks, path + ".selfService", self_service, !hosts.empty());

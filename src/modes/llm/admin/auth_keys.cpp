@@ -5,6 +5,7 @@
 
 #include "admin/access/makers.h"
 #include "base/text.h"
+#include "gateway/config.h"
 #include "modes/llm/admin/teams.h"
 #include "modes/llm/rows/auth_key.h"
 
@@ -124,6 +125,14 @@ NewAuthKey make_auth_key(runtime::Entropy& entropy, json::object& fields) {
   made.value = make_value(entropy);
   made.id = give_secret(secret_of(made.value), fields);
   return made;
+}
+
+FieldCheck adapt_auth_key(Draft& draft, const gateway::GatewayConfig& gateway) {
+  // Generated clients send every field of their type.
+  const json::value* value = find(draft.fields, "value");
+  const bool is_empty = value != nullptr && (value->is_null() || *value == "");
+  if (is_empty || gateway.compatibility == Compatibility::v0_2) draft.fields.erase("value");
+  return std::nullopt;
 }
 
 FieldCheck prepare_auth_key(Draft& draft) {

@@ -5,6 +5,8 @@
 #include <boost/json/serialize.hpp>
 
 #include "base/text.h"
+#include "gateway/config.h"
+#include "gateway/routes.h"
 #include "modes/llm/admin/aurora_bodies.h"
 #include "modes/llm/admin/auth_keys.h"
 #include "modes/llm/admin/guardrail_rows.h"
@@ -186,7 +188,8 @@ FieldCheck prepare_budget(Draft& draft) {
   const json::object former = draft.former ? state::fields_of(*draft.former) : json::object();
   if (const json::value* reset = find(former, "last_reset_at")) draft.fields["last_reset_at"] = *reset;
   // As a reset, which nodes of every release take for a new count.
-  if (draft.recreated) draft.fields["last_reset_at"] = format_rfc3339(*draft.recreated);
+  const bool keeps_count = draft.routes && draft.routes->config.compatibility == Compatibility::v0_2;
+  if (draft.recreated && !keeps_count) draft.fields["last_reset_at"] = format_rfc3339(*draft.recreated);
   warn_of_budget(draft);
   return std::nullopt;
 }
@@ -225,6 +228,7 @@ std::span<const admin::RowKind> row_kinds() {
        .noun = "an auth key",
        .plural = "auth keys",
        .hidden_field = "secret_hash",
+       .adapt = adapt_auth_key,
        .prepare = prepare_auth_key,
        .describe = describe_auth_key,
        .is_active = is_key_active,

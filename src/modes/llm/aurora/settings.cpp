@@ -114,6 +114,7 @@ class Translation {
                  !variable("AURORA_CONFIG_PATH").empty();
     has_its_blocks_ = std::ranges::any_of(
         kAuroraBlocks, [&root](std::string_view block) { return root.find(block) != nullptr; });
+    ignores_variables_ = around.compatibility == Compatibility::v0_2 && !has_its_blocks_;
   }
 
   void run() {
@@ -160,7 +161,12 @@ class Translation {
     // Aurora's blocks make the gateway run, even without a master key or providers.
     std::string value =
         (has_gateway_ || has_its_blocks_) && (is_aurora_ || counts_always) ? variable(name) : "";
-    if (!value.empty()) given.emplace(Given{scalar_node(std::move(value)), kEnvironment, std::string(name)});
+    if (!value.empty() && !counts_always && ignores_variables_) {
+      report(Severity::warning, Given{{}, kEnvironment, std::string(name)},
+             "has no effect at the compatibility level 0.2");
+    } else if (!value.empty()) {
+      given.emplace(Given{scalar_node(std::move(value)), kEnvironment, std::string(name)});
+    }
     if (given && is_blank(given->node)) given.reset();
     return given;
   }
@@ -328,6 +334,7 @@ class Translation {
   config::Problems& problems_;
   const bool has_gateway_;
   bool is_aurora_ = false, has_its_blocks_ = false;
+  bool ignores_variables_ = false;              // but for those that shut a door
   std::set<std::string, std::less<>> touched_;  // top-level keys
 };
 

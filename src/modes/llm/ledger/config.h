@@ -25,6 +25,7 @@ struct Config {
   bool audit = true;
   uint32_t audit_retention_days = 30;
   bool audit_bodies = false;
+  bool believes_all_costs = false;  // no key: it follows from the compatibility level
 };
 
 config::Keys<Config> keys();

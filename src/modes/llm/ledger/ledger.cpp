@@ -44,6 +44,7 @@ Ledger::Parts::Parts(const Config& config_in, const gateway::Services& node)
       rows_(node.stores.rows()) {
   if (rows_ != nullptr) budgets_.emplace(*rows_);
   if (rows_ != nullptr) refunds_.emplace(*rows_);
+  if (config.believes_all_costs) biller.believe_all_costs();
 }
 
 void Ledger::Parts::book(const Call& call, const Outcome& outcome, const Usage* usage, Spent& spent) {

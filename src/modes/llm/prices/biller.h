@@ -29,6 +29,8 @@ class Biller {
  public:
   // rows: may be null. estimates: a model without a price costs what its provider's dearest does.
   Biller(const state::Rows* rows, bool estimates) : rows_(rows), estimates_(estimates) {}
+  // From now on the cost that any provider states takes the place of a price.
+  void believe_all_costs() { believes_all_ = true; }
 
   Bill bill(const ProviderModel& asked, const Usage& usage, WallTime time);
   // What bill() applies to this usage without its iterations. None: the model has no price.
@@ -42,7 +44,7 @@ class Biller {
 
   static constexpr size_t kMaxCachedPrices = 4096;  // clients choose the names
   const state::Rows* rows_;
-  bool estimates_;
+  bool estimates_, believes_all_ = false;
   LruCache<std::string, PricePtr> prices_{kMaxCachedPrices};
   uint64_t revision_ = 0;
   std::string key_;

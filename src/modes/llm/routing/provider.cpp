@@ -18,8 +18,6 @@ namespace {
 using dialects::Dialect;
 
 constexpr double kWeightOfNewSample = 0.2;
-// The last dated one. Those before 2024-12-01-preview know no reasoning models.
-constexpr std::string_view kAzureApiVersion = "2025-04-01-preview";
 
 void blend(std::atomic<double>& average, double sample) {
   const double old = average.load(std::memory_order_relaxed);
@@ -231,7 +229,9 @@ Provider::Provider(std::string provider_name, ProviderConfig settings, const Llm
       models(config.models.begin(), config.models.end()),
       has_only_configured_models(gateway.only_configured_models && !models.empty()),
       has_identity(needs_identity(config)),
-      resilience(Resilience().with(gateway.resilience).with(config.resilience)) {
+      resilience(Resilience().with(gateway.resilience).with(config.resilience)),
+      azure_api_version(gateway.azure_api_version),
+      keeps_system_messages(gateway.keeps_system_messages) {
   if (type == nullptr) type = &kProviderTypes.front();
   base = http::parse_url(config.base_url.empty() ? type->base_url : config.base_url).value_or(http::Url());
   if (cloud() != dialects::Cloud::none) base = http::parse_url(cloud_base_url(config)).value_or(http::Url());
@@ -279,6 +279,8 @@ bool Provider::speaks(Dialect dialect) const {
 traits::Traits Provider::traits_of(std::string_view model) const {
   traits::Traits found = model_traits.find(model);
   if (prefers_responses) found.quirks |= traits::kResponsesOnly;
+  if (keeps_system_messages && speaks(Dialect::chat) && !speaks(Dialect::messages))
+    found.quirks |= traits::kSystemInConversation;
   return found;
 }
 
@@ -298,7 +300,7 @@ http::Url Provider::url_for(std::string_view path, std::string_view model) const
   const bool needs_version = is_old_azure || (type->name == "azure" && !config.api_version.empty() &&
                                               !is_digit(config.api_version[0]));
   if (needs_version && url.target.query.find("api-version=") == std::string::npos) {
-    const std::string_view version = config.api_version.empty() ? kAzureApiVersion : config.api_version;
+    const std::string_view version = config.api_version.empty() ? azure_api_version : config.api_version;
     add_to_query(url.target, "api-version=" + http::encode_component(version));
   }
   return url;

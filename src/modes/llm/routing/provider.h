@@ -96,7 +96,9 @@ struct Provider {
   bool prefers_responses = false;  // to chat, for every model
   bool has_identity = false;       // its calls carry a token or a signature (serving/provider_identity.h)
   Resilience resilience;
-  std::string fingerprint;  // of name, type, address and credential; equal on all nodes
+  std::string_view azure_api_version;  // a constant
+  bool keeps_system_messages;          // as LlmConfig has it
+  std::string fingerprint;             // of name, type, address and credential; equal on all nodes
   std::shared_ptr<ProviderState> state;
 
   bool is_stand_in() const { return type->name == kStandInType; }

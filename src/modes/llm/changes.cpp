@@ -1,0 +1,51 @@
+#include "modes/llm/changes.h"
+
+#include "modes/llm/aurora/table.h"
+
+namespace kith::modes::llm {
+
+void LlmConfig::take_defaults(Compatibility level) {
+  if (level > Compatibility::v0_2) return;
+  heartbeat = 0s;
+  keeps_system_messages = true;
+  azure_api_version = "2024-10-21";
+  ledger.believes_all_costs = true;
+}
+
+void note_changes_since_0_2(config::Reader& reader, const LlmConfig& llm) {
+  const auto note = [&reader](std::string path, std::string message, std::string remedy) {
+    reader.note_change({Compatibility::v0_3, true, std::move(path), std::move(message), std::move(remedy)});
+  };
+  if (!reader.has("llm.heartbeat")) {
+    note("llm.heartbeat",
+         "a provider's refusal of a stream after 15 seconds comes as an event, with the status 200",
+         "set llm.heartbeat: 0s if clients retry by the status");
+  }
+  for (const auto& [name, provider] : llm.providers) {
+    if (provider.type == "azure" && provider.api_version.empty()) {
+      note("providers." + name + ".api_version", "the default is 2025-04-01-preview, in place of 2024-10-21",
+           "set api_version");
+    }
+    if (provider.type != "openai" || provider.base_url.empty()) continue;
+    note("providers." + name, "a cost that this provider states counts only for a model without a price",
+         "put the provider's prices with the admin API");
+  }
+  note("llm", "in a translation for an unknown chat model, a later system message becomes the user's text",
+       "give a model that takes such messages the quirk system_in_conversation");
+  note("llm", "a value in a new auth key is imported as the key", "leave value out of POST /auth-keys");
+  note("llm", "a budget that is deleted and created again counts from nothing",
+       "change a budget by PUT alone");
+  const auto is_set = [&reader](std::string_view name) {
+    return !name.empty() && !reader.around().env(std::string(name)).value_or("").empty();
+  };
+  if (!is_set("AURORA_MASTER_KEY") && !is_set("AURORA_CONFIG_PATH")) return;
+  for (const AuroraSetting& setting : aurora_settings()) {
+    if (setting.fate == AuroraSetting::Fate::noted || setting.fate == AuroraSetting::Fate::dropped) continue;
+    if (!is_set(setting.variable)) continue;
+    reader.note_change({Compatibility::v0_3, !setting.shuts_a_door, std::string(setting.target),
+                        "the variable " + std::string(setting.variable) + " is obeyed",
+                        "unset it if it is meant for another program"});
+  }
+}
+
+}  // namespace kith::modes::llm

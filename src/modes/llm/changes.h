@@ -1,0 +1,11 @@
+// What has changed for the LLM gateway of a file, for `kith upgrade check` (docs/compatibility.md).
+#pragma once
+
+#include "modes/llm/config.h"
+
+namespace kith::modes::llm {
+
+// Those that release 0.3.0 brought.
+void note_changes_since_0_2(config::Reader& reader, const LlmConfig& llm);
+
+}  // namespace kith::modes::llm
