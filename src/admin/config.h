@@ -29,6 +29,7 @@ struct ClusterBlock {
   size_t quorum = 1;
   std::vector<crypto::Secret> psks;  // none: derived from the master key
   cluster::JournalConfig journal;
+  bool goes_by_defaults = false;  // else the node's name takes the place of "local"
 };
 
 struct ServerBlock {

@@ -111,12 +111,14 @@ json::object ControlPlane::view(const rows::Row& row) const {
 
 const std::string& ControlPlane::node_id() const {
   const ClusterBlock& block = config_.cluster;
-  return block.enabled && block.node_id != ClusterBlock().node_id ? block.node_id : node_name_;
+  return block.enabled && (block.goes_by_defaults || block.node_id != ClusterBlock().node_id) ? block.node_id
+                                                                                              : node_name_;
 }
 
 json::object ControlPlane::node_info() const {
   const ClusterBlock& block = config_.cluster;
-  const bool is_named = block.enabled && block.node_name != ClusterBlock().node_name;
+  const bool is_named =
+      block.enabled && (block.goes_by_defaults || block.node_name != ClusterBlock().node_name);
   json::object info{{"node_id", node_id()},
                     {"node_name", is_named ? block.node_name : node_name_},
                     {"advertise_url", config_.cluster.advertise_url},

@@ -103,6 +103,12 @@ void add_default_cluster(Config& config, config::Reader& reader) {
   const admin::ClusterBlock defaults;
   if (config.node.name.empty() && block.node_name != defaults.node_name) config.node.name = block.node_name;
   if (config.node.name.empty() && block.node_id != defaults.node_id) config.node.name = block.node_id;
+  config.control_plane.cluster.goes_by_defaults = config.gateway.compatibility == Compatibility::v0_2;
+  if (block.node_id == defaults.node_id) {
+    reader.note_change({Compatibility::v0_3, true, "cluster.node_id",
+                        "the admin API gives the node's name as its node_id, in place of local",
+                        "set cluster.node_id to a name that you choose"});
+  }
   if (!block.region.empty()) config.node.region = block.region;
   if (!block.zone.empty()) config.node.zone = block.zone;
 }
