@@ -244,3 +244,19 @@ class Compose(ProcessTest):
         for name, node in nodes.items():
             self.assertTrue(node["read_only"])
             self.assertIn(f"/dns/{name}/tcp/9450", (self.folder / "kith.yaml").read_text())
+
+
+@heavy("Helm comes from conda-forge")
+class Values(ProcessTest):
+    def render(self, values):
+        helm = conda_package("kubernetes-helm=4.2.0") / "helm"
+        file = self.run_.path("values.json", json.dumps(values))
+        home = {"HOME": str(self.run_.dir), "KUBECONFIG": str(self.run_.dir / "no-kubeconfig")}
+        return run_tool([helm, "template", "kith", PACKAGING / "helm/kith", "-f", file], env=home)
+
+    def test_a_leftover_value_is_refused_unless_the_level_is_0_2(self):
+        with self.assertRaisesRegex(Failure, "leftover"):
+            self.render({"leftover": 1})
+        self.assertIn(
+            "StatefulSet", self.render({"leftover": 1, "env": [{"name": "KITH_COMPATIBILITY", "value": "0.2"}]})
+        )
