@@ -10,6 +10,7 @@ from harness.process import wait_until
 from harness.tiers import slow
 from llm_bills import CLAUDE, GPT, LLAMA, BillTest
 from llm_nodes import CHAT, MESSAGES, RESPONSES, chat_body
+from test_llm_limits import wait_for_voters
 
 
 class EitherWay:
@@ -244,3 +245,28 @@ class Cluster(BillTest):
             call.finish()
         self.assertLessEqual(self.settled(team), team.amount)
         self.assertTrue(0.75 * team.amount < team.bill <= team.amount, team.bill)
+
+    @slow("calls wait for a node that hangs")
+    def test_beside_a_paused_node_a_call_is_served_or_gets_429(self):
+        team, (a, b, c) = self.team(0.2), self.nodes
+        _, [held], go_on = EitherWay.start_held(self, team, 1, maximum=4000, node=c)
+        self.addCleanup(wait_for_voters, self.nodes)
+        self.addCleanup(c.process.signal, signal.SIGCONT)
+        c.process.signal(signal.SIGSTOP)
+        scripts = [self.mock.script(team, tokens=3000, seconds=0.5) for _ in range(12)]
+        calls = [self.start(script, node=(a, b)[script.number % 2], maximum=3000) for script in scripts]
+        self.assertEqual({call.finish().status for call in calls}, {200, 429})
+        c.process.signal(signal.SIGCONT)
+        go_on.set()
+        held.finish()
+        self.assertLessEqual(team.bill, team.amount)
+
+    def test_a_stream_that_is_lost_with_its_node_costs_at_most_its_slice(self):
+        team, victim = self.team(50), self.nodes[2]
+        EitherWay.start_held(self, team, 1, node=victim, stream=True)
+        held = self.status(team)["reserved"]
+        victim.process.kill()
+        victim.start()
+        wait_for_voters(self.nodes)
+        self.assertLess(held, 16_000 * OUTPUT_PRICE, "the longest answer has 128,000 tokens")
+        self.assertTrue(team.bill <= self.settled(team) <= held + 4001 * OUTPUT_PRICE, self.status(team))

@@ -50,6 +50,10 @@ class QuotaWorld {
     Task<Result<Bytes>> ask(NodeId peer, Bytes request) override {
       const size_t other = peer.bytes[0];
       co_await world.delay();
+      if (world.nodes[other].is_paused) {
+        (void)co_await runtime::sleep(world.loop, 3s);
+        co_return Error(Code::timeout, "paused");
+      }
       if (!reaches(other) || world.loses()) co_return Error(Code::unavailable, "lost");
       Process& responder = *world.nodes[other].process;
       Task<Result<Bytes>> responding = responder.quotas->sync().respond(std::move(request));
@@ -60,6 +64,7 @@ class QuotaWorld {
     }
     Task<Result<void>> save(SavedQuotas changes) override {
       co_await world.delay();
+      if (world.save_time > Duration()) (void)co_await runtime::sleep(world.loop, world.save_time);
       if (!is_alive) co_return Error(Code::io, "dead");
       Disk& disk = world.nodes[index].disk;
       disk.voter = changes.voter;
@@ -83,6 +88,7 @@ class QuotaWorld {
     Disk disk;
     Process* process = nullptr;
     uint64_t side = 0;
+    bool is_paused = false;  // its links stay, and it answers nothing
   };
 
   QuotaWorld(uint64_t seed, size_t count) : world(seed), loop(world.start(world.add_host("all"))) {
@@ -160,6 +166,7 @@ class QuotaWorld {
   std::vector<Node> nodes;
   bool is_founding = true;
   uint64_t loss_per_mille = 0;
+  Duration save_time{};  // beside the usual delay
   std::map<Window, Amount>
       consumed;  // by calls that were admitted; of those in flight, all that they reserved
   std::map<Verdict::Kind, size_t> verdicts;
@@ -265,6 +272,70 @@ TEST(QuotaScenarios, TheMajorityOfASplitSpendsTheRestAndTheMinorityFailsClosed) 
     EXPECT_EQ(quota.burst({1, 2}, 200, window, 100), 70U);
     quota.nodes[0].side = 0;
     EXPECT_EQ(quota.burst({0, 1, 2}, 30, window, 100), 0U);
+  });
+}
+
+TEST(QuotaScenarios, ACallWaitsForAMajorityThatIsGoneForAMoment) {
+  sim::for_each_seed([](uint64_t seed) {
+    QuotaWorld quota(seed, 3);
+    const Window window = quota.window(24h);
+    const bool loses_links = seed % 2 == 0;
+    quota.nodes[0].side = loses_links ? 1 : 0;
+    quota.nodes[1].is_paused = quota.nodes[2].is_paused = !loses_links;
+    for (int i = 0; i < 10; ++i) quota.call(0, window, 100);
+    quota.world.run_for(2s);
+    quota.nodes[0].side = 0;
+    quota.nodes[1].is_paused = quota.nodes[2].is_paused = false;
+    quota.world.run_for(Quotas::kPatience);
+    EXPECT_EQ(quota.consumed[window], 10U);
+  });
+}
+
+TEST(QuotaScenarios, OnlyTheFirstCallsWaitForAMajorityThatStaysAway) {
+  sim::for_each_seed([](uint64_t seed) {
+    QuotaWorld quota(seed, 3);
+    quota.nodes[0].side = 1;
+    quota.world.run_for(Quotas::kPatience + 1s);
+    quota.call(0, quota.window(24h), 100);
+    quota.world.run_for(100ms);
+    EXPECT_EQ(quota.verdicts[Verdict::Kind::unavailable], 1U);
+  });
+}
+
+TEST(QuotaScenarios, SlowNodesThatCompeteForTheEndOfABudgetNeverSayThatTheMajorityIsGone) {
+  sim::for_each_seed([](uint64_t seed) {
+    QuotaWorld quota(seed, 3);
+    const Window window = quota.window(8760h);
+    quota.save_time = quota.world.random().between(100ms, 450ms);
+    constexpr size_t kCalls = 90;
+    for (size_t i = 0; i < kCalls; ++i) {
+      quota.call(i % 3, window, 1000, 1 + quota.world.random().below(200));
+      quota.world.run_for(quota.world.random().between(0ms, 200ms));
+    }
+    quota.world.run_for(Quotas::kLongestWait + Quotas::kPatience);
+    using Kind = Verdict::Kind;
+    EXPECT_EQ(quota.verdicts[Kind::taken] + quota.verdicts[Kind::spent] + quota.verdicts[Kind::reserved],
+              kCalls);
+    EXPECT_GT(quota.verdicts[Kind::taken], 0U);
+  });
+}
+
+TEST(QuotaScenarios, BesideAPausedNodeACallIsServedOrToldThatTheRestIsReserved) {
+  sim::for_each_seed([](uint64_t seed) {
+    QuotaWorld quota(seed, 3);
+    const Window window = quota.window(8760h);
+    quota.long_call(2, window, 1000, 900, 900, 20s);
+    quota.world.run_for(1s);
+    quota.nodes[2].is_paused = true;
+    constexpr size_t kCalls = 40;
+    for (size_t i = 0; i < kCalls; ++i) {
+      quota.call(i % 2, window, 1000, 60);
+      quota.world.run_for(quota.world.random().between(0ms, 100ms));
+    }
+    quota.world.run_for(Quotas::kLongestWait + Quotas::kPatience);
+    EXPECT_EQ(quota.verdicts[Verdict::Kind::unavailable], 0U);
+    EXPECT_GT(quota.verdicts[Verdict::Kind::taken], 0U);
+    EXPECT_GT(quota.verdicts[Verdict::Kind::reserved], 0U);
   });
 }
 

@@ -119,7 +119,7 @@ runtime::Task<Verdict> Quotas::wait(Hold* hold) {
   if (scope_.stopping() || waiters_.size() >= kMaxWaiters)
     co_return Verdict{Verdict::Kind::unavailable, at_once.share};
   runtime::OneShot<Verdict> verdict;
-  waiters_.push_back({hold, loop_.now() + kPatience, cycles_, &verdict});
+  waiters_.push_back({hold, loop_.now(), cycles_, &verdict});
   has_work_.notify_all();
   co_return co_await verdict.wait();
 }
@@ -127,14 +127,9 @@ runtime::Task<Verdict> Quotas::wait(Hold* hold) {
 // Whether any waiter got its verdict.
 bool Quotas::serve_waiters(const Refuse& refuse) {
   std::vector<std::pair<runtime::OneShot<Verdict>*, Verdict>> served;
-  const MonoTime now = loop_.now();
   for (auto at = waiters_.begin(); at != waiters_.end();) {
     std::optional<Verdict> verdict = table_.take(*at->hold, true);
-    if (verdict->kind == Verdict::Kind::unclaimed) {
-      const Verdict late{Verdict::Kind::unavailable, verdict->share};
-      verdict = refuse(*at);
-      if (!verdict && now >= at->deadline) verdict = late;
-    }
+    if (verdict->kind == Verdict::Kind::unclaimed) verdict = refuse(*at);
     if (verdict) served.emplace_back(at->verdict, *verdict);
     at = verdict ? waiters_.erase(at) : std::next(at);
   }
@@ -154,7 +149,7 @@ runtime::Task<void> Quotas::claim_loop() {
     if (waiters_.empty()) {
       table_.withdraw();
     } else if (!has_served) {
-      const Duration pause = sync_.roster().size() == 0 ? kTickWhileJoining : kCyclePause;
+      const Duration pause = sync_.roster().size() == 0 || silent_since_ ? kTickWhileJoining : kCyclePause;
       (void)co_await runtime::sleep(loop_, pause, stop);
     }
   }
@@ -163,7 +158,7 @@ runtime::Task<void> Quotas::claim_loop() {
 
 runtime::Task<bool> Quotas::claim_once() {
   const uint64_t cycle = ++cycles_;
-  const MonoTime deadline = loop_.now() + kPatience / 2;
+  const MonoTime begun = loop_.now();
   QuotaTable::Plan plan;
   std::set<Life> answered;
   bool has_votes = sync_.roster().is_quorum(sync_.maybe_voters());
@@ -174,33 +169,49 @@ runtime::Task<bool> Quotas::claim_once() {
     plan = table_.plan(holds, sync_.live_lives());
   }
   if (!plan.claims.empty()) {
-    runtime::Task<bool> writing = sync_.round(deadline);
+    runtime::Task<bool> writing = sync_.round(begun + kPatience / 2);
     has_votes = co_await std::move(writing);
   }
   if (has_votes && (!plan.claims.empty() || !plan.reclaims.empty())) {
-    runtime::Task<bool> reading = sync_.round(deadline, plan.reclaims, &answered);
+    runtime::Task<bool> reading = sync_.round(loop_.now() + kPatience / 2, plan.reclaims, &answered);
     has_votes = co_await std::move(reading);
+    if (has_votes) silent_since_.reset();
   }
   if (has_votes) {
     sync_.renew_lease();
     table_.confirm(plan);
+  } else if (!silent_since_) {
+    silent_since_ = begun;
   }
 
   // Only a cycle that began after a call came can refuse it. A cluster that is being founded is waited for.
   const bool is_founded = sync_.roster().size() > 0;
   co_return serve_waiters([&](const Waiter& waiter) -> std::optional<Verdict> {
-    if (waiter.cycle >= cycle || !is_founded) return std::nullopt;
-    if (!has_votes) return Verdict();
-    // A node that hangs makes each cycle slow. The majority is there, so it is room that the call lacks.
-    const bool is_late = loop_.now() >= waiter.deadline;
-    for (size_t i = 0; i < waiter.hold->shares.size(); ++i) {
-      const Share& share = waiter.hold->shares[i];
-      if (!std::ranges::binary_search(plan.reclaims, share.window)) continue;
-      if ((is_late && share.unit != Unit::requests) || !table_.could_fit(share, answered))
-        return Verdict{Verdict::Kind::reserved, i};
-    }
+    const MonoTime now = loop_.now();
+    if (is_founded && waiter.cycle >= cycle) return std::nullopt;
+    if (is_founded && has_votes) return refuse_with_votes(waiter, plan, answered);
+    const MonoTime since = is_founded ? silent_since_.value_or(begun) : waiter.since;
+    if (now - since >= kPatience || now - waiter.since >= kLongestWait) return Verdict();
     return std::nullopt;
   });
+}
+
+// A node that hangs makes each cycle slow, and nodes that compete for the end of a limit need many. The
+// majority is there, so it is room that the call lacks.
+std::optional<Verdict> Quotas::refuse_with_votes(const Waiter& waiter, const QuotaTable::Plan& plan,
+                                                 const std::set<Life>& answered) const {
+  const Duration waited = loop_.now() - waiter.since;
+  const std::vector<Share>& shares = waiter.hold->shares;
+  for (size_t i = 0; i < shares.size(); ++i) {
+    if (!std::ranges::binary_search(plan.reclaims, shares[i].window)) continue;
+    if ((waited >= kPatience && shares[i].unit != Unit::requests) || !table_.could_fit(shares[i], answered))
+      return Verdict{Verdict::Kind::reserved, i};
+  }
+  if (waited < kLongestWait) return std::nullopt;
+  // To say that requests are reserved would send the caller away until the end of their window.
+  for (size_t i = shares.size(); i-- > 0;)
+    if (shares[i].unit != Unit::requests) return Verdict{Verdict::Kind::reserved, i};
+  return Verdict();
 }
 
 runtime::Task<void> Quotas::tend_loop() {
@@ -213,6 +224,11 @@ runtime::Task<void> Quotas::tend_loop() {
     if (runs_low_) has_work_.notify_all();
     sync_.tend();
     sync_.renew_lease();
+    if (!has_quorum()) {
+      silent_since_ = silent_since_.value_or(loop_.now());
+    } else if (waiters_.empty()) {
+      silent_since_.reset();
+    }
     const Duration pause = loop_.now() < joining_until ? kTickWhileJoining : kTick;
     goes_on = co_await runtime::sleep(loop_, pause, scope_.stop_token());
   }

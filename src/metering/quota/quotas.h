@@ -18,7 +18,9 @@ namespace kith::metering {
 class Quotas {
  public:
   static constexpr Duration kTick = 100ms;  // how often lenient spending is sent to the others
+  // Calls wait so long for a majority that has fallen silent, since a stall looks like that too.
   static constexpr Duration kPatience = 5s;
+  static constexpr Duration kLongestWait = 3 * kPatience;  // of a call, while a majority answers
   static constexpr Duration kEvictAfter = 10s;  // a voter that does not answer, if three others are left
 
   // saved: from the disk; its voter is never 0. The ports outlive this.
@@ -31,7 +33,7 @@ class Quotas {
 
   // From any thread. Enough for most calls; after Kind::unclaimed go on with take().
   Verdict try_take(Hold& hold, bool is_strict) { return table_.take(hold, is_strict); }
-  // Strict, from any loop. Waits up to kPatience for a claim.
+  // Strict, from any loop. Waits for a claim.
   runtime::Task<Verdict> take(runtime::Loop& here, Hold& hold);
   const Lease& lease() const { return sync_.lease(); }  // from any thread, for a strict call that was taken
 
@@ -59,7 +61,7 @@ class Quotas {
  private:
   struct Waiter {
     Hold* hold;
-    MonoTime deadline;
+    MonoTime since;
     uint64_t cycle;  // the one during which it came
     runtime::OneShot<Verdict>* verdict;
   };
@@ -72,6 +74,8 @@ class Quotas {
   runtime::Task<Verdict> wait(Hold* hold);
   runtime::Task<void> claim_loop();
   runtime::Task<bool> claim_once();
+  std::optional<Verdict> refuse_with_votes(const Waiter& waiter, const QuotaTable::Plan& plan,
+                                           const std::set<Life>& answered) const;
   bool serve_waiters(const Refuse& refuse);
   runtime::Task<void> tend_loop();
   runtime::Task<void> roster_loop();
@@ -88,6 +92,7 @@ class Quotas {
   QuotaSync sync_;
   std::list<Waiter> waiters_;
   uint64_t cycles_ = 0;
+  std::optional<MonoTime> silent_since_;  // the majority
   bool runs_low_ = false, is_leaving_ = false;
   std::map<VoterId, Silence> silences_;
   size_t last_voters_ = SIZE_MAX;  // when silences were last looked for

@@ -117,9 +117,20 @@ runtime::Task<void> Slices::renew() {
   } while (!renewing_.stopping() && ticket_.hold.is_open() && seconds_left() < kShortestSliceSeconds);
 }
 
+// Nodes that compete for the last slices of a budget take several rounds to agree.
+std::optional<metering::Share> Slices::find_crowded_share() {
+  const metering::QuotaTable& table = reservation_.parts.meter->quotas().table();
+  std::vector<metering::Share> shares;
+  list_shares(shares);
+  for (const metering::Share& share : shares)
+    if (metering::minus(share.limit, table.totals(share.window).claimed) < share.most) return share;
+  return std::nullopt;
+}
+
 // Without a budget that is short, it is the majority that does not answer.
 void Slices::cut_off() {
   Ledger::Parts& parts = reservation_.parts;
+  if (!short_of_) short_of_ = find_crowded_share();
   if (short_of_) {
     reservation_.cut_off_reason = ended_error(parts.name_of(reservation_.call, *short_of_));
     parts.metrics.count_refusal("budget_exceeded");

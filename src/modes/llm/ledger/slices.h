@@ -25,6 +25,7 @@ class Slices {
   void list_shares(std::vector<metering::Share>& shares);
   uint64_t covered_by(const metering::Share& share) const;  // output tokens
   double seconds_left() const;                              // infinite once the longest answer is covered
+  std::optional<metering::Share> find_crowded_share();
   void cut_off();
 
   Reservation& reservation_;
