@@ -189,6 +189,17 @@ class Breakers(GatewayTest):
         self.east.queue(page)
         self.assertEqual(streamed_text(self.chat(self.with_fallback("east"), stream=True)), TEXT)
 
+    def test_so_it_is_at_the_other_apis_of_models_unless_only_the_type_is_that_of_a_page(self):
+        html = {"Content-Type": "text/html; charset=utf-8"}
+        for path in ("//v1/rerank", "//v1/images/generations", "//v1/audio/speech"):
+            body = {"model": "east/m", "input": "a", "prompt": "a", "query": "a", "documents": ["a"]}
+            self.east.queue(Answer(raw=b"\n" + PAGE, headers=html))
+            reply = self.assert_refused(self.send("POST", path, body), 502, "provider_error")
+            self.assertIn("text/html", reply.json()["error"]["message"])
+            for raw in (b'{"results": []}', b"<|en|>" + b"word " * 1000):
+                self.east.queue(Answer(raw=raw, headers=html))
+                self.assertEqual(self.assert_served(self.send("POST", path, body), "east").body, raw)
+
     def test_events_under_another_content_type_are_a_stream(self):
         self.east.queue(Answer(raw=self.chat("east/m", stream=True).body, headers={"Content-Type": "text/html"}))
         self.assertEqual(streamed_text(self.chat("east/m", stream=True)), TEXT)

@@ -203,6 +203,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         elif posted and last == "generations" and self.provider.queued and self.provider.queued[0].events:
             if answer := self.next_answer(self.seen.body):
                 self.send_stream(answer, [])
+        elif last in ("rerank", "generations", "speech") and self.provider.queued and self.provider.queued[0].raw:
+            self.next_answer({})
         elif posted and last == "count_tokens":
             model_checks.check_messages(self.seen.body, self.seen.headers, counting=True)
             self.send_json({"input_tokens": 42})

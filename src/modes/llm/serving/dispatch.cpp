@@ -18,6 +18,7 @@
 #include "modes/llm/serving/gzip_response.h"
 #include "modes/llm/serving/provider_identity.h"
 #include "modes/llm/serving/stream_opening.h"
+#include "modes/llm/serving/web_page.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -427,6 +428,12 @@ runtime::Task<Attempt> Dispatcher::take(std::unique_ptr<http::ClientResponse> re
   reply_.status = head.status;
   add_provider_headers(head.headers, provider, false, reply_.headers);
   if (is_success && order_.api != nullptr) {
+    auto peeking = is_web_page(response, visit_.hangup.token());
+    const Result<bool> is_page = co_await std::move(peeking);
+    if (!is_page) co_return fail(is_page.error());
+    if (*is_page)
+      co_return fail_to_read(Error(Code::protocol, "the response is a web page", Side::upstream),
+                             head.headers);
     reply_.stream = std::move(response);
     co_return after_success();
   }
@@ -467,9 +474,7 @@ runtime::Task<Attempt> Dispatcher::take_stream() {
       reply_.stream_end = size ? Result<void>() : Result<void>(std::move(size).error());
     }
   }
-  const bool has_timed_out =
-      reply_.stream_end && !*reply_.stream_end && reply_.stream_end->error().code() == Code::timeout;
-  if (!opening.has_events() && !declares_events(response.head().headers) && !has_timed_out &&
+  if (!opening.has_events() && !declares_events(response.head().headers) && !reply_.has_stream_timed_out() &&
       !cancelled.stop_requested())
     co_return fail_to_read(Error(Code::protocol, "the response is no event stream", Side::upstream),
                            response.head().headers);
@@ -551,9 +556,7 @@ void Dispatcher::charge_timeout() {
 
 // A stream that went silent is charged by its relay, unless it is replaced.
 void Dispatcher::charge_silent_stream() {
-  if (reply_.stream_end && !*reply_.stream_end && reply_.stream_end->error().code() == Code::timeout &&
-      !std::exchange(reply_.is_free_stream, true))
-    charge_timeout();
+  if (reply_.has_stream_timed_out() && !std::exchange(reply_.is_free_stream, true)) charge_timeout();
 }
 
 Attempt Dispatcher::fail(const Error& failure) {

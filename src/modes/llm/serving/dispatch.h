@@ -49,6 +49,9 @@ struct Reply {
   InFlight in_flight;
 
   bool is_success() const { return !error && status / 100 == 2; }
+  bool has_stream_timed_out() const {
+    return stream_end && !*stream_end && stream_end->error().code() == Code::timeout;
+  }
 };
 
 ledger::Model model_of(const Candidate& candidate);
