@@ -36,7 +36,8 @@ struct Extension {
   std::optional<StatusRoute> status{};
   // Replaces the filters and columns of the audit log, for the one mode that reports entries to it.
   const LogKind* audit_log = nullptr;
-  std::span<const metrics::Alarm> alarms{};  // of its gauges, for the warnings of the status
+  std::span<const metrics::Alarm> alarms{};         // of its gauges, for the warnings of the status
+  std::vector<std::string_view> other_resources{};  // of `kith admin`, beside the paths of its kinds
 };
 
 using PresentRoutes = std::function<std::shared_ptr<const gateway::Routes>()>;  // for the control loop

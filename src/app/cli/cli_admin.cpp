@@ -7,6 +7,7 @@
 #include <iostream>
 
 #include "admin/api/kinds.h"
+#include "admin/extension.h"
 #include "admin/readable_json.h"
 #include "app/configuration/keys.h"
 #include "base/text.h"
@@ -242,12 +243,16 @@ class AdminClient {
 
 std::string admin_usage() {
   const admin::RowKinds kinds(admin_extensions());
+  std::vector<std::string_view> resources;
+  for (const admin::RowKind* kind : kinds.all()) resources.push_back(kind->path);
+  for (const admin::Extension* extension : admin_extensions())
+    resources.insert(resources.end(), extension->other_resources.begin(), extension->other_resources.end());
   std::string text(kAdminUsage);
-  for (const admin::RowKind* kind : kinds.all()) {
-    text += text.size() - text.rfind('\n') + kind->path.size() < kHelpWidth ? ' ' : '\n';
-    text.append(kind->path).append(kind == kinds.all().back() ? "." : ",");
+  for (const std::string_view resource : resources) {
+    text += text.size() - text.rfind('\n') + resource.size() < kHelpWidth ? ' ' : '\n';
+    text.append(resource).append(resource == resources.back() ? "." : ",");
   }
-  return text + (kinds.all().empty() ? " none.\n" : "\n");
+  return text + (resources.empty() ? " none.\n" : "\n");
 }
 
 int run_admin(Shell& shell, const AdminOptions& options, const std::string& socket, Duration timeout) {

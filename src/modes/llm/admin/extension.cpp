@@ -75,7 +75,8 @@ const admin::Extension& admin_extension() {
                                           .formats = {{"user-path", stated_user_path}},
                                           .attach = attach,
                                           .audit_log = &audit_log(),
-                                          .alarms = gateway_alarms()};
+                                          .alarms = gateway_alarms(),
+                                          .other_resources = {"prices", "personal-keys", "personal-budgets"}};
   return extension;
 }
 
