@@ -74,6 +74,10 @@ struct RowKind {    // NOLINT(clang-analyzer-optin.performance.Padding): in the 
   FieldCheck (*check_removal)(const state::Rows& rows, const rows::Row& row) = nullptr;
   // Of a body from an export that has passed the schema.
   FieldCheck (*check_import)(const ApiSpec& spec, const std::string& id, json::object& body) = nullptr;
+  // On the control loop, before these rows of the kind are written. Fails with conflict while a member could
+  // not obey one. is_transfer: they come from an import or a backup.
+  runtime::Task<Result<void>> (*check_members)(ControlPlane& plane, std::vector<rows::RowPtr> written,
+                                               bool is_transfer) = nullptr;
   // To other callers the row does not exist. A kind for teams needs this, and one that they write also a
   // `prepare` that keeps the row within Draft::caller's team.
   bool (*is_reached_by)(const Caller& caller, const rows::Row& row) = nullptr;

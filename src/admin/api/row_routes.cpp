@@ -143,6 +143,11 @@ class RowRoutes {
       edit = co_await std::move(editing);
     }
     if (edit.refusal) co_return std::move(*edit.refusal);
+    if (kind_.check_members != nullptr) {
+      auto checking = kind_.check_members(plane_, std::vector<rows::RowPtr>(1, edit.row), false);
+      const Result<void> obeyed = co_await std::move(checking);
+      if (!obeyed) co_return failure_of(obeyed.error());
+    }
     runtime::Task<ControlReply> saving = save(edit.row, request.caller, edit.is_new ? "created" : "updated");
     ControlReply reply = co_await std::move(saving);
     if (reply.status != 200) co_return reply;

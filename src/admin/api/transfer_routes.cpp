@@ -114,6 +114,8 @@ runtime::Task<ControlReply> carry_out(ControlPlane& plane, std::function<Plan()>
   if (plan.refusal) co_return std::move(*plan.refusal);
   if (const Result<void> allowed = check_brought_tokens(plane, plan.rows, caller); !allowed)
     co_return failure_of(allowed.error());
+  const Result<void> obeyed = co_await check_members(plane, plan);
+  if (!obeyed) co_return failure_of(obeyed.error());
   const size_t count = plan.rows.size();
   runtime::Task<Result<json::object>> writing =
       plane.write(std::move(plan.rows), std::move(caller), action, std::to_string(count) + " rows");

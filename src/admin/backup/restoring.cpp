@@ -166,6 +166,7 @@ class Restoring {
     };
     runtime::Task<RowPlan> planning = in_pool(plane_.ports(), job);
     RowPlan plan = co_await std::move(planning);
+    KITH_CO_TRY_VOID(co_await check_members(plane_, plan));
     const size_t count = plan.rows.size();
     reply_["written"] = count;
     reply_["unchanged"] = plan.unchanged;

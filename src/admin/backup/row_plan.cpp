@@ -21,4 +21,16 @@ void add_to_plan(RowPlan& plan, const ControlPlane& plane, rows::RowPtr row, con
   }
 }
 
+runtime::Task<Result<void>> check_members(ControlPlane& plane, const RowPlan& plan) {
+  for (const RowKind* kind : plane.kinds().all()) {
+    if (kind->check_members == nullptr) continue;
+    std::vector<rows::RowPtr> written;
+    for (const rows::RowPtr& row : plan.rows)
+      if (row->kind == kind->kind) written.push_back(row);
+    auto checking = kind->check_members(plane, std::move(written), true);
+    KITH_CO_TRY_VOID(co_await std::move(checking));
+  }
+  co_return Result<void>();
+}
+
 }  // namespace kith::admin

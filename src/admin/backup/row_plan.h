@@ -17,5 +17,7 @@ struct ImportOptions {
 };
 
 void add_to_plan(RowPlan& plan, const ControlPlane& plane, rows::RowPtr row, const ImportOptions& options);
+// On the control loop. Asks RowKind::check_members of each kind. The plan outlives the task.
+runtime::Task<Result<void>> check_members(ControlPlane& plane, const RowPlan& plan);
 
 }  // namespace kith::admin
