@@ -196,11 +196,14 @@ class AtADirectory(WithKeys, recheck.Directory):
 
     def test_a_key_ends_with_its_holders_entry(self):
         key = self.make_key(self.user("leaver"))
+        self.admin.call("PUT", "/personal-budgets/corp%3Aleaver", {"amount": 9})
+        self.until(lambda: self.call(key, self.provider.nodes[0]).status == 200, "the key works")
         self.delete("leaver")
         api = Api(self.provider.nodes[0].http_port, key["value"])
         self.until(lambda: b"no longer has an account" in api.send("GET", "//v1/models").body, "the key is refused")
         self.expect_everywhere(key, 401)
         self.until(lambda: key["id"] not in json.dumps(self.admin.get("/personal-keys")), "the key is deleted")
+        self.until(lambda: "corp:leaver" not in json.dumps(self.admin.get("/personal-budgets")), "the amount ends")
 
     def test_a_key_ends_with_its_lifetime(self):
         self.expect_everywhere(self.make_key(self.user("brief")), 401)
