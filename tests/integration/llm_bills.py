@@ -41,10 +41,12 @@ class Team(Account):
     path: str = ""
     amount: float = 0
     longest: int = 0  # answer of its calls, where a test needs to know
+    name: str = ""  # of its budget
+    end_user: str = ""
 
     @property
     def budget_id(self):
-        return f"{self.path}/{TEN_YEARS}"
+        return f"{self.path}/name:{self.name}/{TEN_YEARS}" if self.name else f"{self.path}/{TEN_YEARS}"
 
 
 class Call:
@@ -52,7 +54,10 @@ class Call:
 
     def __init__(self, node, team, path, body):
         self.connection = http.client.HTTPConnection("127.0.0.1", node.api.port, timeout=180)
-        self.connection.request("POST", path[1:], json.dumps(body), {"Authorization": f"Bearer {team.key}"})
+        headers = {"Authorization": f"Bearer {team.key}"} | (
+            {"X-Kith-End-User": team.end_user} if team.end_user else {}
+        )
+        self.connection.request("POST", path[1:], json.dumps(body), headers)
         self.socket = self.connection.sock
 
     def finish(self):
@@ -97,10 +102,11 @@ class BillTest(GatewayTest):
             self.put("model-pricing", model, PRICING)
         self.put("model-pricing", CLAUDE, PRICING | {"cache_write_per_mtok": 3.75})
 
-    def team(self, amount):
+    def team(self, amount, **rules):
         path = f"/bill{next(self.numbers)}"
         team = Team(key=self.key(user_path=path), path=path, amount=amount)
-        self.put("budgets", team.budget_id, {"amount": amount})
+        team.name, team.end_user = "ruled" if rules else "", "ann" if rules.get("per_end_user") else ""
+        self.put("budgets", team.budget_id, {"amount": amount, **rules})
         return team
 
     def start(self, script, path=CHAT, model=GPT, node=None, **more):
@@ -109,7 +115,7 @@ class BillTest(GatewayTest):
         return call
 
     def status(self, team):
-        return budget_status(self.admin, team.budget_id)
+        return budget_status(self.admin, team.budget_id, team.end_user)
 
     def settled(self, team):
         """What the budget counts as spent, once no call is left."""

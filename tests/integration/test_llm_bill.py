@@ -10,6 +10,14 @@ from llm_nodes import CHAT, MESSAGES, RESPONSES
 
 SLICED_WAYS = [(CHAT, GPT), (RESPONSES, GPT), (MESSAGES, CLAUDE), (CHAT, CLAUDE)]
 CALLS_OF_A_CALLER = 3
+# Each covers all calls of a run, so that its bill is the provider's.
+RULES = [
+    {},
+    {"per_end_user": True},
+    {"models": ["gpt-*", "claude/*", "*llama*"]},
+    {},
+    {"providers": ["openai", "claude", "groq"], "per_end_user": True},
+]
 
 
 class Runs(BillTest):
@@ -75,12 +83,12 @@ class Runs(BillTest):
         """Each fourth run has only calls that can be sliced, under a budget of 100 of its longest calls or more."""
         runs = []
         for seed in seeds:
-            draw = random.Random(seed)
+            draw, rules = random.Random(seed), RULES[seed % len(RULES)]
             if seed % 4:
-                runs.append((seed, self.run_any_mix, self.team(draw.choice([0.05, 0.2, 1, 3, 8])), draw))
+                runs.append((seed, self.run_any_mix, self.team(draw.choice([0.05, 0.2, 1, 3, 8]), **rules), draw))
                 continue
             longest = draw.randint(40, 120)
-            team = self.team(round(draw.randint(100, 130) * (longest * OUTPUT_PRICE + 60 * INPUT_PRICE), 4))
+            team = self.team(round(draw.randint(100, 130) * (longest * OUTPUT_PRICE + 60 * INPUT_PRICE), 4), **rules)
             team.longest = longest
             runs.append((seed, self.run_sliced_mix, team, draw))
         with concurrent.futures.ThreadPoolExecutor(at_once) as pool:

@@ -48,8 +48,9 @@ def wait_for_voters(nodes):
     wait_until(lambda: all(are_seated(node) for node in nodes), 30, "every node votes on limits")
 
 
-def budget_status(api, budget_id):
-    return next(one for one in api.get("/budgets/status") if one["id"] == budget_id)
+def budget_status(api, budget_id, end_user=""):
+    query = f"?end_user={quoted(end_user)}" if end_user else ""
+    return next(one for one in api.get(f"/budgets/status{query}") if one["id"] == budget_id)
 
 
 class LimitsTest(GatewayTest):

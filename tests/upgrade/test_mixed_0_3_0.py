@@ -194,7 +194,7 @@ class LimitsBesideRelease030(unittest.TestCase):
                 lambda: succeeded(node.gateway(key, "GET", "/kith/limits"))["budgets"][0]["spent"] == 0.04, 60, "all"
             )
 
-    def test_a_time_zone_and_a_persons_amount_wait_until_the_release_is_gone(self):
+    def test_a_time_zone_a_persons_amount_and_the_rules_of_budgets_wait_until_the_release_is_gone(self):
         with Scene() as scene:
             old = scene.node(scene.released_program()).start()
             new = join(old, program())
@@ -202,10 +202,15 @@ class LimitsBesideRelease030(unittest.TestCase):
                 lambda: new.admin.call("PUT", "/budgets/settings", {"daily_reset_hour": 3})["confirmed"], 60, "a link"
             )
             self.assertEqual(old.admin.get("/budgets/settings")["daily_reset_hour"], 3)
-            writes = ("/budgets/settings", {"time_zone": "Asia/Tokyo"}), (
-                "/personal-budgets/people%3Adave",
-                {"amount": 9},
-            )
+            writes = [
+                ("/budgets/settings", {"time_zone": "Asia/Tokyo"}),
+                ("/personal-budgets/people%3Adave", {"amount": 9}),
+                ("/budgets/ruled/name:users/daily", {"amount": 1, "per_end_user": True}),
+                ("/budgets/ruled/daily", {"amount": 1, "fallback_model": "cheap"}),
+            ]
+            row = {"kind": "budget", "id": "/ruled/name:dear/daily", "state": "live", "body": {"amount": 1}}
+            row |= {"generation": 0, "updated_ms": 1, "counter": 0, "created_ms": 1}
+            self.assertIn(b"needs release 0.4.0", new.admin.send("POST", "/import", row).body)
             for path, body in writes:
                 self.assertIn(b"needs release 0.4.0", new.admin.send("PUT", path, body).body)
             old.process.kill()

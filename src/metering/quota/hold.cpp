@@ -33,7 +33,7 @@ void Hold::release_money(Amount spent) {
 void Hold::replace_money(Hold other) {
   std::erase_if(shares, [](const Share& share) { return share.unit == Unit::money; });
   shares.insert(shares.end(), other.shares.begin(), other.shares.end());
-  other.table_ = nullptr;
+  if (QuotaTable* table = std::exchange(other.table_, nullptr)) table_ = table;
 }
 
 }  // namespace kith::metering

@@ -80,10 +80,11 @@ class Hold {
 
   // Of an open hold. The slice was taken for some of its windows, and all of it is presumed from the start.
   void extend(Hold slice);
-  // Of an open hold. Spends this in place of the reserved money. The shares stay, with nothing reserved, for
+  // Spends this in place of the reserved money. The shares stay, with nothing reserved, for
   // settle() to charge.
   void release_money(Amount spent);
-  // After release_money(). The other hold was taken for money alone, or has no shares.
+  // After release_money(). The other hold was taken for money alone, or has no shares. This one is open if
+  // either was.
   void replace_money(Hold other);
 
   std::vector<Share> shares;

@@ -37,9 +37,12 @@ Result<std::shared_ptr<gateway::ModeFactory>> LlmConfig::build(const gateway::Mo
 
 std::shared_ptr<const Catalog> served_catalog(const admin::ControlPlane& plane) {
   const std::shared_ptr<const gateway::Routes> routes = plane.routes();
-  if (!routes) return nullptr;
+  return routes ? served_catalog(*routes) : nullptr;
+}
+
+std::shared_ptr<const Catalog> served_catalog(const gateway::Routes& routes) {
   const auto served =
-      std::static_pointer_cast<const GatewayFactory>(admin::factory_of(*routes, LlmConfig::kType));
+      std::static_pointer_cast<const GatewayFactory>(admin::factory_of(routes, LlmConfig::kType));
   return served ? served->node().catalogs.current() : nullptr;
 }
 

@@ -24,5 +24,6 @@ class GatewayFactory final : public KeyService {
 
 // Null when this node serves no models.
 std::shared_ptr<const Catalog> served_catalog(const admin::ControlPlane& plane);
+std::shared_ptr<const Catalog> served_catalog(const gateway::Routes& routes);  // on any thread
 
 }  // namespace kith::modes::llm

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/text.h"
 #include "config/checks.h"
 #include "http/keys.h"
 #include "modes/llm/admin/extension.h"
@@ -253,6 +254,9 @@ Keys<LlmConfig> gateway_keys() {
           "/users/CONNECTOR/SUBJECT."),
       key("tokenTenant", &L::token_tenant, gateway::template_text(),
           "The tenant of a caller with a bearer token. Without it, the tenant is default."),
+      key("endUserHeader", &L::end_user_header, config::name("the name of a header"),
+          "The only request header that names the end user for budgets, such as X-OpenWebUI-User-Email. By "
+          "default X-Kith-End-User or x-litellm-end-user-id does."),
       key("store", &L::cache, config::name("the name of a cache"),
           "The entry of caches for cached and stored responses. By default they are in the cluster of the "
           "rows."),
@@ -354,6 +358,12 @@ void check_model_names(config::Reader& reader, const LlmConfig& llm) {
   }
 }
 
+void check_end_user_header(config::Reader& reader, const std::string& path, const std::string& name) {
+  for (const char* secret : {"Authorization", "x-api-key", "api-key", "x-goog-api-key", "Cookie"})
+    if (iequals(name, secret))
+      reader.error_at(path, "must not be a header with credentials, since reports show its value");
+}
+
 void check_provider(const gateway::Checks& checks, const std::string& name, const ProviderConfig& provider) {
   config::Reader& reader = checks.reader;
   const std::string path = "providers." + name;
@@ -433,6 +443,7 @@ void LlmConfig::check(const gateway::Checks& checks, const std::string& path,
   gateway::check_policies(checks, path, app);
   gateway::check_template(checks, path + ".tokenUserPath", token_user_path);
   gateway::check_template(checks, path + ".tokenTenant", token_tenant);
+  check_end_user_header(reader, path + ".endUserHeader", end_user_header);
   for (const auto& [name, provider] : providers) check_provider(checks, name, provider);
   for (const auto& [name, service] : guardrail_services)
     check_outside_service(checks, std::string(path).append(".guardrailServices.").append(name), service);
@@ -450,6 +461,12 @@ void LlmConfig::check(const gateway::Checks& checks, const std::string& path,
   note_changes_since_0_2(reader, *this);
   const bool may_have_keys =
       reader.has("server") || reader.has("cluster") || reader.has("storage") || reader.has("admin.connector");
+  if (enabled && may_have_keys && !ledger.reservations &&
+      ledger.enforcement == ledger::Config::Enforcement::strict)
+    reader.note_change({Compatibility::v0_4, true, path + ".limits.reservations",
+                        "a call under a strict budget reserves all that it can cost, so near the end of a "
+                        "budget it can wait, get a lower max_tokens, or be ended",
+                        "set llm.limits.reservations to estimated to reserve a usual amount"});
   check_self_service(checks, path + ".selfService", self_service, !hosts.empty());
   if (self_service.enabled && !may_have_keys)
     reader.warn_at(path + ".selfService",

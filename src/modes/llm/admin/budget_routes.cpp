@@ -10,6 +10,8 @@
 #include "modes/llm/admin/teams.h"
 #include "modes/llm/rows/budgets.h"
 #include "modes/llm/rows/refunds.h"
+#include "modes/llm/rows/user_path.h"
+#include "modes/llm/usage/labels.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -36,7 +38,15 @@ void add_forecast(json::object& view, const Budget& budget, Period period, int64
     view["exhausted_at"] = format_rfc3339(from_unix_ms(now_ms + static_cast<int64_t>(left / per_ms)));
 }
 
-runtime::Task<ControlReply> describe_budgets(Metering& metering, BudgetRows budget_rows) {
+// A budget for each end user has no count of its own.
+Budget counted_budget(const rows::Row& row, std::string_view end_user) {
+  Budget budget = Budget::of(row);
+  if (budget.is_per_end_user()) budget = budget.of_end_user(end_user_key(end_user));
+  return budget;
+}
+
+runtime::Task<ControlReply> describe_budgets(Metering& metering, BudgetRows budget_rows,
+                                             std::string end_user) {
   const ControlPlane& plane = metering.plane();
   const WallTime now = plane.now();
   const auto anchors = ResetAnchors::of(plane.store());
@@ -45,11 +55,13 @@ runtime::Task<ControlReply> describe_budgets(Metering& metering, BudgetRows budg
   budgets.reserve(budget_rows.size());
   windows.reserve(budget_rows.size());
   for (const rows::RowPtr& row : budget_rows)
-    windows.push_back(budgets.emplace_back(Budget::of(*row)).window_at(now, anchors));
+    windows.push_back(budgets.emplace_back(counted_budget(*row, end_user)).window_at(now, anchors));
   std::vector<metering::Amount> used_before;
   used_before.reserve(windows.size());
   for (const metering::Window& window : windows)
     used_before.push_back(metering.quotas().table().totals(window).used);
+  for (size_t i = 0; i < budgets.size(); ++i)
+    if (budgets[i].is_per_end_user()) windows.push_back(budgets[i].seats(windows[i].ends_ms));
   runtime::Task<void> refreshing = metering.quotas().refresh(windows);
   co_await std::move(refreshing);
 
@@ -65,6 +77,11 @@ runtime::Task<ControlReply> describe_budgets(Metering& metering, BudgetRows budg
     counted.used = refund.spent_of(counted.used);
     counted.claimed = refund.spent_of(counted.claimed);
     json::object view = plane.view(*budget_rows[i]);
+    if (budget.is_per_end_user()) {
+      view["end_user"] = budget.end_user;
+      view["end_user_amount"] = to_dollars(budget.amount);
+      view["end_users"] = metering.quotas().table().totals(budget.seats(period.end_ms)).used;
+    }
     view["period_start"] = format_rfc3339(from_unix_ms(period.start_ms));
     view["period_end"] = format_rfc3339(from_unix_ms(period.end_ms));
     view["spent"] = to_dollars(counted.used);
@@ -99,7 +116,8 @@ runtime::Task<ControlReply> budget_status(Metering& metering, ControlRequest req
   const auto total = static_cast<int64_t>(found.size());
   runtime::Task<ControlReply> describing = describe_budgets(
       metering,
-      BudgetRows(found.begin() + std::min(offset, total), found.begin() + std::min(offset + limit, total)));
+      BudgetRows(found.begin() + std::min(offset, total), found.begin() + std::min(offset + limit, total)),
+      std::string(request.get("end_user")));
   ControlReply reply = co_await std::move(describing);
   reply.headers.emplace_back("X-Total-Count", std::to_string(total));
   co_return reply;
@@ -111,11 +129,9 @@ runtime::Task<ControlReply> budget_forecast(Metering& metering, ControlRequest r
   if (auto error = read_reached_path(request.caller, request.argument, path))
     return reply_now(error->reply());
   BudgetRows found = sorted_budgets(metering, request.caller);
-  const std::string below = path + "/";
-  std::erase_if(found, [&below](const rows::RowPtr& row) {
-    return !below.starts_with(std::string_view(row->id).substr(0, row->id.rfind('/') + 1));
-  });
-  return describe_budgets(metering, std::move(found));
+  std::erase_if(found,
+                [&path](const rows::RowPtr& row) { return !is_within_path(path, path_of_budget(row->id)); });
+  return describe_budgets(metering, std::move(found), std::string(request.get("end_user")));
 }
 
 runtime::Task<ControlReply> write_settled(Metering& metering, BudgetRows changed, admin::Caller caller,
@@ -146,13 +162,12 @@ runtime::Task<ControlReply> reset_budgets(Metering& metering, BudgetRows budget_
 
 // The budget that the body names, or else the refusal.
 std::optional<ControlReply> find_named_budget(const Metering& metering, const ControlRequest& request,
-                                              rows::RowPtr& row) {
-  json::object body;
-  if (auto error = read_checked_body(request, metering.plane().spec(), "BudgetReset", body))
-    return error->reply();
+                                              const char* schema, json::object& body, rows::RowPtr& row) {
+  if (auto error = read_checked_body(request, metering.plane().spec(), schema, body)) return error->reply();
   std::string period(find_string(body, "period"));
   if (period.empty()) period = std::to_string(integer_at(body, "period_seconds"));
-  const auto id = canonical_budget_id(std::string(find_string(body, "user_path")) + "/" + period);
+  const auto id =
+      canonical_budget_id(budget_id(find_string(body, "user_path"), find_string(body, "name"), period));
   if (!id || period.find('/') != std::string::npos)
     return field_failure(400, "period", "expected hourly, daily, weekly, monthly or a number of seconds");
   row = metering.plane().store().find(kBudgetKind, *id);
@@ -162,16 +177,20 @@ std::optional<ControlReply> find_named_budget(const Metering& metering, const Co
 
 runtime::Task<ControlReply> reset_one_budget(Metering& metering, ControlRequest request) {
   rows::RowPtr row;
-  if (auto refusal = find_named_budget(metering, request, row)) return reply_now(std::move(*refusal));
+  json::object body;
+  if (auto refusal = find_named_budget(metering, request, "BudgetReset", body, row))
+    return reply_now(std::move(*refusal));
   return reset_budgets(metering, BudgetRows(1, row), std::move(request.caller), row->id);
 }
 
 runtime::Task<ControlReply> release_budget(Metering& metering, ControlRequest request) {
   ControlPlane& plane = metering.plane();
   rows::RowPtr row;
-  std::optional<ControlReply> refusal = find_named_budget(metering, request, row);
+  json::object body;
+  std::optional<ControlReply> refusal = find_named_budget(metering, request, "BudgetRelease", body, row);
   if (refusal) co_return std::move(*refusal);
-  const metering::Window window = Budget::of(*row).window_at(plane.now(), ResetAnchors::of(plane.store()));
+  const metering::Window window = counted_budget(*row, find_string(body, "end_user"))
+                                      .window_at(plane.now(), ResetAnchors::of(plane.store()));
   runtime::Task<Result<metering::Amount>> forgiving = metering.quotas().forgive(window);
   const Result<metering::Amount> freed = co_await std::move(forgiving);
   if (!freed) co_return control_failure(503, freed.error().message());

@@ -493,6 +493,7 @@ paths:
       x-teams: true
       parameters:
         - {name: search, in: query, description: "Part of the id.", schema: {type: string}}
+        - {name: end_user, in: query, description: "Whose count a budget for each end user shows. By default that of the calls that name nobody.", schema: {type: string}}
         - {name: limit, in: query, description: "200 by default, at most 2000.", schema: {type: integer}}
         - $ref: "#/components/parameters/Offset"
       responses:
@@ -507,6 +508,8 @@ paths:
       summary: The budgets of the root path, with their forecasts.
       x-role: viewer
       x-teams: true
+      parameters:
+        - {name: end_user, in: query, description: "Whose count a budget for each end user shows. By default that of the calls that name nobody.", schema: {type: string}}
       responses:
         "200":
           description: OK
@@ -520,6 +523,7 @@ paths:
       x-teams: true
       parameters:
         - {name: id, in: path, required: true, description: The user path., schema: {type: string}}
+        - {name: end_user, in: query, description: "Whose count a budget for each end user shows. By default that of the calls that name nobody.", schema: {type: string}}
       responses:
         "200":
           description: OK
@@ -567,7 +571,7 @@ paths:
       x-role: operator
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: "#/components/schemas/BudgetReset"}}}
+        content: {application/json: {schema: {$ref: "#/components/schemas/BudgetRelease"}}}
       responses:
         "200":
           description: OK
@@ -1279,6 +1283,7 @@ components:
       required: [amount]
       properties:
         user_path: {type: string, readOnly: true}
+        name: {type: string, readOnly: true, description: "Of an id PATH/name:NAME/PERIOD."}
         period: {type: string, readOnly: true, description: "hourly, daily, weekly, monthly or a number of seconds."}
         period_seconds: {type: integer, readOnly: true}
         source: {type: string, readOnly: true}
@@ -1288,6 +1293,23 @@ components:
           description: Percentages of the amount. Each raises an alert once in a period.
           maxItems: 16
           items: {type: integer, minimum: 1, maximum: 100}
+        models:
+          type: array
+          description: "It covers only these, each a provider's own id or provider/model, with * for any text. Needs a name."
+          maxItems: 64
+          items: {type: string, minLength: 1, maxLength: 512}
+        providers:
+          type: array
+          description: "It covers only these, with * for any text. Needs a name."
+          maxItems: 64
+          items: {type: string, minLength: 1, maxLength: 128}
+        fallback_model: {type: string, maxLength: 512, description: "Serves the calls that this budget has no room for. Other budgets still apply."}
+        per_end_user: {type: boolean, description: "Each end user has the amount. Needs a name."}
+        max_end_users: {type: integer, minimum: 0, maximum: 50000, description: "In a period, beside those with an amount of their own. 1000 by default."}
+        end_user_amounts:
+          type: object
+          description: Dollars by end user, in place of the amount.
+          additionalProperties: {type: number, minimum: 0}
         tenant_id: {type: string, maxLength: 256, default: default, description: "`default` covers every tenant."}
         last_reset_at: {type: string, format: date-time, readOnly: true}
         warnings: {type: array, readOnly: true, description: In the response to a write., items: {type: string}}
@@ -1428,6 +1450,16 @@ components:
         period_end: {type: string, format: date-time}
         amount: {type: number}
         thresholds: {type: array, items: {type: integer}}
+        name: {type: string}
+        models: {type: array, items: {type: string}}
+        providers: {type: array, items: {type: string}}
+        fallback_model: {type: string}
+        per_end_user: {type: boolean}
+        max_end_users: {type: integer}
+        end_user_amounts: {type: object, additionalProperties: {type: number}}
+        end_users: {type: integer, description: "How many count towards `max_end_users` in this period."}
+        end_user: {type: string, description: "Whose count the following fields show. Empty for the calls that name nobody."}
+        end_user_amount: {type: number}
         spent: {type: number}
         presumed: {type: number, description: "The part of `spent` that was charged for calls lost with a node."}
         reserved: {type: number, description: "For calls in flight, or by a node that cannot be reached and is not given up yet."}
@@ -1457,6 +1489,16 @@ components:
         user_path: {type: string, format: user-path}
         period: {type: string}
         period_seconds: {type: integer, minimum: 1, description: "In place of `period`."}
+        name: {type: string, format: name, maxLength: 64, description: Of a budget that has one.}
+    BudgetRelease:
+      type: object
+      required: [user_path]
+      properties:
+        user_path: {type: string, format: user-path}
+        period: {type: string}
+        period_seconds: {type: integer, minimum: 1, description: "In place of `period`."}
+        name: {type: string, format: name, maxLength: 64, description: Of a budget that has one.}
+        end_user: {type: string, description: Of a budget for each end user.}
     PersonalKey:
       type: object
       properties:

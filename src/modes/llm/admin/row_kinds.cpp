@@ -9,6 +9,7 @@
 #include "gateway/routes.h"
 #include "modes/llm/admin/aurora_bodies.h"
 #include "modes/llm/admin/auth_keys.h"
+#include "modes/llm/admin/budget_rows.h"
 #include "modes/llm/admin/guardrail_rows.h"
 #include "modes/llm/admin/routes.h"
 #include "modes/llm/admin/row_views.h"
@@ -185,6 +186,7 @@ FieldCheck prepare_price(Draft& draft) {
 }
 
 FieldCheck prepare_budget(Draft& draft) {
+  if (auto error = check_budget(draft.spec, draft.id, draft.fields)) return error;
   const json::object former = draft.former ? state::fields_of(*draft.former) : json::object();
   if (const json::value* reset = find(former, "last_reset_at")) draft.fields["last_reset_at"] = *reset;
   // As a reset, which nodes of every release take for a new count.
@@ -344,6 +346,8 @@ std::span<const admin::RowKind> row_kinds() {
        .canonical_id = canonical_budget_id,
        .prepare = prepare_budget,
        .describe = describe_budget,
+       .check_import = check_budget,
+       .check_members = check_members_for_budgets,
        .is_reached_by = reaches_budget,
        .for_teams = admin::TeamUse::read},
       {.kind = kTeamKind,

@@ -116,6 +116,8 @@ void describe_credential(Viewing& viewing, const rows::Row& row, json::object& v
 void describe_budget(Viewing& /*viewing*/, const rows::Row& row, json::object& view) {
   const Budget budget = Budget::of(row);
   view["user_path"] = budget.user_path;
+  if (!budget.name.empty()) view["name"] = budget.name;
+  if (budget.is_per_end_user()) view["max_end_users"] = budget.rules->max_end_users;
   view["period"] = row.id.substr(row.id.rfind('/') + 1);
   view["period_seconds"] = budget.period_seconds;
   view["source"] = "manual";

@@ -9,9 +9,13 @@
 #include "gateway/routes.h"
 #include "modes/llm/admin/aurora_bodies.h"
 #include "modes/llm/config.h"
+#include "modes/llm/factory.h"
 #include "modes/llm/routing/fields.h"
+#include "modes/llm/routing/plan.h"
+#include "modes/llm/rows/budgets.h"
 #include "modes/llm/rows/kinds.h"
 #include "modes/llm/rows/user_path.h"
+#include "modes/llm/traits/pattern.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -59,12 +63,60 @@ std::string type_of_provider(const admin::Draft& draft, const LlmConfig& llm, co
   return configured != llm.providers.end() ? configured->second.type : "";
 }
 
+bool serves_a_model_like(const Catalog& catalog, const BudgetRules& rules) {
+  return std::ranges::any_of(*catalog.providers.items, [&](const auto& entry) {
+    const Provider& provider = entry.second;
+    return std::ranges::any_of(models_of(catalog, provider), [&](const std::string& model) {
+      const std::string_view like = provider.model_traits.like_of(model);
+      return rules.covers(provider.name, model) || (!like.empty() && rules.covers(provider.name, like));
+    });
+  });
+}
+
+void warn_of_budget_models(admin::Draft& draft, const BudgetRules& rules) {
+  const std::shared_ptr<const Catalog> catalog = draft.routes ? served_catalog(*draft.routes) : nullptr;
+  if (!catalog) return;
+  for (const std::string& pattern : rules.providers) {
+    const auto fits = [&pattern](const auto& entry) { return fits_pattern(pattern, entry.first, true); };
+    if (std::ranges::none_of(*catalog->providers.items, fits))
+      add_warning(draft,
+                  "no provider has a name like " + printable(pattern) + "; a pool or a type does not count");
+  }
+  BudgetRules one;
+  one.providers = rules.providers;
+  for (const std::string& pattern : rules.models) {
+    one.models = {pattern};
+    if (!serves_a_model_like(*catalog, one))
+      add_warning(draft, "no provider of this budget lists a model like " + printable(pattern) +
+                             "; an alias, a combo or a pool does not count");
+  }
+  if (rules.fallback_model.empty()) return;
+  Plan plan;
+  const Planner planner(*served_config(draft), *catalog, nullptr, "/");
+  if (const auto refusal = planner.make({.model = rules.fallback_model, .takes_fallback_rules = false}, plan))
+    add_warning(draft, "fallback_model: " + refusal->message);
+}
+
+void warn_of_budget_rules(admin::Draft& draft, const BudgetRules& rules) {
+  warn_of_budget_models(draft, rules);
+  if (!rules.is_per_end_user && rules.fallback_model.empty()) return;
+  BudgetIndex index(draft.rows);
+  const std::string_view tenant = find_string(draft.fields, "tenant_id");
+  if (std::ranges::any_of(index.covering(path_of_budget(draft.id), tenant),
+                          [&draft](const Budget* other) { return !other->rules && other->id != draft.id; }))
+    return;
+  add_warning(draft, rules.is_per_end_user
+                         ? "no budget limits all these end users together, and a caller can name any of them"
+                         : "no budget limits all that this path spends on the fallback model");
+}
+
 }  // namespace
 
 void warn_of_budget(admin::Draft& draft) {
-  const std::string path = draft.id.substr(0, draft.id.rfind('/'));
+  if (const auto rules = BudgetRules::of(draft.fields)) warn_of_budget_rules(draft, *rules);
+  const std::string path(path_of_budget(draft.id));
   const LlmConfig* llm = served_config(draft);
-  if (path.empty() || covers_a_key(draft.rows, path, find_string(draft.fields, "tenant_id"))) return;
+  if (path == "/" || covers_a_key(draft.rows, path, find_string(draft.fields, "tenant_id"))) return;
   if (path.find_first_of("*?{") != std::string::npos) {
     add_warning(draft, "a path has no wildcards, so this budget covers only the path " + printable(path) +
                            " as it is written");

@@ -119,7 +119,8 @@ void BudgetAlerts::read_budgets() {
     for (const json::value& percent : array_at(fields, "thresholds"))
       if (percent.is_number())
         thresholds.insert(static_cast<int64_t>(std::clamp(percent.to_number<double>(), 1.0, 100.0)));
-    if (watches_all || !thresholds.empty())
+    // A budget for each end user has no one count that a metric could show.
+    if ((watches_all || !thresholds.empty()) && !flag_at(fields, "per_end_user", false))
       watches_.emplace(row->id, Watch{row, Budget::of(*row), {thresholds.begin(), thresholds.end()}});
   }
 }

@@ -1,6 +1,7 @@
 // What a call has to get from its key's limits and its budgets before it is made.
 #include <algorithm>
 
+#include "base/text.h"
 #include "metering/quota/quotas.h"
 #include "modes/llm/alerts/budget_alerts.h"
 #include "modes/llm/ledger/parts.h"
@@ -22,13 +23,20 @@ constexpr size_t kUsualShares = 6;
 
 bool reserves(const metering::Share& share) { return share.unit != metering::Unit::requests; }
 
-}  // namespace
-
-const std::vector<const Budget*>& Ledger::Parts::budgets_of(const Call& call) {
-  static const std::vector<const Budget*> none;
-  return budgets_ && call.checks_budgets ? budgets_->covering(call.user_path, call.tenant, call.budget)
-                                         : none;
+// Whatever the list says, such a provider is paid what its response states.
+bool may_state_cost(Biller& biller, const Model& model, WallTime now) {
+  Usage stated;
+  stated.cost_usd = 0.01;
+  return biller.bill(model, stated, now).cost.value_or(Cost()).total() > 0;
 }
+
+std::string whose_amount(const Budget& budget) {
+  if (!budget.is_per_end_user()) return "";
+  return budget.end_user.empty() ? ". The calls that name no end user in a header share that amount"
+                                 : ". That is the amount of the end user " + printable(budget.end_user);
+}
+
+}  // namespace
 
 const Budget* Ledger::Parts::budget_of(const Call& call, const metering::Share& share) {
   const std::vector<const Budget*>& budgets = budgets_of(call);
@@ -59,18 +67,23 @@ bool Ledger::Parts::is_count_lost(rows::Kind kind, std::string_view id, int64_t 
 }
 
 std::optional<Refusal> Ledger::Parts::price(const Model& model, bool can_be_closed,
-                                            std::span<const Budget* const> budgets,
                                             Reservation& reservation) {
   const Exposure& exposure = reservation.exposure;
+  const std::vector<const Budget*>& budgets = budgets_for(&model, reservation);
+  reservation.is_free = false;
   if (!budgets.empty()) {
     Estimate estimate = reservation.estimate;
     estimate.forget_models();
+    bool is_priced = true;
     for (size_t i = 0; i <= exposure.other_models.size(); ++i) {
       Model one = model;
       if (i > 0) one.id = exposure.other_models[i - 1];
-      if (!estimate.add_model(biller, one, loop.wall_now()) && config.unpriced != Config::Unpriced::allow)
+      if (estimate.add_model(biller, one, loop.wall_now())) continue;
+      if (config.unpriced != Config::Unpriced::allow)
         return unpriced_refusal(one, exposure.is_unbounded, budgets.front()->id);
+      is_priced = false;
     }
+    reservation.is_free = is_priced && estimate.is_free() && !may_state_cost(biller, model, loop.wall_now());
     if (is_sliced() && is_strict()) {
       // The provider may turn to other models, of which nothing is known.
       const bool needs_traits =
@@ -109,32 +122,38 @@ std::optional<Refusal> Ledger::Parts::list_key_shares(const Reservation& reserva
   return std::nullopt;
 }
 
-std::optional<Refusal> Ledger::Parts::list_budget_shares(const Reservation& reservation, bool consumes_tokens,
+std::optional<Refusal> Ledger::Parts::list_budget_shares(const Reservation& reservation, const Model* model,
                                                          bool is_patient,
+                                                         std::span<const metering::LimitId> waived,
                                                          std::vector<metering::Share>& shares) {
   constexpr metering::Unit kMoney = metering::Unit::money;
-  // What a passthrough call without a model costs is unknown, but a spent budget refuses it too.
-  if (!budgets_ || !refunds_ || (!consumes_tokens && reservation.call.operation != "passthrough"))
-    return std::nullopt;
+  if (!budgets_ || !refunds_ || !reservation.takes_money(model)) return std::nullopt;
   const WallTime now = loop.wall_now();
-  for (const Budget* budget : budgets_of(reservation.call)) {
+  for (const Budget* budget : budgets_for(model, reservation)) {
+    if (std::ranges::count(waived, budget->limit) > 0) continue;
     const Period period = budget->period_at(now, budgets_->anchors());
     if (is_count_lost(kBudgetKind, budget->id, std::max(period.start_ms, budget->reset_ms), now))
       return shut_refusal("the count of the budget " + budget->id);
     const metering::Window window{period.end_ms, budget->limit};
     const metering::Amount limit = refunds_->of(window).limit_of(budget->amount);
-    shares.push_back(consumes_tokens ? reservation.estimate.share_of(window, kMoney, limit, is_patient)
-                                     : metering::Share{.window = window, .unit = kMoney, .limit = limit});
+    shares.push_back(model != nullptr ? reservation.estimate.share_of(window, kMoney, limit, is_patient)
+                                      : metering::Share{.window = window, .unit = kMoney, .limit = limit});
   }
   return std::nullopt;
 }
 
 Refusal Ledger::Parts::refuse(const Call& call, VerdictKind kind, metering::Share share) {
-  if (share.unit == metering::Unit::money) {
+  std::shared_ptr<const Budget> with_rules;
+  if (share.unit == metering::Unit::money && kind != VerdictKind::unavailable) {
     if (kind == VerdictKind::spent) alerts->note_refusal(share.window, share.limit);
-    if (const Budget* budget = budget_of(call, share)) share.limit = budget->amount;  // without refunds
+    const Budget* budget = budget_of(call, share);
+    if (budget != nullptr) share.limit = budget->amount;  // without refunds
+    if (budget != nullptr && budget->rules) with_rules = std::make_shared<const Budget>(*budget);
   }
-  return refusal_of(kind, share, name_of(call, share), loop.wall_now());
+  Refusal refusal = refusal_of(kind, share, name_of(call, share), loop.wall_now());
+  if (with_rules) refusal.error.message += whose_amount(*with_rules);
+  refusal.budget = std::move(with_rules);
+  return refusal;
 }
 
 void Ledger::Parts::explain_guessed_price(const Model& model, Refusal& refusal) {
@@ -166,14 +185,20 @@ const metering::Share* Ledger::Parts::find_awaited(const std::vector<metering::S
 runtime::Task<std::optional<Refusal>> Ledger::Parts::take(const Model* model, Ticket& ticket,
                                                           metering::Hold& hold) {
   const Reservation& reservation = *ticket.reservation;
+  if (std::vector<Budget> unseated = budgets_without_seat(model, reservation); !unseated.empty()) {
+    auto seating = take_seats(std::move(unseated));
+    std::optional<Refusal> refusal = co_await std::move(seating);
+    if (refusal) co_return refusal;
+  }
+  std::vector<metering::LimitId> waived;
   const MonoTime deadline = loop.now() + config.max_wait.value_or(is_sliced() ? kUsualWait : Duration());
-  for (bool may_wait = is_strict() && ticket.has_left, has_waited = false;;) {
+  for (bool may_wait = is_strict() && ticket.has_left && !reservation.is_free, has_waited = false;;) {
     if (has_waited && ticket.has_left()) co_return Refusal{{499, "", "", ""}, {}};
     const bool is_patient = may_wait && loop.now() < deadline;
     hold.shares.clear();
     std::optional<Refusal> refusal;
     if (&hold == &ticket.hold) refusal = list_key_shares(reservation, model != nullptr, hold.shares);
-    if (!refusal) refusal = list_budget_shares(reservation, model != nullptr, is_patient, hold.shares);
+    if (!refusal) refusal = list_budget_shares(reservation, model, is_patient, waived, hold.shares);
     if (refusal && meter->expects_lost_counts()) {
       (void)co_await runtime::sleep(loop, kLookForLostCounts);
       continue;
@@ -192,6 +217,12 @@ runtime::Task<std::optional<Refusal>> Ledger::Parts::take(const Model* model, Ti
     if (verdict.kind == VerdictKind::unclaimed) verdict = co_await meter->quotas().take(loop, hold);
     if (verdict.kind == VerdictKind::taken) co_return std::nullopt;
     const metering::Share& at_fault = hold.shares.at(verdict.share);
+    // A free call needs no room. An amount of 0 is how operators shut a path, though.
+    if (reservation.is_free && at_fault.unit == metering::Unit::money && at_fault.limit > 0 &&
+        verdict.kind != VerdictKind::unavailable) {
+      waived.push_back(at_fault.window.limit);
+      continue;
+    }
     if (verdict.kind != VerdictKind::reserved || !is_patient || at_fault.unit != metering::Unit::money) {
       Refusal refused = refuse(reservation.call, verdict.kind, at_fault);
       if (model != nullptr) explain_guessed_price(*model, refused);
@@ -210,9 +241,9 @@ bool Ledger::Parts::watch_lease(Ticket& ticket) const {
 runtime::Task<std::optional<Refusal>> Ledger::admit(const Call& call, const Demand& demand, Ticket& ticket) {
   Parts& parts = *parts_;
   const Model* model = demand.models.empty() ? nullptr : &demand.models.front();
-  const std::span<const Budget* const> budgets = parts.budgets_of(call);
+  const bool has_budgets = !parts.budgets_of(call).empty();
   const bool has_key_limits = call.limits != nullptr && !call.limits->limits.empty();
-  const bool has_limits = parts.meter != nullptr && (has_key_limits || !budgets.empty());
+  const bool has_limits = parts.meter != nullptr && (has_key_limits || has_budgets);
   // Reading it is another pass over the body.
   const bool needs_exposure = model != nullptr && (!demand.path.empty() || has_limits);
   ticket.reservation = std::make_unique<Reservation>(
@@ -226,16 +257,17 @@ runtime::Task<std::optional<Refusal>> Ledger::admit(const Call& call, const Dema
   if (reservation.exposure.is_presumed && !reservation.exposure.is_unbounded)
     ticket.presumed = std::make_unique<Usage>(reservation.exposure.likely);
   std::optional<Refusal> refusal;
-  if (has_limits && model != nullptr)
-    refusal = parts.price(*model, demand.can_be_closed, budgets, reservation);
+  if (has_limits && model != nullptr) refusal = parts.price(*model, demand.can_be_closed, reservation);
   if (has_limits && !refusal) refusal = co_await parts.take(model, ticket, ticket.hold);
   if (!refusal && ticket.hold.is_open() && !parts.watch_lease(ticket)) {
     ticket.hold.settle(0, 0);
     refusal = parts.refuse(call, VerdictKind::unavailable, ticket.hold.shares.front());
   }
   if (refusal) ticket.hold.shares.clear();
-  if (refusal && !refusal->error.code.empty()) parts.metrics.count_refusal(refusal->error.code);
-  if (model != nullptr && std::ranges::any_of(ticket.hold.shares, reserves)) {
+  if (refusal && demand.counts_refusal) count_refusal(*refusal);
+  // A fallback may be charged to budgets that the first choice is not.
+  const bool may_need_money = !refusal && has_limits && has_budgets;
+  if (model != nullptr && (may_need_money || std::ranges::any_of(ticket.hold.shares, reserves))) {
     reservation.grant(ticket);
   } else {
     ticket.reservation.reset();
@@ -248,17 +280,18 @@ runtime::Task<std::optional<Refusal>> Ledger::reserve_for(Model model, bool can_
   Reservation& reservation = *ticket.reservation;
   if (ticket.has_slices()) co_await ticket.stop_slices();
   // Estimated reservations let a fallback answer although the call before it has used up the budget.
+  // That cannot be where the fallback may have other budgets.
+  const bool owes_timeouts = reservation.estimate.is_bound() ||
+                             std::ranges::any_of(parts.budgets_of(reservation.call), &Budget::is_selective);
   metering::Amount owed = reservation.surcharge;
   for (const Ticket::Timeout& timeout : ticket.timeouts) {
     const Bill bill = parts.biller.bill(timeout.model, timeout.usage, parts.loop.wall_now());
-    if (bill.cost && reservation.estimate.is_bound())
-      owed = metering::plus(owed, to_amount(bill.cost->total()));
+    if (bill.cost && owes_timeouts) owed = metering::plus(owed, to_amount(bill.cost->total()));
   }
   ticket.hold.release_money(metering::minus(owed, reservation.charged));
   reservation.charged = std::max(owed, reservation.charged);
   metering::Hold money;
-  std::optional<Refusal> refusal =
-      parts.price(model, can_be_closed, parts.budgets_of(reservation.call), reservation);
+  std::optional<Refusal> refusal = parts.price(model, can_be_closed, reservation);
   if (!refusal) refusal = co_await parts.take(&model, ticket, money);
   if (!refusal) ticket.hold.replace_money(std::move(money));
   if (!refusal && !parts.watch_lease(ticket))

@@ -15,7 +15,7 @@ struct Config {
 
   Enforcement enforcement = Enforcement::strict;
   Unpriced unpriced = Unpriced::refuse;
-  Reservations reservations = Reservations::estimated;
+  std::optional<Reservations> reservations;  // none: it follows from the compatibility level
   uint64_t reserved_output_tokens = 4096;
   std::optional<Duration> max_wait;  // none: it follows from the reservations
   std::string prices_url;            // "": no schedule

@@ -32,6 +32,7 @@ class Estimate {
   void bound(uint64_t longest, bool is_sliced);
 
   bool is_stated() const { return is_stated_; }
+  bool is_free() const { return money_.most_input <= 0 && money_.output_token <= 0; }
   bool is_bound() const { return is_bound_; }
   bool is_sliced() const { return is_sliced_; }
   uint64_t choices() const { return choices_; }

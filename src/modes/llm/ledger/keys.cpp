@@ -26,10 +26,12 @@ config::Keys<Config> keys() {
                "What happens to a call under a budget when its model has no price. With allow it is "
                "charged only what its provider reports as the cost. With estimate it is charged as its "
                "provider's dearest model, also without a budget."),
-           key("reservations", &Config::reservations, reservations,
+           config::optional_key(
+               "reservations", &Config::reservations, reservations,
                "What a call holds of a strict budget. sliced: all that it can cost, which a stream gets in "
                "slices as it runs. estimated: a usual amount for an answer without a maximum, for a file and "
-               "for a hosted tool, so parallel calls can exceed the budget."),
+               "for a hosted tool, so parallel calls can exceed the budget. By default sliced from "
+               "compatibility level 0.4, and otherwise estimated."),
            config::optional_key(
                "maxWait", &Config::max_wait, config::duration(0s, 1min),
                "How long a call waits for other calls to settle before a strict budget lowers or refuses "

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "gateway/config.h"
+#include "gateway/routes.h"
 #include "modes/llm/alerts/budget_alerts.h"
 #include "modes/llm/ledger/call_facts.h"
 #include "modes/llm/ledger/error_text.h"
@@ -34,13 +36,15 @@ std::optional<Usage> with_presumed(const Outcome& outcome, const Usage& presumed
 
 }  // namespace
 
-Ledger::Parts::Parts(const Config& config_in, const gateway::Services& node)
+Ledger::Parts::Parts(const Config& config_in, const gateway::Services& node, Compatibility level)
     : config(config_in),
       loop(node.ports.loop),
       meter(node.stores.service<Metering>()),
       alerts(node.stores.service<BudgetAlerts>()),
       metrics(*node.metrics),
       biller(node.stores.rows(), config.unpriced == Config::Unpriced::estimate),
+      reservations_(config.reservations.value_or(
+          level >= Compatibility::v0_4 ? Config::Reservations::sliced : Config::Reservations::estimated)),
       rows_(node.stores.rows()) {
   if (rows_ != nullptr) budgets_.emplace(*rows_);
   if (rows_ != nullptr) refunds_.emplace(*rows_);
@@ -112,7 +116,7 @@ void Ledger::Parts::store(const Call& call, const Outcome& outcome, RequestRecor
 }
 
 Ledger::Ledger(const Config& config, const gateway::ModeServices& services)
-    : parts_(std::make_unique<Parts>(config, services.node)) {}
+    : parts_(std::make_unique<Parts>(config, services.node, services.routes.config.compatibility)) {}
 
 Ledger::~Ledger() = default;
 
@@ -138,6 +142,10 @@ std::optional<Refusal> Ledger::refuse_if_shut(bool needs_auth_keys, bool needs_o
   if (!lacks_keys && !(needs_other_rows && std::ranges::any_of(kRuleKinds, is_shut))) return std::nullopt;
   parts_->metrics.count_refusal(kShutCode);
   return shut_refusal(lacks_keys ? "its list of keys" : "its rules for calls");
+}
+
+void Ledger::count_refusal(const Refusal& refusal) {
+  if (!refusal.error.code.empty()) parts_->metrics.count_refusal(refusal.error.code);
 }
 
 void Ledger::settle(const Call& call, Ticket& ticket, const Outcome& outcome) {

@@ -71,6 +71,7 @@ struct Call {
   bool checks_budgets = true;  // these three are the workflow's features
   bool records_usage = true;
   bool records_audit = true;
+  std::vector<metering::LimitId> spent_budgets{};  // that have sent the call to their fallback model
 };
 
 // What the call may consume.
@@ -89,6 +90,7 @@ struct Demand {
   bool can_be_closed = false;          // the first model will stream, and its provider has no drain_timeout
   bool takes_limits = true;            // the ticket's max_tokens and tool_calls will reach the provider
   bool is_compaction = false;          // it states no maximum, and writes no more than a usual call
+  bool counts_refusal = true;          // in the metrics. Otherwise count_refusal() does
 };
 
 // What admit() has reserved. Destroying a ticket that was not settled releases it.
@@ -110,6 +112,7 @@ struct Ticket {
   uint64_t tool_calls = 0;         // for limit_tool_calls. Not 0 when a strict budget covers hosted tools
   bool lowers_tool_calls = false;  // likewise
   std::string lowered;  // for X-Kith-Lowered: which of these are lower than was asked for, and by which limit
+  std::string lowered_model;  // set before admit(): how `lowered` begins, if a budget has chosen the model
 
   // Whether reserve_for() has to come before a call to this model.
   bool is_for_another(const Model& model) const;
@@ -139,6 +142,7 @@ struct Ticket {
 struct Refusal {
   dialects::ApiError error;
   std::vector<std::pair<std::string, std::string>> headers;  // Retry-After, X-RateLimit-*, x-should-retry
+  std::shared_ptr<const Budget> budget{};                    // that has no room, if it has rules
 };
 
 struct Outcome {
@@ -166,6 +170,7 @@ class Ledger {
   // Usually completes at once. The arguments outlive the task, and the call outlives the ticket. The status
   // is 499 when the client has left meanwhile.
   runtime::Task<std::optional<Refusal>> admit(const Call& call, const Demand& demand, Ticket& ticket);
+  void count_refusal(const Refusal& refusal);
   // Reserves for a fallback in place of the model before it. After a refusal the fallback is to be skipped.
   runtime::Task<std::optional<Refusal>> reserve_for(Model model, bool can_be_closed, Ticket& ticket);
   // Charges the real usage in place of the reservation, and records the request. Never waits.

@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "base/compatibility.h"
 #include "metering/quota/table.h"
 #include "modes/llm/ledger/call_metrics.h"
 #include "modes/llm/ledger/ledger.h"
@@ -17,18 +18,22 @@ namespace kith::modes::llm::ledger {
 
 class Ledger::Parts {
  public:
-  Parts(const Config& config_in, const gateway::Services& node);
+  Parts(const Config& config_in, const gateway::Services& node, Compatibility level);
 
   bool is_strict() const { return config.enforcement == Config::Enforcement::strict; }
-  bool is_sliced() const { return config.reservations == Config::Reservations::sliced; }
+  bool is_sliced() const { return reservations_ == Config::Reservations::sliced; }
+
+  // ---- Which budgets apply (coverage.cpp). The lists last until the next call.
+
+  // Those of the caller, whatever the model.
+  const std::vector<const Budget*>& budgets_of(const Call& call);
+  // Those that a call to this model is charged to. model: null for a call that consumes no tokens.
+  const std::vector<const Budget*>& budgets_for(const Model* model, const Reservation& reservation);
 
   // ---- Before and during a call (admission.cpp)
 
-  // The budgets that the call is charged to. The result lasts until the next call.
-  const std::vector<const Budget*>& budgets_of(const Call& call);
   // Fits the estimate to the model. Returns a refusal when a budget cannot be charged for it.
-  std::optional<Refusal> price(const Model& model, bool can_be_closed, std::span<const Budget* const> budgets,
-                               Reservation& reservation);
+  std::optional<Refusal> price(const Model& model, bool can_be_closed, Reservation& reservation);
   // Takes the shares of the budgets into the hold, and unless it is for a fallback those of the key's limits.
   // model: null for a call that consumes no tokens.
   runtime::Task<std::optional<Refusal>> take(const Model* model, Ticket& ticket, metering::Hold& hold);
@@ -60,14 +65,19 @@ class Ledger::Parts {
   const Budget* budget_of(const Call& call, const metering::Share& share);
   std::optional<Refusal> list_key_shares(const Reservation& reservation, bool consumes_tokens,
                                          std::vector<metering::Share>& shares);
-  std::optional<Refusal> list_budget_shares(const Reservation& reservation, bool consumes_tokens,
-                                            bool is_patient, std::vector<metering::Share>& shares);
+  std::optional<Refusal> list_budget_shares(const Reservation& reservation, const Model* model,
+                                            bool is_patient, std::span<const metering::LimitId> waived,
+                                            std::vector<metering::Share>& shares);
+  std::vector<Budget> budgets_without_seat(const Model* model, const Reservation& reservation);
+  runtime::Task<std::optional<Refusal>> take_seats(std::vector<Budget> budgets);
   runtime::Task<bool> wait_for_room(metering::LimitId budget, MonoTime deadline);
   const metering::Share* find_awaited(const std::vector<metering::Share>& shares) const;
   void explain_guessed_price(const Model& model, Refusal& refusal);
 
+  const Config::Reservations reservations_;
   const state::Rows* rows_;
   std::optional<BudgetIndex> budgets_;
+  std::vector<const Budget*> charged_;
   std::optional<Refunds> refunds_;
   std::map<metering::LimitId, size_t> waiting_;  // calls of this loop, by budget
 };

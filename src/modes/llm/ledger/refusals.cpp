@@ -29,6 +29,10 @@ std::string shortage_text(Verdict::Kind kind, const metering::Share& share) {
   return "this call may take " + needed + ", and " + amount_text(share.left, share.unit) + " is left" + until;
 }
 
+int64_t seconds_until_end(const metering::Window& window, WallTime now) {
+  return std::max<int64_t>(1, (window.ends_ms - unix_ms(now) + 999) / 1000);
+}
+
 }  // namespace
 
 Refusal refusal_of(Verdict::Kind kind, const metering::Share& share, std::string_view name, WallTime now) {
@@ -41,8 +45,7 @@ Refusal refusal_of(Verdict::Kind kind, const metering::Share& share, std::string
   const bool is_budget = share.unit == metering::Unit::money;
   // A reserved request is gone for good, unlike reserved tokens and money.
   const bool may_clear = kind == Verdict::Kind::reserved && share.unit != metering::Unit::requests;
-  const int64_t wait_s =
-      may_clear ? 1 : std::max<int64_t>(1, (share.window.ends_ms - unix_ms(now) + 999) / 1000);
+  const int64_t wait_s = may_clear ? 1 : seconds_until_end(share.window, now);
   Refusal refusal{{429, is_budget ? "the budget " : "the key's limit ",
                    is_budget ? "budget_exceeded" : "auth_key_rate_limit_exceeded", ""},
                   {{"Retry-After", std::to_string(wait_s)}}};
@@ -65,6 +68,16 @@ dialects::ApiError ended_error(std::string_view budget_id) {
       429,
       "the budget " + std::string(budget_id) + " is exceeded: nothing is left for the rest of this answer",
       "budget_exceeded", ""};
+}
+
+Refusal crowded_refusal(std::string_view budget_id, const metering::Share& seats, WallTime now) {
+  return {
+      {429,
+       "the budget " + std::string(budget_id) + " has its " + std::to_string(seats.limit) +
+           " end users, and takes no other until " + format_rfc3339(from_unix_ms(seats.window.ends_ms)) +
+           "; an operator can raise max_end_users",
+       "too_many_end_users", ""},
+      {{"Retry-After", std::to_string(seconds_until_end(seats.window, now))}, {"x-should-retry", "false"}}};
 }
 
 Refusal shut_refusal(std::string_view lost) {

@@ -68,7 +68,7 @@ Reservation::Reservation(Ledger::Parts& ledger_parts, const Call& asked, const D
 
 void Reservation::grant(Ticket& ticket) {
   ticket.max_tokens = ticket.tool_calls = 0;
-  ticket.lowered.clear();
+  ticket.lowered = ticket.lowered_model;
   if (!parts.is_strict() || !takes_limits) return;
   const std::vector<Share>& shares = ticket.hold.shares;
   Lowest calls, tokens;

@@ -17,6 +17,8 @@ struct Reservation : recycle::Object {
 
   // Sets the ticket's limits to what its hold covers, and gives it slices if it needs them.
   void grant(Ticket& ticket);
+  // What a passthrough call without a model costs is unknown, but a spent budget refuses it too.
+  bool takes_money(const Model* model) const { return model != nullptr || call.operation == "passthrough"; }
   // The longest answer that the provider was allowed.
   uint64_t output_limit(const Ticket& ticket) const;
   // Raises what was seen of the attempt to what its provider can bill, now that its connection is closed.
@@ -32,6 +34,7 @@ struct Reservation : recycle::Object {
   std::string_view provider_name;
   std::string model_id;
   const traits::Table* rules = nullptr;
+  bool is_free = false;  // it has a price of 0 for all that the request asks
 
   Attempt attempt;  // the last one
   MonoTime begun{}, last_event{};

@@ -32,9 +32,27 @@ constexpr std::array<AnchorField, 8> kAnchorFields = {{
     {"monthly_reset_minute", &ResetAnchors::monthly_reset_minute, 0, 59},
 }};
 
-std::string_view path_of_budget(std::string_view id) {
-  const size_t slash = id.rfind('/');
-  return slash == 0 || slash == std::string_view::npos ? "/" : id.substr(0, slash);
+constexpr std::string_view kBudgetNameMark = "/name:";
+constexpr size_t kMaxBudgetNameBytes = 64;
+
+std::string_view parent_path(std::string_view path) {
+  const size_t slash = path.rfind('/');
+  return slash == 0 || slash == std::string_view::npos ? "/" : path.substr(0, slash);
+}
+
+// The last segment before the period, if it has the mark.
+std::optional<std::string_view> name_of_budget(std::string_view id) {
+  const size_t end = id.rfind('/');
+  if (end == std::string_view::npos) return std::nullopt;
+  const std::string_view head = id.substr(0, end), mark = kBudgetNameMark.substr(1);
+  const std::string_view segment = head.substr(head.rfind('/') + 1);  // npos + 1 is 0
+  return segment.starts_with(mark) ? std::optional(segment.substr(mark.size())) : std::nullopt;
+}
+
+bool is_budget_name(std::string_view name) {
+  constexpr std::string_view kAllowed = "abcdefghijklmnopqrstuvwxyz0123456789_.-";
+  return !name.empty() && name.size() <= kMaxBudgetNameBytes &&
+         lower(name).find_first_not_of(kAllowed) == std::string::npos;
 }
 
 std::optional<int64_t> seconds_of_budget(std::string_view id) {
@@ -100,11 +118,26 @@ Result<std::string> canonical_budget_id(std::string_view id) {
   if (!seconds)
     return Error(Code::invalid,
                  "expected PATH/PERIOD with hourly, daily, weekly, monthly or a number of seconds");
-  KITH_TRY(const std::string path, canonical_user_path(id.substr(0, id.rfind('/') + 1)));
+  const std::optional<std::string_view> own_name = name_of_budget(id);
+  if (own_name && !is_budget_name(*own_name))
+    return Error(Code::invalid, "expected a name of 1 to 64 letters, digits, '_', '.' or '-' after name:");
+  KITH_TRY(const std::string path, canonical_user_path(path_of_budget(id)));
   std::string period = std::to_string(*seconds);
   for (const auto& [name, length] : kNamedPeriods)
     if (length == *seconds) period = name;
-  return (path == "/" ? path : path + "/") + period;
+  std::string canonical = budget_id(path, own_name.value_or(""), period);
+  if (canonical.size() > rows::kMaxId) return Error(Code::invalid, "expected at most 512 bytes");
+  return canonical;
+}
+
+std::string budget_id(std::string_view user_path, std::string_view name, std::string_view period) {
+  std::string id(user_path == "/" ? "" : user_path);
+  if (!name.empty()) id.append(kBudgetNameMark).append(name);
+  return id.append("/").append(period);
+}
+
+std::string_view path_of_budget(std::string_view id) {
+  return name_of_budget(id) ? parent_path(parent_path(id)) : parent_path(id);
 }
 
 ResetAnchors ResetAnchors::of(const state::Rows& rows) {
@@ -152,7 +185,27 @@ Budget Budget::of(const rows::Row& row) {
           .amount = amount != nullptr && amount->is_number() ? to_amount(amount->to_number<double>()) : 0,
           .reset_ms = ms_of_timestamp(find_string(fields, "last_reset_at")),
           .limit = metering::limit_id("budget " + row.id + " " +
-                                      std::string(find_string(fields, "last_reset_at")))};
+                                      std::string(find_string(fields, "last_reset_at"))),
+          .name = std::string(name_of_budget(row.id).value_or("")),
+          .rules = BudgetRules::of(fields)};
+}
+
+Budget Budget::of_end_user(std::string_view key) const {
+  Budget own = *this;
+  own.end_user = key;
+  own.common_limit = limit;
+  if (!key.empty()) own.limit = metering::limit_id("end user " + limit.hex() + " " + own.end_user);
+  if (const auto listed = rules->end_user_amounts.find(key); listed != rules->end_user_amounts.end())
+    own.amount = listed->second;
+  return own;
+}
+
+metering::Window Budget::seats(int64_t ends_ms) const {
+  return {ends_ms, metering::limit_id("seats " + common_limit.hex())};
+}
+
+metering::Window Budget::own_seat(int64_t ends_ms) const {
+  return {ends_ms, metering::limit_id("seat " + limit.hex())};
 }
 
 Period Budget::period_at(WallTime now, const ResetAnchors& anchors) const {
@@ -176,15 +229,18 @@ void BudgetIndex::reload() {
 }
 
 const std::vector<const Budget*>& BudgetIndex::covering(std::string_view user_path, std::string_view tenant,
-                                                        const Budget* own) {
+                                                        const Budget* own, std::string_view end_user) {
   reload();
   found_.clear();
+  of_end_user_.clear();
   if (own != nullptr) found_.push_back(own);
-  for (std::string_view path = user_path; !by_path_.empty(); path = path_of_budget(path)) {
+  for (std::string_view path = user_path; !by_path_.empty(); path = parent_path(path)) {
     for (auto [at, end] = by_path_.equal_range(path); at != end; ++at) {
       std::optional<Budget>& budget = at->second.budget;
       if (!budget) budget = Budget::of(*at->second.row);
-      if (budget->tenant == "default" || budget->tenant == tenant) found_.push_back(&*budget);
+      if (budget->tenant != "default" && budget->tenant != tenant) continue;
+      found_.push_back(budget->is_per_end_user() ? &of_end_user_.emplace_back(budget->of_end_user(end_user))
+                                                 : &*budget);
     }
     if (path == "/") break;
   }

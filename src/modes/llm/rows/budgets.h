@@ -1,10 +1,12 @@
 // Budgets: an amount of money for a user path and all below it, in each period.
 #pragma once
 
+#include <list>
 #include <map>
 #include <optional>
 
 #include "metering/quota/hold.h"
+#include "modes/llm/rows/budget_rules.h"
 #include "modes/llm/rows/kinds.h"
 #include "modes/llm/rows/time_zone.h"
 
@@ -14,7 +16,11 @@ inline constexpr std::string_view kBudgetSettingsId = "budgets";  // of kSetting
 
 // A budget's id is PATH/PERIOD, such as "/team/alpha/daily"; "/daily" is of the root. The period is hourly,
 // daily, weekly, monthly or a number of seconds, and the canonical id has the name where there is one.
+// A path can have further budgets, as PATH/name:NAME/PERIOD. No user path has a colon, so to release 0.3.0
+// such a budget covers nobody.
 Result<std::string> canonical_budget_id(std::string_view id);
+std::string budget_id(std::string_view user_path, std::string_view name, std::string_view period);
+std::string_view path_of_budget(std::string_view id);
 
 // When daily, weekly and monthly periods begin, by the clocks of the zone.
 struct ResetAnchors {
@@ -42,6 +48,20 @@ struct Budget {
   metering::Amount amount = 0;
   int64_t reset_ms = 0;     // 0: never
   metering::LimitId limit;  // another one after each reset
+  std::string name{};
+  std::shared_ptr<const BudgetRules> rules{};  // may be null
+  // These two are set by of_end_user().
+  std::string end_user{};
+  metering::LimitId common_limit{};
+
+  bool is_selective() const { return rules && rules->is_selective(); }
+  bool is_per_end_user() const { return rules && rules->is_per_end_user; }
+  // key: from end_user_key(). The calls that name nobody count in the budget's own limit.
+  Budget of_end_user(std::string_view key) const;
+  // An end user takes one of a limited number of seats in each period, unless the budget lists them.
+  bool needs_seat() const { return !end_user.empty() && !rules->end_user_amounts.contains(end_user); }
+  metering::Window seats(int64_t ends_ms) const;
+  metering::Window own_seat(int64_t ends_ms) const;
 
   Period period_at(WallTime now, const ResetAnchors& anchors) const;
   metering::Window window_at(WallTime now, const ResetAnchors& anchors) const {
@@ -55,9 +75,10 @@ class BudgetIndex {
   explicit BudgetIndex(const state::Rows& rows) : rows_(rows) {}
 
   // Those of the path and its ancestors. One of the tenant "default" covers every tenant. The result lasts
-  // until the next call. own: the caller's, which is no row and comes first.
+  // until the next call. own: the caller's, which is no row and comes first. A budget for each end user comes
+  // as that of `end_user`.
   const std::vector<const Budget*>& covering(std::string_view user_path, std::string_view tenant,
-                                             const Budget* own = nullptr);
+                                             const Budget* own = nullptr, std::string_view end_user = {});
   const ResetAnchors& anchors() const { return anchors_; }  // as of that call
 
  private:
@@ -72,6 +93,7 @@ class BudgetIndex {
   ResetAnchors anchors_;
   std::multimap<std::string_view, Entry> by_path_;
   std::vector<const Budget*> found_;
+  std::list<Budget> of_end_user_;
 };
 
 }  // namespace kith::modes::llm

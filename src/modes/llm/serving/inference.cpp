@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "modes/llm/conversation/reasoning.h"
 #include "modes/llm/ledger/error_text.h"
-#include "modes/llm/serving/attempts.h"
+#include "modes/llm/serving/admit_plan.h"
 #include "modes/llm/serving/dispatch.h"
 #include "modes/llm/serving/endpoints.h"
 #include "modes/llm/serving/failure.h"
@@ -158,6 +158,7 @@ class Inference {
   runtime::Task<Refusal> follow_references(bool replaces);
   runtime::Task<void> read_history();
   runtime::Task<Refusal> admit(bool consumes_tokens);
+  bool plan_fallback_model(std::string_view model, Plan& plan);
   runtime::Task<void> serve_cached(CachedResponse cached);
   runtime::Task<void> call_providers();
   runtime::Task<void> respond_whole();
@@ -341,11 +342,8 @@ runtime::Task<Refusal> Inference::follow_references(bool replaces) {
 
 runtime::Task<Refusal> Inference::admit(bool consumes_tokens) {
   is_admitted_ = true;
-  const Candidate& first = plan_.candidates.front();
-  const ledger::Model model = model_of(first);
   ledger::Demand demand{.body = body(), .max_tokens = request_.max_tokens, .choices = request_.choices};
-  if (consumes_tokens && operation_ != Operation::count_tokens) demand.models = {&model, 1};
-  demand.can_be_closed = request_.stream && !needs_whole_response() && can_close_streams(*first.provider);
+  demand.can_be_closed = request_.stream && !needs_whole_response();
   demand.takes_limits = !compacts_;
   demand.is_compaction = compacts_;
   demand.indexed = indexed();
@@ -353,7 +351,38 @@ runtime::Task<Refusal> Inference::admit(bool consumes_tokens) {
   if (compacts_) demand.path = kCompactionPath;  // it has no limit on its output that could be lowered
   const bool has_earlier_turns = to_replay_ && !continued_.empty();
   demand.held_tokens = referred_tokens_ + (has_earlier_turns ? 0 : held_tokens_);
-  co_return co_await visit_.admit(demand);
+  if (!consumes_tokens || operation_ == Operation::count_tokens) co_return co_await visit_.admit(demand);
+  const Provider& asked = *plan_.candidates.front().provider;
+  const auto planning = [this](std::string_view model, Plan& plan) {
+    return plan_fallback_model(model, plan);
+  };
+  auto admitting = admit_plan(visit_, plan_, demand, planning);
+  Refusal refusal = co_await std::move(admitting);
+  if (signer_.empty() && plan_.candidates.front().is_fallback) signer_ = asked.name;
+  co_return refusal;
+}
+
+// The workflow, and so the guardrails, stay those of the model that was asked for, as with any fallback.
+bool Inference::plan_fallback_model(std::string_view model, Plan& plan) {
+  // Another model's embeddings or compaction would be of no use.
+  if (operation_ != Operation::generate || compacts_ || !pinned_.empty()) return false;
+  const Wish wish{
+      .model = model,
+      .takes_fallback_rules = false,
+      .draw = Pool::Draw{services_.draw(), session_of(visit_.context.request().headers), visit_.context.now}};
+  Refusal refusal = visit_.planner().make(wish, plan);
+  if (!refusal) refusal = follow_objects(visit_, visit_.body, &plan);
+  if (refusal) {
+    services_.log.warn(
+        "fallback skipped",
+        {{"request_id", visit_.context.request_id}, {"fallback", model}, {"error", refusal->message}});
+    return false;
+  }
+  // Only the provider that has stored earlier turns or items can read them.
+  const Provider* holder = plan_.candidates.front().provider;
+  if ((!previous_id_.empty() && !to_replay_) || referred_tokens_ > 0)
+    std::erase_if(plan.candidates, [holder](const Candidate& one) { return one.provider != holder; });
+  return !plan.candidates.empty();
 }
 
 runtime::Task<void> Inference::serve_cached(CachedResponse cached) {

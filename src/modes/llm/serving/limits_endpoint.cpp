@@ -13,7 +13,8 @@ namespace {
 runtime::Task<json::object> count_own_limits(Metering& meter, const Visit& visit) {
   runtime::Task<json::object> reading = rate_limit_status(meter, visit.caller->limits);
   json::object rates = co_await std::move(reading);
-  json::array budgets = co_await budget_status_of(meter, *visit.caller, visit.user_path);
+  json::array budgets =
+      co_await budget_status_of(meter, *visit.caller, visit.user_path, visit.labels.budgeted_user);
   json::object counted;
   counted["rate_limits"] = std::move(rates);
   counted["budgets"] = std::move(budgets);

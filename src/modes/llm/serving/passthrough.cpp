@@ -10,6 +10,7 @@
 #include "http/read_body.h"
 #include "http/relay_buffer.h"
 #include "modes/llm/dialects/stream.h"
+#include "modes/llm/serving/admit_plan.h"
 #include "modes/llm/serving/attempts.h"
 #include "modes/llm/serving/dispatch.h"
 #include "modes/llm/serving/endpoints.h"
@@ -118,9 +119,8 @@ class Passthrough {
     if (!refusal) refusal = check_objects(&plan_);
     if (!refusal) refusal = check_guardrails(*plan_.workflow);
     if (refusal) co_return refusal;
-    const std::vector<ledger::Model> models = models_of(plan_);
-    const ledger::Demand demand = demand_of(models);
-    co_return co_await visit_.admit(demand);
+    auto admitting = admit_plan(visit_, plan_, demand_of({}), nullptr);
+    co_return co_await std::move(admitting);
   }
 
   runtime::Task<Refusal> dispatch_model_api() {

@@ -95,9 +95,15 @@ Visit::Visit(Services& loop_services, gateway::RequestContext& request_context,
   call.user_path = user_path;
   call.labels = &labels;
   for (const std::string& tag : caller->tags) labels.add_tag(tag);
+  const std::string& chosen = services.config.end_user_header;
+  if (!chosen.empty())
+    for (const http::Header& header : context.request().headers)
+      if (iequals(header.name, chosen)) labels.add_end_user_header(header.value);
   for (const http::Header& header : context.request().headers) {
-    if (header.is("X-Kith-End-User") || header.is("x-litellm-end-user-id"))
+    if (header.is("X-Kith-End-User") || header.is("x-litellm-end-user-id")) {
+      if (chosen.empty()) labels.add_end_user_header(header.value);
       labels.name_end_user(header.value);
+    }
     if (header.is("X-Kith-Tags") || header.is("x-litellm-tags"))
       for (const std::string_view tag : split(header.value, ',')) labels.add_tag(tag);
   }
@@ -177,8 +183,12 @@ void Visit::follow(const Workflow& workflow) {
 runtime::Task<std::optional<ApiError>> Visit::admit(const ledger::Demand& demand) {
   std::optional<ledger::Refusal> refusal = co_await services.ledger.admit(call, demand, ticket);
   if (!refusal) co_return std::nullopt;
-  for (const auto& [name, value] : refusal->headers) refusal_headers_.add(name, value);
-  co_return std::move(refusal->error);
+  co_return error_of(std::move(*refusal));
+}
+
+ApiError Visit::error_of(ledger::Refusal refusal) {
+  for (const auto& [name, value] : refusal.headers) refusal_headers_.add(name, value);
+  return std::move(refusal.error);
 }
 
 void Visit::use_model(const Provider& provider, std::string_view model) {

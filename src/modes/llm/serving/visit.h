@@ -69,6 +69,7 @@ class Visit {
   void follow(const Workflow& workflow);
   // Checks limits and budgets. Pass the error to refuse(), which adds the headers that belong to it.
   runtime::Task<std::optional<dialects::ApiError>> admit(const ledger::Demand& demand);
+  dialects::ApiError error_of(ledger::Refusal refusal);  // keeps its headers for refuse()
   void use_model(const Provider& provider, std::string_view model);
 
   // With the status 499 the client has left, or the call was cut off.

@@ -1,6 +1,7 @@
 #include "modes/llm/usage/labels.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/text.h"
 #include "base/utf8.h"
@@ -20,6 +21,21 @@ std::string label_of(std::string_view text, size_t max_bytes) {
 
 void CallLabels::name_end_user(std::string_view name) {
   if (end_user.empty()) end_user = label_of(name, kMaxEndUserBytes);
+}
+
+std::string end_user_key(std::string_view name) {
+  return lower(label_of(name, CallLabels::kMaxEndUserBytes));
+}
+
+void CallLabels::add_end_user_header(std::string_view value) {
+  std::string key = end_user_key(value);
+  if (key.empty()) return;
+  name_end_user(value);
+  if (!std::exchange(has_end_user_header, true)) {
+    budgeted_user = std::move(key);
+  } else if (key != budgeted_user) {
+    budgeted_user.clear();
+  }
 }
 
 void CallLabels::add_tag(std::string_view tag) {

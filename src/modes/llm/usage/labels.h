@@ -1,4 +1,5 @@
-// What a caller says a call is for. Spending is reported by it, and nothing is decided by it.
+// What a caller says a call is for. Spending is reported by it, and only a budget for each end user goes by
+// it.
 #pragma once
 
 #include <string>
@@ -12,11 +13,18 @@ struct CallLabels {
   static constexpr size_t kMaxEndUserBytes = 256, kMaxTagBytes = 128, kMaxTags = 16;
 
   void name_end_user(std::string_view name);  // unless it has one
+  void add_end_user_header(std::string_view value);
   void add_tag(std::string_view tag);
   bool empty() const { return end_user.empty() && tags.empty(); }
 
   std::string end_user;
   std::vector<std::string> tags;
+  // As end_user_key() has it. Empty also when two headers disagree, since one may be the end user's own.
+  std::string budgeted_user{};
+  bool has_end_user_header = false;
 };
+
+// What budgets tell end users apart by.
+std::string end_user_key(std::string_view name);
 
 }  // namespace kith::modes::llm

@@ -5,6 +5,19 @@
 #include "modes/llm/rows/refunds.h"
 
 namespace kith::modes::llm {
+namespace {
+
+// Nothing of other end users.
+void add_budget_rules(const Budget& budget, json::object& entry) {
+  const BudgetRules& rules = *budget.rules;
+  if (!rules.models.empty()) entry["models"] = json::array(rules.models.begin(), rules.models.end());
+  if (!rules.providers.empty())
+    entry["providers"] = json::array(rules.providers.begin(), rules.providers.end());
+  if (!rules.fallback_model.empty()) entry["fallback_model"] = rules.fallback_model;
+  if (rules.is_per_end_user) entry["end_user"] = budget.end_user;
+}
+
+}  // namespace
 
 runtime::Task<json::object> rate_limit_status(Metering& meter, KeyLimits limits) {
   std::vector<metering::Window> windows;
@@ -27,10 +40,10 @@ runtime::Task<json::object> rate_limit_status(Metering& meter, KeyLimits limits)
 
 // What nodes have claimed in advance counts as left here, since it is there for the next calls.
 runtime::Task<json::array> budget_status_of(Metering& meter, const Caller& caller,
-                                            const std::string& user_path) {
+                                            const std::string& user_path, std::string_view end_user) {
   BudgetIndex index(meter.plane().store());
   const std::vector<const Budget*>& budgets =
-      index.covering(user_path, caller.tenant, caller.budget ? &*caller.budget : nullptr);
+      index.covering(user_path, caller.tenant, caller.budget ? &*caller.budget : nullptr, end_user);
   std::vector<metering::Window> windows;
   windows.reserve(budgets.size());
   for (const Budget* budget : budgets)
@@ -48,6 +61,7 @@ runtime::Task<json::array> budget_status_of(Metering& meter, const Caller& calle
     entry["spent"] = to_dollars(spent);
     entry["remaining"] = to_dollars(metering::minus(budgets[i]->amount, spent));
     entry["period_end"] = format_rfc3339(from_unix_ms(windows[i].ends_ms));
+    if (budgets[i]->rules) add_budget_rules(*budgets[i], entry);
     status.emplace_back(std::move(entry));
   }
   co_return status;

@@ -9,8 +9,8 @@ namespace kith::modes::llm {
 
 // By the name of each limit.
 runtime::Task<json::object> rate_limit_status(Metering& meter, KeyLimits limits);
-// Of those that a call would be charged to.
+// Of those that a call would be charged to, whatever its model. end_user: from end_user_key().
 runtime::Task<json::array> budget_status_of(Metering& meter, const Caller& caller,
-                                            const std::string& user_path);
+                                            const std::string& user_path, std::string_view end_user = {});
 
 }  // namespace kith::modes::llm

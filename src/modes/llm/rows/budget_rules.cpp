@@ -1,0 +1,41 @@
+#include "modes/llm/rows/budget_rules.h"
+
+#include <algorithm>
+
+#include "modes/llm/prices/price.h"
+#include "modes/llm/routing/fields.h"
+#include "modes/llm/traits/pattern.h"
+#include "modes/llm/usage/labels.h"
+
+namespace kith::modes::llm {
+
+std::shared_ptr<const BudgetRules> BudgetRules::of(const json::object& fields) {
+  BudgetRules rules;
+  rules.models = strings_at(fields, "models");
+  rules.providers = strings_at(fields, "providers");
+  rules.fallback_model = find_string(fields, "fallback_model");
+  rules.is_per_end_user = flag_at(fields, "per_end_user", false);
+  if (!rules.is_selective() && rules.fallback_model.empty() && !rules.is_per_end_user) return nullptr;
+  rules.max_end_users = count_at(fields, "max_end_users", kUsualMaxEndUsers);
+  for (const auto& own : object_at(fields, "end_user_amounts"))
+    if (own.value().is_number())
+      rules.end_user_amounts[end_user_key(own.key())] = to_amount(own.value().to_number<double>());
+  return std::make_shared<const BudgetRules>(std::move(rules));
+}
+
+bool BudgetRules::covers_provider(std::string_view provider) const {
+  return providers.empty() || std::ranges::any_of(providers, [provider](const std::string& pattern) {
+           return fits_pattern(pattern, provider, true);
+         });
+}
+
+// Some providers ignore the case of a model, so another case must not lead past a budget.
+bool BudgetRules::covers(std::string_view provider, std::string_view model) const {
+  if (!covers_provider(provider)) return false;
+  const std::string at_provider = std::string(provider).append("/").append(model);
+  return models.empty() || std::ranges::any_of(models, [&](const std::string& pattern) {
+           return fits_pattern(pattern, model, true) || fits_pattern(pattern, at_provider, true);
+         });
+}
+
+}  // namespace kith::modes::llm
