@@ -138,6 +138,10 @@ async function rows(dashboard) {
   await dashboard.button("Create").click();
   await dashboard.page.getByText("exists already").waitFor();
   await dashboard.button("Cancel").click();
+  await dashboard.button("New budget").click();
+  await dashboard.fill({ "User path": "/a", Name: "dear", Amount: "1", "More settings": true, Models: ["east/*"] });
+  await dashboard.button("Create").click();
+  await dashboard.row("/a/name:dear/monthly", "east/*").waitFor();
 
   await dashboard.open("Settings");
   await dashboard.button("Back up now").click();

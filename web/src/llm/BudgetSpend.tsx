@@ -3,29 +3,43 @@ import { useMay } from "../api/access";
 import { call, getPage, withQuery } from "../api/client";
 import { usePoll } from "../api/hooks";
 import type { Confirmation } from "../api/types";
-import { Badge, Card, Notice, When } from "../ui/basics";
+import { Badge, Card, Notice, Search, When } from "../ui/basics";
 import { announce, Confirm } from "../ui/dialogs";
-import { dollars, relative, some } from "../ui/format";
+import { count, dollars, relative, some } from "../ui/format";
 import { type Column, PAGE_SIZE, Pager, Table } from "../ui/Table";
 import { Meter } from "./parts";
 import type { BudgetStatus } from "./types";
 
 type Voters = { has_quorum: boolean; voters: { node_id: string; reachable: boolean }[] };
 
+const amountOf = (budget: BudgetStatus) => budget.end_user_amount ?? budget.amount;
+
+function title(budget: BudgetStatus) {
+  if (budget.end_users === undefined) return <b>{budget.id}</b>;
+  return (
+    <>
+      <b>{budget.id}</b> for {budget.end_user || "calls that name nobody"}{" "}
+      <Badge tone={budget.end_users >= (budget.max_end_users ?? 0) ? "warn" : "plain"}>
+        {`${count(budget.end_users)} of ${count(budget.max_end_users ?? 0)} end users`}
+      </Badge>
+    </>
+  );
+}
+
 function outlook(budget: BudgetStatus) {
-  if (budget.spent >= budget.amount) return <Badge tone="bad">Spent</Badge>;
+  if (budget.spent >= amountOf(budget)) return <Badge tone="bad">Spent</Badge>;
   if (budget.exhausted_at) return <Badge tone="warn">Runs out {relative(budget.exhausted_at)}</Badge>;
   return <Badge tone="good">{budget.spent > 0 ? `Heading for ${dollars(budget.projected_spend)}` : "Unused"}</Badge>;
 }
 
 const COLUMNS: Column<BudgetStatus>[] = [
-  { name: "Budget", cell: (budget) => <b>{budget.id}</b> },
+  { name: "Budget", cell: title },
   {
     name: "Spent",
     cell: (budget) => (
       <>
-        <Meter used={budget.spent} reserved={budget.reserved} of={budget.amount} /> {dollars(budget.spent)} of{" "}
-        {dollars(budget.amount)}
+        <Meter used={budget.spent} reserved={budget.reserved} of={amountOf(budget)} /> {dollars(budget.spent)} of{" "}
+        {dollars(amountOf(budget))}
       </>
     ),
   },
@@ -36,12 +50,19 @@ const COLUMNS: Column<BudgetStatus>[] = [
 
 export function BudgetSpend() {
   const [offset, setOffset] = useState(0);
-  const path = withQuery("/budgets/status", { offset, limit: PAGE_SIZE });
+  const [endUser, setEndUser] = useState("");
+  const [hasEndUsers, setHasEndUsers] = useState(false);
+  const path = withQuery("/budgets/status", { offset, limit: PAGE_SIZE, end_user: endUser });
   const { data, error, refresh } = usePoll(path, 5000, getPage<BudgetStatus>);
+  // The input stays while another end user's counts are loading.
+  if (!hasEndUsers && data?.rows.some((budget) => budget.end_users !== undefined)) setHasEndUsers(true);
   const voters = usePoll<Voters>(useMay()("GET /limits/voters") ? "/limits/voters" : null).data;
   const silent = voters?.voters.flatMap((voter) => (voter.reachable ? [] : voter.node_id)) ?? [];
-  const reset = async ({ user_path, period }: BudgetStatus) => {
-    announce("The budget is reset.", await call<Confirmation>("POST", "/budgets/reset-one", { user_path, period }));
+  const reset = async ({ user_path, name, period }: BudgetStatus) => {
+    announce(
+      "The budget is reset.",
+      await call<Confirmation>("POST", "/budgets/reset-one", { user_path, name, period }),
+    );
     refresh();
   };
   const resetting: Column<BudgetStatus> = {
@@ -52,7 +73,7 @@ export function BudgetSpend() {
         quiet
         verb="Reset"
         object={budget.id}
-        consequence="Its whole amount can be spent again in this period."
+        consequence={`${budget.end_users === undefined ? "Its whole amount" : "The amount of every end user"} can be spent again in this period.`}
         action={() => reset(budget)}
       />
     ),
@@ -66,16 +87,16 @@ export function BudgetSpend() {
           silent.length > 0 &&
           `This node has no majority without ${some(silent)}, so it refuses calls under strict limits.`}
       </Notice>
-      {!!data?.total && (
-        <Card title="Current periods">
+      {(hasEndUsers || !!data?.total) && (
+        <Card title="Current periods" aside={hasEndUsers && <Search name="End user" onSearch={setEndUser} />}>
           <Table
             name="Current periods"
             columns={columns}
-            rows={data.rows}
+            rows={data?.rows ?? []}
             rowKey={(budget) => budget.id}
             empty="Nothing to show."
           />
-          <Pager offset={offset} total={data.total} onMove={setOffset} />
+          <Pager offset={offset} total={data?.total ?? 0} onMove={setOffset} />
         </Card>
       )}
     </>

@@ -33,6 +33,15 @@ function comboStatus(row: Row) {
   return problems.length ? <Badge tone={row.valid ? "warn" : "bad"}>{text(problems)}</Badge> : enabled.cell(row);
 }
 
+function budgetScope(row: Row) {
+  const parts = [
+    text(row.models ?? "All models"),
+    row.providers && `at ${text(row.providers)}`,
+    row.per_end_user && "for each end user",
+  ];
+  return parts.filter(Boolean).join(" ") + (row.fallback_model ? `, then ${text(row.fallback_model)}` : "");
+}
+
 const price = (name: string, title: string, style?: "number"): Column<Row> => ({
   name: title,
   style,
@@ -286,15 +295,27 @@ export const KINDS: Kind[] = [
           choices: USER_PATHS,
         },
         period: { type: "string", options: PERIODS, default: "monthly" },
+        name: { type: "string", description: "Only for a budget by model, provider or end user." },
       },
-      join: ({ user_path = "", period }) => `${String(user_path).trim().replace(/\/+$/, "")}/${period}`,
+      optional: ["name"],
+      join: ({ user_path = "", name, period }) =>
+        `${String(user_path).trim().replace(/\/+$/, "")}${name ? `/name:${String(name).trim()}` : ""}/${period}`,
     },
     initial: () => ({ thresholds: [80, 100] }),
     main: () => ["amount", "thresholds", "description"],
-    fields: { thresholds: { label: "Alerts at %" } },
+    fields: {
+      thresholds: { label: "Alerts at %" },
+      models: { placeholder: "All", description: "* stands for any text.", choices: MODELS },
+      providers: { placeholder: "All", description: "* stands for any text.", choices: PROVIDERS },
+      fallback_model: { description: "It serves once this budget is spent.", choices: MODELS },
+      per_end_user: { label: "For each end user", description: "Such a budget has no alerts." },
+      max_end_users: { label: "Most end users", placeholder: "1000" },
+      end_user_amounts: { label: "End users with other amounts", noun: "end user", pair: ["End user", "Dollars"] },
+    },
     columns: [
       field("user_path"),
       field("period"),
+      { name: "Covers", cell: budgetScope },
       { name: "Amount", style: "number", cell: (row) => dollars(row.amount as number) },
       field("thresholds", "Alerts at %"),
       field("description"),

@@ -62,8 +62,14 @@ export interface KeyStatistics {
 export interface BudgetStatus {
   id: string;
   user_path: string;
+  name?: string;
   period: string;
   amount: number;
+  /** These four are of a budget for each end user. The counts are then those of `end_user`. */
+  end_user?: string;
+  end_user_amount?: number;
+  end_users?: number;
+  max_end_users?: number;
   spent: number;
   reserved: number;
   period_end: string;

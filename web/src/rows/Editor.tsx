@@ -87,7 +87,10 @@ export function Editor({ kind, schemas, row, onSaved, onClose }: Props) {
       <form ref={form} onSubmit={submit} onInvalidCapture={(event) => unfold(event.target as Element)}>
         {!row && kind.id && (
           <Properties
-            schema={{ properties: parts, required: Object.keys(parts) }}
+            schema={{
+              properties: parts,
+              required: Object.keys(parts).filter((name) => !kind.id?.optional?.includes(name)),
+            }}
             value={idParts}
             onChange={setIdParts}
             error={error}

@@ -16,7 +16,7 @@ export interface Kind {
   schema: string;
   columns: Column<Row>[];
   /** The user chooses the id, in one or more parts, and PUT creates the row. Otherwise POST does. */
-  id?: { parts: Record<string, Schema>; join?: (parts: Fields) => string };
+  id?: { parts: Record<string, Schema>; optional?: string[]; join?: (parts: Fields) => string };
   /** Of a new row. */
   initial?: (caller: Caller) => Fields;
   /** What the form adds to the document's schemas, as `amended` takes it. */
