@@ -14,9 +14,9 @@ def opens_models(key: str) -> Probe:
     return lambda node: verdict(node.send("GET", "/v1/models", bearer=key))
 
 
-def chat(node: Node, key: str, provider: str = "mock") -> int:
+def chat(node: Node, key: str, provider: str = "mock", **headers: str) -> int:
     body = {"model": f"{provider}/gpt-4o-mini", "max_tokens": 20, "messages": [{"role": "user", "content": "Hello"}]}
-    return int(node.send("POST", "/v1/chat/completions", body, key).status)
+    return int(node.send("POST", "/v1/chat/completions", body, key, **headers).status)
 
 
 @part.hook

@@ -30,11 +30,11 @@ def _make(world: World, via: Node) -> Budget:
     return Budget(key["value"], [world.write(Store.ROWS, via, key["confirmed"])])
 
 
-def _is_billed(world: World, budget: Budget, node: Node) -> Optional[bool]:
+def is_billed(world: World, key: str, node: Node, **headers: str) -> Optional[bool]:
     if node.has_wrong_clock and not world.members(node, Scope.SITE):
         return None  # llm-limits.md: a single node counts in the period that its clock shows
     before = len(world.notes["models"].requests)
-    status = chat(node, budget.key)
+    status = chat(node, key, "mock", **headers)
     return True if len(world.notes["models"].requests) > before else False if status in (401, 429) else None
 
 
@@ -48,12 +48,12 @@ def spend(world: World, at: Node) -> None:
     budget: Budget = world.notes["budget"]
     need(all(write.is_known(at) for write in budget.writes))
     for _ in range(min(2, CALLS - budget.calls)):
-        if not soon(lambda: _is_billed(world, budget, at), 2 if world.is_disturbed else 60):
+        if not soon(lambda: is_billed(world, budget.key, at), 2 if world.is_disturbed else 60):
             raise Refused("a call within the budget is not served")
         budget.calls += 1
         budget.writes.append(world.write(Store.ROWS, at))
     if budget.calls == CALLS:
-        excess = Fact("call beyond the budget", lambda node: _is_billed(world, budget, node), rule="budget")
+        excess = Fact("call beyond the budget", lambda node: is_billed(world, budget.key, node), rule="budget")
         world.take(excess, budget.writes[-1])
 
 
@@ -61,7 +61,7 @@ def spend(world: World, at: Node) -> None:
 def recover(world: World) -> None:
     at = world.any_serving()
     budget = _make(world, at)
-    if not soon(lambda: _is_billed(world, budget, at), 15):
+    if not soon(lambda: is_billed(world, budget.key, at), 15):
         at.api("POST", "/limits/voters/drop-unreachable")  # llm-limits.md: if a majority is gone for good
-        if not soon(lambda: _is_billed(world, budget, at)):
+        if not soon(lambda: is_billed(world, budget.key, at)):
             raise Broken("health", "strict limits", f"a call under a new budget gets {chat(at, budget.key)} at {at}")
