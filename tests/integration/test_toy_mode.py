@@ -249,24 +249,29 @@ class ToyPart(ProcessTest):
         made = cluster.Cluster(self.run_, program("kith-toy"), ("a",), customize=customize)
         node = made.a.start(ready=False)
 
-        def ask(*words):
-            command = [program("kith-toy"), *words, "-c", node.config_file, "-o", "json"]
-            return json.loads(subprocess.run(command, capture_output=True, text=True, timeout=60).stdout or "{}")
+        def run(*words):
+            command = [program("kith-toy"), *words, "-c", node.config_file]
+            return subprocess.run(command, capture_output=True, text=True, timeout=60)
+
+        def status(*members):
+            found = json.loads(run("status", "-o", "json").stdout or "{}")
+            return [found.get(member) for member in members]
 
         waiting = {"part": "tally", "reason": "a toy is closed"}
-        process.wait_until(lambda: ask("status").get("not_ready") == waiting, 30, lambda: ask("status"), 0.2)
+        process.wait_until(lambda: status("not_ready") == [waiting], 30, lambda: status("not_ready"), 0.2)
         self.assertEqual(node.status(), (503, "syncing"))
         toy["closed"] = False
         node.write_config()
-        ask("reload")
+        reloaded = run("reload")
+        self.assertEqual(reloaded.returncode, 0, reloaded.stderr)
         node.wait_status("up")
-        self.assertEqual([ask("status")[member] for member in ("not_ready", "warning_details")], [None, []])
+        self.assertEqual(status("not_ready", "warning_details"), [None, []])
 
         with contextlib.closing(Browser(made.origin).route(node.address)) as browser:
             self.assertEqual({browser.get("/toy/hello").status for _ in range(100)}, {200})
         message = "the toy has greeted a hundred times"
         tired = {"code": "toy_tired", "severity": "warning", "message": message, "remedy": "Start the node anew."}
-        self.assertEqual([ask("status")[member] for member in ("warnings", "warning_details")], [[message], [tired]])
+        self.assertEqual(status("warnings", "warning_details"), [[message], [tired]])
 
         self.assertEqual(node.stop(), 0)
         order = ["cluster started", "the tally starts", "serving", "draining", "the tally drains", "the tally leaves"]
