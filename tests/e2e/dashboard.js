@@ -141,7 +141,8 @@ async function rows(dashboard) {
   await dashboard.button("New budget").click();
   await dashboard.fill({ "User path": "/a", Name: "dear", Amount: "1", "More settings": true, Models: ["east/*"] });
   await dashboard.button("Create").click();
-  await dashboard.row("/a/name:dear/monthly", "east/*").waitFor();
+  await dashboard.row("dear", "east/*").waitFor();
+  await dashboard.row("/a/name:dear/monthly", "of $1.00").waitFor();
 
   await dashboard.open("Settings");
   await dashboard.button("Back up now").click();
