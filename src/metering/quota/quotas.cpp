@@ -149,7 +149,8 @@ runtime::Task<void> Quotas::claim_loop() {
     if (waiters_.empty()) {
       table_.withdraw();
     } else if (!has_served) {
-      const Duration pause = sync_.roster().size() == 0 || silent_since_ ? kTickWhileJoining : kCyclePause;
+      Duration pause = silent_since_ ? kTick : kCyclePause;
+      if (sync_.roster().size() == 0) pause = kTickWhileJoining;
       (void)co_await runtime::sleep(loop_, pause, stop);
     }
   }
