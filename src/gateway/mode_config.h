@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/compatibility.h"
 #include "base/json.h"
 #include "base/result.h"
 #include "crypto/tls.h"
