@@ -205,6 +205,12 @@ void ServerConfig::check(const gateway::Checks& checks, const std::string& path,
   for (size_t i = 0; i < settings.policies.size(); ++i)
     check_tool_policy(reader, config::item(inbound + ".policies", i), settings.policies[i],
                       settings.prefix_for(app.name));
+  if (std::ranges::any_of(settings.policies, [](const PolicyConfig& one) { return !one.scopes.empty(); })) {
+    reader.note_change(
+        {Compatibility::v0_3, true, inbound + ".policies",
+         "clients are told to ask for the policies' scopes, and see a tool that lacks only a scope",
+         "set scopesSupported, and hide a tool by a rule on token.scope"});
+  }
   if (settings.opa.is_set()) gateway::check_opa(checks, inbound + ".opa", settings.opa);
   check_outbound(checks, path + ".authorization.outbound", settings.outbound);
   check_call_limits(reader, path + ".rateLimits", settings.rate_limits);

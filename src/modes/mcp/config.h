@@ -57,6 +57,7 @@ struct ProviderConfig final : gateway::ModeConfig {
   Strings allowed_origins;
   std::vector<EndpointConfig> endpoints;  // none: one at stream_path, with everything
   bool always_offers_modern = false;
+  bool shows_policy_scopes = true;  // clients are told to ask for them, and see what lacks only one of them
 
   bool stream_enabled = true;
   std::string stream_path = "/mcp";
@@ -91,7 +92,10 @@ struct ProviderConfig final : gateway::ModeConfig {
   ProviderConfig for_endpoint(size_t index) const;
 
   std::string_view type() const override { return kType; }
-  void take_defaults(Compatibility level) override { always_offers_modern = level == Compatibility::v0_2; }
+  void take_defaults(Compatibility level) override {
+    always_offers_modern = level == Compatibility::v0_2;
+    shows_policy_scopes = level > Compatibility::v0_2;
+  }
   void check(const gateway::Checks& checks, const std::string& path,
              const gateway::AppConfig& app) const override;
   bool needs_policies() const override { return false; }

@@ -94,7 +94,8 @@ void link_up(Provider& provider) {
   for (App& app : provider.apps) {
     app.index = provider.by_precedence.size();
     provider.by_precedence.push_back(&app);
-    if (!has_given_scopes) add_policy_scopes(scopes, app.settings.policies);
+    if (!has_given_scopes && provider.config.shows_policy_scopes)
+      add_policy_scopes(scopes, app.settings.policies);
     if (app.is_bridge) continue;
     provider.proxies.push_back(&app);
     provider.lineup.append(" ").append(app.tag);

@@ -198,7 +198,8 @@ Task<void> append_allowed(Call& call, const App& app, const ListKind& kind, List
       break;
     }
     // What lacks only a scope is shown: its call gets the 403 on which the client asks for that scope.
-    if (!decision.allows() && decision.verdict != Decision::Verdict::insufficient_scope) continue;
+    const bool lacks_only_scope = decision.verdict == Decision::Verdict::insufficient_scope;
+    if (!decision.allows() && !(lacks_only_scope && call.services.config.shows_policy_scopes)) continue;
     const std::string text = shown_entry(call, app, kind, entry);
     if (!text.empty()) out.append(out.ends_with('[') ? "" : ",").append(text);
   }
