@@ -177,7 +177,8 @@ class KeyRing::Round {
     for (auto& [algorithm, active] : snapshot_.active) {
       const PublishedKey& wanted = ring_.list_.at(active.kid);
       const WallTime known_to_clients = later_by(wanted.since, notice_);
-      if (const PublishedKey* former = now_ < known_to_clients ? predecessor_of(wanted) : nullptr) {
+      const bool waits = now_ < known_to_clients && (provider_.keeps_removed_keys || wanted.period);
+      if (const PublishedKey* former = waits ? predecessor_of(wanted) : nullptr) {
         active = {private_key_of(*former), former->key.kid};
         snapshot_.valid_until = std::min(snapshot_.valid_until, known_to_clients);
       }
