@@ -1,6 +1,7 @@
 """What release 0.3.0 changed for callers of 0.2.0: one behavior where it serves both, and else that of the level."""
 
 import json
+import socket
 
 import llm_nodes
 import mcp_scene
@@ -14,7 +15,7 @@ from identity_scene import ORIGIN, IdentityTest
 from test_llm_spending import chat_answer
 from test_mcp_documents import TEXT, document, having, post
 from test_oidc_state import ProviderTest
-from test_roots import RootsTest, kith
+from test_roots import RootsTest, kith, warnings_of
 
 OLD = {"compatibility": "0.2"}
 
@@ -57,6 +58,11 @@ class Models(llm_nodes.GatewayTest):
         self.write("POST", "/auth-keys", {"name": "test", "value": "placeholder-placeholder"})
         self.assertEqual(self.chat("east/gpt-4.1", key="placeholder-placeholder").status, 401 if self.level else 200)
 
+    def test_the_level_says_whether_an_unknown_model_gets_a_later_system_message(self):
+        turns = [{"role": role, "content": "Hi"} for role in ("user", "assistant", "system", "user")]
+        self.send("POST", llm_nodes.MESSAGES, {"model": "east/unheard-of", "max_tokens": 9, "messages": turns})
+        self.assertEqual("system" in [one["role"] for one in self.east.requests[-1].body["messages"]], bool(self.level))
+
     def test_the_level_gives_azure_its_version(self):
         dated = self.east.config("azure")["base_url"].removesuffix("/openai/v1")
         self.chat(self.provider(self.east, "azure", base_url=dated) + "/gpt-4.1")
@@ -92,6 +98,7 @@ class Defaults(ProcessTest):
         node.env["KITH_COMPATIBILITY"] = "0.2"
         [shown] = node.start().api.get("/cluster/nodes")
         self.assertEqual((shown["node_id"], shown["node_name"]), ("local", "local"))
+        self.assertEqual(json.loads(node.command("status", "-o", "json").stdout)["node"], socket.gethostname())
 
 
 class Logins(IdentityTest):
@@ -127,8 +134,9 @@ class Logins(IdentityTest):
         ]
         self.assertEqual(unmet, [not self.level, True])
 
-    def test_max_age_without_auth_time_works_at_the_old_level(self):
+    def test_max_age_without_auth_time_works_or_is_told_of(self):
         self.assertEqual(self.claims(max_age="3600") == "login_required", not self.level)
+        self.assertEqual("assumeFreshLogin" in self.kith("status"), not self.level)
 
     def test_the_level_gives_a_mapped_number_its_type(self):
         self.assertEqual(self.claims()["employee"], "1234" if self.level else 1234)
@@ -177,17 +185,17 @@ class SigningKeys(ProviderTest):
 
 
 class PreSharedKeys(RootsTest):
-    def test_a_reload_says_that_a_new_key_leaves_the_signing_keys(self):
+    def test_a_reload_says_that_a_new_key_leaves_the_signing_keys_and_at_the_old_level_the_status_does(self):
         made = self.started_cluster(names=("a",), customize=lambda config, _: config.update(OLD))
 
         def told():
-            return "kith roots replace" in kith(made.a, "reload").stdout
+            return ["kith roots replace" in text for text in (kith(made.a, "reload").stdout, warnings_of(made.a))]
 
-        self.assertEqual(told(), False)
+        self.assertEqual(told(), [False, False])
         self.change(made, mesh_psk=new_psk())
-        self.assertEqual(told(), True)
+        self.assertEqual(told(), [True, True])
         self.replace(made.a, "--now")
-        self.assertEqual(told(), False)
+        self.assertEqual(told(), [False, False])
 
 
 class Agents(mcp_scene.GatewayTest):
@@ -207,6 +215,8 @@ class Agents(mcp_scene.GatewayTest):
             mcp.proxy_app("old", cls.legacy.url),
             {"name": "api", "type": "mcpBridge", "openapi": openapi},
         ]
+        policies = [{"tools": "hold", "scopes": ["wait"], "allowAll": True}, {"tools": "*", "allowAll": True}]
+        config["apps"][-2]["authorization"] = {"inbound": {"policies": policies}}
         config.update(cls.level)
 
     @staticmethod
@@ -222,6 +232,10 @@ class Agents(mcp_scene.GatewayTest):
         self.assertIn("old_echo", modern.tools())
         for _ in self.nodes:
             self.assertEqual([self.is_served(both), self.is_served(modern)], [bool(self.level), True])
+
+    def test_the_level_says_whether_clients_learn_of_a_policys_scope(self):
+        challenge = mcp.Client(self.nodes, None).send("initialize").headers["WWW-Authenticate"]
+        self.assertEqual(["wait" in challenge, "old_hold" in self.client().tools()], [not self.level] * 2)
 
     def test_the_level_says_whether_uploads_and_operations_without_an_id_are_tools(self):
         tools = [name for name in self.client().tools() if name.startswith("api_")]

@@ -64,8 +64,11 @@ class ChangedIds(LdapTest):
         page = self.person.login(f"/echo/{connector}", name, PASSWORD)
         return seen_headers(page)["x-sub"] if page.status == 200 else None
 
+    def warnings(self):
+        return self.kith(self.cluster.a, "status")
+
     def assert_alarm(self, connector, is_raised=True):
-        self.assertEqual(self.metric(f'kith_ldap_connector_ids_changed{{connector="{connector}"}}') > 0, is_raised)
+        self.assertEqual(f"directory of the connector {connector} have new ids" in self.warnings(), is_raised)
 
     def test_a_rebuilt_directory_keeps_its_subjects_and_a_disabled_user_out(self):
         [slapd] = self.servers["rebuilt"]
@@ -115,7 +118,8 @@ class ChangedIds(LdapTest):
         wait_until(lambda: self.subject("lagging", "ann").startswith("ann~"), 60, "a login at the first server")
         self.assert_alarm("lagging", False)
 
-    def test_a_member_of_all_groups_of_a_name_has_it(self):
+    def test_a_member_of_all_groups_of_a_name_has_it_and_the_status_names_the_rule(self):
         for name, status in ("ann", 200), ("bob", 403), ("cy", 403):
             self.assertEqual(self.subject("reused", name), name)
             self.assertEqual(self.person.get("/echo/reused/ops").status, status, name)
+        self.assertRegex(self.warnings(), r"connector reused.*\bops\b.*/echo/reused/ops of the app reused")

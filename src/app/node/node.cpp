@@ -29,6 +29,7 @@ std::string node_name(const Config& config) {
   std::string name = has_name ? host : "kith";
   const auto first = std::ranges::find(config.clusters, false, &cluster::ClusterConfig::disabled);
   if (!config.clusters_enabled || first == config.clusters.end()) return name;
+  if (config.gateway.compatibility == Compatibility::v0_2) return name;
   const uint16_t port = first->membership.port;
   if (port == 0 || port == kUsualMembershipPort || port == admin::ClusterBlock().bind_port) return name;
   return cluster::name_with_port(name, port);

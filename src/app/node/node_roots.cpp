@@ -1,6 +1,8 @@
 // Wires the root secrets to the clusters, the rows and the backups.
 #include "admin/backup/backups.h"
 #include "app/node/node_parts.h"
+#include "gateway/config.h"
+#include "gateway/routes.h"
 #include "roots/root_routes.h"
 #include "roots/seal_watch.h"
 
@@ -60,13 +62,23 @@ class RootsPart final : public part::Part {
                        const std::vector<std::string>& former) { return roots_.unwrap(wrapped, former); }});
     out.push_back(std::make_unique<RootsBackup>(roots_, plane_->node_id()));
   }
+  void reload(const gateway::Routes& routes) override { level_ = routes.config.compatibility; }
   void start() override { roots_.start(); }
   void collect(metrics::Samples& out) const override {
     roots_.collect(out);
     if (seal_watch_) seal_watch_->collect(out);
   }
   void add_warnings(metrics::Warnings& out) const override {
+    static constexpr metrics::WarningKind kOutlived{
+        "roots_outlived_key", metrics::Severity::warning,
+        "Run kith roots replace, with --now if the former key has leaked."};
     roots_.add_warnings(out);
+    // In release 0.2.0 a new key gave new signing keys, and a runbook for a leak may rely on that.
+    if (level_ == Compatibility::v0_2 && roots_.has_outlived_a_key(true)) {
+      out.push_back({kOutlived,
+                     "a pre-shared key or the master key has changed, and the signing keys are still the "
+                     "former ones: run kith roots replace"});
+    }
     if (seal_watch_) seal_watch_->add_warnings(out);
   }
   runtime::Task<void> disconnect() override { return roots_.stop(); }
@@ -75,6 +87,7 @@ class RootsPart final : public part::Part {
   roots::Roots& roots_;
   admin::ControlPlane* const plane_;                    // null: the node keeps no rows
   const std::unique_ptr<roots::SealWatch> seal_watch_;  // likewise
+  Compatibility level_ = Compatibility::v0_3;
 };
 
 }  // namespace

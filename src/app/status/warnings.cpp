@@ -7,6 +7,7 @@
 #include "admin/extension.h"
 #include "app/configuration/changes.h"
 #include "app/configuration/keys.h"
+#include "app/status/login_warnings.h"
 #include "base/text.h"
 #include "identity/connectors.h"
 
@@ -162,6 +163,7 @@ void warn_of_reloads(const Reloader::Taken& last, const std::optional<RemoteSecr
 void warn_of_metrics(const metrics::Samples& samples, const Config& config, WallTime now,
                      metrics::Warnings& warnings) {
   metrics::add_warnings(samples, kNodeAlarms, warnings);
+  warn_of_logins(samples, config.gateway, warnings);
   for (const admin::Extension* extension : admin_extensions())
     metrics::add_warnings(samples, extension->alarms, warnings);
   // The gauge of a connector that a reload has removed stays.

@@ -1,0 +1,91 @@
+#include "app/status/login_warnings.h"
+
+#include <algorithm>
+#include <array>
+
+#include "base/in_words.h"
+#include "base/text.h"
+#include "gateway/mode_config.h"
+#include "gateway/user_apps.h"
+#include "metrics/alarm.h"
+
+namespace kith::app {
+namespace {
+
+constexpr size_t kMaxNamedGroups = 10;  // of a connector, among those that no rule has
+
+constexpr std::array<metrics::Alarm, 2> kLoginAlarms = {{
+    {"kith_ldap_connector_ids_changed",
+     0,
+     "known users in the directory of the connector {connector} have new ids, and keep their subjects: check "
+     "idAttribute",
+     {"directory_ids_changed", metrics::Severity::warning,
+      "Set idAttribute to an attribute that stays and is the same on every server. After a single move of "
+      "the directory, run kith reload."}},
+    {"kith_oidc_auth_time_missing",
+     0,
+     "logins of the client {client_id} fail at its max_age: the connector {connector} gets no auth_time, and "
+     "has no assumeFreshLogin",
+     {"auth_time_missing", metrics::Severity::warning,
+      "Let the identity provider send auth_time, or set the connector's assumeFreshLogin. Then reload."}},
+}};
+constexpr metrics::WarningKind kSharedGroupName{
+    "group_name_shared", metrics::Severity::warning,
+    "Name the group by its DN in rules, narrow groups.baseDN, or merge the groups in groupMapping. Then "
+    "reload."};
+
+bool has_text_in_rules(const gateway::PolicyConfig& policy, std::string_view text) {
+  for (const gateway::Rule& rule : policy.rules)
+    for (const gateway::Condition& condition : rule.conditions)
+      for (const gateway::Template* side : {&condition.left, &condition.right})
+        if (side->parts.size() == 1 && !side->parts[0].is_claim && iequals(side->parts[0].text, text))
+          return true;
+  return false;
+}
+
+std::vector<std::string> policies_with_text(const gateway::GatewayConfig& gateway, std::string_view text) {
+  std::vector<std::string> found;
+  const auto search = [&](const gateway::AppConfig& app) {
+    for (const gateway::PolicyConfig& policy : app.policies)
+      if (has_text_in_rules(policy, text)) found.push_back(policy.location + " of the app " + app.name);
+    const auto* client = dynamic_cast<const gateway::ListedApp*>(app.mode.get());
+    const gateway::PolicyConfig* own = client != nullptr ? client->listing().policy : nullptr;
+    if (own != nullptr && has_text_in_rules(*own, text)) found.push_back("the app " + app.name);
+  };
+  for (const gateway::AppConfig& app : gateway.apps) search(app);
+  for (const auto& [key, block] : gateway.blocks) search(block);
+  return found;
+}
+
+// Applications have rules too, so the names that none of ours has are told as well.
+void warn_of_group_names(const metrics::Samples& samples, const gateway::GatewayConfig& gateway,
+                         metrics::Warnings& warnings) {
+  const auto family = samples.families().find("kith_ldap_connector_shared_group_name");
+  if (family == samples.families().end()) return;
+  const auto begun = [](const std::string& connector) {
+    return "the connector " + connector + " has several groups of one name, which go by their DNs: ";
+  };
+  std::map<std::string, std::vector<std::string>> without_rules;  // by connector
+  for (const auto& [labels, series] : family->second.series) {
+    if (series.value == 0) continue;
+    const std::string &connector = labels.at(0).second, &group = labels.at(1).second;
+    if (const std::vector<std::string> policies = policies_with_text(gateway, group); !policies.empty()) {
+      std::string message = begun(connector).append(group).append(", in the rules for ");
+      warnings.push_back({kSharedGroupName, message.append(in_words(policies))});
+    } else if (without_rules[connector].size() < kMaxNamedGroups) {
+      without_rules[connector].push_back(group);
+    }
+  }
+  for (const auto& [connector, groups] : without_rules)
+    warnings.push_back({kSharedGroupName, begun(connector) + in_words(groups)});
+}
+
+}  // namespace
+
+void warn_of_logins(const metrics::Samples& samples, const gateway::GatewayConfig& gateway,
+                    metrics::Warnings& warnings) {
+  metrics::add_warnings(samples, kLoginAlarms, warnings);
+  warn_of_group_names(samples, gateway, warnings);
+}
+
+}  // namespace kith::app

@@ -1,0 +1,13 @@
+// The warnings of what logins have come upon, in a directory or at an identity provider.
+#pragma once
+
+#include "gateway/config.h"
+#include "metrics/samples.h"
+#include "metrics/warning.h"
+
+namespace kith::app {
+
+void warn_of_logins(const metrics::Samples& samples, const gateway::GatewayConfig& gateway,
+                    metrics::Warnings& warnings);
+
+}  // namespace kith::app
