@@ -324,5 +324,12 @@ part_upgrade() {
     export "$variable=$(realpath "$program")"
   done
   build_tuned "${process_programs[@]}" || return
-  run_all_processes tests/upgrade
+  local status=0 release
+  run_all_processes tests/upgrade || status=1
+  for release in 0.2.0 0.3.0; do
+    say "the process tests of release $release, with build/tuned/kith"
+    python3 tests/upgrade/released_tests.py "$release" --bin build/tuned --results "$results/$part.$release.json" ||
+      status=1
+  done
+  return "$status"
 }
