@@ -57,6 +57,7 @@ struct AdminAccess {
   std::string connector;                            // empty: the master key alone
   std::string role_claim = "roles";
   std::vector<std::string> admins{"admin"}, operators{"operator"}, viewers{"viewer"};
+  std::optional<bool> operators_disable_admins;  // by default, below compatibility level 0.4
 };
 
 struct ControlPlaneConfig {

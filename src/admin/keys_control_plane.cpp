@@ -279,6 +279,9 @@ config::Keys<AdminAccess> access_keys() {
           "Its users may call the admin API, according to their role."),
       key("roleClaim", &AdminAccess::role_claim, config::text("the name of a claim"),
           "The claim of that connector that decides the role, such as groups or email."),
+      config::optional_key("operatorsDisableAdmins", &AdminAccess::operators_disable_admins, config::flag(),
+                           "Lets an operator disable a user who has the role admin. It is true by default, "
+                           "and false from compatibility level 0.4."),
       config::group<AdminAccess>(
           "roles", "The values of the claim that grant each role.",
           {key("admin", &AdminAccess::admins, values, "May do everything."),

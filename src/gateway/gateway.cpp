@@ -179,7 +179,8 @@ class Gateway::Visit {
 runtime::Task<Identities> Gateway::find_present(Identities identities) {
   if (closing_) co_return identities;
   const Visit visit(*this);
-  const UserChecks::Outcome checked = co_await user_checks_->check(identities, {}, Patience::request);
+  auto checking = user_checks_->check(identities, {identity::Credential::session}, {}, Patience::request);
+  const UserChecks::Outcome checked = co_await std::move(checking);
   if (!checked.may_go_on()) identities.clear();
   co_return identities;
 }

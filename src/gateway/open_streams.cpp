@@ -31,6 +31,7 @@ bool OpenStreams::allows(const RequestContext& context) const {
 }
 
 bool OpenStreams::admits(const Stream& stream, bool is_user_unconfirmed) const {
+  if (stream.terms) return stream.terms->admits(stream.identities());
   const std::shared_ptr<const Routes> routes = routes_.lock();
   return lets_in(routes ? *routes : stream.context.routes, stream.context, stream.identities(),
                  is_user_unconfirmed);

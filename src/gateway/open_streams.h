@@ -5,9 +5,12 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "base/time.h"
+#include "identity/user_decision.h"
+#include "state/session_store.h"
 
 namespace kith::identity {
 struct Identity;
@@ -18,6 +21,14 @@ namespace kith::gateway {
 struct RequestContext;
 struct Routes;
 
+// Of a stream that no session has opened.
+struct StreamTerms {
+  identity::Holding holding;
+  state::SessionKey session{};  // whose tokens ask the provider about the user
+  // In place of the app's policies.
+  std::function<bool(const std::vector<identity::Identity>&)> admits = nullptr;
+};
+
 class OpenStreams {
  public:
   struct Stream {
@@ -26,6 +37,7 @@ class OpenStreams {
     bool is_open = true;
     WallTime check_at{};  // when its user is to be checked
     std::shared_ptr<const std::vector<identity::Identity>> present = nullptr;  // null: those of the request
+    std::optional<StreamTerms> terms = std::nullopt;
 
     const std::vector<identity::Identity>& identities() const;
   };
@@ -43,6 +55,8 @@ class OpenStreams {
     }
     Entry(const Entry&) = delete;
     Entry& operator=(const Entry&) = delete;
+
+    const std::shared_ptr<Stream>& stream() const { return *at_; }
 
    private:
     List& list_;

@@ -1,4 +1,4 @@
-// What providers have said of their users by SCIM (docs/reference/scim.md), as the request path needs it.
+// What providers have said of their users by SCIM (docs/reference/scim.md), as the user records need it.
 // One for a node that keeps rows, found with state::Stores::service(). Every method is for any loop.
 #pragma once
 
@@ -42,10 +42,9 @@ class Provisioning {
   // Only a login is linked to its SCIM user: a token may have a subject that no login of that person gets.
   virtual Provisioned judge(const identity::ConnectorSettings& connector, const identity::Identity& user,
                             identity::Proof proof) = 0;
-  // Lays the user's SCIM groups over the claims, and says whether that changed them. The result must not be
-  // stored: a group that is renamed or deleted later would stay in it.
-  virtual bool add_groups(const identity::ConnectorSettings& connector, identity::Identity& user,
-                          identity::Proof proof) = 0;
+  // As judge(), and for who is allowed it lays the SCIM groups and the mapped attributes over the claims.
+  virtual Provisioned lay_over(const identity::ConnectorSettings& connector, identity::Identity& user,
+                               identity::Proof proof) = 0;
 
   // A request below kScimPath.
   virtual runtime::Task<void> serve(RequestContext& context, runtime::Loop& loop) = 0;

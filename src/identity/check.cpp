@@ -9,6 +9,7 @@
 #include "identity/connectors/continuity/config.h"
 #include "identity/group_mapping.h"
 #include "identity/keys.h"
+#include "identity/user_changes.h"
 
 namespace kith::identity {
 
@@ -34,6 +35,7 @@ void check(config::Reader& reader, const std::vector<ConnectorConfig>& connector
     if (!connectors[i]) continue;
     const std::string path = item("connectors", i);
     connectors[i]->check_keys({reader, connectors, profiles}, path);
+    note_user_changes(reader, *connectors[i], path);
     if (const auto& health = connectors[i]->health_check)
       http::check_tls_reference(reader, profiles, path + ".healthCheck.customEndpoint.tls", health->tls);
     if (const auto& mapping = connectors[i]->group_mapping)

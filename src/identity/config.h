@@ -67,6 +67,7 @@ struct ConnectorSettings {
   std::optional<HealthCheck> health_check;
   std::shared_ptr<const GroupMapping> group_mapping;  // groupMapping; may be null
   std::shared_ptr<const ScimSettings> scim;           // may be null
+  bool password_change_ends_logins = false;           // passwordChangeEndsLogins
 };
 
 // Null for an item whose type could not be read, which no valid configuration has.

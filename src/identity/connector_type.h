@@ -47,6 +47,15 @@ config::Keys<Settings> scim_keys() {
                       "Serves SCIM 2.0, by which the provider disables users and keeps their groups.")};
 }
 
+// For the types that read when a password changes, or get signals of it.
+template <class Settings>
+config::Keys<Settings> password_change_keys() {
+  bool Settings::*const ends = &ConnectorSettings::password_change_ends_logins;
+  return {config::key("passwordChangeEndsLogins", ends, config::flag(),
+                      "A changed password ends the user's older sessions, tokens and keys. It is true by "
+                      "default from compatibility level 0.4.")};
+}
+
 // The keys `name`, `type` and `healthCheck`, which come first in each table. types: those that share the
 // table.
 template <class Settings>
@@ -72,6 +81,7 @@ ConnectorType connector_type(const std::string& type, const config::Codec<Settin
           {codec.shape,
            [read = codec.read](config::Reader& reader, const config::Node& node, ConnectorConfig& out) {
              auto settings = std::make_shared<Settings>();
+             settings->password_change_ends_logins = reader.around().compatibility >= Compatibility::v0_4;
              read(reader, node, *settings);
              out = std::move(settings);
            },

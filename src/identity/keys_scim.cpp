@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "identity/connector_type.h"
 #include "identity/scim_settings.h"
 
@@ -39,16 +40,42 @@ Codec<std::vector<crypto::Secret>> scim_tokens() {
   return codec;
 }
 
-// Groups must not get into a claim that says who the user is.
+// What SCIM says must not get into a claim that says who the user is.
+bool names_the_user(std::string_view claim) {
+  constexpr std::string_view kOfIdentity[] = {"sub", "iss", "username", "preferred_username", "email"};
+  return std::ranges::count(kOfIdentity, claim) > 0 || claim.starts_with("kith.");
+}
+
 Codec<std::string> scim_groups_claim() {
   Codec<std::string> codec = text("a claim's name", 1000);
   codec.read = [read = codec.read](config::Reader& reader, const Node& node, std::string& out) {
     read(reader, node, out);
-    constexpr std::string_view kOfIdentity[] = {"sub", "iss", "username", "preferred_username", "email"};
-    if (std::ranges::count(kOfIdentity, out) == 0 && !out.starts_with("kith.")) return;
+    if (!names_the_user(out)) return;
     Problem problem;
     problem.message = "this claim says who the user is, and cannot take groups";
     reader.report(std::move(problem));
+  };
+  return codec;
+}
+
+Codec<std::map<std::string, std::string>> scim_attribute_mapping() {
+  using Mapping = std::map<std::string, std::string>;
+  std::vector<std::pair<std::string, std::string>> attributes;
+  for (const char* name :
+       {"userName", "externalId", "displayName", "nickName", "title", "userType", "preferredLanguage",
+        "locale", "timezone", "roles", "entitlements", "employeeNumber", "costCenter", "organization",
+        "division", "department", "manager"})
+    attributes.emplace_back(name, name);
+  Codec<Mapping> codec =
+      map_of<std::string>(choice<std::string>(std::move(attributes)), "a map of claims to attributes");
+  codec.read = [read = codec.read](config::Reader& reader, const Node& node, Mapping& out) {
+    read(reader, node, out);
+    for (const auto& [claim, attribute] : out) {
+      if (!claim.empty() && !names_the_user(claim) && claim != "groups") continue;
+      Problem problem;
+      problem.message = "the claim \"" + printable(claim) + "\" cannot take an attribute";
+      reader.report(std::move(problem));
+    }
   };
   return codec;
 }
@@ -69,10 +96,16 @@ Codec<std::shared_ptr<const ScimSettings>> scim_codec() {
            "The claims that it is compared with, in order. By default the login's subject, name and e-mail "
            "address."),
        key("groupsClaim", &S::groups_claim, scim_groups_claim(),
-           "The claim that gets the SCIM groups. By default that of groupMapping, else groups.")});
+           "The claim that gets the SCIM groups. By default that of groupMapping, else groups."),
+       key("attributeMapping", &S::attribute_mapping, scim_attribute_mapping(),
+           "Claims that get an attribute of the SCIM user, such as department: department."),
+       key("putClearsMembers", &S::put_clears_members, flag(),
+           "A PUT of a group that has no members and changes nothing else empties the group. It is true by "
+           "default from compatibility level 0.4.")});
   return {codec.shape,
           [read = codec.read](config::Reader& reader, const Node& node, std::shared_ptr<const S>& out) {
             auto settings = std::make_shared<S>();
+            settings->put_clears_members = reader.around().compatibility >= Compatibility::v0_4;
             read(reader, node, *settings);
             out = std::move(settings);
           },

@@ -1,6 +1,7 @@
 // `scim` of a connector: its provider tells Kith of users and groups (docs/reference/scim.md).
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -13,8 +14,10 @@ struct ScimSettings {
 
   std::vector<crypto::Secret> tokens;  // any of them is accepted
   Attribute match_attribute = Attribute::user_name;
-  std::vector<std::string> match_claims;  // none: the login's names, then its e-mail address
-  std::string groups_claim;               // "": that of groupMapping, else `groups`
+  std::vector<std::string> match_claims;                 // none: the login's names, then its e-mail address
+  std::string groups_claim;                              // "": that of groupMapping, else `groups`
+  std::map<std::string, std::string> attribute_mapping;  // the attribute of a SCIM user, by its claim
+  bool put_clears_members = false;
 };
 
 struct GroupMapping;

@@ -1,5 +1,6 @@
 #include "identity/users.h"
 
+#include "base/text.h"
 #include "identity/saml/protocol.h"
 #include "identity/user_names.h"
 #include "state/stores.h"
@@ -16,6 +17,31 @@ Users* users_of(const state::Stores* stores) {
 
 Result<void> admit_user(Users* users, Identity& identity, Proof proof) {
   return users == nullptr ? Result<void>() : users->admit(identity, proof);
+}
+
+Decision decide_user(const Users* users, const Identity& user, const Holding& holding) {
+  if (users != nullptr) return users->decide(user, holding);
+  Decision decision;
+  decision.refusal = Refusal::none;
+  return decision;
+}
+
+void note_stated(Identity& identity, WallTime when) {
+  identity.claims[std::string(kStatedClaim)].values.assign(1, std::to_string(unix_ms(when)));
+}
+
+WallTime stated_at(const Identity& identity) {
+  const auto found = identity.claims.find(kStatedClaim);
+  if (found == identity.claims.end() || found->second.values.empty()) return identity.authenticated;
+  return from_unix_ms(static_cast<int64_t>(parse_u64(found->second.values.front()).value_or(0)));
+}
+
+std::string take_password_stamp(ClaimMap& claims) {
+  const auto found = claims.find(kPasswordClaim);
+  if (found == claims.end()) return "";
+  std::string stamp = found->second.values.empty() ? "" : found->second.values.front();
+  claims.erase(found);
+  return stamp;
 }
 
 Result<void> take_user_id(Identity& identity, const std::string& name) {

@@ -12,6 +12,7 @@
 
 #include "base/result.h"
 #include "identity/identity.h"
+#include "identity/user_decision.h"
 
 namespace kith::state {
 class Stores;
@@ -23,6 +24,13 @@ namespace kith::identity {
 inline constexpr std::string_view kProviderSubjectClaim = "kith.subject";
 // The client's address and its User-Agent at the login of a session.
 inline constexpr std::string_view kOriginClaim = "kith.origin";
+// With `scim`: when the provider stated the claims, in Unix milliseconds. `auth_time` may be much earlier.
+inline constexpr std::string_view kStatedClaim = "kith.stated";
+// What a connector has read of the user's password, for Users::note_password. It is never stored in a
+// session. From a directory it is kPasswordTime and the Unix milliseconds of the last change: "0" after a
+// reset that the user has to follow with a change, and nothing when the entry has no such time. Otherwise it
+// is any text that changes with the password.
+inline constexpr std::string_view kPasswordClaim = "kith.password", kPasswordTime = "time:";
 
 // Before the connector's name, in Identity::issuer.
 inline constexpr std::string_view kDirectoryIssuerPrefix = "urn:kith:ldap:";
@@ -46,13 +54,21 @@ class Users {
   virtual Result<void> admit(Identity& identity, Proof proof) = 0;
   // False until the node has the records of its members. Meanwhile admit() fails with unavailable.
   virtual bool is_ready() const = 0;
-  // Of an identity that was admitted earlier. Also true while damage has taken what would tell.
-  virtual bool is_disabled(const Identity& identity) const = 0;
+  // The one decision on a credential of a user who was admitted earlier. It asks nobody: gateway::UserChecks
+  // asks directories and providers first. The identity's claims must not be those of an earlier decision.
+  virtual Decision decide(const Identity& user, const Holding& holding) const = 0;
+  // Changes whenever decide() may say something else, and is never 0. Read it before that.
+  virtual uint64_t revision() const = 0;
   // As kIdClaim has it; "" when the user has no record, or that has none.
   virtual std::string immutable_id(std::string_view connector, std::string_view subject) const = 0;
   // A directory or provider was asked about a user again. `present` has the subject of the login, and the
   // claims as they are now. The record is written only if it changes.
   virtual void note_check(const Identity& present, WallTime when, bool is_gone) = 0;
+  // If the stamp, a value of kPasswordClaim, shows another password than before, the logins so far end.
+  // as_of: when the stamp was read.
+  virtual void note_password(const Identity& user, std::string_view stamp, WallTime as_of) = 0;
+  // A provider has said that the password of whoever has this subject or address was changed.
+  virtual void note_password_change(std::string_view connector, std::string_view name, WallTime when) = 0;
   virtual DirectoryIds* directory_ids() { return nullptr; }
 };
 
@@ -63,6 +79,13 @@ bool is_disabled_user(const Error& error);
 Users* users_of(const state::Stores* stores);
 // Users::admit. Without records everybody is admitted under the present name.
 Result<void> admit_user(Users* users, Identity& identity, Proof proof);
+// Users::decide. Without records everybody is let in.
+Decision decide_user(const Users* users, const Identity& user, const Holding& holding);
+
+void note_stated(Identity& identity, WallTime when);
+WallTime stated_at(const Identity& identity);  // by kStatedClaim, or else the time of the login
+// Takes kPasswordClaim out of the claims. "" when it is not there.
+std::string take_password_stamp(ClaimMap& claims);
 
 // For a connector whose claims come from a provider, which must not set ours. name: the claim that holds the
 // immutable id; "" = the subject is that id. Fails with denied when that claim has not exactly one value.

@@ -33,6 +33,23 @@ std::vector<DisabledUsers::Entry> DisabledUsers::of(std::string_view key) const 
   return entries;
 }
 
+void DisabledUsers::add_bars(std::string_view key, bool only_by_name, WallTime latest, Bars& bars) const {
+  for (const DisableCause cause :
+       {DisableCause::administrator, DisableCause::provisioning, DisableCause::password_change}) {
+    const rows::RowPtr row = store_.table().find(kUserStatuses, status_id(key, cause)).row;
+    if (!row) continue;
+    const UserStatus status = decode_status(row->body).value_or(UserStatus{.is_disabled = true});
+    if (only_by_name && !status.is_by_name) continue;
+    const bool is_of_password = cause == DisableCause::password_change;
+    bars.is_disabled = bars.is_disabled || (status.is_disabled && !is_of_password);
+    // Release 0.3.0 writes this cause only for somebody who is disabled, or was until then.
+    const WallTime ended =
+        status.ended.value_or(cause == DisableCause::provisioning ? row->updated() : WallTime());
+    WallTime& last = is_of_password ? bars.password_changed : bars.disabled;
+    if (ended <= latest) last = std::max(last, ended);
+  }
+}
+
 bool DisabledUsers::has(std::string_view key, DisableCause cause) const {
   return std::ranges::count(of(key), cause, &Entry::cause) > 0;
 }
@@ -59,7 +76,7 @@ bool DisabledUsers::refresh() {
   if (revision == revision_.load()) return false;
   std::vector<uint64_t> words(kFilterWords);
   for (const rows::RowPtr& row : store_.table().all(kUserStatuses)) {
-    if (is_enabling(row->body)) continue;
+    if (is_password_status(*row) || is_enabling(row->body)) continue;
     const size_t bit = bit_of(row->id);
     words[bit / 64] |= uint64_t{1} << (bit % 64);
   }

@@ -5,7 +5,6 @@
 #include "admin/access/makers.h"
 #include "admin/access/tokens.h"
 #include "base/text.h"
-#include "base/text_search.h"
 #include "base/utf8.h"
 #include "config/typing.h"
 #include "identity/ldap/names.h"
@@ -19,19 +18,6 @@ constexpr size_t kUsersPerTurn = 512;  // read before the control loop gets to d
 constexpr size_t kMaxUserNameBytes = 1024;
 constexpr size_t kMaxNamesakesShown = 10;
 constexpr std::chrono::seconds kLateBar{1};
-
-// JSON writes other characters in its own way.
-bool may_contain(std::string_view body, std::string_view lower_text) {
-  if (std::ranges::any_of(lower_text,
-                          [](char c) { return c == '"' || c == '\\' || static_cast<uint8_t>(c) < 0x20; }))
-    return true;
-  if (lower_text.empty()) return true;
-  // Every record is looked at, and most can be searched without a folded copy.
-  uint8_t bits = 0;
-  for (const char c : body) bits |= static_cast<uint8_t>(c);
-  if (bits < 0x80 && lower_text.find(' ') == std::string_view::npos) return icontains(body, lower_text);
-  return fold_case(body).find(lower_text) != std::string::npos;
-}
 
 Error ambiguous(const std::string& name, const std::vector<UserRecord>& users) {
   std::string words = "several users go by " + printable(name) + "; name one by its id:";
@@ -50,11 +36,19 @@ runtime::Task<void> write_status(UserStore& store, UserStatus status, DisableCau
   const std::string key = user_key(status.connector, status.subject);
   std::string id = status_id(key, cause);
   const rows::RowPtr former = store.table().find(kUserStatuses, id).row;
+  // Keys and tokens that the disable did not reach must not come back with the user.
+  const std::optional<UserStatus> before = former ? decode_status(former->body) : std::nullopt;
+  if (status.is_disabled) {
+    status.ended = now;
+  } else if (before && (before->ended || before->is_disabled)) {
+    status.ended = std::min(now, before->ended.value_or(former->updated()));
+  }
   std::vector<rows::RowPtr> written;
   written.push_back(std::make_shared<const rows::Row>(rows::next_version(
       former.get(), kUserStatuses, std::move(id), rows::State::live, encode_status(status), now)));
   storage::AuditEntry entry = store.rows().audit_entry(
-      status.actor, "", status.is_disabled ? "user.disabled" : "user.enabled", hex(as_bytes(key)));
+      status.actor, "", status.is_disabled ? "user.disabled" : "user.enabled",
+      hex(as_bytes(key)).append(status.reason.empty() ? "" : " ").append(status.reason));
   return store.write(std::move(written), std::move(entry), confirmation);
 }
 
@@ -81,7 +75,7 @@ runtime::Task<void> UserAdmin::visit(std::string connector, std::string text, Vi
   std::set<std::string> without_record;
   for (const rows::RowPtr& row : table.all(kUserStatuses)) {
     std::string key = row->id.substr(0, kUserKeyBytes);
-    if (may_contain(row->body, text) && !table.find(kUserRecords, key).row)
+    if (!is_password_status(*row) && may_contain(row->body, text) && !table.find(kUserRecords, key).row)
       without_record.insert(std::move(key));
   }
   for (const std::string& key : without_record)
@@ -95,6 +89,10 @@ std::optional<UserRecord> UserAdmin::find_by_key(const std::string& key) const {
   if (entries.empty()) return std::nullopt;
   const UserStatus& status = entries.front().status;
   return UserRecord{.connector = status.connector, .subject = status.subject, .username = status.subject};
+}
+
+bool UserAdmin::has_record(const UserRecord& user) const {
+  return parts_.store.table().find(kUserRecords, user_key(user.connector, user.subject)).row != nullptr;
 }
 
 runtime::Task<std::vector<UserRecord>> UserAdmin::find_named(std::string connector, std::string name) {
@@ -129,8 +127,22 @@ runtime::Task<Result<UserAdmin::Target>> UserAdmin::find_target(std::string user
     for (const auto& [its_connector, subject] : holders)
       found.push_back({its_connector, subject, "", subject});
   }
-  if (found.size() > 1) co_return ambiguous(user, found);
   Target target;
+  if (found.empty()) {
+    runtime::Task<std::vector<UserRecord>> finding = find_joiners(connector, key ? "" : user);
+    found = co_await std::move(finding);
+    const std::string name = fold_case(user);
+    std::erase_if(found, [&](const UserRecord& one) {
+      return key ? user_key(one.connector, one.subject) != *key
+                 : fold_case(one.username) != name && fold_case(one.email) != name;
+    });
+    // The bar is on the name that was given, as for anybody who has not logged in.
+    if (found.size() == 1 && takes_unknown && !key) found.front().subject = name;
+    // Whoever names a connector has always been able to bar a name that several share.
+    if (found.size() > 1 && takes_unknown && !connector.empty()) found.clear();
+    target.is_by_name = !found.empty();
+  }
+  if (found.size() > 1) co_return ambiguous(user, found);
   if (!found.empty()) {
     target.user = std::move(found.front());
     for (const auto& entry : parts_.disabled.of(user_key(target.user.connector, target.user.subject)))
@@ -174,6 +186,7 @@ runtime::Task<void> UserAdmin::end_under_late_bars(bool are_new) {
   const std::vector<rows::RowPtr> statuses = parts_.store.table().all(kUserStatuses);
   const WallTime now = parts_.loop.wall_now();
   for (const rows::RowPtr& row : statuses) {
+    if (is_password_status(*row)) continue;
     const auto known = bars_.find(row->id);
     if (known != bars_.end() && known->second == row->updated()) continue;
     std::optional<UserStatus> status = decode_status(row->body);

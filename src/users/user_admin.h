@@ -1,9 +1,11 @@
 // What administrators ask about users and do to them (docs/guides/users.md). user_admin.cpp finds and
-// disables, and user_routes.cpp has the routes. On the control loop.
+// disables, user_listing.cpp lists, offboarding.cpp has the routes that change, and user_routes.cpp the rest.
+// On the control loop.
 #pragma once
 
 #include "admin/extension.h"
 #include "admin/session_control.h"
+#include "users/provisioned_users.h"
 #include "users/user_control.h"
 #include "users/user_records.h"
 
@@ -16,7 +18,7 @@ class UserAdmin final : public UserControl {
     runtime::Loop& loop;
     UserStore& store;
     const DisabledUsers& disabled;
-    const UserRecords& records;
+    UserRecords& records;
     // The names of a connector and of the continuity connectors that list it; none: there is no such one.
     std::function<std::vector<std::string>(const std::string& connector)> ways_to;
     std::function<bool(const std::string& connector)> is_provisioned;
@@ -31,6 +33,7 @@ class UserAdmin final : public UserControl {
   void serve(admin::RouteTable& table, admin::UserSessions sessions);
 
   runtime::Task<std::vector<UserRecord>> find_named(std::string connector, std::string name) override;
+  bool has_record(const UserRecord& user) const override;
   runtime::Task<Result<admin::Confirmation>> set_status(UserStatus status, DisableCause cause) override;
   // A bar on a name reaches sessions by a search, which has missed those that this node made while it had
   // not heard of the bar. To be called when the statuses have changed. are_new: not what it had at its start.
@@ -53,6 +56,8 @@ class UserAdmin final : public UserControl {
 
   // Without their groups, and also those who have a status and no record. It may skip who lacks `text`.
   runtime::Task<void> visit(std::string connector, std::string text, Visitor visitor);
+  // Those of SCIM's who have no status either, and whom no record is likely to stand for.
+  runtime::Task<std::vector<UserRecord>> find_joiners(std::string connector, std::string text);
   std::optional<UserRecord> find_by_key(const std::string& key) const;
   runtime::Task<Result<Target>> find_target(std::string user, std::string connector, bool takes_unknown);
   runtime::Task<Result<void>> end_holdings(UserStatus status, admin::Confirmation& confirmation);
@@ -62,12 +67,21 @@ class UserAdmin final : public UserControl {
   runtime::Task<admin::ControlReply> list(admin::ControlRequest request);
   runtime::Task<admin::ControlReply> show(admin::ControlRequest request);
   runtime::Task<admin::ControlReply> change(admin::ControlRequest request, bool disables);
+  // These outlive the tasks.
+  runtime::Task<std::vector<UserRecord>> find_other_accounts(const UserRecord& user);
+  runtime::Task<void> add_remains(const UserRecord& user, json::object& view);
+  runtime::Task<Result<void>> end_remains(const UserRecord& user, const UserStatus& status,
+                                          const admin::Caller& caller, admin::Confirmation& confirmation);
+  std::vector<rows::RowPtr> keys_made_by(const UserRecord& user) const;
+  bool is_beyond(const admin::Caller& caller, const UserRecord& user) const;
+  json::array warnings_of(const Target& target, const json::object& view, bool disables) const;
   runtime::Task<Result<json::object>> report(json::object question);
   runtime::Task<Result<Bytes>> answer(Bytes question);
   runtime::Task<void> ask(cluster::Cluster& cluster, membership::NodeRecord member, Bytes question,
                           Holdings& holdings);
 
   const Parts parts_;
+  const ProvisionedUsers provisioned_{parts_.plane};
   admin::UserSessions sessions_;
   std::map<std::string, WallTime> bars_;  // on names, by the id of their row
 };

@@ -18,6 +18,7 @@ using identity::Proof;
 
 constexpr size_t kMaxShownText = 256;  // of a name or an address in a record
 constexpr size_t kMaxShownGroupsBytes = 64 << 10;
+constexpr size_t kMaxKeptRoles = 256;
 constexpr size_t kSuffixBytes = 6;  // of the subject of a name's later holder
 
 std::string first_value(const Identity& identity, std::string_view claim) {
@@ -239,39 +240,34 @@ void UserRecords::note_seen(const UserRecord& user, WallTime when) {
   last = std::max(last, when);
 }
 
-void UserRecords::consult(gateway::Provisioning* provisioning,
-                          std::vector<identity::ConnectorConfig> connectors) {
-  const std::lock_guard lock(mutex_);
-  provisioning_ = provisioning;
-  connectors_ = std::move(connectors);
-}
-
-gateway::Provisioned UserRecords::provisioned(const Identity& identity, Proof proof) const {
-  for (const identity::ConnectorConfig& connector : connectors_)
-    if (provisioning_ != nullptr && connector->name == identity::provider_of(identity))
-      return provisioning_->judge(*connector, identity, proof);
-  return gateway::Provisioned::allowed;
-}
-
-std::vector<std::string> UserRecords::provisioned_groups(const UserRecord& user) const {
-  Identity known;
-  known.connector = user.connector;
-  known.subject = user.subject;
-  // The subject of a user with an immutable id may be a name of long ago.
-  const std::pair<std::string_view, const std::string*> names[] = {
-      {identity::kProviderSubjectClaim, user.immutable_id.empty() ? &user.subject : &user.username},
-      {"username", &user.username}};
-  for (const auto& [claim, name] : names) known.claims[std::string(claim)].values.push_back(*name);
-  const std::lock_guard lock(mutex_);
-  for (const identity::ConnectorConfig& connector : connectors_)
-    if (provisioning_ != nullptr && connector->name == user.connector)
-      provisioning_->add_groups(*connector, known, Proof::none);
-  for (const auto& [claim, name] : names) known.claims.erase(std::string(claim));
-  known.claims.erase(std::string(identity::kIncompleteClaim));
-  return known.claims.empty() ? std::vector<std::string>() : known.claims.begin()->second.values;
+UserRecord UserRecords::continued(UserRecord user, const Identity& identity) const {
+  const std::string verified = first_value(identity, "email_verified");
+  user.is_email_unverified = !verified.empty() && !iequals(verified, "true");
+  const auto claim = role_claim_ == "groups" ? identity.claims.end() : identity.claims.find(role_claim_);
+  if (claim != identity.claims.end()) {
+    for (const std::string& value : claim->second.values) user.roles.push_back(shown_text(value));
+    std::ranges::sort(user.roles);
+    user.roles.resize(std::min(user.roles.size(), kMaxKeptRoles));
+  }
+  const std::optional<UserRecord> former = record(user.connector, user.subject);
+  if (!former) return user;
+  user.password = former->password;
+  for (const std::vector<std::string>* values : {&former->roles, &former->lost_roles}) {
+    for (const std::string& value : *values) {
+      const bool is_held =
+          std::ranges::binary_search(user.roles, value) ||
+          (claim != identity.claims.end() && std::ranges::count(claim->second.values, value) > 0);
+      if (!is_held && user.lost_roles.size() < kMaxKeptRoles) user.lost_roles.push_back(value);
+    }
+  }
+  return user;
 }
 
 Result<void> UserRecords::admit(Identity& identity, Proof proof) {
+  const std::string stamp = identity::take_password_stamp(identity.claims);
+  if (const identity::ConnectorConfig settings = settings_of(identity.connector);
+      proof == Proof::login && settings && settings->scim)
+    identity::note_stated(identity, clock_.wall_now());
   if (!is_ready()) return Error(Code::unavailable, "this node has yet to get the users of its members");
   if (proof != Proof::none && disabled_.is_unknown())
     return Error(Code::unavailable, "this node has lost who is disabled");
@@ -290,7 +286,7 @@ Result<void> UserRecords::admit(Identity& identity, Proof proof) {
               {{"connector", identity.connector}, {"user_id", identity.subject}});
     // A rename must not hide from administrators who this is.
     if (proof == Proof::login && choice.is_linked && may_write())
-      write_record(record_of(identity, id), is_of_directory(identity));
+      write_record(continued(record_of(identity, id), identity), is_of_directory(identity));
     return identity::disabled_user();
   }
   // Whoever is listed has been given an entryUUID. A listing has less than a login, so it changes no record.
@@ -298,26 +294,13 @@ Result<void> UserRecords::admit(Identity& identity, Proof proof) {
   const bool is_recorded = proof == Proof::login ? !id.empty() || !has_transient_name(identity)
                                                  : proof == Proof::none && is_new_id;
   if (!is_recorded || !may_write()) return {};
-  const UserRecord user = record_of(identity, id);
+  const UserRecord user = continued(record_of(identity, id), identity);
   write_record(user, is_of_directory(identity));
+  if (proof == Proof::login && !stamp.empty())
+    take_password(identity, stamp, identity.authenticated, identity.authenticated);
   if (is_new_id) keep_choice(identity, id, choice);
   if (proof == Proof::login) note_seen(user, clock_.wall_now());
   return {};
-}
-
-bool UserRecords::is_disabled(const Identity& identity) const {
-  if (disabled_.is_unknown()) return true;
-  if (store_.table().count(kUserStatuses) == 0) return false;
-  const std::string& connector = identity::provider_of(identity);
-  if (!disabled_.of(user_key(connector, identity.subject)).empty()) return true;
-  const auto is_barred = [&](const std::string& name) {
-    return !name.empty() &&
-           std::ranges::any_of(disabled_.of(user_key(connector, identity::ldap::fold_case(name))),
-                               [](const auto& entry) { return entry.status.is_by_name; });
-  };
-  return is_barred(identity::provider_subject(identity)) || is_barred(first_value(identity, "email")) ||
-         std::ranges::any_of(identity::kLoginNameClaims,
-                             [&](std::string_view claim) { return is_barred(first_value(identity, claim)); });
 }
 
 std::string UserRecords::immutable_id(std::string_view connector, std::string_view subject) const {
@@ -329,7 +312,7 @@ void UserRecords::note_check(const Identity& present, WallTime when, bool is_gon
   if (has_transient_name(present) && immutable_id_of(present).empty()) return;
   const std::lock_guard lock(mutex_);
   if (!may_write()) return;
-  UserRecord user = record_of(present, "");
+  UserRecord user = continued(record_of(present, ""), present);
   const rows::RowPtr row = store_.table().find(kUserRecords, user_key(user.connector, user.subject)).row;
   if (const std::optional<UserRecord> former = row ? decode_user(row->body) : std::nullopt) {
     if (is_gone) user = *former;
@@ -338,15 +321,6 @@ void UserRecords::note_check(const Identity& present, WallTime when, bool is_gon
   user.is_gone = is_gone;
   write_record(user, is_of_directory(present));
   note_seen(user, when);
-}
-
-std::optional<UserRecords::Maker> UserRecords::maker(std::string_view connector,
-                                                     std::string_view subject) const {
-  const std::optional<UserRecord> user = record(connector, subject, true);
-  if (!user) return std::nullopt;
-  Maker found{user->is_gone, user->immutable_id, user->groups};
-  for (std::string& group : provisioned_groups(*user)) found.groups.push_back(std::move(group));
-  return found;
 }
 
 WallTime UserRecords::last_check(const std::string& key) const {

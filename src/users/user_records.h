@@ -11,6 +11,9 @@
 
 namespace kith::users {
 
+// What a record knows of the last login.
+identity::Identity identity_of(const UserRecord& user);
+
 class UserRecords final : public admin::KnownUsers, private identity::DirectoryIds {
  public:
   // All outlive this.
@@ -19,14 +22,21 @@ class UserRecords final : public admin::KnownUsers, private identity::DirectoryI
 
   Result<void> admit(identity::Identity& identity, identity::Proof proof) override;
   bool is_ready() const override { return store_.is_ready(); }
-  bool is_disabled(const identity::Identity& identity) const override;
+  identity::Decision decide(const identity::Identity& user, const identity::Holding& holding) const override;
+  uint64_t revision() const override;
   std::string immutable_id(std::string_view connector, std::string_view subject) const override;
   void note_check(const identity::Identity& present, WallTime when, bool is_gone) override;
+  void note_password(const identity::Identity& user, std::string_view stamp, WallTime as_of) override;
+  void note_password_change(std::string_view connector, std::string_view name, WallTime when) override;
   std::optional<Maker> maker(std::string_view connector, std::string_view subject) const override;
   identity::DirectoryIds* directory_ids() override { return this; }
 
   // From now on admit() also refuses whom SCIM has disabled. provisioning: outlives this, or is null.
   void consult(gateway::Provisioning* provisioning, std::vector<identity::ConnectorConfig> connectors);
+  // Before the first login. Records then have the values of this claim.
+  void keep_role_claim(std::string name) { role_claim_ = std::move(name); }
+  // Also true while damage has taken what would tell.
+  bool is_disabled(const identity::Identity& identity) const;
 
   std::optional<UserRecord> record(std::string_view connector, std::string_view subject,
                                    bool with_groups = false) const;
@@ -60,14 +70,25 @@ class UserRecords final : public admin::KnownUsers, private identity::DirectoryI
   bool may_write() const;
   gateway::Provisioned provisioned(const identity::Identity& identity, identity::Proof proof) const;
   void note_seen(const UserRecord& user, WallTime when);
+  // user_decision.cpp
+  identity::ConnectorConfig settings_of(std::string_view connector) const;  // null: there is none
+  DisabledUsers::Bars bars_of(const identity::Identity& user, bool with_names) const;
+  // user_passwords.cpp, with the mutex held
+  void take_password(const identity::Identity& user, std::string_view stamp, WallTime as_of, WallTime seen);
+  void end_logins(UserStatus status, WallTime before);
+  // What `user` says of the login, and what only the former record can know.
+  UserRecord continued(UserRecord user, const identity::Identity& identity) const;
 
   UserStore& store_;
   const DisabledUsers& disabled_;
   const runtime::Clock& clock_;
   const Log log_;
-  mutable std::mutex mutex_;  // held from reading a row to writing it
-  gateway::Provisioning* provisioning_ = nullptr;
+  mutable std::mutex mutex_;                                   // held from reading a row to writing it
+  std::atomic<gateway::Provisioning*> provisioning_{nullptr};  // null also when no connector has `scim`
+  std::atomic<uint64_t> consulted_{1};
+  mutable std::mutex connectors_mutex_;  // so that no decision waits for a login
   std::vector<identity::ConnectorConfig> connectors_;
+  std::string role_claim_;
   // By the beginning of the key. It has an entry for a record at most.
   std::unordered_map<uint64_t, WallTime> last_checks_;
 };

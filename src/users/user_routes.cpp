@@ -5,13 +5,11 @@
 #include "admin/access/makers.h"
 #include "base/text.h"
 #include "gateway/mode_config.h"
-#include "identity/ldap/names.h"
 #include "users/user_admin.h"
 
 namespace kith::users {
 namespace {
 
-constexpr uint64_t kUsersShown = 100, kMaxUsersShown = 10'000;
 constexpr size_t kMaxUserQuestionBytes = 64 << 10;
 constexpr Duration kUserReportPatience = 3s;
 
@@ -46,6 +44,8 @@ json::array oldest_first(const std::map<std::string, json::value>& found) {
 }  // namespace
 
 UserAdmin::UserAdmin(Parts parts) : parts_(std::move(parts)) {
+  if (parts_.plane != nullptr && !parts_.plane->config().admin.connector.empty())
+    parts_.records.keep_role_claim(parts_.plane->config().admin.role_claim);
   for (cluster::Cluster* cluster : parts_.store.clusters())
     cluster->calls().answer(cluster::Service::user_reports,
                             [this](NodeId, Bytes question) { return answer(std::move(question)); });
@@ -59,57 +59,6 @@ void UserAdmin::serve(admin::RouteTable& table, admin::UserSessions sessions) {
            [this](admin::ControlRequest request) { return change(std::move(request), true); });
   table.on("POST /v1/users/{id}/enable",
            [this](admin::ControlRequest request) { return change(std::move(request), false); });
-}
-
-json::object UserAdmin::view_of(const UserRecord& user) const {
-  const std::string key = user_key(user.connector, user.subject);
-  json::array causes;
-  for (const DisabledUsers::Entry& entry : parts_.disabled.of(key))
-    causes.push_back(json::object{{"cause", to_string(entry.cause)},
-                                  {"actor", entry.status.actor},
-                                  {"since", format_rfc3339(entry.since)},
-                                  {"by_name", entry.status.is_by_name}});
-  const char* status = user.is_gone ? "gone" : "active";
-  if (!causes.empty()) status = "disabled";
-  return {{"id", hex(as_bytes(key))}, {"connector", user.connector},
-          {"subject", user.subject},  {"username", user.username},
-          {"name", user.name},        {"email", user.email},
-          {"status", status},         {"disabled_by", std::move(causes)}};
-}
-
-runtime::Task<admin::ControlReply> UserAdmin::list(admin::ControlRequest request) {
-  const uint64_t limit =
-      request.get("limit").empty() ? kUsersShown : parse_u64(request.get("limit")).value_or(0);
-  if (limit == 0 || limit > kMaxUsersShown)
-    co_return admin::control_failure(400, "limit: a number from 1 to " + std::to_string(kMaxUsersShown));
-  const std::optional<uint64_t> offset = request.get("offset").empty() ? 0 : parse_u64(request.get("offset"));
-  if (!offset) co_return admin::control_failure(400, "offset: a number");
-  const std::string wanted(request.get("status"));
-  if (!wanted.empty() && wanted != "active" && wanted != "disabled" && wanted != "gone")
-    co_return admin::control_failure(400, "status: active, disabled or gone");
-  const std::string search = identity::ldap::fold_case(request.get("search"));
-  std::vector<std::pair<std::string, std::string>> found;  // the name to sort by, and the key
-  Visitor collect = [&](const UserRecord& user) {
-    const auto has_it = [&search](const std::string& text) {
-      return identity::ldap::fold_case(text).find(search) != text.npos;
-    };
-    if (!has_it(user.subject) && !has_it(user.username) && !has_it(user.name) && !has_it(user.email)) return;
-    if (!wanted.empty() && find_string(view_of(user), "status") != wanted) return;
-    found.emplace_back(lower(user.username.empty() ? user.subject : user.username),
-                       user_key(user.connector, user.subject));
-  };
-  runtime::Task<void> visiting = visit(std::string(request.get("connector")), search, std::move(collect));
-  co_await std::move(visiting);
-  const size_t first = std::min<uint64_t>(*offset, found.size());
-  const size_t end = std::min<uint64_t>(first + limit, found.size());
-  std::ranges::partial_sort(found, found.begin() + static_cast<ptrdiff_t>(end));
-  json::array users;
-  for (size_t i = first; i < end; ++i)
-    if (const std::optional<UserRecord> user = find_by_key(found[i].second)) users.push_back(view_of(*user));
-  admin::ControlReply reply;
-  reply.body["users"] = std::move(users);
-  reply.body["matched"] = found.size();
-  co_return reply;
 }
 
 runtime::Task<admin::ControlReply> UserAdmin::show(admin::ControlRequest request) {
@@ -159,43 +108,8 @@ runtime::Task<admin::ControlReply> UserAdmin::show(admin::ControlRequest request
          admin::tokens_of_user(*parts_.plane, user.connector, user.subject, false))
       admin_tokens.push_back(parts_.plane->view(*token));
   body["admin_tokens"] = std::move(admin_tokens);
+  co_await add_remains(user, body);
   body["missing_nodes"] = std::move(holdings.missing_nodes);
-  co_return reply;
-}
-
-runtime::Task<admin::ControlReply> UserAdmin::change(admin::ControlRequest request, bool disables) {
-  auto finding = find_target(request.argument, std::string(request.get("connector")), disables);
-  const Result<Target> target = co_await std::move(finding);
-  if (!target) co_return admin::failure_of(target.error());
-  UserStatus status;
-  status.connector = target->user.connector;
-  status.subject = target->user.subject;
-  status.is_disabled = disables;
-  status.is_by_name = target->is_by_name;
-  status.actor = request.caller.name;
-  // Nobody else is left who could take that back.
-  if (!disables && !parts_.is_provisioned(status.connector)) {
-    runtime::Task<Result<admin::Confirmation>> lifting = set_status(status, DisableCause::provisioning);
-    const Result<admin::Confirmation> lifted = co_await std::move(lifting);
-    if (!lifted) co_return admin::control_failure(503, lifted.error().message());
-  }
-  runtime::Task<Result<admin::Confirmation>> setting =
-      set_status(std::move(status), DisableCause::administrator);
-  const Result<admin::Confirmation> confirmation = co_await std::move(setting);
-  if (!confirmation) co_return admin::control_failure(503, confirmation.error().message());
-  admin::ControlReply reply;
-  reply.body = view_of(target->user);
-  confirmation->add_to(reply.body);
-  json::array warnings;
-  if (disables && target->is_by_name)
-    warnings.emplace_back("no user is known by this name: whoever comes under it is refused");
-  if (!disables && find_string(reply.body, "status") == "disabled")
-    warnings.emplace_back("SCIM has disabled this user, and only the provider can take that back");
-  if (parts_.may_have_unknown_peers)
-    warnings.emplace_back("nodes that share only Redis have their own users: repeat this on each of them");
-  if (parts_.store.rows().path().empty() && parts_.store.clusters().empty())
-    warnings.emplace_back("this node has no state folder, and forgets this when it stops");
-  reply.body["warnings"] = std::move(warnings);
   co_return reply;
 }
 

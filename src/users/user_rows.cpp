@@ -80,6 +80,11 @@ std::string encode_user(const UserRecord& user) {
   add("name", user.name);
   add("email", user.email);
   if (user.is_gone) fields["gone"] = true;
+  if (user.is_email_unverified) fields["unverified"] = true;
+  add("password", user.password);
+  if (!user.roles.empty()) fields["roles"] = json::array(user.roles.begin(), user.roles.end());
+  if (!user.lost_roles.empty())
+    fields["lost_roles"] = json::array(user.lost_roles.begin(), user.lost_roles.end());
   json::array groups(user.groups.begin(), user.groups.end());
   if (const std::string plain = json::serialize(groups); plain.size() > kPlainGroupsBytes) {
     fields["groups"] = base64(gateway::deflate_bytes(to_bytes(plain)));
@@ -102,7 +107,11 @@ std::optional<UserRecord> decode_user(std::string_view body, bool with_groups) {
                   .username = text(fields->contains("username") ? "username" : "sub"),
                   .name = text("name"),
                   .email = text("email"),
-                  .is_gone = flag_of(*fields, "gone")};
+                  .is_gone = flag_of(*fields, "gone"),
+                  .is_email_unverified = flag_of(*fields, "unverified"),
+                  .password = text("password"),
+                  .roles = find_strings(*fields, "roles"),
+                  .lost_roles = find_strings(*fields, "lost_roles")};
   if (user.connector.empty() || user.subject.empty()) return std::nullopt;
   if (!with_groups) return user;
   std::optional<std::vector<std::string>> groups = groups_in(*fields);
@@ -112,21 +121,31 @@ std::optional<UserRecord> decode_user(std::string_view body, bool with_groups) {
 }
 
 std::string encode_status(const UserStatus& status) {
-  return json::serialize(json::object{{"connector", status.connector},
-                                      {"sub", status.subject},
-                                      {"enabled", !status.is_disabled},
-                                      {"by_name", status.is_by_name},
-                                      {"actor", status.actor}});
+  json::object fields{{"connector", status.connector},
+                      {"sub", status.subject},
+                      {"enabled", !status.is_disabled},
+                      {"by_name", status.is_by_name},
+                      {"actor", status.actor}};
+  if (!status.reason.empty()) fields["reason"] = status.reason;
+  if (status.ended) fields["ended_ms"] = unix_ms(*status.ended);
+  return json::serialize(fields);
 }
 
 std::optional<UserStatus> decode_status(std::string_view body) {
   const std::optional<json::object> fields = object_in(body);
   if (!fields) return std::nullopt;
-  return UserStatus{.connector = std::string(find_string(*fields, "connector")),
+  UserStatus status{.connector = std::string(find_string(*fields, "connector")),
                     .subject = std::string(find_string(*fields, "sub")),
                     .is_disabled = !flag_of(*fields, "enabled"),
                     .is_by_name = flag_of(*fields, "by_name"),
-                    .actor = std::string(find_string(*fields, "actor"))};
+                    .actor = std::string(find_string(*fields, "actor")),
+                    .reason = std::string(find_string(*fields, "reason"))};
+  if (const std::optional<int64_t> ms = find_int(*fields, "ended_ms")) status.ended = from_unix_ms(*ms);
+  return status;
+}
+
+bool is_password_status(const rows::Row& status) {
+  return status.id.ends_with(static_cast<char>(DisableCause::password_change));
 }
 
 bool is_enabling(std::string_view status_body) {

@@ -22,8 +22,9 @@ std::string user_key(std::string_view connector, std::string_view subject);
 // In the API a key is written in hex. nullopt for any other text.
 std::optional<std::string> parse_user_id(std::string_view id);
 
-// Who has disabled a user. Each takes back only its own word.
-enum class DisableCause : uint8_t { administrator = 1, provisioning = 2 };
+// Who has disabled a user. Each takes back only its own word. A changed password disables nobody, and its
+// status only says which logins have ended.
+enum class DisableCause : uint8_t { administrator = 1, provisioning = 2, password_change = 3 };
 inline constexpr DisableCause kDisableCauses[] = {DisableCause::administrator, DisableCause::provisioning};
 std::string_view to_string(DisableCause cause);
 
@@ -33,6 +34,10 @@ struct UserRecord {
   std::string username{}, name{}, email{};  // as last seen; may be ""
   std::vector<std::string> groups{};
   bool is_gone = false;  // the last check did not find the user
+  bool is_email_unverified = false;
+  std::string password{};  // as in identity::kPasswordClaim; "": it was never read
+  // The values of admin.roleClaim, unless that is `groups`, and those that it has had and has no more.
+  std::vector<std::string> roles{}, lost_roles{};
   bool operator==(const UserRecord&) const = default;
 };
 
@@ -42,6 +47,9 @@ struct UserStatus {
   // There was no record, and `subject` is in lower case: it stands for whoever has this name or address.
   bool is_by_name = false;
   std::string actor{};
+  std::string reason{};
+  // What the user was given before this time has ended for good. None in a row of release 0.3.0.
+  std::optional<WallTime> ended{};
 };
 
 std::string encode_user(const UserRecord& user);
@@ -53,6 +61,7 @@ std::optional<UserStatus> decode_status(std::string_view body);
 // False also for a body that cannot be read.
 bool is_enabling(std::string_view status_body);
 
+bool is_password_status(const rows::Row& status);
 std::string status_id(std::string_view user_key, DisableCause cause);
 
 // By what a row of kUserSubjects leads to a subject, which is its body.

@@ -6,6 +6,7 @@ import unittest
 import unittest.mock
 
 from harness import oidc, redis, resp, websocket
+from harness.admin import MASTER_KEY, Api
 from harness.browser import Browser
 from harness.cluster import Cluster, new_psk
 from harness.mock_provider import MockProvider, RsaKey, jwt_parts
@@ -533,3 +534,26 @@ class IssuedTokens(ProcessTest):
         self.assertEqual(push(provider.nodes[0], "/.kith/signals/idp", token).status, 202)
         statuses = [client.refresh(tokens["refresh_token"]).status for tokens in (meanwhile, later)]
         self.assertEqual(statuses, [400, 200])
+
+
+class ChangedPassword(Stage):
+    names = ("a",)
+
+    @classmethod
+    def customize(cls, config, node):
+        super().customize(config, node)
+        config |= {"compatibility": "0.4", "server": {"master_key": MASTER_KEY}, "admin": {"connector": "corp"}}
+
+    def make_token(self):
+        headers = {"Cookie": self.log_in(roles=["admin"]).cookies.header("localhost", "/"), "X-Requested-With": "x"}
+        made = Api(self.cluster.a.http_port, None).send("POST", "/tokens", {"name": "t", "role": "admin"}, headers)
+        return Api(self.cluster.a.http_port, made.json()["value"])
+
+    def test_a_new_password_ends_older_admin_tokens_and_another_credential_does_not(self):
+        for subject in (self.subject, {"format": "email", "email": f"{self.user}@example.test"}):
+            script = self.make_token()
+            for kind, status in (("fido2-roaming", 200), ("password", 401)):
+                change = {"credential_type": kind, "change_type": "update"}
+                self.send({CAEP + "credential-change": change}, sub_id=subject)
+                self.assertEqual(script.send("GET", "/auth/me").status, status)
+        self.assertEqual(self.make_token().send("GET", "/auth/me").status, 200)

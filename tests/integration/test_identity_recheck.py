@@ -539,20 +539,33 @@ class Samba(Scene):
     """With the default intervals, which are what is promised."""
 
     password = ad.PASSWORD
-    reader, leaver, stayer = (ad.Account(name, "Staff") for name in ("reader", "leaver", "stayer"))
+    reader, leaver, stayer, robbed = (ad.Account(name, "Staff") for name in ("reader", "leaver", "stayer", "robbed"))
 
     @classmethod
     def prepare(cls):
-        staff = ad.Account("staff", "Groups", [cls.leaver, cls.stayer])
-        cls.domain = ad.Samba(cls.run_, [cls.reader, cls.leaver, cls.stayer, staff])
+        staff = ad.Account("staff", "Groups", [cls.leaver, cls.stayer, cls.robbed])
+        cls.domain = ad.Samba(cls.run_, [cls.reader, cls.leaver, cls.stayer, cls.robbed, staff])
         cls.addClassCleanup(cls.domain.close)
 
     @classmethod
     def connector(cls):
         account = {"serviceAccountUsername": cls.reader.dn, "serviceAccountPassword": ad.PASSWORD}
-        return {"type": "activedirectory", "url": cls.domain.url, "baseDN": ad.DOMAIN, **account}
+        users = {"baseDN": ad.DOMAIN, "passwordChangeEndsLogins": True}
+        return {"type": "activedirectory", "url": cls.domain.url, **users, **account}
 
-    def test_who_is_disabled_has_nothing_within_a_minute_and_an_outage_ends_nobody(self):
+    def assert_that_a_reset_ends_everything(self):
+        thief = Person(self, "robbed").open_all()
+        self.assertEqual(thief.holdings(), EVERYTHING)
+        self.password = "Another-Passw0rd"
+        self.domain.reset_password(self.robbed, self.password)
+        began = time.monotonic()
+        self.until(lambda: not thief.holdings(), "nothing is left", timeout=60)
+        print(f"nothing was left after {time.monotonic() - began:.0f} s")
+        self.assertEqual(Person(self, "robbed").open_all().holdings(), EVERYTHING)
+        del self.password
+
+    def test_who_is_reset_or_disabled_has_nothing_within_a_minute_and_an_outage_ends_nobody(self):
+        self.assert_that_a_reset_ends_everything()
         leaver, stayer = Person(self, "leaver").open_all(), Person(self, "stayer").open_all()
         self.assertEqual(leaver.holdings(), EVERYTHING)
         self.domain.disable(self.leaver)

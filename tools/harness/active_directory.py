@@ -103,6 +103,11 @@ class Samba:
             if one.must_change_password:
                 run_tool(["ldbmodify", *self._tool], change % ("pwdLastSet", "pwdLastSet", 0))
 
+    def reset_password(self, account: Account, password: str) -> None:
+        value = base64.b64encode(f'"{password}"'.encode("utf-16-le")).decode()
+        change = f"dn: {account.dn}\nchangetype: modify\nreplace: unicodePwd\nunicodePwd:: {value}\n"
+        run_tool(["ldbmodify", *self._tool], change)
+
     def disable(self, account: Account) -> None:
         change = f"dn: {account.dn}\nchangetype: modify\nreplace: userAccountControl\nuserAccountControl: 514\n"
         run_tool(["ldbmodify", *self._tool], change)

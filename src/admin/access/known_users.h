@@ -9,8 +9,9 @@ class KnownUsers : public identity::Users {
  public:
   struct Maker {
     bool is_gone = false;
-    std::string immutable_id;
-    std::vector<std::string> groups;  // of the last login or check, and those that SCIM adds
+    // As much of the last login or check as a directory and SCIM need, with `groups` and admin.roleClaim.
+    identity::Identity identity;
+    std::vector<std::string> lost_roles;  // the values that admin.roleClaim has had, and has no more
   };
   // None: the user has no record.
   virtual std::optional<Maker> maker(std::string_view connector, std::string_view subject) const = 0;

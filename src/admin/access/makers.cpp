@@ -11,18 +11,53 @@
 namespace kith::admin {
 namespace {
 
-// As much of the login as a directory needs to find the user again.
-identity::Identity identity_of_maker(const Person& person, const std::optional<KnownUsers::Maker>& user,
-                                     WallTime seen) {
-  identity::Identity who;
+constexpr std::string_view kMakerIsGone = "was made by a user who is gone",
+                           kMakerLostRole = "was made by somebody who no longer has its role";
+
+identity::Holding holding_of(const rows::Row& token) {
+  return {identity::Credential::admin_token, from_unix_ms(token.created_ms)};
+}
+
+// A script brings no claims, so this goes by what the person's last login or check has left in their record.
+// The token's making stands for the login.
+KnownUsers::Maker maker_of(const ControlPlane& plane, const Person& person, const rows::Row& token) {
+  std::optional<KnownUsers::Maker> known = plane.users()->maker(person.provider, person.subject);
+  KnownUsers::Maker maker = known.value_or(KnownUsers::Maker());
+  identity::Identity& who = maker.identity;
   who.connector = person.connector;
   who.subject = person.subject;
-  who.authenticated = seen;
+  who.authenticated = from_unix_ms(token.created_ms);
   if (person.provider != person.connector)
-    who.claims[std::string(identity::kProviderClaim)].values.push_back(person.provider);
-  if (user && !user->immutable_id.empty())
-    who.claims[std::string(identity::kIdClaim)].values.push_back(user->immutable_id);
-  return who;
+    who.claims[std::string(identity::kProviderClaim)].values.assign(1, person.provider);
+  if (const std::string& name = plane.config().admin.role_claim; !known || name != "groups") {
+    std::vector<std::string> values = person.role_values;
+    std::erase_if(values, [&maker](const std::string& value) {
+      return std::ranges::count(maker.lost_roles, value) > 0;
+    });
+    who.claims[name] = {std::move(values), true};
+  }
+  return maker;
+}
+
+std::span<const std::string> role_values_in(const ControlPlane& plane, const identity::ClaimMap& claims) {
+  const auto found = claims.find(plane.config().admin.role_claim);
+  return found == claims.end() ? std::span<const std::string>() : found->second.values;
+}
+
+std::string_view words_of(identity::Refusal refusal) {
+  switch (refusal) {
+    case identity::Refusal::unknown: return "was made by a user of whom this node has lost track";
+    case identity::Refusal::disabled:
+    case identity::Refusal::deprovisioned: return "was made by a user who is disabled";
+    case identity::Refusal::revoked: return "was revoked when its maker was disabled";
+    case identity::Refusal::password_changed: return "was made before its maker's password was changed";
+    case identity::Refusal::none: break;
+  }
+  return kMakerIsGone;
+}
+
+Error refused_token(std::string_view words) {
+  return {Code::unauthenticated, std::string("this token ").append(words), Side::client};
 }
 
 }  // namespace
@@ -54,31 +89,68 @@ std::string maker_name(const Caller& caller) {
   return caller.name + " of " + caller.person->connector + ":" + caller.person->subject;
 }
 
+std::vector<rows::RowPtr> keys_made_by(const ControlPlane& plane, std::span<const std::string> connectors,
+                                       std::string_view subject) {
+  const auto is_theirs = [&](std::string_view maker) {
+    if (const size_t of = maker.find(") of "); maker.starts_with("token ") && of != std::string_view::npos)
+      maker.remove_prefix(of + 5);
+    const size_t colon = maker.find(':');
+    return colon != std::string_view::npos && maker.substr(colon + 1) == subject &&
+           std::ranges::count(connectors, maker.substr(0, colon)) > 0;
+  };
+  std::vector<rows::RowPtr> keys;
+  for (const RowKind* kind : plane.kinds().all()) {
+    if (!kind->makes_ids() || kind->kind == kTokenKind) continue;
+    for (rows::RowPtr& row : plane.store().list(kind->kind)) {
+      if (row->state != rows::State::live || row->body.find("\"created_by\"") == std::string::npos) continue;
+      const json::object fields = state::fields_of(*row);
+      if (is_theirs(find_string(fields, "created_by"))) keys.push_back(std::move(row));
+    }
+  }
+  std::ranges::sort(keys, {}, [](const rows::RowPtr& row) { return row->created_ms; });
+  return keys;
+}
+
+std::string_view maker_refusal(const ControlPlane& plane, const Person& person, const rows::Row& token) {
+  if (person.connector != plane.config().admin.connector || plane.users() == nullptr) return kMakerLostRole;
+  const KnownUsers::Maker maker = maker_of(plane, person, token);
+  const identity::Decision decision = plane.users()->decide(maker.identity, holding_of(token));
+  if (!decision.lets_in()) return words_of(decision.refusal);
+  if (maker.is_gone) return kMakerIsGone;
+  const auto present = role_values_in(plane, decision.claims ? *decision.claims : maker.identity.claims);
+  std::vector<std::string> values = person.role_values;
+  std::erase_if(values,
+                [present](const std::string& value) { return std::ranges::count(present, value) == 0; });
+  const json::object fields = state::fields_of(token);
+  const bool has_role =
+      role_of(plane, values, find_string(fields, "team")) >= role_named(find_string(fields, "role"));
+  return has_role ? std::string_view() : kMakerLostRole;
+}
+
+Role role_of_user(const ControlPlane& plane, std::string_view provider, std::string_view subject) {
+  std::optional<KnownUsers::Maker> user =
+      plane.users() != nullptr ? plane.users()->maker(provider, subject) : std::nullopt;
+  if (!user) return Role::none;
+  const identity::Decision decision =
+      plane.users()->decide(user->identity, {identity::Credential::admin_token});
+  return role_of(plane, role_values_in(plane, decision.claims ? *decision.claims : user->identity.claims),
+                 "");
+}
+
 runtime::Task<Result<void>> check_maker(const ControlPlane& plane, const Caller& caller,
                                         gateway::RequestContext& context) {
-  const Person& person = *caller.person;
   const rows::RowPtr token = plane.store().find(kTokenKind, caller.token_id);
-  // SCIM says by itself who has left, and knows a user by claims that a token has not.
-  const auto is_provisioned = [&person](const identity::ConnectorConfig& entry) {
-    return entry->name == person.provider && entry->scim;
-  };
-  if (!token || std::ranges::any_of(context.routes.config.connectors, is_provisioned))
-    co_return Result<void>();
+  if (!token) co_return Result<void>();
   gateway::Identities identities;
-  identities.push_back(identity_of_maker(person, plane.users()->maker(person.provider, person.subject),
-                                         from_unix_ms(token->created_ms)));
-  auto checking = context.user_checks->check(identities, state::SessionKey(), gateway::Patience::request);
+  identities.push_back(maker_of(plane, *caller.person, *token).identity);
+  auto checking = context.user_checks->check(identities, holding_of(*token), state::SessionKey(),
+                                             gateway::Patience::request);
   const gateway::UserChecks::Outcome outcome = co_await std::move(checking);
-  if (outcome.standing == gateway::UserStanding::gone)
-    co_return Error(Code::unauthenticated, "this token was made by a user who is gone", Side::client);
+  if (outcome.standing == gateway::UserStanding::gone) co_return refused_token(words_of(outcome.refusal));
   if (!outcome.may_go_on())
     co_return Error(Code::unavailable, "the maker of this token could not be checked for too long");
-  if (!outcome.has_new_claims) co_return Result<void>();
-  const auto claim =
-      gateway::Claims(identities).find(person.connector + "." + plane.config().admin.role_claim);
-  if (!claim || role_of(plane, claim->values, caller.team) < caller.role)
-    co_return Error(Code::unauthenticated, "this token was made by somebody who no longer has its role",
-                    Side::client);
+  if (role_of(plane, role_values_in(plane, identities.front().claims), caller.team) < caller.role)
+    co_return refused_token(kMakerLostRole);
   co_return Result<void>();
 }
 

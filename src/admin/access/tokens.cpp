@@ -55,29 +55,9 @@ components:
 
 std::string token_hash(std::string_view value) { return hex(crypto::sha256(as_bytes(value))); }
 
-// ---- Whether a token holds. Each function gives the reason why not, or nothing.
+// ---- Whether a token holds
 
-// A script brings no claims, so this goes by what the person's last login or check has left in their record.
-std::string_view person_refusal(const ControlPlane& plane, Person person, const json::object& fields) {
-  constexpr std::string_view kLostRole = "was made by somebody who no longer has its role";
-  const AdminAccess& access = plane.config().admin;
-  if (person.connector != access.connector || plane.users() == nullptr) return kLostRole;
-  identity::Identity who;
-  who.connector = person.provider;
-  who.subject = person.subject;
-  if (plane.users()->is_disabled(who)) return "was made by a user who is disabled";
-  if (const std::optional<KnownUsers::Maker> user = plane.users()->maker(person.provider, person.subject)) {
-    if (user->is_gone) return "was made by a user who is gone";
-    if (access.role_claim == "groups") {
-      std::erase_if(person.role_values, [&user](const std::string& value) {
-        return std::ranges::count(user->groups, value) == 0;
-      });
-    }
-  }
-  const Role present = role_of(plane, person.role_values, find_string(fields, "team"));
-  return present < role_named(find_string(fields, "role")) ? kLostRole : std::string_view();
-}
-
+// The reason why not, or nothing.
 std::string_view token_refusal(const ControlPlane& plane, const rows::Row& token) {
   const json::object fields = state::fields_of(token);
   if (token.state != rows::State::live) return "was revoked";
@@ -93,8 +73,8 @@ std::string_view token_refusal(const ControlPlane& plane, const rows::Row& token
     const rows::RowPtr parent = plane.store().find(kTokenKind, parent_id);
     if (!parent || parent->state != rows::State::live) return "was made by a token that was revoked";
   }
-  std::optional<Person> person = person_of_token(fields);
-  return person ? person_refusal(plane, std::move(*person), fields) : std::string_view();
+  const std::optional<Person> person = person_of_token(fields);
+  return person ? maker_refusal(plane, *person, token) : std::string_view();
 }
 
 bool may_lack_revocations(const ControlPlane& plane, const json::object& fields) {

@@ -365,7 +365,8 @@ paths:
       x-role: viewer
       parameters:
         - {name: search, in: query, schema: {type: string}}
-        - {name: status, in: query, schema: {type: string, enum: [active, disabled, gone]}}
+        - {name: status, in: query, schema: {type: string, enum: [active, disabled, gone, provisioned]}}
+        - {name: scim, in: query, description: "Whether a SCIM user stands for the login.", schema: {type: string, enum: [matched, missing]}}
         - {name: limit, in: query, schema: {type: integer}}
         - {name: offset, in: query, schema: {type: integer}}
         - {name: connector, in: query, schema: {type: string}}
@@ -394,6 +395,8 @@ paths:
       x-role: operator
       parameters:
         - $ref: "#/components/parameters/Id"
+        - {name: reason, in: query, schema: {type: string, maxLength: 500}}
+        - {name: everything, in: query, description: "Also ends the person's other accounts, and the keys that they made.", schema: {type: boolean}}
         - {name: connector, in: query, schema: {type: string}}
       responses:
         "200":
@@ -407,6 +410,7 @@ paths:
       x-role: admin
       parameters:
         - $ref: "#/components/parameters/Id"
+        - {name: reason, in: query, schema: {type: string, maxLength: 500}}
         - {name: connector, in: query, schema: {type: string}}
       responses:
         "200":

@@ -317,7 +317,8 @@ void declare_user_commands(CLI::App& app, const Declare& command, NodeOptions& o
   CLI::App* list = command(*users, "list", "List the users", [&] { return node.list_users(); });
   list->add_option("--search", options.search, "Select by a part of a subject, name or e-mail address");
   list->add_option("--status", options.status, "Select by status")
-      ->check(CLI::IsMember({"active", "disabled", "gone"}));
+      ->check(CLI::IsMember({"active", "disabled", "gone", "provisioned"}));
+  list->add_flag("--without-scim", options.without_scim, "Select the logins that match no SCIM user");
   list->add_option("--limit", options.limit, "The maximum number of users to list")
       ->check(CLI::Range(1, 10'000))
       ->capture_default_str();
@@ -328,6 +329,13 @@ void declare_user_commands(CLI::App& app, const Declare& command, NodeOptions& o
                               [&] { return node.change_user("disable"); });
   CLI::App* enable =
       command(*users, "enable", "Let a disabled user log in again", [&] { return node.change_user("enable"); });
+  disable->add_flag("--everything", options.everything,
+                    "Also end the person's other accounts, and the keys that they made");
+  for (CLI::App* sub : {disable, enable})
+    sub->add_option("--reason", options.reason, "Why, for the audit log and the user's page");
+  CLI::App* scim = command(*users, "scim", "Show how provisioning goes", [&] { return node.show_scim(); });
+  add_format(*scim, options.format, {"text", "json"});
+  add_node_options(*scim, options);
   for (CLI::App* sub : {show, disable, enable})
     sub->add_option("user", options.user, "The user's id, subject, user name or e-mail address")
         ->required()

@@ -34,6 +34,9 @@ struct NodeOptions {
   std::string user, connector;     // sessions of whom; "": of anybody
   std::string search, status;      // users list
   int offset = 0;  // likewise
+  bool without_scim = false;       // likewise
+  std::string reason;              // users disable
+  bool everything = false;         // likewise
   bool everybody = false;          // revoke
   int limit = 100;                 // list
   std::string cache, key;          // cache: its name, and a key in it
@@ -70,6 +73,7 @@ class NodeCommands {
   int show_session();
   int revoke_sessions();
   int list_users();  // cli_users.cpp
+  int show_scim();
   int show_user();
   int change_user(const std::string& action);  // disable or enable
   int show_caches();

@@ -1,4 +1,4 @@
-// `kith users`: list, show, disable and enable (docs/guides/users.md).
+// `kith users`: list, show, disable, enable and scim (docs/guides/users.md).
 #include "app/cli/cli_node.h"
 #include "app/cli/cli_table.h"
 #include "http/message.h"
@@ -32,13 +32,30 @@ std::string user_path(const NodeOptions& options, const std::string& suffix) {
          "?connector=" + http::encode_component(options.connector);
 }
 
+// What no disable ends by itself. Nothing for an empty list.
+std::string remains_of(const json::object& user) {
+  std::string text;
+  if (const json::array& accounts = list_of(user, "other_accounts"); !accounts.empty()) {
+    text += "other_accounts: " + std::to_string(accounts.size()) + "\n" +
+            table_of_fields(accounts, {"ID", "USER", "CONNECTOR", "STATUS", "SAME PERSON"},
+                            {"id", "username", "connector", "status", "same_person"}, "  ");
+  }
+  if (const json::array& keys = list_of(user, "made_keys"); !keys.empty()) {
+    text += "made_keys: " + std::to_string(keys.size()) + "\n" +
+            table_of_fields(keys, {"KEY", "KIND", "NAME", "ACTIVE", "EXPIRES"},
+                            {"id", "kind", "name", "active", "expires_at"}, "  ");
+  }
+  return text;
+}
+
 }  // namespace
 
 int NodeCommands::list_users() {
   const auto body = ask("GET", "/v1/users?search=" + http::encode_component(options_.search) +
                                    "&connector=" + http::encode_component(options_.connector) +
                                    "&status=" + options_.status + "&limit=" + std::to_string(options_.limit) +
-                                   "&offset=" + std::to_string(options_.offset));
+                                   "&offset=" + std::to_string(options_.offset) +
+                                   (options_.without_scim ? "&scim=missing" : ""));
   if (!body) return kFailed;
   if (print_json(*body)) return kDone;
   const json::array& users = list_of(*body, "users");
@@ -55,8 +72,8 @@ int NodeCommands::show_user() {
   for (const char* name :
        {"id", "connector", "subject", "immutable_id", "username", "name", "email", "status"})
     shell_.out << name << ": " << cell(*body, name) << '\n';
-  shell_.out << table_of_fields(list_of(*body, "disabled_by"), {"CAUSE", "ACTOR", "SINCE"},
-                                {"cause", "actor", "since"}, "  ")
+  shell_.out << table_of_fields(list_of(*body, "disabled_by"), {"CAUSE", "ACTOR", "SINCE", "REASON"},
+                                {"cause", "actor", "since", "reason"}, "  ")
              << "groups: " << joined_texts(list_of(*body, "groups")) << '\n'
              << "scim_groups: " << joined_texts(list_of(*body, "scim_groups")) << '\n';
   for (const char* name : {"first_seen", "last_check"})
@@ -88,20 +105,57 @@ int NodeCommands::show_user() {
     shell_.out << "admin_tokens: " << tokens.size() << '\n'
                << table_of_fields(tokens, {"TOKEN", "NAME", "ROLE", "TEAM", "EXPIRES"},
                                   {"id", "name", "role", "team", "expires_at"}, "  ");
+  shell_.out << remains_of(*body);
   if (const json::array& missing = list_of(*body, "missing_nodes"); !missing.empty())
     shell_.err << "warning: these members did not answer: " << joined_texts(missing) << '\n';
   return kDone;
 }
 
 int NodeCommands::change_user(const std::string& action) {
-  const auto body = ask("POST", user_path(options_, "/" + action));
+  std::string path = user_path(options_, "/" + action);
+  if (!options_.reason.empty()) path += "&reason=" + http::encode_component(options_.reason);
+  if (options_.everything) path += "&everything=true";
+  const auto body = ask("POST", path);
   if (!body) return kFailed;
   if (!print_json(*body))
     shell_.out << cell(*body, "status") << ": " << cell(*body, "username") << " at "
-               << cell(*body, "connector") << " (" << cell(*body, "id") << ")\n";
+               << cell(*body, "connector") << " (" << cell(*body, "id") << ")\n"
+               << remains_of(*body);
   for (const json::value& warning : list_of(*body, "warnings"))
     if (warning.is_string()) shell_.err << "warning: " << printable(warning.get_string(), 400) << '\n';
+  if (options_.everything && !body->contains("made_keys")) {
+    shell_.err << "error: the node is of an earlier release, and has disabled only this account\n";
+    return kFailed;
+  }
   return confirmed(*body);
+}
+
+int NodeCommands::show_scim() {
+  const auto body = ask("GET", "/v1/scim");
+  if (!body) return kFailed;
+  if (print_json(*body)) return kDone;
+  const auto requests = [](const json::array& list) {
+    return table_of_fields(list, {"TIME", "NODE", "METHOD", "PATH", "STATUS", "DETAIL"},
+                           {"time", "node", "method", "path", "status", "detail"}, "  ");
+  };
+  const json::array& connectors = list_of(*body, "connectors");
+  if (connectors.empty()) shell_.err << "no connector has scim\n";
+  for (const json::value& each : connectors) {
+    if (!each.is_object()) continue;
+    const json::object& view = each.get_object();
+    for (const char* name :
+         {"connector", "users", "groups", "active_without_login", "inactive_without_login"})
+      shell_.out << name << ": " << cell(view, name) << '\n';
+    shell_.out << table_of_fields(list_of(view, "unmatched_deactivations"), {"USER", "DEACTIVATED"},
+                                  {"user_name", "time"}, "  ");
+    const json::object* last = find_object(view, "last_request");
+    shell_.out << "last_request:" << (last != nullptr ? "\n" + requests(json::array(1, *last)) : " -\n")
+               << "problems: " << list_of(view, "problems").size() << '\n'
+               << requests(list_of(view, "problems"));
+  }
+  if (const json::array& missing = list_of(*body, "missing_nodes"); !missing.empty())
+    shell_.err << "warning: these members did not answer: " << joined_texts(missing) << '\n';
+  return kDone;
 }
 
 }  // namespace kith::app

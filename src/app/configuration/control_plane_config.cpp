@@ -136,6 +136,11 @@ void choose_cluster_of_rows(Config& config, config::Reader& reader) {
 void check_admin_connector(const Config& config, config::Reader& reader) {
   const admin::ControlPlaneConfig& plane = config.control_plane;
   if (plane.admin.connector.empty() || reader.failed("connectors")) return;
+  if (!plane.admin.operators_disable_admins) {
+    reader.note_change({Compatibility::v0_4, true, "admin.operatorsDisableAdmins",
+                        "An operator cannot disable a user who has the role admin.",
+                        "Set it to true, or give the role admin to whoever offboards administrators."});
+  }
   const auto known = config::names_of(config.gateway.connectors,
                                       [](const auto& one) -> std::string_view { return one->name; });
   if (std::find(known.begin(), known.end(), plane.admin.connector) == known.end())

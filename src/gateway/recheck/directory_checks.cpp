@@ -21,6 +21,8 @@ constexpr Milliseconds kAfterFailure = 10s;
 constexpr Duration kLastSeenLasts = 7 * 24h;  // beyond maxOutage
 constexpr Duration kSpreadPatience = 500ms;
 constexpr Milliseconds kReloadSpread = 30s;  // until all nodes have the same configuration
+// A session counts from the start of its request, which may be so long before the password was checked.
+constexpr Milliseconds kLongestLogin = 1min;
 
 Milliseconds in_ms(Duration time) { return std::chrono::ceil<Milliseconds>(time); }
 
@@ -39,6 +41,11 @@ std::string name_of(const identity::Identity& identity) {
 WallTime due_after(const Finding& finding, const identity::RecheckTerms& terms) {
   const Milliseconds interval = in_ms(terms.interval);
   return finding.asked + (finding.kind == Kind::failed ? std::min(interval, kAfterFailure) : interval);
+}
+
+void log_gone(const Log& log, const identity::Identity& identity) {
+  log.info("user is gone: sessions and tokens end",
+           {{"connector", identity.connector}, {"user_id", identity.subject}});
 }
 
 }  // namespace
@@ -119,6 +126,7 @@ runtime::Task<DirectoryChecks::Found> DirectoryChecks::check_configured(const id
   auto asking = rechecker.recheck(identity);
   Result<std::optional<identity::ClaimMap>> claims = co_await std::move(asking);
   if (claims && *claims) {
+    note_password(identity, **claims, configured_);
     if (digest_of_claims(**claims) == digest_of_claims(identity.claims)) co_return found;
     note_check(identity, *claims);
     found.claims = std::make_shared<const identity::ClaimMap>(std::move(**claims));
@@ -132,6 +140,7 @@ runtime::Task<DirectoryChecks::Found> DirectoryChecks::check_configured(const id
     last.asked = loop_.wall_now();
     count(identity.connector, "gone");
     note_check(identity, std::nullopt);
+    log_gone(log_, identity);
     scope_.spawn(end_user(identity.connector, identity.subject, configured_));
   }
   co_return found;
@@ -226,8 +235,10 @@ runtime::Task<void> DirectoryChecks::ask(Question& question) {
   auto asking = question.rechecker->recheck(identity);
   Result<std::optional<identity::ClaimMap>> claims = co_await std::move(asking);
   count(identity.connector, !claims ? "error" : *claims ? "present" : "gone");
+  if (claims && *claims) note_password(identity, **claims, loop_.wall_now());
   if (claims) note_check(identity, *claims);
   if (claims && !*claims) {
+    log_gone(log_, identity);
     user.finding = {.kind = Kind::gone, .asked = began};
     auto ending = end_user(identity.connector, identity.subject, WallTime::max());
     co_await std::move(ending);
@@ -273,9 +284,18 @@ runtime::Task<void> DirectoryChecks::note_failure(Question& question, LastSeen l
   co_await std::move(writing);
 }
 
+// The login that has shown the new password must stay. Those that this spares are refused as they are used.
+void DirectoryChecks::end_older_logins(const identity::Identity& identity, WallTime changed) {
+  WallTime before = changed - kLongestLogin;
+  if (identity.authenticated < changed) before = std::max(before, identity.authenticated);
+  WallTime& ended = user_named(name_of(identity))->ended_before;
+  if (before <= ended || scope_.stopping()) return;
+  ended = before;
+  scope_.spawn(end_user(identity.connector, identity.subject, before));
+}
+
 // The store tells the modes, which end their tokens and notify clients.
 runtime::Task<void> DirectoryChecks::end_user(std::string connector, std::string subject, WallTime before) {
-  log_.info("user is gone: sessions and tokens end", {{"connector", connector}, {"user_id", subject}});
   const SessionConfig& sessions = routes_.config.session;
   const store::Key scope = scope_of(connector, subject);
   const WallTime keep_until = loop_.wall_now() + in_ms(sessions.max_timeout);
@@ -315,6 +335,13 @@ void DirectoryChecks::note_check(identity::Identity identity,
   if (users == nullptr) return;
   if (claims) take_present_claims(identity.claims, *claims);
   users->note_check(identity, loop_.wall_now(), !claims);
+}
+
+void DirectoryChecks::note_password(const identity::Identity& identity, identity::ClaimMap& claims,
+                                    WallTime as_of) const {
+  const std::string stamp = identity::take_password_stamp(claims);
+  identity::Users* users = identity::users_of(&services_.stores);
+  if (users != nullptr && !stamp.empty()) users->note_password(identity, stamp, as_of);
 }
 
 void DirectoryChecks::count(const std::string& connector, const char* result) const {

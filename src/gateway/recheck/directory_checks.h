@@ -34,6 +34,8 @@ class DirectoryChecks {
   };
   // The identity outlives the call.
   runtime::Task<Found> check(const identity::Identity& identity, Patience patience);
+  // For a user whose password was changed after this login. The store then tells clients and cuts streams.
+  void end_older_logins(const identity::Identity& identity, WallTime changed);
 
  private:
   static constexpr size_t kMaxUsers = 200'000;  // some 300 bytes each, without claims
@@ -44,6 +46,7 @@ class DirectoryChecks {
     WallTime seen{};  // when the claims were those of `digest`; zero: never
     crypto::Digest digest{};
     std::shared_ptr<const identity::ClaimMap> claims;  // those, once an identity with others has asked
+    WallTime ended_before{};                           // by end_older_logins()
     bool is_asking = false;
     MonoTime asking_since{};
     runtime::Event answered;
@@ -71,6 +74,8 @@ class DirectoryChecks {
   runtime::Task<void> write_last_seen(const Question& question, LastSeen last_seen);
   // In the user's record. claims: nullopt when the user is gone.
   void note_check(identity::Identity identity, const std::optional<identity::ClaimMap>& claims) const;
+  // Takes the stamp out of the claims.
+  void note_password(const identity::Identity& identity, identity::ClaimMap& claims, WallTime as_of) const;
   void count(const std::string& connector, const char* result) const;
 
   const Services& services_;

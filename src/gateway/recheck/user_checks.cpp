@@ -1,6 +1,9 @@
 #include "gateway/recheck/user_checks.h"
 
+#include "gateway/config.h"
 #include "gateway/recheck/present_claims.h"
+#include "gateway/recheck/provisioned.h"
+#include "gateway/session/session_manager.h"
 #include "gateway/tokens/refresh_phase.h"
 
 namespace kith::gateway {
@@ -10,6 +13,13 @@ constexpr Duration kStreamSweep = 1s;
 constexpr std::chrono::milliseconds kProviderOutage = 24h;  // beyond the time of a refresh
 // Another node may refresh the session earlier than this one would.
 constexpr std::chrono::milliseconds kProviderLook = 30s;
+constexpr std::chrono::milliseconds kProvisionedLook = 10s;  // for who does not watch the revision
+constexpr std::chrono::milliseconds kOwnTermsLook = 1s;      // since a deleted key changes no revision
+
+const char* reason_of(const UserChecks::Outcome& outcome) {
+  if (outcome.refusal == identity::Refusal::password_changed) return "password changed";
+  return outcome.standing == UserStanding::gone ? "user is gone" : "user not checked for too long";
+}
 
 bool is_same(const std::weak_ptr<const SessionBody>& a, const std::shared_ptr<const SessionBody>& b) {
   return !a.owner_before(b) && !b.owner_before(a);
@@ -24,11 +34,19 @@ UserChecks::UserChecks(const Services& services, const Routes& routes, RefreshPh
       refreshes_(refreshes),
       scope_(scope),
       directories_(services, routes, scope, std::move(log)),
-      provisioned_(services, routes) {}
+      users_(identity::users_of(&services.stores)) {
+  for (const identity::ConnectorConfig& connector : routes.config.connectors)
+    if (connector && connector->scim) provisioned_.push_back(connector->name);
+}
 
+bool UserChecks::is_provisioned(const identity::Identity& identity) const {
+  return !provisioned_.empty() && std::ranges::count(provisioned_, identity::provider_of(identity)) > 0;
+}
+
+// For other sessions the decision has no input but the user's status, by which the store has refused them.
 bool UserChecks::applies_to(const Identities& identities) const {
   return std::ranges::any_of(identities, [this](const identity::Identity& each) {
-    return directories_.rechecker_of(each.connector) != nullptr || provisioned_.applies_to(each);
+    return directories_.rechecker_of(each.connector) != nullptr || is_provisioned(each);
   });
 }
 
@@ -36,8 +54,7 @@ bool UserChecks::recognize(RequestContext& context) const {
   SessionView& session = context.session;
   if (!session.live || !applies_to(session.identities())) return true;
   const KnownSession::Checked& last = session.known->checked();
-  if (context.now >= last.until || !is_same(last.of, session.holds) ||
-      last.revision != provisioned_.revision())
+  if (context.now >= last.until || !is_same(last.of, session.holds) || last.revision != revision())
     return false;
   context.is_user_unconfirmed = last.is_unconfirmed;
   if (last.present) session.holds = last.present;
@@ -49,11 +66,18 @@ runtime::Task<void> UserChecks::run(RequestContext& context, Patience patience) 
   if (!session.live || !applies_to(session.identities())) co_return;
   const std::shared_ptr<const SessionBody> held = session.holds;
   SessionBody present{.identities = {}, .former = held->former};
-  const uint64_t revision = provisioned_.revision();
-  const Outcome outcome = co_await find_present(held->identities, present.identities, patience);
+  const uint64_t judged = revision();
+  const identity::Holding holding{identity::Credential::session};
+  const Outcome outcome = co_await find_present(held->identities, present.identities, holding, patience);
   if (!outcome.may_go_on()) {
-    context.reason =
-        outcome.standing == UserStanding::gone ? "user is gone" : "user not checked for too long";
+    context.reason = reason_of(outcome);
+    // It may be younger than the login that it has taken over, and a new login would find it still there.
+    if (outcome.refusal == identity::Refusal::password_changed) {
+      auto ending = services_.store.revoke(loop_, session.known->key(), state::EndReason::administrator,
+                                           session.expires, context.routes.config.session.ack,
+                                           loop_.now() + SessionManager::kStoreTimeout);
+      (void)co_await std::move(ending);  // it is refused all the same
+    }
     session.live = false;
     session.holds = nullptr;
     session.known->checked() = {};
@@ -70,23 +94,41 @@ runtime::Task<void> UserChecks::run(RequestContext& context, Patience patience) 
   last.of = held;
   last.present = outcome.has_changed ? session.holds : nullptr;
   last.until = outcome.until;
-  last.revision = revision;
+  last.revision = judged;
   last.is_unconfirmed = context.is_user_unconfirmed;
 }
 
 runtime::Task<UserChecks::Outcome> UserChecks::find_present(const Identities& identities, Identities& changed,
-                                                            Patience patience) {
-  const auto is_provisioned = [this](const identity::Identity& each) {
-    return provisioned_.applies_to(each);
-  };
-  if (std::ranges::none_of(identities, is_provisioned))
-    co_return co_await ask_directories(identities, changed, patience);
-  Identities own = identities;
-  ProvisionedUsers::take_off(own);
-  Outcome outcome = co_await ask_directories(own, changed, patience);
-  if (!std::exchange(outcome.has_changed, true)) changed = std::move(own);
-  outcome.add(provisioned_.lay_over(changed));
+                                                            identity::Holding holding, Patience patience) {
+  Outcome outcome;
+  if (std::ranges::none_of(identities, [this](const auto& each) { return is_provisioned(each); })) {
+    outcome = co_await ask_directories(identities, changed, patience);
+  } else {
+    Identities own = identities;
+    for (identity::Identity& each : own) take_off_provisioned(each);
+    outcome = co_await ask_directories(own, changed, patience);
+    if (!std::exchange(outcome.has_changed, true)) changed = std::move(own);
+  }
+  decide(identities, changed, holding, outcome);
   co_return outcome;
+}
+
+void UserChecks::decide(const Identities& identities, Identities& changed, const identity::Holding& holding,
+                        Outcome& outcome) {
+  for (size_t i = 0; i < identities.size(); ++i) {
+    const identity::Identity& user = outcome.has_changed ? changed[i] : identities[i];
+    identity::Decision decision = identity::decide_user(users_, user, holding);
+    if (!decision.lets_in()) {
+      const bool is_unknown = decision.refusal == identity::Refusal::unknown;
+      outcome.add({is_unknown ? UserStanding::overdue : UserStanding::gone, loop_.wall_now()});
+      outcome.refusal = std::min(outcome.refusal, decision.refusal);
+      if (decision.refusal == identity::Refusal::password_changed)
+        directories_.end_older_logins(user, decision.password_changed);
+      continue;
+    }
+    if (decision.is_provisioned) outcome.add({UserStanding::present, loop_.wall_now() + kProvisionedLook});
+    if (decision.claims && outcome.has_changed) put_on_provisioned(changed[i], std::move(*decision.claims));
+  }
 }
 
 runtime::Task<UserChecks::Outcome> UserChecks::ask_directories(const Identities& identities,
@@ -130,13 +172,14 @@ runtime::Task<UserChecks::Outcome> UserChecks::ask_providers(Identities& identit
   co_return outcome;
 }
 
-runtime::Task<UserChecks::Outcome> UserChecks::check(Identities& identities, state::SessionKey session,
-                                                     Patience patience) {
-  ProvisionedUsers::take_off(identities);
+runtime::Task<UserChecks::Outcome> UserChecks::check(Identities& identities, identity::Holding holding,
+                                                     state::SessionKey session, Patience patience) {
+  for (identity::Identity& each : identities) take_off_provisioned(each);
   Outcome outcome = co_await ask_providers(identities, session, patience);
   Identities changed;
-  const Outcome of_directories = co_await find_present(identities, changed, patience);
+  const Outcome of_directories = co_await find_present(identities, changed, holding, patience);
   outcome.add(of_directories);
+  outcome.refusal = of_directories.refusal;
   outcome.has_new_claims = outcome.has_new_claims || of_directories.has_new_claims;
   if (of_directories.has_changed) {
     identities = std::move(changed);
@@ -149,19 +192,17 @@ void UserChecks::start() {
   if (std::exchange(has_started_, true) || services_.under_way == nullptr) return;
   OpenStreams& streams = services_.under_way->streams();
   streams.hand_to(this);
-  if (!directories_.is_empty() || refreshes_.serves_any() || !provisioned_.is_empty())
+  if (!directories_.is_empty() || refreshes_.serves_any() || users_ != nullptr)
     scope_.spawn(sweep_streams(streams));
 }
 
 // An open stream is a use of its session.
 runtime::Task<void> UserChecks::sweep_streams(OpenStreams& streams) {
   const std::stop_token stop = scope_.stop_token();
-  for (uint64_t revision = provisioned_.revision();;) {
+  for (uint64_t judged = revision();;) {
     const bool has_slept = co_await runtime::sleep(loop_, kStreamSweep, stop);
     if (!has_slept || !streams.is_with(this)) co_return;
-    // Streams are judged again whenever SCIM has changed something.
-    if (const uint64_t now = provisioned_.revision(); std::exchange(revision, now) != now)
-      streams.hand_to(this);
+    if (const uint64_t now = revision(); std::exchange(judged, now) != now) streams.hand_to(this);
     for (auto& stream : streams.take_due(loop_.wall_now()))
       if (stream->is_open && !scope_.stopping()) scope_.spawn(follow(streams, std::move(stream)));
   }
@@ -169,15 +210,28 @@ runtime::Task<void> UserChecks::sweep_streams(OpenStreams& streams) {
 
 runtime::Task<void> UserChecks::follow(OpenStreams& streams, std::shared_ptr<OpenStreams::Stream> stream) {
   const SessionView& session = stream->context.session;
-  if (!session.live) co_return;
+  identity::Holding holding{identity::Credential::stream};
+  state::SessionKey key;
+  if (stream->terms) {
+    holding = stream->terms->holding;
+    key = stream->terms->session;
+  } else if (stream->context.bearer == Bearer::valid) {
+    holding.credential = identity::Credential::bearer_token;
+  } else if (session.live) {
+    key = session.known->key();
+  } else {
+    co_return;
+  }
   Identities identities = stream->identities();
-  const Outcome outcome = co_await check(identities, session.known->key(), Patience::issuance);
+  const Outcome outcome = co_await check(identities, holding, key, Patience::issuance);
   if (!stream->is_open) co_return;
   stream->check_at = streams.is_with(this) ? outcome.until : WallTime();
+  const bool has_own_terms = stream->terms.has_value();
+  if (has_own_terms) stream->check_at = std::min(stream->check_at, loop_.wall_now() + kOwnTermsLook);
   if (outcome.has_changed) stream->present = std::make_shared<const Identities>(std::move(identities));
   const bool is_unconfirmed = outcome.standing == UserStanding::unconfirmed;
   if (!outcome.may_go_on() ||
-      ((outcome.has_changed || is_unconfirmed) && !streams.admits(*stream, is_unconfirmed)))
+      ((outcome.has_changed || is_unconfirmed || has_own_terms) && !streams.admits(*stream, is_unconfirmed)))
     stream->cut();
 }
 

@@ -1,12 +1,13 @@
 // Keeps what was granted at a login true: sessions, open streams and grants go by the user's present claims,
-// or end. A directory is asked by DirectoryChecks, and an OpenID provider by RefreshPhase.
+// or end. A directory is asked by DirectoryChecks, and an OpenID provider by RefreshPhase. What they say goes
+// into identity::Users::decide.
 //
 // A stored session keeps the claims of its login. The present ones are laid over it as it is used.
 #pragma once
 
 #include "gateway/context.h"
 #include "gateway/recheck/directory_checks.h"
-#include "gateway/recheck/provisioned.h"
+#include "identity/users.h"
 
 namespace kith::gateway {
 
@@ -31,17 +32,25 @@ class UserChecks {
   struct Outcome : Checked {
     bool has_changed = false;     // some claims, or they may have
     bool has_new_claims = false;  // a directory or provider has given others than the identities had
+    identity::Refusal refusal = identity::Refusal::none;  // also none when a directory or provider refuses
   };
   // Gives the identities their present claims. session: where they came from, which may have expired; zero
   // when there was none.
-  runtime::Task<Outcome> check(Identities& identities, state::SessionKey session, Patience patience);
+  runtime::Task<Outcome> check(Identities& identities, identity::Holding holding, state::SessionKey session,
+                               Patience patience);
 
   RefreshPhase& refreshes() { return refreshes_; }
 
  private:
   bool applies_to(const Identities& identities) const;
+  bool is_provisioned(const identity::Identity& identity) const;
+  uint64_t revision() const { return users_ != nullptr ? users_->revision() : 0; }
   // changed: gets all identities, if the claims of any may have changed.
-  runtime::Task<Outcome> find_present(const Identities& identities, Identities& changed, Patience patience);
+  runtime::Task<Outcome> find_present(const Identities& identities, Identities& changed,
+                                      identity::Holding holding, Patience patience);
+  // Claims change only if `outcome` has changed already, and so `changed` has the identities.
+  void decide(const Identities& identities, Identities& changed, const identity::Holding& holding,
+              Outcome& outcome);
   runtime::Task<Outcome> ask_directories(const Identities& identities, Identities& changed,
                                          Patience patience);
   runtime::Task<Outcome> ask_providers(Identities& identities, state::SessionKey session, Patience patience);
@@ -53,7 +62,8 @@ class UserChecks {
   RefreshPhase& refreshes_;
   runtime::Scope& scope_;
   DirectoryChecks directories_;
-  const ProvisionedUsers provisioned_;
+  const identity::Users* const users_;    // may be null
+  std::vector<std::string> provisioned_;  // the connectors with `scim`
   bool has_started_ = false;
 };
 

@@ -4,12 +4,20 @@
 #include "gateway/session/signal_scopes.h"
 #include "http/read_body.h"
 #include "identity/connectors/oidc/oidc_connector.h"
+#include "identity/users.h"
 
 namespace kith::gateway {
 
 namespace {
 
 SetError try_again(const Error& error) { return {.code = "", .description = error.message()}; }
+
+// A password that is set for the first time replaces none.
+bool tells_of_new_password(const SecurityEvent& event) {
+  if (find_string(event.fields, "credential_type") != "password") return false;
+  return event.type.ends_with("/credential-compromise") ||
+         (event.type.ends_with("/credential-change") && find_string(event.fields, "change_type") != "create");
+}
 
 std::string_view action_name(SignalAction action) {
   if (action == SignalAction::log) return "log";
@@ -160,6 +168,11 @@ runtime::Task<std::optional<SetError>> SignalReceiver::act(SecurityEvent event) 
   }
   std::vector<store::Key> scopes;
   std::vector<store::Key> users;
+  const SignalAction action = action_for(event, config_);
+  const WallTime happened = std::min(event.time, services_.ports.loop.wall_now());
+  identity::Users* records = action != SignalAction::log && tells_of_new_password(event)
+                                 ? identity::users_of(&services_.stores)
+                                 : nullptr;
   for (const EventSubject& subject : event.subjects) {
     auto finding = connectors_of(subject.issuer);
     const Result<std::vector<std::string>> connectors = co_await std::move(finding);
@@ -167,9 +180,11 @@ runtime::Task<std::optional<SetError>> SignalReceiver::act(SecurityEvent event) 
     for (const std::string& connector : *connectors) {
       std::ranges::copy(signal_scopes(connector, subject), std::back_inserter(scopes));
       std::ranges::copy(user_scopes(connector, subject), std::back_inserter(users));
+      if (records == nullptr) continue;
+      records->note_password_change(connector, subject.subject, happened);
+      records->note_password_change(connector, subject.email, happened);
     }
   }
-  const SignalAction action = action_for(event, config_);
   const EventSubject first = event.subjects.empty() ? EventSubject() : event.subjects.front();
   if (action != SignalAction::log && scopes.empty()) {
     log_.warn("a security event names nobody whom Kith can identify: check connectors and subjectIssuers",
@@ -180,7 +195,6 @@ runtime::Task<std::optional<SetError>> SignalReceiver::act(SecurityEvent event) 
   }
   Result<void> done;
   // The demand first: a browser whose session has ended is back at the callback in a moment.
-  const WallTime happened = std::min(event.time, services_.ports.loop.wall_now());
   if (action == SignalAction::reauthenticate)
     done = co_await ledger_.demand_authentication(std::move(users), happened);
   if (action != SignalAction::log) {

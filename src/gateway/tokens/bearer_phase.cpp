@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "gateway/answers.h"
+#include "gateway/recheck/provisioned.h"
 #include "identity/connector.h"
 #include "identity/ldap/names.h"
 #include "identity/user_names.h"
@@ -69,12 +70,18 @@ void add_bearer_scopes(std::vector<store::Key>& scopes, const identity::Identity
   }
 }
 
+Error bearer_refusal(identity::Refusal refusal) {
+  if (refusal == identity::Refusal::unknown)
+    return Error(Code::unavailable, "this node has lost who is disabled");
+  return Error(Code::unauthenticated, identity::disabled_user().message(), Side::client);
+}
+
 BearerPhase::BearerPhase(const Services& services, const Routes& routes,
                          const std::vector<std::unique_ptr<Mode>>& modes, Log log)
     : loop_(services.ports.loop),
       store_(services.store),
       routes_(routes),
-      provisioning_(services.stores.service<Provisioning>()),
+      users_(identity::users_of(&services.stores)),
       log_(std::move(log)),
       verifiers_(routes.apps.size()) {
   for (size_t app = 0; app < routes.apps.size(); ++app) {
@@ -91,7 +98,7 @@ BearerPhase::BearerPhase(const Services& services, const Routes& routes,
 std::shared_ptr<const VerifiedToken> BearerPhase::remembered(std::string_view text,
                                                              const RequestContext& context) {
   std::shared_ptr<const VerifiedToken> token = memo_.find(text, index_of(context), context.now);
-  if (token && token->provisioned != 0 && token->provisioned != provisioning_->revision()) token.reset();
+  if (token && token->provisioned != 0 && token->provisioned != users_->revision()) token.reset();
   return token;
 }
 
@@ -138,7 +145,7 @@ runtime::Task<Result<std::shared_ptr<const VerifiedToken>>> BearerPhase::ask_con
   auto token = std::make_shared<VerifiedToken>();
   token->app = app;
   token->verify_again = WallTime::max();
-  const uint64_t revision = provisioning_ != nullptr ? provisioning_->revision() : 0;
+  const uint64_t revision = users_ != nullptr ? users_->revision() : 0;
   std::optional<Error> failure;
   for (identity::BearerVerifier* verifier : verifiers_[app]) {
     auto verifying = verifier->verify(text);
@@ -147,15 +154,18 @@ runtime::Task<Result<std::shared_ptr<const VerifiedToken>>> BearerPhase::ask_con
       identity::keep_most_telling(failure, std::move(found).error());
       continue;
     }
+    identity::Decision decision =
+        identity::decide_user(users_, found->identity, {identity::Credential::bearer_token});
+    if (!decision.lets_in()) {
+      identity::keep_most_telling(failure, bearer_refusal(decision.refusal));
+      continue;
+    }
+    if (decision.claims) put_on_provisioned(found->identity, std::move(*decision.claims));
+    if (decision.is_provisioned) token->provisioned = revision;
     // A provider whose clock is ahead must not lift a token that we have seen over a later revocation.
     token->issued = std::min(found->issued, loop_.wall_now());
     token->verify_again = std::min(token->verify_again, found->verify_again);
     add_bearer_scopes(token->scopes, found->identity);
-    const auto* provisioned = scim_connector(routes_, identity::provider_of(found->identity));
-    if (provisioning_ != nullptr && provisioned != nullptr) {
-      provisioning_->add_groups(*provisioned, found->identity, identity::Proof::token);
-      token->provisioned = revision;
-    }
     token->body.identities.push_back(std::move(found->identity));
   }
   if (token->body.identities.empty()) co_return *failure;

@@ -16,14 +16,16 @@
 
 #include "gateway/context.h"
 #include "gateway/mode.h"
-#include "gateway/provisioning.h"
 #include "gateway/tokens/token_memo.h"
 #include "identity/tokens.h"
+#include "identity/users.h"
 
 namespace kith::gateway {
 
 // Adds the scopes (store/marks.h) whose revocation ends a bearer token of this user.
 void add_bearer_scopes(std::vector<store::Key>& scopes, const identity::Identity& who);
+// As BearerVerifier::verify fails.
+Error bearer_refusal(identity::Refusal refusal);
 
 class BearerPhase {
  public:
@@ -57,7 +59,7 @@ class BearerPhase {
   runtime::Loop& loop_;
   state::SessionStore& store_;
   const Routes& routes_;
-  Provisioning* const provisioning_;  // may be null
+  const identity::Users* const users_;  // may be null
   Log log_;
   std::vector<std::vector<identity::BearerVerifier*>> verifiers_;  // by app
   bool is_used_ = false;

@@ -236,11 +236,12 @@ runtime::Task<Result<void>> Service::confirm(Principal& who) {
   if (!who.scopes.empty() && node_.store.marked_at(who.scopes, loop_.wall_now()) > who.bound)
     who = Principal();
   if (who.identities.empty()) co_return Result<void>();
-  const auto checked = co_await user_checks_.check(who.identities, {}, gateway::Patience::request);
+  auto checking =
+      user_checks_.check(who.identities, {identity::Credential::ldap_bind}, {}, gateway::Patience::request);
+  const auto checked = co_await std::move(checking);
   if (checked.standing == gateway::UserStanding::overdue)
     co_return Error(Code::unavailable, "the user could not be checked for too long");
-  const identity::Users* users = identity::users_of(&node_.stores);
-  if (!checked.may_go_on() || (users != nullptr && users->is_disabled(who.identities.front()))) {
+  if (!checked.may_go_on()) {
     who = Principal();
   } else if (checked.has_changed && who.profile) {
     who.profile->claims = who.identities.front().claims;

@@ -96,9 +96,10 @@ void Directory::take_resource(Resources& resources, const ResourceType& type, st
   add_key(By::external_id, find_string(stored.attributes, "externalId"));
   for (const std::string& name : stored.former_names) add_key(By::former_name, name);
   if (!is_user(type)) resource.former_names = stored.former_names;
-  if (const json::array* emails = stored.attributes["emails"].if_array()) {
-    for (const json::value& email : *emails)
-      if (email.is_object()) add_key(By::email, find_string(email.get_object(), "value"));
+  const bool is_of_guest = is_guest(stored.attributes);
+  for (const std::string& address : addresses_of(stored.attributes)) {
+    add_key(By::email, address);
+    if (is_of_guest) add_key(By::guest_address, address);
   }
 }
 
@@ -111,19 +112,27 @@ void Directory::take_statement(Tenant& tenant, Resource& user, std::string_view 
     if (!user.subject.empty()) tenant.by_subject.emplace(user.subject, &user);
     return;
   }
+  if (about == "handover") {
+    if (user.handover) erase_from(tenant.by_leaver, handover_of(*user.handover).subject, &user);
+    user.handover = row;
+    if (const Handover handover = handover_of(*row);
+        !handover.subject.empty() && !handover.external_id.empty())
+      tenant.by_leaver.emplace(handover.subject, &user);
+    return;
+  }
   user.stated = std::max(user.stated, row->updated());
   if (about == "active") user.activity = row;
   if (!is_resource_id(about)) return;
   Resource& group = tenant.groups.at(about);
   group.stated = std::max(group.stated, row->updated());
-  std::erase(user.left_groups, &group);
+  std::erase_if(user.left_groups, [&group](const auto& left) { return left.first == &group; });
   if (row->state == rows::State::live) {
     user.related.insert(&group);
     group.related.insert(&user);
   } else {
     user.related.erase(&group);
     group.related.erase(&user);
-    user.left_groups.push_back(&group);
+    user.left_groups.emplace_back(&group, row->updated());
   }
 }
 
@@ -163,6 +172,14 @@ Directory::Page Directory::page(std::string_view connector, const ResourceType& 
     if (found.total++ >= skipped && found.entries.size() < most) found.entries.push_back(resource.entry());
   }
   return found;
+}
+
+std::vector<Entry> Directory::unlinked(std::string_view connector) {
+  const auto lock = current();
+  std::vector<Entry> entries;
+  for (const auto& [id, user] : tenant_of(connector).users.by_id)
+    if (user.exists() && user.subject.empty()) entries.push_back(user.entry());
+  return entries;
 }
 
 std::vector<Reference> Directory::related(std::string_view connector, const ResourceType& type,

@@ -14,7 +14,7 @@
 namespace kith::users::scim {
 
 // What a resource is looked up by, without regard to case.
-enum class By : char { name = 'n', external_id = 'x', email = 'e', former_name = 'f' };
+enum class By : char { name = 'n', external_id = 'x', email = 'e', former_name = 'f', guest_address = 'g' };
 
 struct Entry {
   std::string id;
@@ -32,6 +32,7 @@ struct Login {
   By by = By::name;
   std::vector<std::string> names{};           // the first that fits counts
   std::vector<std::string> unproven_names{};  // these can only disable
+  WallTime stated{};                          // of its claims; only later removals bind it
 };
 
 struct Match {
@@ -39,6 +40,13 @@ struct Match {
   std::string id{};        // of the active user that the login is; "": there is none
   bool is_linked = false;  // false: only the name says so
   std::vector<std::string> groups{}, left_groups{};  // by name
+  rows::RowPtr row{};                                // of that user
+};
+
+// The memberships that a user had when its link was last undone. They are the former subject's.
+struct Inheritance {
+  std::vector<std::string> groups{};  // by id
+  WallTime since{};
 };
 
 // Those whose status may depend on one user of the provider.
@@ -70,6 +78,10 @@ class Directory {
 
   // A user belongs to the first subject that it is linked to, whatever either is called later.
   Match match(std::string_view connector, const Login& login, bool with_groups);
+  // What `subject` must not get of this user. With "", what anybody but the former subject must not.
+  Inheritance inheritance(std::string_view connector, std::string_view user, std::string_view subject);
+  // The users that no login is linked to.
+  std::vector<Entry> unlinked(std::string_view connector);
   Namesakes namesakes(std::string_view connector, std::string_view user);  // also of a deleted one
 
  private:
@@ -79,10 +91,10 @@ class Directory {
     std::string name, subject;
     std::vector<std::string> former_names;  // of a group
     std::vector<std::string> keys;          // in Resources::by_key
-    rows::RowPtr activity;
+    rows::RowPtr activity, handover;
     WallTime stated{};
     std::unordered_set<const Resource*> related;
-    std::vector<const Resource*> left_groups;
+    std::vector<std::pair<const Resource*, WallTime>> left_groups;
 
     bool exists() const { return row && row->state == rows::State::live; }
     bool is_active() const { return exists() && (!activity || activity->state == rows::State::live); }
@@ -97,7 +109,7 @@ class Directory {
   };
   struct Tenant {
     Resources users, groups;
-    Index by_subject;
+    Index by_subject, by_leaver;
   };
   struct Followed {
     uint64_t revision = 0;
@@ -118,7 +130,11 @@ class Directory {
   static std::vector<const Resource*> all_with(const Index& index, const std::string& key);
   // match.cpp
   static bool is_barred(const Resources& users, By by, std::string_view name);
+  static bool has_left(const Tenant& tenant, const Login& login, const Resource* user);
   static const Resource* unlinked_user(const Resources& users, const Login& login);
+  Inheritance inheritance_of(std::string_view connector, const Resource& user,
+                             std::string_view subject) const;
+  void find_groups(std::string_view connector, const Resource& user, const Login& login, Match& found) const;
   static bool succeeds(const Resource& user, const Resource& deleted);
 
   const rows::Table& table_;

@@ -145,8 +145,13 @@ Result<void> change_attribute(json::object& holder, const Path& path, Op op, con
   return {};
 }
 
+void pass_over_mistake(Edit& edit, Result<void> changed) {
+  if (!changed && !edit.passed_over) edit.passed_over = std::move(changed).error();
+}
+
 // `remove` with a list of values is Entra ID's way to take some members out. Without one it takes out all.
 Result<void> change_members(Edit& edit, const Path& path, Op op, const json::value& given) {
+  edit.names_members = true;
   if (!path.comparisons.empty() || path.part != nullptr) {
     const std::optional<std::string> id = demanded({path}, "members");
     if (op != Op::remove || path.part != nullptr || path.comparisons.size() != 1 || !id)
@@ -154,17 +159,19 @@ Result<void> change_members(Edit& edit, const Path& path, Op op, const json::val
     edit.members[*id] = false;
     return {};
   }
-  if (as_list(given).size() > kMaxMemberChanges)
-    return Error(Code::limit, "a request may name 100000 members", Side::client);
   if (op == Op::replace || (op == Op::remove && given.is_null())) {
     edit.removes_other_members = true;
     edit.members.clear();
   }
   for (const json::value& member : as_list(given)) {
-    const json::value* id = member.is_object() ? find_member(member.get_object(), "value") : nullptr;
-    if (id == nullptr || !id->is_string())
-      return mistake("invalidValue", "a member must be an object whose value is the id of a user");
-    edit.members[std::string(id->get_string())] = op != Op::remove;
+    const json::value* id = member.is_object() ? find_member(member.get_object(), "value") : &member;
+    if (id != nullptr && id->is_string()) {
+      edit.members[std::string(id->get_string())] = op != Op::remove;
+    } else {
+      pass_over_mistake(
+          edit, mistake("invalidValue", "a member must be an object whose value is the id of a user"));
+    }
+    if (edit.members.size() > kMaxMemberChanges) break;
   }
   return {};
 }
@@ -172,9 +179,14 @@ Result<void> change_members(Edit& edit, const Path& path, Op op, const json::val
 Result<void> change(Edit& edit, const Path& path, Op op, const json::value& given) {
   if (path.attribute->use != Attribute::Use::stored) return {};
   if (path.attribute->name == "members") return change_members(edit, path, op, given);
-  if (path.extension == nullptr) return change_attribute(edit.attributes, path, op, given);
-  KITH_TRY_VOID(change_attribute(object_at(edit.attributes, path.extension->name), path, op, given));
-  erase_if_empty(edit.attributes, path.extension->name);
+  // A change that fails may have been begun.
+  const std::string_view name = (path.extension != nullptr ? path.extension : path.attribute)->name;
+  json::object changed;
+  if (const json::value* held = find(edit.attributes, name)) changed[name] = *held;
+  KITH_TRY_VOID(
+      change_attribute(path.extension != nullptr ? object_at(changed, name) : changed, path, op, given));
+  edit.attributes[name] = std::move(changed[name]);
+  erase_if_empty(edit.attributes, name);
   return {};
 }
 
@@ -184,15 +196,22 @@ Result<void> pass_over(const ResourceType& type, std::string_view path) {
   return mistake("invalidPath", "there is no attribute " + printable(utf8_prefix(path, 100)));
 }
 
+// is_path: it is the path of an operation, and no name in a value.
+Result<void> change_named(Edit& edit, const ResourceType& type, std::string_view name, bool is_path, Op op,
+                          const json::value& given, bool is_patch) {
+  KITH_TRY(const std::optional<Path> path, parse_path(type, name));
+  if (!path) return is_patch ? pass_over(type, name) : Result<void>();
+  if (is_path && path->attribute->use == Attribute::Use::read_only)
+    return mistake("mutability", std::string(path->attribute->name) + " is read-only");
+  return change(edit, *path, op, given);
+}
+
 // Entra ID has paths as the names here: "name.givenName". Okta repeats the id.
 Result<void> change_each(Edit& edit, const ResourceType& type, Op op, const json::object& given,
                          bool is_patch) {
   if (given.size() > kMaxUserOperations) return mistake("invalidValue", "there are more than 200 attributes");
-  for (const auto& member : given) {
-    KITH_TRY(const std::optional<Path> path, parse_path(type, member.key()));
-    if (path) KITH_TRY_VOID(change(edit, *path, op, member.value()));
-    if (!path && is_patch) KITH_TRY_VOID(pass_over(type, member.key()));
-  }
+  for (const auto& member : given)
+    pass_over_mistake(edit, change_named(edit, type, member.key(), false, op, member.value(), is_patch));
   return {};
 }
 
@@ -211,13 +230,10 @@ Result<void> apply_operation(Edit& edit, const ResourceType& type, const json::o
     return change_each(edit, type, op, value->get_object(), true);
   }
   if (!place->is_string()) return mistake("invalidPath", "path must be a string");
-  const std::string_view text = place->get_string();
-  KITH_TRY(const std::optional<Path> path, parse_path(type, text));
-  if (!path) return pass_over(type, text);
-  if (path->attribute->use == Attribute::Use::read_only)
-    return mistake("mutability", std::string(path->attribute->name) + " is read-only");
   const json::value none;
-  return change(edit, *path, op, value != nullptr ? *value : none);
+  pass_over_mistake(
+      edit, change_named(edit, type, place->get_string(), true, op, value != nullptr ? *value : none, true));
+  return {};
 }
 
 // Names get into claims, headers and logs.
@@ -232,6 +248,7 @@ Result<void> check_name(const json::object& attributes, std::string_view attribu
 Result<Edit> completed(const ResourceType& type, Edit edit) {
   if (const json::value* active = find(edit.attributes, "active")) edit.active = *active == true;
   edit.attributes.erase("active");
+  if (edit.passed_over && edit.active != false && !edit.names_members) return *edit.passed_over;
   if (trim(find_string(edit.attributes, type.naming)).empty())
     return mistake("invalidValue", std::string(type.naming) + " is required");
   KITH_TRY_VOID(check_name(edit.attributes, type.naming));
@@ -263,6 +280,7 @@ Result<Edit> apply_patch(const ResourceType& type, json::object attributes, cons
   for (const json::value& operation : operations->get_array()) {
     if (!operation.is_object()) return mistake("invalidSyntax", "an operation must be an object");
     KITH_TRY_VOID(apply_operation(edit, type, operation.get_object()));
+    if (edit.members.size() > kMaxMemberChanges) break;
   }
   return completed(type, std::move(edit));
 }

@@ -22,6 +22,10 @@ struct Edit {
   std::optional<bool> active;           // none: the request does not say
   bool removes_other_members = false;   // those that `members` does not name
   std::map<std::string, bool> members;  // by id: whether it is to be one
+  bool names_members = false;
+  // The first attribute or member that was left out for a mistake. The request fails with it, unless it takes
+  // access away.
+  std::optional<Error> passed_over;
 };
 
 // Both fail with a mistake(). Of a whole resource, attributes that are unknown or read-only are ignored.

@@ -40,6 +40,7 @@ runtime::Task<Response> ScimService::respond(gateway::RequestContext& context, r
   Result<Request> request =
       parse_request(head.method, connector.name, std::move(base_url), path, head.target.query);
   if (!request) co_return error_response(request.error());
+  request->put_clears_members = connector.scim->put_clears_members;
   if (std::optional<Response> refusal = refuse_route(*request)) co_return std::move(*refusal);
   if (request->type == nullptr) co_return discover(*request);
 
@@ -70,6 +71,9 @@ runtime::Task<void> ScimService::serve(gateway::RequestContext& context, runtime
   if (connector != nullptr && gateway::path_under(path, kVersionPath, gateway::Case::counts)) {
     runtime::Task<Response> responding = respond(context, loop, *connector, path.substr(kVersionPath.size()));
     response = co_await std::move(responding);
+    activity_.note(connector->name,
+                   {loop.wall_now(), printable(context.request().method, 20),
+                    printable(path.substr(kVersionPath.size()), 200), response.status, detail_of(response)});
     const std::lock_guard lock(mutex_);
     ++counts_[{connector->name, response.status}];
   } else {

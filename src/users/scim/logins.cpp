@@ -35,9 +35,26 @@ void add_names(Login& login, const identity::Identity& user, std::string_view cl
 
 // The subject of a user with an immutable id may be a name of long ago.
 Login login_of_record(const UserRecord& record, By by) {
-  Login login{record.subject, by, {record.username, record.email}};
+  Login login{record.subject, by, {record.username}};
+  (record.is_email_unverified ? login.unproven_names : login.names).push_back(record.email);
   if (record.immutable_id.empty()) login.names.push_back(record.subject);
   return login;
+}
+
+// Of a complex value, such as a manager or a role, that is its `value`.
+identity::Claim claim_of_attribute(const json::value& value) {
+  identity::Claim claim;
+  claim.list = value.is_array();
+  const auto add = [&claim](const json::value& one) {
+    const json::value* text = one.is_object() ? find(one.get_object(), "value") : &one;
+    if (text != nullptr && text->is_string()) claim.values.emplace_back(text->get_string());
+  };
+  if (claim.list) {
+    std::ranges::for_each(value.get_array(), add);
+  } else {
+    add(value);
+  }
+  return claim;
 }
 
 // As UserControl lists a status by name.
@@ -50,6 +67,7 @@ bool is_only_a_name(const UserRecord& record, std::string_view name) {
 
 Login login_of(const identity::ScimSettings& settings, const identity::Identity& user) {
   Login login{user.subject, matched_by(settings)};
+  login.stated = identity::stated_at(user);
   for (const std::string& claim : settings.match_claims) {
     if (claim == "sub") {
       login.names.push_back(identity::provider_subject(user));
@@ -67,6 +85,25 @@ Login login_of(const identity::ScimSettings& settings, const identity::Identity&
   add_names(login, user, kSamlNameClaim);
   add_names(login, user, "email");
   return login;
+}
+
+Login login_of(const identity::ScimSettings& settings, const UserRecord& record) {
+  const By by = matched_by(settings);
+  return settings.match_claims.empty() ? login_of_record(record, by) : Login{record.subject, by};
+}
+
+void lay_attributes(const identity::ScimSettings& settings, const Match& match, identity::Identity& user) {
+  if (!match.row || settings.attribute_mapping.empty()) return;
+  const json::object attributes = decode_stored(*match.row).attributes;
+  const json::object* enterprise = find_object(attributes, kEnterpriseUrn);
+  for (const auto& [name, attribute] : settings.attribute_mapping) {
+    const json::value* value = find(attributes, attribute);
+    if (value == nullptr && enterprise != nullptr) value = find(*enterprise, attribute);
+    user.claims.erase(name);
+    if (value == nullptr) continue;
+    identity::Claim claim = claim_of_attribute(*value);
+    if (!claim.values.empty()) user.claims.emplace(name, std::move(claim));
+  }
 }
 
 bool lay_groups(const identity::ConnectorSettings& connector, const Match& match, identity::Identity& user) {

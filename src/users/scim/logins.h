@@ -12,14 +12,18 @@ struct Identity;
 }
 namespace kith::users {
 class UserControl;
-}
+struct UserRecord;
+}  // namespace kith::users
 
 namespace kith::users::scim {
 
 Login login_of(const identity::ScimSettings& settings, const identity::Identity& user);
+Login login_of(const identity::ScimSettings& settings, const UserRecord& record);
 // Adds the user's groups, and takes out those that the provider has removed the user from, which the login
 // may still have brought. False when the claims are as they were.
 bool lay_groups(const identity::ConnectorSettings& connector, const Match& match, identity::Identity& user);
+// Sets the claims of attributeMapping, and takes out those whose attribute the user lacks.
+void lay_attributes(const identity::ScimSettings& settings, const Match& match, identity::Identity& user);
 
 struct Settling {
   std::string connector, actor;

@@ -9,7 +9,8 @@ namespace kith::users::scim {
 // Whoever has the name now decides. Entra ID renames a user as it deletes it, so a former name counts too,
 // but only where no link says whom that user stands for.
 bool Directory::is_barred(const Resources& users, By by, std::string_view name) {
-  const std::vector<const Resource*> named = all_with(users.by_key, key_of(by, name));
+  std::vector<const Resource*> named = all_with(users.by_key, key_of(by, name));
+  if (named.empty() && by == By::name) named = all_with(users.by_key, key_of(By::guest_address, name));
   if (std::ranges::any_of(named, &Resource::exists))
     return std::ranges::any_of(named,
                                [](const Resource* user) { return user->exists() && !user->is_active(); });
@@ -21,10 +22,26 @@ bool Directory::is_barred(const Resources& users, By by, std::string_view name) 
 }
 
 const Directory::Resource* Directory::unlinked_user(const Resources& users, const Login& login) {
-  for (const std::string& name : login.names)
-    for (const Resource* user : all_with(users.by_key, key_of(login.by, name)))
-      if (user->is_active() && user->subject.empty()) return user;
+  bool is_named = false;
+  for (const By by : {login.by, By::guest_address}) {
+    for (const std::string& name : login.names) {
+      for (const Resource* user : all_with(users.by_key, key_of(by, name))) {
+        if (user->is_active() && user->subject.empty()) return user;
+        is_named = is_named || user->exists();
+      }
+    }
+    if (is_named || login.by != By::name) break;
+  }
   return nullptr;
+}
+
+// The provider has given this subject's user to a newcomer, who may yet come under the same subject.
+// user: the one that the login's names lead to, or null.
+bool Directory::has_left(const Tenant& tenant, const Login& login, const Resource* user) {
+  return std::ranges::any_of(all_with(tenant.by_leaver, login.subject), [&](const Resource* given) {
+    if (user != nullptr && user != given) return false;
+    return !given->subject.empty() || handover_of(*given->handover).external_id == login.subject;
+  });
 }
 
 // A deleted user comes back as a new one of its own name or externalId. Taking a colleague's is no way back.
@@ -51,6 +68,7 @@ Match Directory::match(std::string_view connector, const Login& login, bool with
     if (std::ranges::any_of(login.names, bars) || std::ranges::any_of(login.unproven_names, bars))
       return {.is_disabled = true};
     user = unlinked_user(tenant.users, login);
+    if (has_left(tenant, login, user)) return {.is_disabled = true};
     const auto is_deleted = [](const Resource* one) { return one->row != nullptr; };
     const auto is_succeeded = [user](const Resource* one) {
       return user != nullptr && succeeds(*user, *one);
@@ -60,16 +78,50 @@ Match Directory::match(std::string_view connector, const Login& login, bool with
   }
   if (user == nullptr) return found;
   found.id = user->id;
-  if (!with_groups) return found;
-  for (const Resource* group : user->related)
-    if (group->exists()) found.groups.push_back(group->name);
-  // A removal holds when its group is renamed or deleted, since a login may have brought any of its names.
-  for (const Resource* group : user->left_groups) {
-    found.left_groups.push_back(group->name);
-    found.left_groups.insert(found.left_groups.end(), group->former_names.begin(), group->former_names.end());
-  }
-  std::ranges::sort(found.groups);
+  found.row = user->row;
+  if (with_groups) find_groups(connector, *user, login, found);
   return found;
+}
+
+void Directory::find_groups(std::string_view connector, const Resource& user, const Login& login,
+                            Match& found) const {
+  // A removal holds when its group is renamed or deleted, since a login may have brought any of its names.
+  const auto leave = [&](const Resource& group, WallTime when) {
+    if (when < login.stated) return;
+    found.left_groups.push_back(group.name);
+    found.left_groups.insert(found.left_groups.end(), group.former_names.begin(), group.former_names.end());
+  };
+  const std::vector<std::string> inherited = inheritance_of(connector, user, login.subject).groups;
+  for (const Resource* group : user.related) {
+    if (!group->row || std::ranges::count(inherited, group->id) > 0) continue;
+    if (group->exists()) {
+      found.groups.push_back(group->name);
+    } else {
+      leave(*group, group->row->updated());
+    }
+  }
+  for (const auto& [group, when] : user.left_groups) leave(*group, when);
+  std::ranges::sort(found.groups);
+}
+
+Inheritance Directory::inheritance_of(std::string_view connector, const Resource& user,
+                                      std::string_view subject) const {
+  Inheritance inherited;
+  if (!user.handover || handover_of(*user.handover).subject == subject) return inherited;
+  inherited.since = user.handover->updated();
+  for (const Resource* group : user.related) {
+    const rows::RowPtr row = table_.find(kStatements, membership_row_id(connector, group->id, user.id)).row;
+    if (row && row->updated() <= inherited.since) inherited.groups.emplace_back(group->id);
+  }
+  return inherited;
+}
+
+Inheritance Directory::inheritance(std::string_view connector, std::string_view user,
+                                   std::string_view subject) {
+  const auto lock = current();
+  const Resource* resource = tenant_of(connector).users.find(user);
+  if (resource == nullptr || (subject.empty() && !resource->subject.empty())) return {};
+  return inheritance_of(connector, *resource, subject);
 }
 
 Namesakes Directory::namesakes(std::string_view connector, std::string_view user) {
@@ -81,12 +133,16 @@ Namesakes Directory::namesakes(std::string_view connector, std::string_view user
   Stored stored = decode_stored(*resource->row);
   found.names = std::move(stored.former_names);
   found.names.insert(found.names.begin(), resource->name);
+  if (is_guest(stored.attributes))
+    for (std::string& address : addresses_of(stored.attributes)) found.names.push_back(std::move(address));
+  if (resource->handover) found.subjects.push_back(handover_of(*resource->handover).subject);
   if (const std::string_view id = find_string(stored.attributes, "externalId"); !id.empty())
     found.external_ids.emplace_back(id);
   std::vector<std::string> keys;
   for (const std::string& name : found.names) {
     keys.push_back(key_of(By::name, name));
     keys.push_back(key_of(By::former_name, name));
+    keys.push_back(key_of(By::guest_address, name));
   }
   for (const std::string& id : found.external_ids) keys.push_back(key_of(By::external_id, id));
   for (const std::string& key : keys) {

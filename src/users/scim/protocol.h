@@ -17,6 +17,7 @@ struct Request {
   const ResourceType* type = nullptr;          // null: the endpoint is another
   std::map<std::string, std::string> query{};  // names in lower case
   std::string body{};
+  bool put_clears_members = false;
 
   bool is_write() const { return method != "GET" && method != "HEAD"; }
 };
@@ -28,6 +29,7 @@ struct Response {
   int status = 200;
   std::string body{};
   std::vector<std::pair<std::string, std::string>> headers{};
+  std::string passed_over{};  // of a success: what administrators should know, in words
 };
 Response error_response(int status, std::string_view detail, std::string_view scim_type = {});
 Response error_response(const Error& error);
@@ -47,6 +49,8 @@ struct Plan {
   std::string action{}, target{};    // for the audit log
   bool may_change_status = false;    // of somebody who logs in
   std::string unlinked_subject{};    // whom the user stood for until now
+  bool shuts_user_out = false;       // who was active until now
+  std::string passed_over{};         // what the request has asked for in vain, in words
 };
 // The rows must be written before the next plan is made.
 Result<Plan> plan_write(const Request& request, Directory& directory, WallTime now);

@@ -34,6 +34,36 @@ Stored decode_stored(const rows::Row& row) {
   return stored;
 }
 
+std::string encode_handover(const Handover& handover) {
+  json::object body;
+  body["subject"] = handover.subject;
+  if (!handover.external_id.empty()) body["external_id"] = handover.external_id;
+  return json::serialize(body);
+}
+
+Handover handover_of(const rows::Row& row) {
+  const json::object body = state::fields_of(row);
+  return {std::string(find_string(body, "subject")), std::string(find_string(body, "external_id"))};
+}
+
+bool is_guest(const json::object& attributes) {
+  return lower(find_string(attributes, "userName")).find("#ext#") != std::string::npos ||
+         iequals(find_string(attributes, "userType"), "guest");
+}
+
+std::vector<std::string> addresses_of(const json::object& attributes) {
+  std::vector<std::string> addresses;
+  const json::array* emails = find_array(attributes, "emails");
+  if (emails == nullptr) return addresses;
+  for (const json::value& email : *emails) {
+    const json::object* parts = email.if_object();
+    if (parts == nullptr || find_string(*parts, "value").empty()) continue;
+    const bool is_first = find_bool(*parts, "primary").value_or(false);
+    addresses.emplace(is_first ? addresses.begin() : addresses.end(), find_string(*parts, "value"));
+  }
+  return addresses;
+}
+
 std::string new_resource_id(const rows::Table& table, const ResourceType& type, std::string_view connector,
                             const json::object& attributes) {
   std::string seed(connector);
@@ -62,6 +92,10 @@ std::string activity_row_id(std::string_view connector, std::string_view user) {
 
 std::string link_row_id(std::string_view connector, std::string_view user) {
   return resource_row_id(connector, user) + "/link";
+}
+
+std::string handover_row_id(std::string_view connector, std::string_view user) {
+  return resource_row_id(connector, user) + "/handover";
 }
 
 std::string membership_row_id(std::string_view connector, std::string_view group, std::string_view user) {

@@ -24,6 +24,18 @@ struct Stored {
 std::string encode_stored(const Stored& stored);
 Stored decode_stored(const rows::Row& row);  // empty for a tombstone
 
+// A guest has a name that no login has, and logs in under an address.
+bool is_guest(const json::object& attributes);
+std::vector<std::string> addresses_of(const json::object& attributes);  // the primary one first
+
+// Whom a user stood for when its link was last undone.
+struct Handover {
+  std::string subject;
+  std::string external_id{};  // that person's, if the provider has given the user to another; otherwise ""
+};
+std::string encode_handover(const Handover& handover);
+Handover handover_of(const rows::Row& row);
+
 // Two nodes that are asked for the same resource at once make the same row. No id is used twice.
 std::string new_resource_id(const rows::Table& table, const ResourceType& type, std::string_view connector,
                             const json::object& attributes);
@@ -32,6 +44,7 @@ bool is_resource_id(std::string_view text);
 std::string resource_row_id(std::string_view connector, std::string_view id);
 std::string activity_row_id(std::string_view connector, std::string_view user);
 std::string link_row_id(std::string_view connector, std::string_view user);
+std::string handover_row_id(std::string_view connector, std::string_view user);
 std::string membership_row_id(std::string_view connector, std::string_view group, std::string_view user);
 
 // Of two statements the later wins, also if its node had not heard of the other; within one second, the one

@@ -15,8 +15,24 @@ constexpr Duration kTurnPatience = 20s;    // Okta gives up after 60 s
 constexpr Duration kRetryLinksAfter = 5s;  // while the disk refuses them
 constexpr size_t kLinksPerWrite = 1000;
 
-Result<void> attach_scim(admin::RouteTable& /*table*/, admin::ControlPlane& plane) {
-  plane.offer<gateway::Provisioning>(plane.keep(std::make_unique<ScimService>(plane)));
+constexpr const char* kScimOperations = R"(
+paths:
+  /scim:
+    get:
+      operationId: getScim
+      summary: For each connector with SCIM, its users, its last request and the latest problems.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+)";
+
+Result<void> attach_scim(admin::RouteTable& table, admin::ControlPlane& plane) {
+  ScimService& service = plane.keep(std::make_unique<ScimService>(plane));
+  plane.offer<gateway::Provisioning>(service);
+  service.serve_overview(table);
   return {};
 }
 
@@ -38,9 +54,14 @@ runtime::Task<Result<void>> settle_on(admin::ControlPlane& plane, Directory& dir
 }  // namespace
 
 const admin::Extension& extension() {
-  static const admin::Extension kExtension{.unlisted_kinds = {kUsers, kGroups, kStatements},
-                                           .attach = attach_scim};
+  static const admin::Extension kExtension{
+      .unlisted_kinds = {kUsers, kGroups, kStatements}, .openapi = {kScimOperations}, .attach = attach_scim};
   return kExtension;
+}
+
+ScimService* service_of(const admin::ControlPlane& plane) {
+  const auto found = plane.services().find(typeid(ScimService));
+  return found == plane.services().end() ? nullptr : static_cast<ScimService*>(found->second);
 }
 
 ScimService::ScimService(admin::ControlPlane& plane)
@@ -90,9 +111,15 @@ gateway::Provisioned ScimService::judge(const identity::ConnectorSettings& conne
                                                           : gateway::Provisioned::allowed;
 }
 
-bool ScimService::add_groups(const identity::ConnectorSettings& connector, identity::Identity& user,
-                             identity::Proof proof) {
-  return connector.scim && lay_groups(connector, match(connector, user, proof, true), user);
+gateway::Provisioned ScimService::lay_over(const identity::ConnectorSettings& connector,
+                                           identity::Identity& user, identity::Proof proof) {
+  if (!connector.scim) return gateway::Provisioned::allowed;
+  if (is_shut()) return gateway::Provisioned::unavailable;
+  const Match found = match(connector, user, proof, true);
+  if (found.is_disabled) return gateway::Provisioned::disabled;
+  lay_attributes(*connector.scim, found, user);
+  lay_groups(connector, found, user);
+  return gateway::Provisioned::allowed;
 }
 
 runtime::Task<void> ScimService::link_loop() {
@@ -130,11 +157,16 @@ runtime::Task<bool> ScimService::write_links() {
     const Match found = directory_.match(link.connector, link.login, false);
     if (found.is_linked || link_row_id(link.connector, found.id) != row_id) continue;
     links.push_back(link_statement(directory_.table(), row_id, link.login.subject, plane_.now()));
+    // Dated as the handover, so that these removals take nothing from the newcomer's own login.
+    const Inheritance inherited = directory_.inheritance(link.connector, found.id, link.login.subject);
+    for (const std::string& group : inherited.groups)
+      links.push_back(statement(directory_.table(), membership_row_id(link.connector, group, found.id),
+                                rows::State::deleted, inherited.since));
     linked.push_back({link.connector, "scim:" + link.connector, link.settings, found.id});
     target = resource_row_id(link.connector, found.id).append(" ").append(link.login.subject);
   }
   if (links.empty()) co_return true;
-  if (links.size() > 1) target = std::to_string(links.size()) + " users";
+  if (linked.size() > 1) target = std::to_string(linked.size()) + " users";
   const admin::Caller caller{"scim", "scim", admin::Role::none, ""};
   runtime::Task<Result<json::object>> writing =
       plane_.write(std::move(links), caller, "scim_user.linked", std::move(target));
@@ -202,11 +234,37 @@ runtime::Task<Response> ScimService::write(const Call& call) {
       co_return error_response(503, "the change is saved, but repeat it: " + settled.error().message());
   }
   if (!plan) co_return error_response(plan.error());
+  if (plan->shuts_user_out && plan->passed_over.empty()) {
+    runtime::Task<bool> matching = matches_a_login(call, plan->id);
+    const bool is_known = co_await std::move(matching);
+    if (!is_known) plan->passed_over = "no login that Kith has seen matches this user, who is shut out";
+  }
+  if (!plan->passed_over.empty()) {
+    log_.warn("a SCIM request may not have done all that it was meant to",
+              {{"target", plan->target}, {"detail", plan->passed_over}});
+  }
   const std::function<Response()> responding = [this, &request, &plan] {
     return respond_to_write(request, *plan, directory_);
   };
   runtime::Task<Response> responded = compute(plane_.ports(), responding);
-  co_return co_await std::move(responded);
+  Response response = co_await std::move(responded);
+  if (!plan->passed_over.empty()) response.passed_over = plan->target + ": " + plan->passed_over;
+  co_return response;
+}
+
+runtime::Task<bool> ScimService::matches_a_login(const Call& call, std::string user) {
+  const Namesakes namesakes = directory_.namesakes(call.request.connector, user);
+  if (!namesakes.subjects.empty()) co_return true;
+  UserControl* control = plane_.routes()->stores->service<UserControl>();
+  const bool is_by_name = call.settings->match_attribute == identity::ScimSettings::Attribute::user_name;
+  const std::vector<std::string>& names = is_by_name ? namesakes.names : namesakes.external_ids;
+  for (const std::string& name : names) {
+    runtime::Task<std::vector<UserRecord>> finding = control->find_named(call.request.connector, name);
+    const std::vector<UserRecord> records = co_await std::move(finding);
+    const auto is_login = [&](const UserRecord& record) { return control->has_record(record); };
+    if (std::ranges::any_of(records, is_login)) co_return true;
+  }
+  co_return false;
 }
 
 }  // namespace kith::users::scim

@@ -8,7 +8,7 @@
 #include "admin/control_plane.h"
 #include "gateway/provisioning.h"
 #include "identity/scim_settings.h"
-#include "users/scim/protocol.h"
+#include "users/scim/activity.h"
 
 namespace kith::users::scim {
 
@@ -23,9 +23,13 @@ class ScimService final : public part::Part, public gateway::Provisioning {
   uint64_t revision() const override;
   gateway::Provisioned judge(const identity::ConnectorSettings& connector, const identity::Identity& user,
                              identity::Proof proof) override;
-  bool add_groups(const identity::ConnectorSettings& connector, identity::Identity& user,
-                  identity::Proof proof) override;
+  gateway::Provisioned lay_over(const identity::ConnectorSettings& connector, identity::Identity& user,
+                                identity::Proof proof) override;
   runtime::Task<void> serve(gateway::RequestContext& context, runtime::Loop& loop) override;
+
+  Directory& directory() { return directory_; }
+  // overview.cpp: GET /v1/scim, and this node's part of it.
+  void serve_overview(admin::RouteTable& table);
 
  private:
   using Settings = std::shared_ptr<const identity::ScimSettings>;
@@ -52,6 +56,8 @@ class ScimService final : public part::Part, public gateway::Provisioning {
   void end_turn();
   runtime::Task<Response> act_in_turn(const Call& call);
   runtime::Task<Response> write(const Call& call);
+  runtime::Task<bool> matches_a_login(const Call& call, std::string user);
+  runtime::Task<admin::ControlReply> overview();
   runtime::Task<void> link_loop();
   runtime::Task<bool> write_links();
 
@@ -59,6 +65,7 @@ class ScimService final : public part::Part, public gateway::Provisioning {
   runtime::Loop& control_;
   const Log log_;
   Directory directory_;
+  Activity activity_;
   bool is_turn_taken_ = false;
   runtime::Event turn_ended_, link_wanted_;
   runtime::Scope scope_;
@@ -67,5 +74,7 @@ class ScimService final : public part::Part, public gateway::Provisioning {
   std::map<std::string, WantedLink> wanted_links_;          // by the id of the row
   std::map<std::pair<std::string, int>, uint64_t> counts_;  // of responses, by connector and status
 };
+
+ScimService* service_of(const admin::ControlPlane& plane);
 
 }  // namespace kith::users::scim

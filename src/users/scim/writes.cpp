@@ -68,7 +68,12 @@ class WritePlanner {
     json::object kept;
     for (const std::string_view name : {type_.naming, std::string_view("externalId")})
       if (const json::value* value = find(stored_.attributes, name)) kept[name] = *value;
+    // A guest logs in under an address.
+    for (const std::string_view name : {"emails", "userType"})
+      if (const json::value* value = is_guest(stored_.attributes) ? find(stored_.attributes, name) : nullptr)
+        kept[name] = *value;
     stored_.attributes = std::move(kept);
+    plan_.shuts_user_out = is_user(type_) && former_->is_active;
     add_resource_row(rows::State::deactivated);
     plan_.may_change_status = is_user(type_);
     verb_ = "deleted";
@@ -79,23 +84,37 @@ class WritePlanner {
     KITH_TRY(Edit edit, request_.method == "PATCH" ? apply_patch(type_, stored_.attributes, body)
                                                    : read_resource(type_, body));
     const std::string old_name = attribute(type_.naming), old_external_id = attribute("externalId");
+    if (is_name_taken(find_string(edit.attributes, type_.naming))) {
+      const Error taken(Code::conflict, "this " + std::string(type_.naming) + " is taken", Side::client);
+      if (!former_ || (edit.active != false && !edit.names_members)) return taken;
+      edit.attributes[type_.naming] = old_name;
+      edit.passed_over = taken;
+    }
+    if (!former_ && edit.passed_over) return *edit.passed_over;
     const bool differs = stored_.attributes != edit.attributes;
     stored_.attributes = std::move(edit.attributes);
-    const std::string name = attribute(type_.naming);
-    const bool is_renamed = identity::ldap::fold_case(name) != identity::ldap::fold_case(old_name);
-    if (is_renamed && !directory_.find_by(request_.connector, type_, By::name, name).empty())
-      return Error(Code::conflict, "this " + std::string(type_.naming) + " is taken", Side::client);
+    const bool is_renamed =
+        identity::ldap::fold_case(attribute(type_.naming)) != identity::ldap::fold_case(old_name);
     if (!former_) plan_.id = new_resource_id(table_, type_, request_.connector, stored_.attributes);
     if (former_ && is_renamed) remember_name(old_name);
     if (differs) add_resource_row(rows::State::live);
     verb_ = former_ ? "updated" : "created";
-    if (!is_user(type_)) return change_members(edit);
+    if (!is_user(type_)) {
+      if (request_.method == "PUT" && !edit.names_members && !differs) put_without_members(edit);
+      return change_members(edit);
+    }
+    if (edit.passed_over) plan_.passed_over = edit.passed_over->message();
 
     const bool has_new_external_id = attribute("externalId") != old_external_id;
+    const bool is_replaced =
+        has_new_external_id && !old_external_id.empty() && !attribute("externalId").empty();
     const bool is_activated = edit.active == true && former_ && !former_->is_active;
     // A provider that has made an account anew takes over the user of that name, in one of these two ways.
-    if (is_activated || (has_new_external_id && !old_external_id.empty() && !attribute("externalId").empty()))
-      unlink();
+    // Whether that is another person shows at the next login, unless the provider has used both.
+    const bool is_newcomer = is_replaced && !former_->is_active;
+    if (is_activated || is_replaced) unlink(is_newcomer ? old_external_id : "");
+    if (is_newcomer) leave_all_groups();
+    plan_.shuts_user_out = edit.active == false && former_ && former_->is_active;
     // This node may not have heard of an activation, so a deactivation is always written. A repeated
     // `active: true` is not: it comes with each PUT, and would undo a deactivation on another node.
     if (is_activated || edit.active == false) {
@@ -108,6 +127,25 @@ class WritePlanner {
     return {};
   }
 
+  bool is_name_taken(std::string_view name) const {
+    return identity::ldap::fold_case(name) != identity::ldap::fold_case(attribute(type_.naming)) &&
+           !directory_.find_by(request_.connector, type_, By::name, name).empty();
+  }
+
+  // RFC 7644 section 3.5.1 allows both readings. Keycloak's plugin sends this when the last member goes. With
+  // a new name it is a rename, from a provider that sends members apart.
+  void put_without_members(Edit& edit) {
+    edit.removes_other_members = request_.put_clears_members;
+    if (!request_.put_clears_members && !directory_.related(request_.connector, type_, plan_.id).empty())
+      plan_.passed_over = "a PUT without members has left the group as it was: see scim.putClearsMembers";
+  }
+
+  void leave_all_groups() {
+    for (const Reference& group : directory_.related(request_.connector, type_, plan_.id))
+      plan_.rows.push_back(statement(table_, membership_row_id(request_.connector, group.id, plan_.id),
+                                     rows::State::deleted, now_));
+  }
+
   void remember_name(const std::string& name) {
     std::vector<std::string>& names = stored_.former_names;
     std::erase(names, name);
@@ -115,12 +153,21 @@ class WritePlanner {
     if (names.size() > kMaxFormerNames) names.erase(names.begin());
   }
 
-  void unlink() {
+  // left_id: the externalId of a person who has left for good, or "".
+  void unlink(std::string left_id) {
     const rows::RowPtr link = table_.find(kStatements, link_row_id(request_.connector, plan_.id)).row;
     if (!link || link->state != rows::State::live) return;
     const json::object fields = state::fields_of(*link);
     plan_.unlinked_subject = find_string(fields, "subject");
     plan_.rows.push_back(statement(table_, link->id, rows::State::deleted, now_));
+    plan_.rows.push_back(statement(table_, handover_row_id(request_.connector, plan_.id), rows::State::live,
+                                   now_, encode_handover({plan_.unlinked_subject, std::move(left_id)})));
+  }
+
+  // The provider that names such a member again means the user's present holder.
+  bool is_inherited(const std::string& user) const {
+    return table_.find(kStatements, handover_row_id(request_.connector, user)).row &&
+           std::ranges::count(directory_.inheritance(request_.connector, user, "").groups, plan_.id) > 0;
   }
 
   // Of a whole list only the difference is written. A member that is named alone always is, since this node
@@ -129,7 +176,7 @@ class WritePlanner {
     if (edit.removes_other_members) {
       for (const Reference& member : directory_.related(request_.connector, type_, plan_.id)) {
         const auto [named, is_new] = edit.members.try_emplace(member.id, false);
-        if (!is_new && named->second) edit.members.erase(named);
+        if (!is_new && named->second && !is_inherited(member.id)) edit.members.erase(named);
       }
     }
     size_t added = 0, removed = 0;
@@ -137,15 +184,21 @@ class WritePlanner {
     for (const auto& [user, is_member] : edit.members) {
       const rows::RowPtr row =
           is_resource_id(user) ? table_.find(kUsers, resource_row_id(request_.connector, user)).row : nullptr;
-      if (is_member && !row)
-        return mistake("invalidValue",
-                       "the member " + printable(utf8_prefix(user, 100)) + " is no user's id");
+      if (is_member && !row) {
+        if (!edit.passed_over)
+          edit.passed_over =
+              mistake("invalidValue", "the member " + printable(utf8_prefix(user, 100)) + " is no user's id");
+        // A user that is still on its way to this node must not lose the group.
+        if (table_.find(kGroups, resource_row_id(request_.connector, user)).row) continue;
+      }
       if (!is_resource_id(user) || (row && row->state != rows::State::live)) continue;
       plan_.rows.push_back(statement(table_, membership_row_id(request_.connector, plan_.id, user),
                                      is_member ? rows::State::live : rows::State::deleted, now_));
       ++(is_member ? added : removed);
       if (added + removed <= kMaxAuditedMembers) listed.append(is_member ? " +" : " -").append(user);
     }
+    if (edit.passed_over && removed == 0) return *edit.passed_over;
+    if (edit.passed_over) plan_.passed_over = edit.passed_over->message();
     members_note_ = added + removed <= kMaxAuditedMembers
                         ? listed
                         : " " + std::to_string(added) + " added, " + std::to_string(removed) + " removed";

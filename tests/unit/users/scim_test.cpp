@@ -253,7 +253,77 @@ TEST_F(Scim, a_link_outlasts_a_rename_and_keeps_the_groups_from_a_namesake) {
   EXPECT_EQ(a.match("s2", "ada").id, newcomer);
   a.set(ada, "active", "true");
   EXPECT_EQ(a.last.unlinked_subject, "s1");
+  EXPECT_EQ(a.match("s1", "bea").groups, Texts{"admins"});
+  EXPECT_EQ(a.match("s3", "bea").groups, Texts{});
+  const std::string whole = R"({"displayName":"admins","members":[{"value":")" + ada + "\"}]}";
+  a.send("PUT", "/Groups/" + group, whole);
   EXPECT_EQ(a.match("s3", "bea").groups, Texts{"admins"});
+}
+
+TEST_F(Scim, a_newcomer_over_an_inactive_user_gets_no_group_and_the_leaver_stays_out) {
+  for (const std::string leaver : {"00u1", "pairwise"}) {
+    ScimNode node;
+    const std::string user = node.add_user("j", R"(,"externalId":"00u1")");
+    node.change_member(node.add_group("payroll"), "add", user);
+    node.link(user, leaver);
+    node.set(user, "active", "false");
+    node.send("PUT", "/Users/" + user, R"({"userName":"j","externalId":"00u2","active":true})");
+    EXPECT_TRUE(node.directory.related("corp", user_type(), user).empty());
+    EXPECT_EQ(node.match("new", "j").id, user);
+    EXPECT_EQ(node.match(leaver, "j").is_disabled, leaver == "00u1");
+    node.now += 1s;
+    node.link(user, "new");
+    EXPECT_TRUE(node.match(leaver, "j").is_disabled);
+  }
+}
+
+TEST_F(Scim, a_removal_and_a_deleted_group_bind_only_earlier_logins) {
+  const std::string ada = a.add_user("ada"), left = a.add_group("left"), deleted = a.add_group("deleted");
+  for (const std::string& group : {left, deleted}) a.change_member(group, "add", ada);
+  const auto left_by_login_at = [this](WallTime stated) {
+    return a.directory.match("corp", {"s", By::name, {"ada"}, {}, stated}, true).left_groups;
+  };
+  const WallTime early = a.now;
+  a.change_member(left, "remove", ada);
+  const WallTime between = a.now + 1ms;
+  a.send("DELETE", "/Groups/" + deleted);
+  EXPECT_EQ(left_by_login_at(early), (Texts{"deleted", "left"}));
+  EXPECT_EQ(left_by_login_at(between), Texts{"deleted"});
+  EXPECT_EQ(left_by_login_at(a.now + 1ms), Texts{});
+}
+
+TEST_F(Scim, a_mistake_beside_a_removal_or_a_deactivation_is_passed_over) {
+  const std::string ada = a.add_user("ada", R"(,"title":"t")"), group = a.add_group("staff");
+  a.add_user("bea");
+  for (const std::string& odd :
+       Texts{R"({"value":")" + a.add_group("child") + "\"}", R"({"value":"x"})", "7"}) {
+    a.change_member(group, "add", ada);
+    const std::string operations = R"({"op":"add","path":"members","value":[)" + odd +
+                                   R"(]},{"op":"remove","path":"members","value":[")" + ada + "\"]}";
+    EXPECT_EQ(a.patch("/Groups/" + group, operations).status, 204) << odd;
+    EXPECT_NE(a.last.passed_over, "");
+    EXPECT_TRUE(a.directory.related("corp", group_type(), group).empty());
+  }
+  for (const std::string odd : {R"("nope":1)", R"("title":7)", R"("emails":[7])", R"("userName":"bea")"}) {
+    a.set(ada, "active", "true");
+    auto reply = a.patch("/Users/" + ada, R"({"op":"replace","value":{)" + odd + R"(,"active":false}})");
+    EXPECT_EQ(reply.text("userName") + reply.text("title"), "adat") << odd;
+    EXPECT_FALSE(reply.body.contains("emails"));
+    EXPECT_TRUE(a.match("", "ada").is_disabled);
+  }
+}
+
+TEST_F(Scim, only_a_guest_is_matched_by_an_address_and_that_has_to_be_verified) {
+  const std::string guest = a.add_user("m_home#EXT#@t", R"(,"emails":[{"value":"m@home"}])");
+  a.add_user("admin-k", R"(,"emails":[{"value":"k@t"}])");
+  EXPECT_EQ(a.match("s", "M@home").id, guest);
+  EXPECT_EQ(a.match("s", "k@t").id, "");
+  const Login unverified{"s", By::name, {}, {"m@home"}};
+  EXPECT_EQ(a.directory.match("corp", unverified, true).id, "");
+  a.send("DELETE", "/Users/" + guest);
+  EXPECT_TRUE(a.match("s", "m@home").is_disabled);
+  const std::string member = a.add_user("m@home");
+  EXPECT_EQ(a.match("s", "m@home").id, member);
 }
 
 TEST_F(Scim, a_deleted_user_is_barred_under_all_names_until_it_is_made_again) {

@@ -146,6 +146,34 @@ TEST_F(Users, a_record_is_written_only_when_it_changes) {
   EXPECT_EQ(node_.writes(), writes + 1);
 }
 
+TEST_F(Users, only_a_later_password_or_a_reset_ends_earlier_logins) {
+  const int64_t now_ms = unix_ms(runtime_.control().wall_now());
+  const std::string known = "time:" + std::to_string(now_ms - 60'000);
+  const std::pair<std::string, bool> cases[] = {{known, false},
+                                                {"time:" + std::to_string(now_ms - 90'000), false},
+                                                {"time:", false},
+                                                {"time:" + std::to_string(now_ms - 30'000), true},
+                                                {"time:" + std::to_string(now_ms + 3'600'000), true},
+                                                {"time:0", true}};
+  int number = 0;
+  for (const auto& [stamp, ends] : cases) {
+    const std::string name = "user" + std::to_string(++number);
+    const auto log_in = [&](const std::string& password, int64_t at_ms) {
+      Identity who = directory_entry(name, name);
+      who.authenticated = from_unix_ms(at_ms);
+      who.claims[std::string(identity::kPasswordClaim)].values = {password};
+      EXPECT_TRUE(node_.records.admit(who, Proof::login));
+      EXPECT_FALSE(who.claims.contains(identity::kPasswordClaim));
+      return who;
+    };
+    const Identity earlier = log_in(known, now_ms - 1000), later = log_in(stamp, now_ms + 10'000);
+    EXPECT_EQ(node_.records.decide(earlier, {}).lets_in(), !ends) << stamp;
+    EXPECT_TRUE(node_.records.decide(later, {}).lets_in()) << stamp;
+    const identity::Holding key{identity::Credential::personal_key, earlier.authenticated};
+    EXPECT_EQ(node_.records.decide(later, key).lets_in(), !ends) << stamp;
+  }
+}
+
 TEST_F(Users, of_two_people_who_got_one_name_on_two_nodes_the_first_keeps_it) {
   EXPECT_EQ(node_.log_in("ann", "2"), "ann");
   const UserRecord first{.connector = "ad", .subject = "ann", .immutable_id = "objectGUID=1"};

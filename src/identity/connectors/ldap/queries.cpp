@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "identity/connectors/ldap/entry_id.h"
+#include "identity/connectors/ldap/password_stamp.h"
 #include "identity/group_mapping.h"
 #include "identity/ldap/binary_ids.h"
 #include "identity/ldap/names.h"
@@ -77,6 +78,8 @@ Queries::Queries(const LdapConnectorConfig& config, metrics::RaisedGauges& fault
   std::set<std::string> wanted = {lower(username_key_), "uid", "memberof", "objectsid", "primarygroupid"};
   for (const auto& [claim, attribute] : claims_) wanted.insert(lower(attribute));
   for (const std::string& attribute : id_attributes(config)) wanted.insert(lower(attribute));
+  if (config.password_change_ends_logins)
+    wanted.insert(std::begin(kPasswordAttributes), std::end(kPasswordAttributes));
   attributes_.assign(wanted.begin(), wanted.end());
 }
 
@@ -188,6 +191,8 @@ runtime::Task<Result<Identity>> Queries::identify(Connection& connection, const 
     KITH_CO_TRY(groups, co_await groups_.find(connection, user));
   }
   Identity identity = identity_of(user, std::move(groups));
+  if (config_.password_change_ends_logins)
+    identity.claims[std::string(kPasswordClaim)].values.assign(1, password_stamp(user));
   if (const auto left = identity.claims.find(kIncompleteClaim); left != identity.claims.end()) {
     for (const std::string& claim : left->second.values)
       log_.warn("a claim is too large and is left out, so rules on it deny",

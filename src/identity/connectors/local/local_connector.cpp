@@ -8,6 +8,7 @@
 #include "crypto/password.h"
 #include "identity/connectors.h"
 #include "identity/password_pool.h"
+#include "identity/users.h"
 #include "runtime/sync.h"
 #include "state/stores.h"
 
@@ -19,6 +20,13 @@ Error wrong(std::string message) { return Error(Code::invalid, std::move(message
 const LocalUser* find_sorted(const std::vector<LocalUser>& users, const std::string& username) {
   const auto found = std::ranges::lower_bound(users, username, {}, &LocalUser::username);
   return found != users.end() && found->username == username ? &*found : nullptr;
+}
+
+// The salt is not in it, so it is of no use for guessing the password.
+void add_password_stamp(const LocalConnectorConfig& config, const LocalUser& user, ClaimMap& claims) {
+  if (!config.password_change_ends_logins) return;
+  const crypto::Digest digest = crypto::sha256(as_bytes(user.password_hash));
+  claims[std::string(kPasswordClaim)].values.assign(1, hex(ByteView(digest).first(8)));
 }
 
 }  // namespace
@@ -77,6 +85,7 @@ runtime::Task<Result<Identity>> LocalConnector::check_password(std::string usern
   const LocalUser* user = find(username);
   if (!*right || user == nullptr) co_return wrong_password();
   Identity identity = identity_of(config_.name, *user);
+  add_password_stamp(config_, *user, identity.claims);
   identity.authenticated = ports_.loop.wall_now();
   co_return identity;
 }
@@ -97,7 +106,10 @@ runtime::Task<Result<std::vector<Identity>>> LocalConnector::list_users() {
 
 runtime::Task<Result<std::optional<ClaimMap>>> LocalConnector::recheck(Identity identity) {
   std::optional<ClaimMap> claims;
-  if (const LocalUser* user = find(identity.subject)) claims = identity_of(config_.name, *user).claims;
+  if (const LocalUser* user = find(identity.subject)) {
+    claims = identity_of(config_.name, *user).claims;
+    add_password_stamp(config_, *user, *claims);
+  }
   co_return claims;
 }
 

@@ -62,10 +62,13 @@ rows::RowPtr version_of(const rows::Row* former, const std::string& id, rows::St
       rows::next_version(former, kAuthKeyKind, id, state, admin::stored_text(fields), now));
 }
 
-// Not for the callers of earlier releases, whose nodes cannot change a key that has this field.
-void note_maker(const admin::Caller& caller, json::object& fields) {
+void note_maker(const admin::Caller& caller, const gateway::Routes* routes, json::object& fields) {
   fields.erase("created_by");
-  if (!caller.team.empty() || !caller.token_id.empty()) fields["created_by"] = admin::maker_name(caller);
+  // A node of release 0.2.0 cannot change a key that has this field, so that release's callers leave it out.
+  const bool names_person =
+      caller.person && routes != nullptr && routes->config.compatibility >= Compatibility::v0_3;
+  if (names_person || !caller.team.empty() || !caller.token_id.empty())
+    fields["created_by"] = admin::maker_name(caller);
 }
 
 // The successor is a key of its own, so its use shows who has changed over, and the old one can be ended
@@ -95,7 +98,7 @@ runtime::Task<ControlReply> rotate_key(ControlPlane& plane, ControlRequest reque
 
   const std::string value = make_value(plane.ports().entropy);
   const std::string id = give_secret(secret_of(value), next);
-  note_maker(request.caller, next);
+  note_maker(request.caller, plane.routes().get(), next);
   next["first_key_id"] = first_key_id(old->id, fields);
   // That id opens the stored responses and files of the key's holder, which are not a lead's to read.
   if (!request.caller.team.empty() && find_string(fields, "created_by") != find_string(next, "created_by"))
@@ -147,7 +150,7 @@ FieldCheck prepare_auth_key(Draft& draft) {
       if (const json::value* kept = find(former, name)) draft.fields[name] = *kept;
     return std::nullopt;
   }
-  note_maker(*draft.caller, draft.fields);
+  note_maker(*draft.caller, draft.routes.get(), draft.fields);
   if (!secret) {
     const std::string value = make_value(draft.entropy);
     secret = secret_of(value);

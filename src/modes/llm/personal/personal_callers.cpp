@@ -49,7 +49,22 @@ PersonalChange end_keys_of(const storage::RowStore& all, const rows::RowPtr& hol
   return change;
 }
 
+PersonalChange end_key(const rows::RowPtr& row, WallTime now) {
+  PersonalChange change;
+  change.versions.push_back(personal_row(row.get(), row->id, "", now));
+  change.actor.name = "recheck";
+  change.action = "personal_key.deleted";
+  change.target = row->id;
+  return change;
+}
+
 }  // namespace
+
+struct PersonalCallers::Refused {
+  rows::RowPtr row, holder_row;
+  const identity::Identity& who;
+  gateway::UserChecks::Outcome outcome;
+};
 
 PersonalCallers::PersonalCallers(const SelfServiceConfig& service, const gateway::ModeServices& mode)
     : service_(service),
@@ -100,8 +115,11 @@ runtime::Task<PersonalCallers::Found> PersonalCallers::find_token(const gateway:
     Result<std::optional<identity::Identity>> bearer = co_await std::move(finding);
     if (!bearer) co_return Error(Code::unavailable, "The token cannot be verified right now.");
     std::optional<identity::Identity>& who = *bearer;
-    if (!who || (users_ != nullptr && users_->is_disabled(*who))) continue;
+    if (!who) continue;
+    auto holder = std::make_shared<Holder>();
+    holder->identities.push_back(*who);
     KITH_CO_TRY(Person person, person_of(service_, std::move(*who), stores_.rows(), context.now));
+    person.caller.holder = std::move(holder);
     person.caller.method = "bearer";
     co_return std::make_shared<const Caller>(std::move(person.caller));
   }
@@ -124,8 +142,9 @@ runtime::Task<PersonalCallers::Found> PersonalCallers::find_key(const gateway::R
     if (!row) continue;
     const CheckedKey* known = checked_.find(hex(hash));
     if (known != nullptr && known->row == row && context.now < known->until &&
+        known->revision == revision() &&
         known->holder_row == all.find(kPersonalKeyKind, known->holder_row->id))
-      co_return users_ != nullptr && users_->is_disabled(known->who) ? nobody : known->caller;
+      co_return known->caller;
     auto checking = check(row, hash, context.now);
     co_return co_await std::move(checking);
   }
@@ -140,7 +159,6 @@ runtime::Task<PersonalCallers::Found> PersonalCallers::check(rows::RowPtr row, c
   const rows::RowPtr holder_row = stores_.rows()->find(kPersonalKeyKind, KeyHolder::id_of(key.owner()));
   std::optional<KeyHolder> holder = holder_row ? KeyHolder::of(*holder_row) : std::nullopt;
   if (!holder) co_return holder_must_sign_in();
-  if (users_ != nullptr && users_->is_disabled(holder->identities.front())) co_return nobody;
   // Nobody would be asked about such a holder any more, and they could not delete the key.
   const std::string& connector = holder->identities.front().connector;
   const auto is_theirs = [&connector](const auto& each) { return each->name() == connector; };
@@ -148,36 +166,60 @@ runtime::Task<PersonalCallers::Found> PersonalCallers::check(rows::RowPtr row, c
       (page_ != nullptr && !page_->serves_users_of(connector)))
     co_return Error(Code::denied, "The users of your connector have no keys any more.", Side::client);
 
-  auto checking = user_checks_.check(holder->identities, holder->session, gateway::Patience::request);
+  const uint64_t judged = revision();
+  const identity::Holding holding{identity::Credential::personal_key, from_unix_ms(row->created_ms)};
+  auto checking =
+      user_checks_.check(holder->identities, holding, holder->session, gateway::Patience::request);
   const gateway::UserChecks::Outcome outcome = co_await std::move(checking);
-  if (outcome.standing == gateway::UserStanding::gone) {
-    if (user_checks_.refreshes().serves(holder->identities.front().connector))
-      co_return holder_must_sign_in();
-    admin::ControlPlane& plane = stores_.service<Metering>()->plane();
-    // A finding that is due again may be from before the user came back.
-    const bool is_fresh = loop_.wall_now() < outcome.until;
-    if (is_fresh && plane.store().find(kPersonalKeyKind, holder_row->id) == holder_row &&
-        !scope_.stopping()) {
-      PersonalChange change = end_keys_of(plane.store(), holder_row, holder->identities.front(), now);
-      scope_.spawn(write_holder_aside(loop_, plane, std::move(change)));
-    }
-    co_return Error(Code::unauthenticated, "The holder of this key no longer has an account.", Side::client);
+  if (!outcome.may_go_on()) {
+    const Refused refused{row, holder_row, holder->identities.front(), outcome};
+    co_return refuse(refused);
   }
-  if (!outcome.may_go_on())
-    co_return Error(Code::unavailable, "The holder of this key could not be checked for too long.");
   if (outcome.has_new_claims) keep_claims(holder_row, *holder);
   KITH_CO_TRY(Person person, person_of(service_, holder->identities.front(), stores_.rows(), now));
   const WallTime ends = key.ends(person.lifetime);
   if (now >= ends) co_return nobody;
 
   person.caller.key_id = row->id;
+  person.caller.holder = std::make_shared<const Holder>(
+      Holder{std::move(holder->identities), holder->session, holding.made, row->id});
   CheckedKey checked;
   checked.row = row;
   checked.holder_row = holder_row;
-  checked.who = std::move(holder->identities.front());
+  checked.revision = judged;
   checked.until = std::min(std::min(outcome.until, ends), WallTime(now + kCheckedKeyLasts));
   checked.caller = std::make_shared<const Caller>(std::move(person.caller));
   co_return checked_.put(hex(hash), std::move(checked)).caller;
+}
+
+uint64_t PersonalCallers::revision() const { return users_ != nullptr ? users_->revision() : 0; }
+
+// What can never work again is deleted, so that it is listed no more and leaves room for another key.
+PersonalCallers::Found PersonalCallers::refuse(const Refused& refused) {
+  using identity::Refusal;
+  const Refusal refusal = refused.outcome.refusal;
+  if (refused.outcome.standing != gateway::UserStanding::gone)
+    return Error(Code::unavailable, "The holder of this key could not be checked for too long.");
+  if (refusal == Refusal::disabled) return std::shared_ptr<const Caller>();
+  admin::ControlPlane& plane = stores_.service<Metering>()->plane();
+  const WallTime now = loop_.wall_now();
+  const auto is_latest = [&](const rows::RowPtr& row) {
+    return !scope_.stopping() && plane.store().find(kPersonalKeyKind, row->id) == row;
+  };
+  if (refusal == Refusal::revoked || refusal == Refusal::password_changed) {
+    if (is_latest(refused.row)) scope_.spawn(write_holder_aside(loop_, plane, end_key(refused.row, now)));
+    return Error(Code::unauthenticated,
+                 refusal == Refusal::revoked ? "This key ended when its holder was disabled."
+                                             : "This key ended when its holder's password was changed.",
+                 Side::client);
+  }
+  if (user_checks_.refreshes().serves(refused.who.connector)) return holder_must_sign_in();
+  // A finding that is due again may be from before the user came back.
+  if (now < refused.outcome.until && is_latest(refused.holder_row)) {
+    PersonalChange change = end_keys_of(plane.store(), refused.holder_row, refused.who, now);
+    scope_.spawn(write_holder_aside(loop_, plane, std::move(change)));
+  }
+  return Error(Code::unauthenticated, "The holder of this key no longer has an account.", Side::client);
 }
 
 // For a node that starts while the directory is down, which must not go back to older claims.

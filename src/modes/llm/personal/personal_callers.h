@@ -3,7 +3,7 @@
 #pragma once
 
 #include "gateway/mode.h"
-#include "modes/llm/routing/caller.h"
+#include "modes/llm/personal/holder_watch.h"
 
 namespace kith::gateway {
 class AccountPage;
@@ -35,20 +35,28 @@ class PersonalCallers {
   // Null when the request has no such key or token, or it has expired, or its holder is disabled. Fails with
   // unauthenticated, denied or unavailable, in words for the caller.
   runtime::Task<Found> authenticate(const gateway::RequestContext& context);
+  HolderWatch watch(gateway::RequestContext& context, const Caller& caller,
+                    std::function<void()> hang_up) const {
+    return {service_, node_, context, caller, std::move(hang_up)};
+  }
 
  private:
   static constexpr size_t kMaxCheckedKeys = 2048;  // each has its holder's claims
 
   struct CheckedKey {
     rows::RowPtr row, holder_row;
-    identity::Identity who;
+    uint64_t revision = 0;  // of the users
     WallTime until;
     std::shared_ptr<const Caller> caller;
   };
 
+  struct Refused;
+
   runtime::Task<Found> find_key(const gateway::RequestContext& context);
   runtime::Task<Found> find_token(const gateway::RequestContext& context);
   runtime::Task<Found> check(rows::RowPtr row, crypto::Digest hash, WallTime now);
+  Found refuse(const Refused& refused);
+  uint64_t revision() const;
   void keep_claims(const rows::RowPtr& holder_row, const KeyHolder& holder);
 
   const SelfServiceConfig& service_;

@@ -12,6 +12,8 @@
 
 namespace kith::modes::llm {
 
+struct Holder;  // personal/holder_watch.h
+
 struct Caller {
   std::string_view method;  // "api_key", "master_key" or "bearer"
   std::string key_id;
@@ -24,7 +26,8 @@ struct Caller {
   KeyLimits limits;
   std::optional<Budget> budget;  // of the holder of a personal key
   Strings tags;
-  std::string first_key_id;  // the key that this one replaces through rotations; else key_id
+  std::string first_key_id;              // the key that this one replaces through rotations; else key_id
+  std::shared_ptr<const Holder> holder;  // of a personal key, or a token of `kith login`
 
   bool is_master() const { return method == "master_key"; }
   bool restricts_models() const;

@@ -252,6 +252,8 @@ class Front final : public gateway::Mode {
       co_return;
     }
     Visit visit(services_, context, std::move(*caller), std::move(*user_path), dialect);
+    const HolderWatch watch =
+        services_.personal_callers.watch(context, *visit.caller, [&visit] { visit.hangup.happen(); });
     co_await route(visit, address);
   }
 

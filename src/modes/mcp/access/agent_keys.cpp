@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "admin/access/makers.h"
 #include "admin/api/kinds.h"
 #include "admin/control_plane.h"
 #include "base/text.h"
@@ -37,6 +38,7 @@ components:
         expires_at: {type: [string, "null"], format: date-time, default: null}
         value: {type: string, readOnly: true, description: The key itself. Only the response to POST has it.}
         redacted_value: {type: string, readOnly: true}
+        created_by: {type: string, readOnly: true, description: "The person who made it, from compatibility level 0.4."}
         active: {type: boolean, readOnly: true, description: "Enabled, not expired and not deactivated."}
 )";
 
@@ -81,9 +83,15 @@ admin::FieldCheck check_key_can_work(const admin::Draft& draft) {
 admin::FieldCheck prepare_agent_key(admin::Draft& draft) {
   if (admin::FieldCheck problem = check_key_can_work(draft)) return problem;
   if (draft.former) {
-    draft.fields["redacted_value"] = state::fields_of(*draft.former)["redacted_value"];
+    const json::object former = state::fields_of(*draft.former);
+    for (const std::string_view name : {"redacted_value", "created_by"})
+      if (const json::value* kept = find(former, name)) draft.fields[name] = *kept;
     return std::nullopt;
   }
+  // A node of an earlier release cannot import a key that has this field.
+  if (draft.caller != nullptr && draft.caller->person && draft.routes &&
+      draft.routes->config.compatibility >= Compatibility::v0_4)
+    draft.fields["created_by"] = admin::maker_name(*draft.caller);
   std::array<uint8_t, 32> random{};
   draft.entropy.fill(random);
   const std::string value = std::string(kAgentKeyPrefix) + base64url(random), hash = key_hash(value);

@@ -73,12 +73,18 @@ void add_revocation_scopes(Principal& principal, const std::string& connector) {
 }
 
 // Policies see the token's groups as it spells them, so only what SCIM has changed is carried over.
-void carry_over_groups(const identity::ClaimMap& before, const identity::ClaimMap& after,
-                       json::object& claims) {
+void carry_over_provisioned(const identity::ClaimMap& before, const identity::ClaimMap& after,
+                            json::object& claims) {
   const Strings none;
+  for (const auto& [name, claim] : before)
+    if (!after.contains(name)) claims.erase(name);
   for (const auto& [name, claim] : after) {
     const Strings& former = before.contains(name) ? before.at(name).values : none;
     if (claim.values == former) continue;
+    if (!claim.list && claim.values.size() == 1) {
+      claims[name] = claim.values.front();
+      continue;
+    }
     const std::set<std::string_view> had(former.begin(), former.end()),
         has(claim.values.begin(), claim.values.end());
     Strings values = jose::optional_texts(claims, name).value_or(former);
@@ -109,7 +115,7 @@ Result<std::shared_ptr<const crypto::TlsContext>> tls_profile(const gateway::Ser
 TokenVerifier::TokenVerifier(const gateway::ModeServices& services, const ProviderConfig& config)
     : node_(services.node),
       routes_(services.routes),
-      provisioning_(node_.stores.service<gateway::Provisioning>()),
+      users_(identity::users_of(&node_.stores)),
       loop_(node_.ports.loop) {
   if (!config.oauth_enabled) return;  // then the servers have not been checked
   for (const AuthorizationServerConfig& server : config.servers) add_server(services, server);
@@ -157,20 +163,16 @@ Task<Result<PrincipalPtr>> TokenVerifier::verify(std::string_view token) {
 // Its key, or its user's groups at SCIM, may have changed.
 bool TokenVerifier::is_outdated(const Principal& principal) const {
   if (principal.key) return present_key(*node_.stores.rows(), *principal.key) != principal.key;
-  if (provisioning_ == nullptr || principal.provisioned == provisioning_->revision()) return false;
-  return std::ranges::any_of(principal.body.identities, [this](const identity::Identity& user) {
-    return gateway::scim_connector(routes_, user.connector) != nullptr;
-  });
+  return principal.provisioned != 0 && principal.provisioned != users_->revision();
 }
 
 // With matchClaims, SCIM may deactivate somebody whose scope it cannot name.
-bool TokenVerifier::is_deprovisioned(const Principal& principal) const {
-  if (provisioning_ == nullptr || principal.provisioned == provisioning_->revision()) return false;
-  return std::ranges::any_of(principal.body.identities, [this](const identity::Identity& user) {
-    const identity::ConnectorSettings* connector = gateway::scim_connector(routes_, user.connector);
-    return connector != nullptr &&
-           provisioning_->judge(*connector, user, identity::Proof::token) == gateway::Provisioned::disabled;
-  });
+bool TokenVerifier::is_user_refused(const Principal& principal) const {
+  return is_outdated(principal) &&
+         std::ranges::any_of(principal.body.identities, [this](const identity::Identity& user) {
+           const identity::Decision decision = users_->decide(user, {identity::Credential::bearer_token});
+           return !decision.lets_in() && decision.refusal != identity::Refusal::unknown;
+         });
 }
 
 Task<Result<bool>> TokenVerifier::is_revoked(const Principal& principal) {
@@ -181,7 +183,7 @@ Task<Result<bool>> TokenVerifier::is_revoked(const Principal& principal) {
   if (principal.local && !local_) co_return true;
   if (principal.local) co_return co_await local_->is_revoked(*principal.local);
   if (principal.text.empty()) co_return false;
-  if (is_deprovisioned(principal)) co_return true;
+  if (is_user_refused(principal)) co_return true;
   if (!node_.store.is_elsewhere())
     co_return gateway::is_revoked(principal, node_.store.marked_at(principal.scopes, loop_.wall_now()));
   std::vector<store::Key> scopes = principal.scopes;
@@ -281,7 +283,7 @@ TokenVerifier::Made TokenVerifier::verify_local(const Server& server, std::strin
 
 TokenVerifier::Made TokenVerifier::verify_foreign(const Server& server, std::string_view token) {
   KITH_CO_TRY(identity::oidc::AcceptedToken accepted, co_await server.foreign->accept(token));
-  const uint64_t revision = provisioning_ != nullptr ? provisioning_->revision() : 0;
+  const uint64_t revision = users_ != nullptr ? users_->revision() : 0;
   KITH_CO_TRY(gateway::Identities users, server.foreign->identify(accepted));
   identity::oidc::Subject& who = accepted.access.subject;
   std::shared_ptr<Principal> principal =
@@ -292,18 +294,17 @@ TokenVerifier::Made TokenVerifier::verify_foreign(const Server& server, std::str
   for (const std::string& connector : server.foreign->connectors())
     add_revocation_scopes(*principal, connector);
   for (const identity::Identity& user : users) {
-    const identity::ConnectorSettings* connector = gateway::scim_connector(routes_, user.connector);
-    if (provisioning_ == nullptr || connector == nullptr) continue;
-    identity::Identity provisioned = user;
-    provisioning_->add_groups(*connector, provisioned, identity::Proof::token);
-    carry_over_groups(user.claims, provisioned.claims, principal->claims);
+    const identity::Decision decision =
+        identity::decide_user(users_, user, {identity::Credential::bearer_token});
+    if (!decision.lets_in()) co_return gateway::bearer_refusal(decision.refusal);
+    if (decision.claims) carry_over_provisioned(user.claims, *decision.claims, principal->claims);
+    if (decision.is_provisioned) principal->provisioned = revision;
   }
   for (const identity::Identity& user : users)
     if (user.subject != principal->subject)
       principal->scopes.push_back(gateway::scope_of(user.connector, user.subject));
   if (!users.empty()) principal->user_id = users.front().subject;
   principal->body.identities = std::move(users);
-  principal->provisioned = revision;
   co_return principal;
 }
 

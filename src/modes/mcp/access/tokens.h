@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "gateway/provisioning.h"
+#include "identity/users.h"
 #include "modes/mcp/access/authorization_server.h"
 #include "modes/mcp/access/principal.h"
 
@@ -46,11 +46,11 @@ class TokenVerifier {
   Made verify_local(const Server& server, std::string_view token);
   Made verify_foreign(const Server& server, std::string_view token);
   bool is_outdated(const Principal& principal) const;
-  bool is_deprovisioned(const Principal& principal) const;
+  bool is_user_refused(const Principal& principal) const;
 
   const gateway::Services& node_;
   const gateway::Routes& routes_;
-  gateway::Provisioning* const provisioning_;  // may be null
+  const identity::Users* const users_;  // may be null
   runtime::Loop& loop_;
   std::vector<std::unique_ptr<Server>> servers_;
   std::unique_ptr<gateway::LocalTokens> local_;

@@ -76,7 +76,9 @@ Task<Result<PresentUser>> find_present_user(Services& services, StoredGrant& sto
   const bool is_bare = identities.empty();
   if (is_bare) identities = bare_identities(user);
 
-  const auto checked = co_await services.user_checks.check(identities, user.session, patience);
+  auto checking =
+      services.user_checks.check(identities, {identity::Credential::grant}, user.session, patience);
+  const auto checked = co_await std::move(checking);
   present.until = checked.until;
   if (checked.standing == gateway::UserStanding::overdue)
     co_return Error(Code::unavailable, "the user could not be checked for too long", Side::upstream);

@@ -39,7 +39,9 @@ Task<Result<Approval>> approve_bearer(Services& services, const TokenRequest& re
   const Error refusal = invalid_request("The client may not act for this subject.");
   KITH_CO_TRY(Strings scopes, services.provider.grant_scopes(client, request.params.get("scope")));
   std::erase(scopes, "offline_access");
-  const auto checked = co_await services.user_checks.check(identities, {}, gateway::Patience::issuance);
+  auto checking = services.user_checks.check(identities, {identity::Credential::bearer_token}, {},
+                                             gateway::Patience::issuance);
+  const auto checked = co_await std::move(checking);
   if (!checked.may_go_on()) co_return refusal;
   KITH_CO_TRY_VOID(co_await services.attributes.load(client.attr_providers, identities));
   KITH_CO_TRY(const bool is_allowed, co_await authorize_identities(request.context, client, identities));

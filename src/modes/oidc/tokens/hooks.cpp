@@ -41,7 +41,9 @@ Task<Result<gateway::SessionBody>> session_of(Services& services, const User* us
                                                 services.deadline()));
   if (found.state != state::SessionState::live || !found.record) co_return gateway::SessionBody();
   KITH_CO_TRY(gateway::SessionBody body, gateway::decode_session_body(found.record->body));
-  const auto checked = co_await services.user_checks.check(body.identities, {}, gateway::Patience::request);
+  auto checking = services.user_checks.check(body.identities, {identity::Credential::session}, {},
+                                             gateway::Patience::request);
+  const auto checked = co_await std::move(checking);
   if (!checked.may_go_on()) body.identities.clear();
   co_return body;
 }

@@ -225,7 +225,9 @@ Task<Result<std::string>> grant_password(Services& services, const TokenRequest&
               requested_audiences(request.params, request.client.config.allowed_audiences));
   gateway::Identities identities(1);
   KITH_CO_TRY(identities.front(), co_await verify_user_password(services, request));
-  const auto checked = co_await services.user_checks.check(identities, {}, gateway::Patience::issuance);
+  auto checking =
+      services.user_checks.check(identities, {identity::Credential::grant}, {}, gateway::Patience::issuance);
+  const auto checked = co_await std::move(checking);
   if (!checked.may_go_on()) co_return invalid_grant("The user may not use this application.");
   KITH_CO_TRY_VOID(co_await request.context.attributes->load(request.client.attr_providers, identities));
   KITH_CO_TRY(const bool is_allowed,

@@ -1,0 +1,26 @@
+#include "identity/user_changes.h"
+
+namespace kith::identity {
+
+void note_user_changes(config::Reader& reader, const ConnectorSettings& connector, const std::string& path) {
+  const std::string password_key = path + ".passwordChangeEndsLogins";
+  const bool has_passwords = connector.has_directory() && connector.type != "continuity";
+  if ((has_passwords || reader.has("signals.receivers")) && !reader.has(password_key)) {
+    reader.note_change({Compatibility::v0_4, true, password_key,
+                        "A changed password ends the user's older sessions, tokens and keys. A directory's "
+                        "earlier changes count too.",
+                        "Set it to false to keep them."});
+  }
+  if (!connector.scim) return;
+  reader.note_change({Compatibility::v0_4, false, path + ".scim",
+                      "A removal from a group binds only earlier logins. A later login that lists the group "
+                      "has it.",
+                      "Remove the user from the group at the provider too, if you did so by SCIM alone."});
+  if (const std::string key = path + ".scim.putClearsMembers"; !reader.has(key)) {
+    reader.note_change({Compatibility::v0_4, true, key,
+                        "A PUT of a group that has no members and changes nothing else empties the group.",
+                        "Set it to false if your provider repeats groups without their members."});
+  }
+}
+
+}  // namespace kith::identity

@@ -1,0 +1,50 @@
+#include "modes/llm/personal/holder_watch.h"
+
+#include "gateway/policy/access.h"
+#include "gateway/under_way.h"
+#include "modes/llm/personal/person.h"
+#include "modes/llm/rows/kinds.h"
+
+namespace kith::modes::llm {
+namespace {
+
+constexpr std::chrono::milliseconds kFirstLookAtHolder = 1s;  // most calls are over by then
+
+}  // namespace
+
+HolderWatch::HolderWatch(const SelfServiceConfig& service, const gateway::Services& node,
+                         gateway::RequestContext& context, const Caller& caller,
+                         std::function<void()> hang_up) {
+  const std::shared_ptr<const Holder>& holder = caller.holder;
+  if (node.under_way == nullptr || (!holder && context.bearer != gateway::Bearer::valid)) return;
+  gateway::OpenStreams::Stream& stream =
+      *entry_.emplace(node.under_way->streams(), context, nullptr).stream();
+  // Who cuts a stream holds a reference to it.
+  stream.cut = [&stream, hang_up = std::move(hang_up)] {
+    stream.context.reason = "user refused";
+    stream.context.exchange.abort();
+    if (stream.is_open) hang_up();
+  };
+  stream.check_at = context.now + kFirstLookAtHolder;
+  gateway::StreamTerms& terms = stream.terms.emplace();
+  if (!holder) {
+    terms.holding = {identity::Credential::bearer_token};
+    terms.admits = [&context](const gateway::Identities& present) {
+      const gateway::Claims claims(present, &context.hook_effects.facts);
+      return context.app->has_policy_hooks ||
+             gateway::judge_request(*context.app, context.request(), claims).decision ==
+                 gateway::Decision::allow;
+    };
+    return;
+  }
+  stream.present = std::shared_ptr<const gateway::Identities>(holder, &holder->identities);
+  terms.holding = {identity::Credential::model_stream, holder->made};
+  terms.session = holder->session;
+  terms.admits = [&service, &node, holder](const gateway::Identities& present) {
+    const state::Rows* all = node.stores.rows();
+    return (holder->key_id.empty() || all->find(kPersonalKeyKind, holder->key_id)) &&
+           person_of(service, present.front(), all, node.ports.loop.wall_now()).has_value();
+  };
+}
+
+}  // namespace kith::modes::llm

@@ -1,0 +1,94 @@
+#include "users/provisioned_users.h"
+
+#include <algorithm>
+
+#include "base/text_search.h"
+#include "gateway/config.h"
+#include "identity/ldap/names.h"
+#include "users/scim/logins.h"
+#include "users/scim/service.h"
+
+namespace kith::users {
+namespace {
+
+using identity::ldap::fold_case;
+
+constexpr size_t kJoinersPerTurn = 512;  // read before the control loop gets to do something else
+
+void take_details(const json::object& attributes, UserRecord& user) {
+  const std::vector<std::string> addresses = scim::addresses_of(attributes);
+  if (!addresses.empty()) user.email = addresses.front();
+  user.name = find_string(attributes, "displayName");
+  const json::object* name = find_object(attributes, "name");
+  if (!user.name.empty() || name == nullptr) return;
+  user.name = find_string(*name, "givenName");
+  if (const std::string_view family = find_string(*name, "familyName"); !family.empty())
+    user.name.append(user.name.empty() ? "" : " ").append(family);
+}
+
+UserRecord joiner_of(const std::string& connector, const rows::Row& row) {
+  const json::object attributes = scim::decode_stored(row).attributes;
+  UserRecord user{.connector = connector, .subject = {}};
+  take_details(attributes, user);
+  user.username = find_string(attributes, "userName");
+  user.subject = fold_case(scim::is_guest(attributes) && !user.email.empty() ? user.email : user.username);
+  return user;
+}
+
+}  // namespace
+
+// JSON writes other characters in its own way.
+bool may_contain(std::string_view body, std::string_view lower_text) {
+  if (std::ranges::any_of(lower_text,
+                          [](char c) { return c == '"' || c == '\\' || static_cast<uint8_t>(c) < 0x20; }))
+    return true;
+  if (lower_text.empty()) return true;
+  // Every record is looked at, and most can be searched without a folded copy.
+  uint8_t bits = 0;
+  for (const char c : body) bits |= static_cast<uint8_t>(c);
+  if (bits < 0x80 && lower_text.find(' ') == std::string_view::npos) return icontains(body, lower_text);
+  return fold_case(body).find(lower_text) != std::string::npos;
+}
+
+const identity::ScimSettings* ProvisionedUsers::settings_of(std::string_view connector) const {
+  if (plane_ == nullptr || scim::service_of(*plane_) == nullptr) return nullptr;
+  const identity::ConnectorSettings* settings = gateway::scim_connector(*plane_->routes(), connector);
+  return settings != nullptr ? settings->scim.get() : nullptr;
+}
+
+runtime::Task<void> ProvisionedUsers::visit_joiners(std::string connector, std::string text,
+                                                    Visitor visitor) const {
+  if (plane_ == nullptr) co_return;
+  const std::shared_ptr<const gateway::Routes> routes = plane_->routes();
+  // The parts of a name are apart in the row.
+  const std::string word = text.substr(0, text.find(' '));
+  for (const identity::ConnectorConfig& each : routes->config.connectors) {
+    if ((!connector.empty() && each->name != connector) || settings_of(each->name) == nullptr) continue;
+    const std::vector<scim::Entry> users = scim::service_of(*plane_)->directory().unlinked(each->name);
+    for (size_t i = 0; i < users.size(); ++i) {
+      if (i % kJoinersPerTurn == kJoinersPerTurn - 1)
+        (void)co_await runtime::sleep(plane_->ports().loop, 1us);
+      if (users[i].is_active && may_contain(users[i].row->body, word))
+        visitor(joiner_of(each->name, *users[i].row));
+    }
+  }
+}
+
+void ProvisionedUsers::describe(UserRecord& nameless) const {
+  if (settings_of(nameless.connector) == nullptr) return;
+  scim::Directory& directory = scim::service_of(*plane_)->directory();
+  for (const scim::By by : {scim::By::name, scim::By::guest_address}) {
+    const auto found = directory.find_by(nameless.connector, scim::user_type(), by, nameless.subject);
+    if (!found.empty()) return take_details(scim::decode_stored(*found.front().row).attributes, nameless);
+  }
+}
+
+std::optional<bool> ProvisionedUsers::knows(const UserRecord& user) const {
+  const identity::ScimSettings* settings = settings_of(user.connector);
+  if (settings == nullptr) return std::nullopt;
+  const scim::Match found =
+      scim::service_of(*plane_)->directory().match(user.connector, scim::login_of(*settings, user), false);
+  return found.is_disabled || !found.id.empty();
+}
+
+}  // namespace kith::users

@@ -1,0 +1,33 @@
+// SCIM's users beside the records, for administrators: who has yet to log in, and whose login SCIM does not
+// know. On the control loop.
+#pragma once
+
+#include "admin/control_plane.h"
+#include "identity/scim_settings.h"
+#include "users/user_rows.h"
+
+namespace kith::users {
+
+class ProvisionedUsers {
+ public:
+  explicit ProvisionedUsers(const admin::ControlPlane* plane) : plane_(plane) {}  // null: there are none
+
+  // An active user of SCIM that no login is linked to, as a record under the name that a login would bring.
+  using Visitor = std::function<void(UserRecord user)>;
+  // connector: "" = any. It may skip who lacks `text`, whose case is folded.
+  runtime::Task<void> visit_joiners(std::string connector, std::string text, Visitor visitor) const;
+  // Adds the name and the address of the SCIM user that has this name.
+  void describe(UserRecord& nameless) const;
+  // Whether a SCIM user stands for this one. None: the connector has no `scim`.
+  std::optional<bool> knows(const UserRecord& user) const;
+
+ private:
+  const identity::ScimSettings* settings_of(std::string_view connector) const;
+
+  const admin::ControlPlane* const plane_;
+};
+
+// False only if a JSON text has no such part. lower_text: with its case folded.
+bool may_contain(std::string_view body, std::string_view lower_text);
+
+}  // namespace kith::users

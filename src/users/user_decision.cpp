@@ -1,0 +1,182 @@
+// The part of UserRecords that decides whether a user is still let in, and with which claims
+// (docs/decisions/0082-one-decision.md). Statuses, SCIM and changed passwords are inputs to nothing else.
+
+#include <algorithm>
+
+#include "identity/authentication.h"
+#include "identity/ldap/names.h"
+#include "identity/scim_settings.h"
+#include "identity/user_names.h"
+#include "users/user_records.h"
+
+namespace kith::users {
+namespace {
+
+using identity::Credential;
+using identity::Refusal;
+
+// A time beyond this waits until it is near. Otherwise a wrong clock would lock its user out until then.
+constexpr std::chrono::milliseconds kMembersClockError = 1min;
+
+// A disable finds and ends these in the session store, also by a name. So they go on when statuses are lost.
+bool is_in_session_store(Credential credential) {
+  return credential == Credential::session || credential == Credential::stream ||
+         credential == Credential::grant;
+}
+
+// Only a login is linked to its SCIM user.
+identity::Proof proof_of(const identity::Identity& user, Credential credential) {
+  const bool is_login = credential != Credential::bearer_token && credential != Credential::admin_token &&
+                        credential != Credential::model_stream &&
+                        !user.claims.contains(identity::kOfTokenClaim);
+  return is_login ? identity::Proof::login : identity::Proof::token;
+}
+
+// A provider may answer from a session of any age, so the time of such a login says nothing of the password.
+// The provider's signal ends those sessions. A grant of release 0.2.0 has no time.
+WallTime password_checked(const identity::Identity& user, const identity::Holding& holding) {
+  const bool is_known = identity::is_password_login(user) && user.authenticated != WallTime();
+  return is_known ? std::min(user.authenticated, holding.made) : holding.made;
+}
+
+bool is_same_claim(const identity::ClaimMap::value_type& one, const identity::ClaimMap::value_type& other) {
+  return one.first == other.first && one.second.values == other.second.values &&
+         one.second.list == other.second.list;
+}
+
+}  // namespace
+
+void UserRecords::consult(gateway::Provisioning* provisioning,
+                          std::vector<identity::ConnectorConfig> connectors) {
+  const std::lock_guard lock(connectors_mutex_);
+  // The sum in revision() must not fall when SCIM's part leaves it.
+  const uint64_t before = revision();
+  provisioning_ = gateway::has_scim(connectors) ? provisioning : nullptr;
+  connectors_ = std::move(connectors);
+  consulted_ = before + 1;
+}
+
+identity::ConnectorConfig UserRecords::settings_of(std::string_view connector) const {
+  const std::lock_guard lock(connectors_mutex_);
+  const auto found =
+      std::ranges::find_if(connectors_, [connector](const auto& each) { return each->name == connector; });
+  return found == connectors_.end() ? nullptr : *found;
+}
+
+uint64_t UserRecords::revision() const {
+  const gateway::Provisioning* provisioning = provisioning_.load();
+  return consulted_.load() + store_.table().revision(kUserStatuses) +
+         (provisioning != nullptr ? provisioning->revision() : 0);
+}
+
+DisabledUsers::Bars UserRecords::bars_of(const identity::Identity& user, bool with_names) const {
+  DisabledUsers::Bars bars;
+  if (store_.table().count(kUserStatuses) == 0) return bars;
+  const std::string& connector = identity::provider_of(user);
+  const WallTime latest = clock_.wall_now() + kMembersClockError;
+  disabled_.add_bars(user_key(connector, user.subject), false, latest, bars);
+  if (!with_names) return bars;
+  std::vector<std::string> names(1, identity::ldap::fold_case(identity::provider_subject(user)));
+  const auto add_name = [&](std::string_view claim) {
+    const auto found = user.claims.find(claim);
+    if (found == user.claims.end() || found->second.values.empty()) return;
+    std::string name = identity::ldap::fold_case(found->second.values.front());
+    if (!name.empty() && std::ranges::count(names, name) == 0) names.push_back(std::move(name));
+  };
+  add_name("email");
+  for (const std::string_view claim : identity::kLoginNameClaims) add_name(claim);
+  for (const std::string& name : names)
+    if (name != user.subject) disabled_.add_bars(user_key(connector, name), true, latest, bars);
+  return bars;
+}
+
+bool UserRecords::is_disabled(const identity::Identity& identity) const {
+  return disabled_.is_unknown() || bars_of(identity, true).is_disabled;
+}
+
+gateway::Provisioned UserRecords::provisioned(const identity::Identity& identity,
+                                              identity::Proof proof) const {
+  gateway::Provisioning* provisioning = provisioning_.load();
+  const identity::ConnectorConfig settings =
+      provisioning != nullptr ? settings_of(identity::provider_of(identity)) : nullptr;
+  return settings ? provisioning->judge(*settings, identity, proof) : gateway::Provisioned::allowed;
+}
+
+identity::Decision UserRecords::decide(const identity::Identity& user,
+                                       const identity::Holding& holding) const {
+  identity::Decision decision;
+  const auto refuse = [&decision](Refusal refusal) {
+    decision.refusal = refusal;
+    return decision;
+  };
+  const bool is_stored = is_in_session_store(holding.credential);
+  if (!is_stored && disabled_.is_unknown()) return refuse(Refusal::unknown);
+  const DisabledUsers::Bars bars = bars_of(user, !is_stored);
+  if (bars.is_disabled) return refuse(Refusal::disabled);
+  if (holding.made < bars.disabled) return refuse(Refusal::revoked);
+  if (password_checked(user, holding) < bars.password_changed) {
+    decision.password_changed = bars.password_changed;
+    return refuse(Refusal::password_changed);
+  }
+
+  gateway::Provisioning* provisioning = provisioning_.load();
+  const identity::ConnectorConfig settings =
+      provisioning != nullptr ? settings_of(identity::provider_of(user)) : nullptr;
+  if (settings && settings->scim) {
+    identity::Identity present;
+    present.connector = user.connector;
+    present.issuer = user.issuer;
+    present.subject = user.subject;
+    present.authenticated = user.authenticated;
+    present.claims = user.claims;
+    const gateway::Provisioned verdict =
+        provisioning->lay_over(*settings, present, proof_of(user, holding.credential));
+    if (verdict != gateway::Provisioned::allowed)
+      return refuse(verdict == gateway::Provisioned::disabled ? Refusal::deprovisioned : Refusal::unknown);
+    decision.is_provisioned = true;
+    if (!std::ranges::equal(user.claims, present.claims, is_same_claim))
+      decision.claims = std::move(present.claims);
+  }
+  decision.refusal = Refusal::none;
+  return decision;
+}
+
+identity::Identity identity_of(const UserRecord& user) {
+  identity::Identity known;
+  known.connector = user.connector;
+  known.subject = user.subject;
+  const auto add = [&known](std::string_view claim, const std::string& value) {
+    if (!value.empty()) known.claims[std::string(claim)].values.push_back(value);
+  };
+  add("sub", user.subject);
+  add(identity::kIdClaim, user.immutable_id);
+  // The subject of a user with an immutable id may be a name of long ago.
+  if (!user.immutable_id.empty() && user.username != user.subject)
+    add(identity::kProviderSubjectClaim, user.username);
+  add("username", user.username);
+  add("email", user.email);
+  if (user.is_email_unverified) add("email_verified", "false");
+  if (!user.groups.empty()) known.claims["groups"] = {user.groups, true};
+  return known;
+}
+
+std::vector<std::string> UserRecords::provisioned_groups(const UserRecord& user) const {
+  gateway::Provisioning* provisioning = provisioning_.load();
+  const identity::ConnectorConfig settings = settings_of(user.connector);
+  if (provisioning == nullptr || !settings || !settings->scim) return {};
+  identity::Identity known = identity_of(user);
+  known.claims.erase("groups");
+  provisioning->lay_over(*settings, known, identity::Proof::none);
+  return known.claims[identity::groups_claim_of(*settings->scim, settings->group_mapping.get())].values;
+}
+
+std::optional<UserRecords::Maker> UserRecords::maker(std::string_view connector,
+                                                     std::string_view subject) const {
+  std::optional<UserRecord> user = record(connector, subject, true);
+  if (!user) return std::nullopt;
+  Maker found{user->is_gone, identity_of(*user), std::move(user->lost_roles)};
+  if (!user->roles.empty()) found.identity.claims[role_claim_] = {std::move(user->roles), true};
+  return found;
+}
+
+}  // namespace kith::users

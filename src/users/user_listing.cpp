@@ -1,0 +1,130 @@
+// GET /v1/users, and how a user is shown there.
+#include <algorithm>
+#include <set>
+
+#include "base/text.h"
+#include "identity/ldap/names.h"
+#include "users/user_admin.h"
+
+namespace kith::users {
+namespace {
+
+using identity::ldap::fold_case;
+
+constexpr uint64_t kUsersShown = 100, kMaxUsersShown = 10'000;
+
+struct Listed {
+  std::string order, key;
+  const UserRecord* joiner = nullptr;  // null: find_by_key() has it
+};
+
+bool has_text(const UserRecord& user, const std::string& folded) {
+  return std::ranges::any_of(
+      std::array{&user.subject, &user.username, &user.name, &user.email},
+      [&folded](const std::string* text) { return fold_case(*text).find(folded) != std::string::npos; });
+}
+
+}  // namespace
+
+json::object UserAdmin::view_of(const UserRecord& user) const {
+  const std::string key = user_key(user.connector, user.subject);
+  json::array causes;
+  for (const DisabledUsers::Entry& entry : parts_.disabled.of(key))
+    causes.push_back(json::object{{"cause", to_string(entry.cause)},
+                                  {"actor", entry.status.actor},
+                                  {"reason", entry.status.reason},
+                                  {"since", format_rfc3339(entry.since)},
+                                  {"by_name", entry.status.is_by_name}});
+  const std::optional<bool> is_in_scim = provisioned_.knows(user);
+  const bool is_recorded = has_record(user);
+  UserRecord shown{
+      .connector = user.connector, .subject = user.subject, .name = user.name, .email = user.email};
+  if (!is_recorded) provisioned_.describe(shown);
+  const char* status = user.is_gone ? "gone" : "active";
+  if (!is_recorded && is_in_scim.has_value() && causes.empty()) status = "provisioned";
+  if (!causes.empty()) status = "disabled";
+  json::object view{{"id", hex(as_bytes(key))}, {"connector", user.connector},
+                    {"subject", user.subject},  {"username", user.username},
+                    {"name", shown.name},       {"email", shown.email},
+                    {"status", status},         {"disabled_by", std::move(causes)}};
+  if (is_in_scim && is_recorded) view["scim"] = *is_in_scim ? "matched" : "missing";
+  return view;
+}
+
+// A login is linked at its next use, so one from before the provider spoke may have a record and no link.
+runtime::Task<std::vector<UserRecord>> UserAdmin::find_joiners(std::string connector, std::string text) {
+  std::vector<UserRecord> joiners;
+  Visitor collect = [&joiners](UserRecord user) { joiners.push_back(std::move(user)); };
+  runtime::Task<void> visiting = provisioned_.visit_joiners(connector, fold_case(text), std::move(collect));
+  co_await std::move(visiting);
+  if (joiners.empty()) co_return joiners;
+  std::set<std::pair<std::string, std::string>> unseen;
+  for (const UserRecord& joiner : joiners) unseen.emplace(joiner.connector, joiner.subject);
+  Visitor strike = [&unseen](const UserRecord& user) {
+    for (const std::string* name : {&user.subject, &user.username, &user.email})
+      unseen.erase({user.connector, fold_case(*name)});
+  };
+  runtime::Task<void> striking = visit(connector, joiners.size() == 1 ? joiners.front().subject : "", strike);
+  co_await std::move(striking);
+  std::erase_if(joiners, [&unseen](const UserRecord& one) {
+    return unseen.erase({one.connector, one.subject}) == 0;
+  });
+  co_return joiners;
+}
+
+runtime::Task<admin::ControlReply> UserAdmin::list(admin::ControlRequest request) {
+  const uint64_t limit =
+      request.get("limit").empty() ? kUsersShown : parse_u64(request.get("limit")).value_or(0);
+  if (limit == 0 || limit > kMaxUsersShown)
+    co_return admin::control_failure(400, "limit: a number from 1 to " + std::to_string(kMaxUsersShown));
+  const std::optional<uint64_t> offset = request.get("offset").empty() ? 0 : parse_u64(request.get("offset"));
+  if (!offset) co_return admin::control_failure(400, "offset: a number");
+  const std::string wanted(request.get("status")), scim(request.get("scim")),
+      connector(request.get("connector"));
+  if (!wanted.empty() && wanted != "active" && wanted != "disabled" && wanted != "gone" &&
+      wanted != "provisioned")
+    co_return admin::control_failure(400, "status: active, disabled, gone or provisioned");
+  if (!scim.empty() && scim != "matched" && scim != "missing")
+    co_return admin::control_failure(400, "scim: matched or missing");
+  const std::string search = fold_case(request.get("search"));
+  std::vector<Listed> found;
+  const auto add = [&found](const UserRecord& user, const UserRecord* joiner) {
+    found.push_back({lower(user.username.empty() ? user.subject : user.username),
+                     user_key(user.connector, user.subject), joiner});
+  };
+  Visitor collect = [&](const UserRecord& user) {
+    if (!has_text(user, search)) return;
+    const json::object view = wanted.empty() && scim.empty() ? json::object() : view_of(user);
+    if ((wanted.empty() || find_string(view, "status") == wanted) &&
+        (scim.empty() || find_string(view, "scim") == scim))
+      add(user, nullptr);
+  };
+  runtime::Task<void> visiting = visit(connector, search, std::move(collect));
+  co_await std::move(visiting);
+  std::vector<UserRecord> joiners;
+  if (scim.empty() && (wanted.empty() || wanted == "provisioned")) {
+    runtime::Task<std::vector<UserRecord>> finding = find_joiners(connector, search);
+    joiners = co_await std::move(finding);
+  }
+  for (const UserRecord& joiner : joiners)
+    if (has_text(joiner, search)) add(joiner, &joiner);
+
+  const size_t first = std::min<uint64_t>(*offset, found.size());
+  const size_t end = std::min<uint64_t>(first + limit, found.size());
+  std::ranges::partial_sort(found, found.begin() + static_cast<ptrdiff_t>(end),
+                            [](const Listed& one, const Listed& other) {
+                              return std::tie(one.order, one.key) < std::tie(other.order, other.key);
+                            });
+  json::array users;
+  for (size_t i = first; i < end; ++i) {
+    const std::optional<UserRecord> user =
+        found[i].joiner != nullptr ? *found[i].joiner : find_by_key(found[i].key);
+    if (user) users.push_back(view_of(*user));
+  }
+  admin::ControlReply reply;
+  reply.body["users"] = std::move(users);
+  reply.body["matched"] = found.size();
+  co_return reply;
+}
+
+}  // namespace kith::users

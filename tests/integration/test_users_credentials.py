@@ -1,0 +1,301 @@
+"""Every kind of credential, crossed with every way to lose access or a group. Each use here needs the group staff."""
+
+import http.client
+import json
+import pathlib
+import re
+import unittest
+
+import test_identity_recheck as recheck
+from harness import ldap, oidc, websocket
+from harness.admin import MASTER_KEY, Api
+from harness.cluster import password_hash
+from harness.model_provider import Answer, ModelProvider
+from ldap_scene import GROUPS, allow, containers, user_dn
+from llm_nodes import chat_body
+
+DECISION = pathlib.Path(__file__).parents[2] / "src" / "identity" / "user_decision.h"
+SCIM_TOKEN = "scim-token-0123456789abcdef"
+STAFF = {"rules": [{"and": [recheck.STAFF]}]}
+SCRIPT = {"X-Requested-With": "tests", "Accept": "application/json"}
+
+
+# Each of these makes a credential for a person, and returns a function that says whether it works.
+
+
+def session(_, person):
+    return lambda: person.statuses("/echo/staff") == {200}
+
+
+def assertion(_, person):
+    return person.has_assertion
+
+
+def socket(_, person):
+    person.open_socket()
+    return person.has_socket
+
+
+def refresh_token(test, person):
+    party = test.party("strict")
+    tokens = party.login(person.browser, scope=recheck.OFFLINE)
+
+    def works():
+        response = party.refresh(tokens["refresh_token"])
+        tokens.update(response.json() if response.status == 200 else {})
+        return response.status == 200
+
+    return works
+
+
+def access_token(test, person):
+    party = test.party("strict")
+    token = party.login(person.browser, scope="openid groups")["access_token"]
+    return lambda: party.userinfo(token).status == 200
+
+
+def mcp_call(_, person):
+    person.open_mcp()
+    return lambda: person.has_mcp("staff_echo")
+
+
+def bind(test, person):
+    person.open_bind()
+
+    def works():
+        found = person.directory.search(user_dn(person.name), ldap.present("objectClass"), scope=0)
+        return found.code == 0
+
+    return works
+
+
+def make_key(person):
+    made = person.browser.request("POST", "/.kith/account/api/keys", json.dumps({"name": "laptop"}), SCRIPT)
+    return made.json()["value"]
+
+
+def personal_key(test, person):
+    api = Api(test.node.http_port, make_key(person))
+    return lambda: api.send("GET", "//v1/models").status == 200
+
+
+def open_call(test, credential):
+    before = len(test.east.requests)
+    test.east.queue(Answer(is_held=True))
+    connection = http.client.HTTPConnection("127.0.0.1", test.node.http_port, timeout=30)
+    test.addCleanup(connection.close)
+    body = json.dumps(chat_body("east/gpt-5", max_tokens=20))
+    connection.request("POST", "/v1/chat/completions", body, {"Authorization": f"Bearer {credential}"})
+    test.until(lambda: len(test.east.requests) > before, "the model is called")
+    connection.socket = connection.sock
+    return lambda: not recheck.is_cut(connection)
+
+
+def model_stream(test, person):
+    return open_call(test, make_key(person))
+
+
+def admin_token(test, person):
+    port = test.admin_ports["a"]
+    headers = {"Cookie": person.browser.cookies.header("127.0.0.1", "/"), "X-Requested-With": "tests"}
+    made = Api(port, None).send("POST", "/tokens", {"name": "script", "role": "operator"}, headers)
+    test.assertEqual(made.status, 201, made.body)
+    return lambda: Api(port, made.json()["value"]).send("GET", "/auth/me").status == 200
+
+
+def provider_token(test, person):
+    return test.realm.token(sub=person.name, groups=["staff"])
+
+
+def bearer_token(test, person):
+    api = Api(test.node.http_port, provider_token(test, person))
+    return lambda: api.send("GET", "//echo/staff").status == 200
+
+
+def bearer_socket(test, person):
+    headers = [("Authorization", f"Bearer {provider_token(test, person)}")]
+    client = websocket.Client(test.node.address, f"127.0.0.1:{test.provider.port}", "/ws", "", headers=headers)
+    test.addCleanup(client.close)
+    test.assertEqual(client.status, 101)
+    return lambda: not recheck.is_cut(client)
+
+
+def bearer_model_stream(test, person):
+    return open_call(test, provider_token(test, person))
+
+
+# By the names of identity::Credential.
+KINDS = {
+    "session": [session, assertion],
+    "stream": [socket],
+    "grant": [refresh_token, access_token, mcp_call],
+    "bearer_token": [bearer_token, bearer_socket, bearer_model_stream],
+    "ldap_bind": [bind],
+    "personal_key": [personal_key],
+    "model_stream": [model_stream],
+    "admin_token": [admin_token],
+}
+# No rule on groups applies to a bound client's own entry.
+WITHOUT_GROUP = {"bind"}
+
+
+class Table(unittest.TestCase):
+    def test_it_has_every_kind_of_credential(self):
+        listed = re.search(r"enum class Credential[^{]*\{(.*?)\}", DECISION.read_text(), re.S).group(1)
+        self.assertEqual(set(re.findall(r"^ *(\w+),", listed, re.M)), set(KINDS))
+        self.assertEqual(set(AtADirectory.kinds) | set(AtAProvider.kinds), set(KINDS))
+
+
+class Crossing:
+    """For a scene of test_identity_recheck. Each test is one way to lose something, with a user of that name."""
+
+    layout = "node"
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.node = cls.provider.nodes[0]
+        cls.admin = Api(cls.admin_ports["a"])
+
+    @classmethod
+    def customize(cls, config, node):
+        super().customize(config, node)
+        if "east" not in vars(cls):
+            cls.east = ModelProvider(cls.run_.ports.next())
+            cls.addClassCleanup(cls.east.close)
+        config["connectors"][0] |= {"scim": {"token": SCIM_TOKEN}, "passwordChangeEndsLogins": True}
+        config["server"] = {"master_key": MASTER_KEY}
+        config["admin"] |= {"connector": "corp", "roleClaim": "groups", "roles": {"operator": "staff"}}
+        config["providers"] = {"east": cls.east.config("openai", models=["gpt-5"])}
+        config["account"] = {"authentication": {"idps": ["corp"]}}
+        config["llm"] = {"selfService": {"enabled": True, "terms": [{"authorization": STAFF}]}}
+        if "bearer_token" in cls.kinds:
+            config["llm"]["policies"] = [allow("/", "corp", rule=recheck.STAFF)]
+        [wiki] = [app for app in config["apps"] if app["name"] == "wiki"]
+        wiki["authorization"] = STAFF
+
+    def scim(self, method, path, body=None):
+        reply = Api(self.node.http_port, SCIM_TOKEN).send(method, f"//.kith/scim/corp/v2{path}", body)
+        self.assertLess(reply.status, 300, reply.body)
+        return reply.json() if reply.body else None
+
+    def patch(self, resource, **operation):
+        self.scim("PATCH", resource, {"Operations": [operation]})
+
+    def provision(self, name):
+        return "/Users/" + self.scim("POST", "/Users", {"userName": name})["id"]
+
+    def make_staff(self, name):
+        """A group of SCIM's with the name of the one that the login brings."""
+        member = self.provision(name).removeprefix("/Users/")
+        return "/Groups/" + self.scim("POST", "/Groups", {"displayName": "staff", "members": [{"value": member}]})["id"]
+
+    def cross(self, name, lose, spared=()):
+        person = recheck.Person(self, name)
+        held = {use.__name__: use(self, person) for kind in self.kinds for use in KINDS[kind]}
+
+        def working():
+            return {use for use, works in held.items() if works()}
+
+        self.assertEqual(working(), set(held))
+        lose()
+        for use in sorted(set(held) - set(spared), reverse=True):
+            self.until(lambda: not held[use](), f"{use} ends")
+        self.assertEqual(working(), set(spared) & set(held))
+        return working
+
+    def test_an_administrator_disables_the_user_and_enables_them_again(self):
+        working = self.cross("disabled", lambda: self.admin.call("POST", "/users/disabled/disable"))
+        self.admin.call("POST", "/users/disabled/enable")
+        self.assertEqual(working(), set())
+
+    def test_scim_deactivates_the_user_and_activates_them_again(self):
+        user = self.provision("inactive")
+        working = self.cross("inactive", lambda: self.patch(user, op="replace", path="active", value=False))
+        self.patch(user, op="replace", path="active", value=True)
+        self.assertEqual(working(), set())
+
+    def test_scim_deletes_the_user(self):
+        user = self.provision("deleted")
+        self.cross("deleted", lambda: self.scim("DELETE", user))
+
+    def test_scim_removes_the_user_from_the_group(self):
+        group = self.make_staff("removed")
+        self.addCleanup(self.scim, "DELETE", group)
+        self.cross("removed", lambda: self.patch(group, op="remove", path="members"), WITHOUT_GROUP)
+
+    def test_scim_deletes_the_group(self):
+        group = self.make_staff("orphan")
+        self.cross("orphan", lambda: self.scim("DELETE", group), WITHOUT_GROUP)
+
+
+class AtADirectory(Crossing, recheck.Directory):
+    kinds = [kind for kind in KINDS if kind != "bearer_token"]
+    names = "stayer disabled inactive deleted removed orphan leaver mover robbed careful".split()
+
+    @classmethod
+    def prepare(cls):
+        entries = containers()
+        for name in cls.names:
+            entries.update(recheck.person_entry(name))
+        members = [user_dn(name) for name in cls.names]
+        entries[f"cn=staff,{GROUPS}"] = {"objectClass": ["groupOfNames"], "cn": ["staff"], "member": members}
+        options = {"top": "moduleload ppolicy", "database": "overlay ppolicy", "writable": True}
+        cls.slapd = ldap.Slapd(cls.run_, "slapd", entries, **options).start()
+
+    def reset(self, name):
+        self.change(user_dn(name), "replace", "userPassword", ldap.ssha("another password"))
+
+    def test_the_entry_is_deleted(self):
+        self.cross("leaver", lambda: self.delete("leaver"))
+
+    def test_the_directory_removes_the_user_from_the_group(self):
+        self.cross(
+            "mover", lambda: self.change(f"cn=staff,{GROUPS}", "delete", "member", user_dn("mover")), WITHOUT_GROUP
+        )
+
+    def test_the_password_is_reset(self):
+        self.cross("robbed", lambda: self.reset("robbed"))
+
+    def test_a_login_with_the_new_password_stays_and_brings_nothing_back(self):
+        thief = recheck.Person(self, "careful")
+        stolen = [use(self, thief) for use in (session, personal_key, admin_token)]
+        self.reset("careful")
+        self.password = "another password"
+        owner = recheck.Person(self, "careful")
+        own = [use(self, owner) for use in (session, personal_key, admin_token, refresh_token)]
+        self.assertEqual([works() for works in stolen], [False] * 3)
+        checks = self.checks("present")
+        self.until(lambda: all([works() for works in own]) and self.checks("present") > checks + 1, "two checks pass")
+
+
+class AtAProvider(Crossing, recheck.OpenId):
+    kinds = [kind for kind in KINDS if kind != "ldap_bind"]
+
+    @classmethod
+    def connector(cls):
+        return cls.realm.connector("corp", cls.provider.issuer, bearerTokens={"enabled": True})
+
+    def setUp(self):
+        self.realm.lifetime, self.realm.claims = 600, {"groups": ["staff"]}
+
+
+class WithLocalUsers(Crossing, recheck.Scene):
+    kinds = AtADirectory.kinds
+
+    @classmethod
+    def prepare(cls):
+        names = "disabled inactive deleted removed orphan robbed".split()
+        template = {**oidc.users()[0], "claims": {"groups": ["staff"]}}
+        cls.users = {name: {**template, "username": name} for name in names}
+
+    @classmethod
+    def connector(cls):
+        return {"type": "local", "enabled": True, "users": list(cls.users.values())}
+
+    def test_the_hash_is_replaced(self):
+        def replace():
+            self.users["robbed"]["passwordHash"] = password_hash("another password")
+            recheck.reload(self)
+
+        self.cross("robbed", replace)

@@ -1,0 +1,126 @@
+"""What administrators see of joiners and leavers, and all that one disable can end."""
+
+import json
+
+from harness.admin import API, MASTER_KEY, Api
+from harness.testing import seen_headers
+from test_admin_scim import TOKEN, ScimTest
+
+ENTERPRISE = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
+SCRIPT = {"X-Requested-With": "tests", "Content-Type": "application/json"}
+
+
+class AtLevel4(ScimTest):
+    connectors = {"corp": {"scim": {"token": TOKEN, "attributeMapping": {"unit": "department"}}}, "partner": {}}
+
+    @classmethod
+    def customize(cls, config, node):
+        super().customize(config, node)
+        config |= {"compatibility": "0.4", "server": {"master_key": MASTER_KEY}, "admin": {"connector": "corp"}}
+        config["apps"][0]["headers"].append({"name": "X-Unit", "value": "{{ corp.unit }}"})
+
+    def setUp(self):
+        self.admin = Api(self.nodes[0].http_port)
+
+    def post(self, browser, path, body=None):
+        return browser.request("POST", API + path, json.dumps(body or {}), SCRIPT)
+
+    def listed(self, query):
+        return [(one["username"], one["status"]) for one in self.admin.get(f"/users?{query}")["users"]]
+
+    def problems(self):
+        [corp] = self.admin.get("/scim")["connectors"]
+        return [one["detail"] for one in corp["problems"]]
+
+    def test_a_disable_names_what_remains_and_one_flag_ends_it(self):
+        lead = self.enter("lead", email="lead@corp.test", roles=["admin"])
+        keys = [self.post(lead, path, {"name": "ci"}).json()["id"] for path in ("/auth-keys", "/mcp-keys")]
+        bystander = self.admin.call("POST", "/auth-keys", {"name": "other"})["id"]
+        twin = self.enter("twin", "partner", email="Lead@corp.test")
+        poser = self.enter("poser", "partner", email="lead@corp.test", email_verified=False)
+        said = json.loads(self.kith("users", "disable", "lead", "--reason", "left & gone", "-o", "json"))
+        self.assertEqual(said["disabled_by"][0]["reason"], "left & gone")
+        self.assertEqual([key["id"] for key in said["made_keys"]], keys)
+        others = [(one["subject"], one["same_person"]) for one in said["other_accounts"]]
+        self.assertEqual((others, len(said["warnings"])), ([("poser", False), ("twin", True)], 2))
+        self.assertEqual(twin.get("/echo/partner").status, 200)
+        self.assertIn("left & gone", self.kith("admin", "audit", "search=disable"))
+
+        self.assertIn("other_accounts: 2", self.kith("users", "disable", "lead", "--everything"))
+        self.assert_ended(twin, "partner")
+        self.assertEqual(poser.get("/echo/partner").status, 200)
+        paths = (f"/auth-keys/{keys[0]}", f"/mcp-keys/{keys[1]}", f"/auth-keys/{bystander}")
+        self.assertEqual([self.admin.get(path)["active"] for path in paths], [False, False, True])
+        for query in ("reason=a%0Ab", "reason=" + "x" * 501, "everything=yes"):
+            self.assertEqual(self.admin.send("POST", f"/users/poser/disable?{query}").status, 400)
+
+    def test_an_operator_cannot_disable_an_admin(self):
+        operator = self.enter("otto", roles=["operator"])
+        self.enter("chief", roles=["admin"])
+        self.enter("chief", "partner", roles=["admin"])
+        asked = [self.post(operator, f"/users/chief/disable?connector={name}").status for name in ("corp", "partner")]
+        self.assertEqual(asked, [403, 200])
+
+    def test_a_token_loses_a_role_that_a_later_login_lacks(self):
+        made = self.post(self.enter("mover", roles=["admin"]), "/tokens", {"name": "t", "role": "admin"}).json()
+        script = Api(self.nodes[0].http_port, made["value"])
+        for roles, status in ((["admin", "x"], 200), ([], 401), (["admin"], 200)):
+            self.enter("mover", roles=roles)
+            self.assertEqual(script.send("GET", "/auth/me").status, status)
+
+    def test_a_joiner_is_found_before_the_first_login_and_once_after_it(self):
+        user = self.add_user("Joiner@corp.test")
+        self.change(user, name={"givenName": "Jo", "familyName": "Iner"})
+        for query in ("search=joiner", "search=jo+iner", "status=provisioned&search=joiner"):
+            self.assertEqual(self.listed(query), [("Joiner@corp.test", "provisioned")])
+        [found] = self.admin.get("/users?search=joiner")["users"]
+        self.assertEqual(self.admin.get(f"/users/{found['id']}")["name"], "Jo Iner")
+        self.admin.call("POST", f"/users/{found['id']}/disable")
+        self.assert_refused("s-joiner", email="joiner@corp.test")
+        self.admin.call("POST", f"/users/{found['id']}/enable")
+        self.enter("s-joiner", email="joiner@corp.test")
+        self.wait_for_link(user)
+        self.assertEqual(self.listed("search=joiner"), [("s-joiner", "active")])
+
+    def test_what_matches_nothing_is_visible(self):
+        self.enter("stray")
+        self.assertIn(("stray", "active"), self.listed("scim=missing"))
+        self.assertNotIn("stray", self.kith("users", "list", "--status", "provisioned"))
+        self.change(self.add_user("nobody@corp.test"), active=False)
+        self.assertRegex(self.problems()[0], "nobody@corp.test: no login")
+        self.call(400, "POST", "/Users", {})
+        for _ in range(3):
+            self.call(401, "GET", "/Users", token="wrong")
+        self.assertIn("userName is required", self.problems()[1])
+        self.assertRegex(self.kith("users", "scim"), r"(?s)nobody@corp.test.*last_request:.*POST +/Users +400")
+
+    def test_a_guest_is_deactivated_by_the_address(self):
+        user = self.add_user("mia_home.test#EXT#@corp.test", emails=[{"value": "mia@home.test"}])
+        guest = self.enter("s-mia", email="mia@home.test")
+        self.change(user, active=False)
+        self.assert_ended(guest)
+        self.assertNotIn("mia", "".join(self.problems()))
+
+    def test_an_attribute_is_a_claim_of_the_live_session(self):
+        user, browser = self.add_user("clerk", **{ENTERPRISE: {"department": "Sales"}}), self.enter("clerk")
+        for department in ("Sales", "Legal", None):
+            self.change(user, **{f"{ENTERPRISE}:department": department})
+            self.assertEqual(seen_headers(browser.get("/echo/corp")).get("x-unit") or None, department)
+
+    def test_a_later_login_has_the_group_that_an_earlier_one_lost(self):
+        user = self.add_user("back")
+        group, earlier = self.add_group("crew", user), self.enter("back", groups=["crew"], auth_time=1_700_000_000)
+        self.call(200, "PUT", f"/Groups/{group}", {"displayName": "crew"})
+        later = self.enter("back", groups=["crew"], auth_time=1_700_000_000)
+        self.assertEqual([self.groups(one) for one in (earlier, later)], ["", "crew"])
+
+    def test_the_groups_of_an_account_that_was_made_anew_are_removed_at_the_next_login(self):
+        user = self.add_user("anew@corp.test")
+        group = self.add_group("payroll", user)
+        self.enter("s-old", email="anew@corp.test")
+        self.wait_for_link(user)
+        self.change(user, active=False)
+        self.change(user, active=True)
+        self.assertEqual(self.groups(self.enter("s-new", email="anew@corp.test")), "")
+        self.nodes[0].wait_log("scim_user.linked", "s-new")
+        self.assertEqual(self.members(group), set())
