@@ -19,11 +19,12 @@ export interface User {
   username: string;
   name: string;
   email: string;
-  status: "active" | "disabled" | "gone";
-  disabled_by: { cause: string; actor: string; since: string }[];
+  status: "active" | "disabled" | "gone" | "provisioned";
+  disabled_by: { cause: string; actor: string; since: string; reason?: string }[];
+  scim?: "matched" | "missing";
 }
 
-type Details = User & Fields & { missing_nodes: string[] };
+type Details = User & Fields & { missing_nodes: string[]; other_accounts?: Fields[]; made_keys?: Fields[] };
 
 export const nameOf = (user: User) => user.name || user.username || user.email || user.subject;
 
@@ -107,6 +108,31 @@ const HOLDINGS: Holding[] = [
     columns: [plain("Name", "name"), plain("Role", "role"), plain("Team", "team"), time("Expires", "expires_at")],
   },
   {
+    field: "made_keys",
+    id: "id",
+    title: "Keys that they made for others",
+    columns: [
+      plain("Name", "name"),
+      { name: "Kind", cell: (key) => (key.kind === "mcp_key" ? "MCP key" : "Auth key") },
+      plain("Made by", "created_by"),
+      time("Expires", "expires_at"),
+    ],
+  },
+  {
+    field: "other_accounts",
+    id: "id",
+    title: "Accounts with the same address",
+    columns: [
+      {
+        name: "User",
+        cell: (account) => <Link to={withQuery("/users", { id: String(account.id) })}>{text(account.username)}</Link>,
+      },
+      plain("Connector", "connector"),
+      { name: "Status", cell: (account) => label(String(account.status)) },
+      { name: "Same person", cell: (account) => (account.same_person ? "Yes" : "Not certain") },
+    ],
+  },
+  {
     field: "mcp_accounts",
     id: "app",
     title: "Connected accounts",
@@ -156,6 +182,8 @@ function HoldingCard({ holding, items, onChange }: { holding: Holding; items: Fi
 export function UserPage({ id, connector }: { id: string; connector: string }) {
   const { data: user, error, refresh } = usePoll<Details>(withQuery(itemPath("/users", id), { connector }), 15_000);
   const [warnings, setWarnings] = useState<string[]>([]);
+  const [reason, setReason] = useState("");
+  const [everything, setEverything] = useState(false);
   const enabling = useAction();
   const may = useMay();
   if (!user) {
@@ -168,12 +196,18 @@ export function UserPage({ id, connector }: { id: string; connector: string }) {
   }
   const name = nameOf(user);
   const change = async (verb: "disable" | "enable") => {
-    const path = `${itemPath("/users", user.id)}/${verb}`;
+    const choices: Record<string, string> = verb === "disable" ? { reason, everything: everything ? "true" : "" } : {};
+    const path = withQuery(`${itemPath("/users", user.id)}/${verb}`, choices);
     const reply = await call<User & Confirmation & { warnings: string[] }>("POST", path);
     if (verb === "disable" || reply.status !== "disabled") announce(`${name} is ${verb}d.`, reply);
     setWarnings(reply.warnings);
+    setReason("");
+    setEverything(false);
     refresh();
   };
+  const hasRemains =
+    (user.made_keys ?? []).length > 0 ||
+    (user.other_accounts ?? []).some((account) => account.same_person && account.status !== "disabled");
   const held = HOLDINGS.map((holding) => ({ holding, items: (user[holding.field] ?? []) as Fields[] })).filter(
     ({ items }) => items.length > 0,
   );
@@ -186,13 +220,24 @@ export function UserPage({ id, connector }: { id: string; connector: string }) {
             Enable
           </button>
         )}
-        {user.status !== "disabled" && may("POST /users/{id}/disable") && (
+        {(user.status !== "disabled" || hasRemains) && may("POST /users/{id}/disable") && (
           <Confirm
             verb="Disable"
             object={name}
-            consequence="Their sessions, tokens and keys end on every node, and they cannot log in. Enabling them again brings none of it back."
+            consequence="Their sessions, tokens and personal keys end on every node, and they cannot log in. Enabling them again brings none of it back."
             action={() => change("disable")}
-          />
+          >
+            <label className="field">
+              Reason
+              <input maxLength={120} value={reason} onChange={(event) => setReason(event.target.value)} />
+            </label>
+            {hasRemains && (
+              <label className="row">
+                <input type="checkbox" checked={everything} onChange={(event) => setEverything(event.target.checked)} />
+                Also end their other accounts, and the keys that they made for others
+              </label>
+            )}
+          </Confirm>
         )}
       </PageHead>
       <Notice>{(enabling.error ?? error)?.message}</Notice>
@@ -200,9 +245,12 @@ export function UserPage({ id, connector }: { id: string; connector: string }) {
       <Notice tone="warn">
         {user.missing_nodes.length > 0 && `What they hold on ${some(user.missing_nodes)} may be missing.`}
       </Notice>
-      {user.disabled_by.map(({ cause, actor, since }) => (
+      <Notice tone="warn">
+        {user.scim === "missing" && "No SCIM user matches this login, so the provider cannot deactivate it."}
+      </Notice>
+      {user.disabled_by.map(({ cause, actor, since, reason: why }) => (
         <Notice key={cause} tone="warn">
-          Disabled by {actor || cause}, {relative(since)}.
+          Disabled by {actor || cause}, {relative(since)}.{why && ` Reason: ${why}`}
         </Notice>
       ))}
       <div className="columns">

@@ -6,6 +6,7 @@ import { Card, Choice, Notice, PageHead, Search } from "../ui/basics";
 import { text } from "../ui/format";
 import { Link, useQuery } from "../ui/router";
 import { type Column, PAGE_SIZE, Pager, Table } from "../ui/Table";
+import { ProvisioningCard, useProvisioned } from "./Provisioning";
 import { nameOf, type User, UserPage, UserStatus } from "./User";
 
 const COLUMNS: Column<User>[] = [
@@ -23,10 +24,18 @@ const COLUMNS: Column<User>[] = [
   { name: "Connector", cell: (user) => user.connector },
 ];
 
+const STATUSES = { all: "All", active: "Active", disabled: "Disabled", gone: "Gone" };
+const WITH_SCIM = { ...STATUSES, provisioned: "Provisioned", missing: "Not in SCIM" };
+
+function filterOf(status: string) {
+  return { status: status === "all" || status === "missing" ? "" : status, scim: status === "missing" ? status : "" };
+}
+
 function UserList() {
+  const provisioned = useProvisioned();
   const [query, setQuery] = useState({ search: "", status: "all", offset: 0 });
   const { data, error } = usePoll<{ users: User[]; matched: number }>(
-    withQuery("/users", { ...query, status: query.status === "all" ? "" : query.status, limit: PAGE_SIZE }),
+    withQuery("/users", { ...query, ...filterOf(query.status), limit: PAGE_SIZE }),
     15_000,
   );
   const search = useCallback(
@@ -40,7 +49,7 @@ function UserList() {
         <Choice
           name="Status"
           value={query.status}
-          options={{ all: "All", active: "Active", disabled: "Disabled", gone: "Gone" }}
+          options={provisioned.length > 0 ? WITH_SCIM : STATUSES}
           onChange={(status) => setQuery({ ...query, status, offset: 0 })}
         />
         <Search name="Name or e-mail" onSearch={search} />
@@ -56,6 +65,9 @@ function UserList() {
         />
         <Pager offset={query.offset} total={data?.matched ?? 0} onMove={(offset) => setQuery({ ...query, offset })} />
       </Card>
+      {provisioned.map((each) => (
+        <ProvisioningCard key={each.connector} of={each} />
+      ))}
     </>
   );
 }

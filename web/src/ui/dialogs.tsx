@@ -89,10 +89,12 @@ interface ConfirmProps {
   action: () => Promise<void>;
   /** In a table row. */
   quiet?: boolean;
+  /** Further choices, below the consequence. */
+  children?: ReactNode;
 }
 
 /** A button for what cannot be undone. */
-export function Confirm({ verb, object, consequence, action, quiet }: ConfirmProps) {
+export function Confirm({ verb, object, consequence, action, quiet, children }: ConfirmProps) {
   const [open, setOpen] = useState(false);
   const { busy, error, run, clear } = useAction();
   return (
@@ -111,6 +113,7 @@ export function Confirm({ verb, object, consequence, action, quiet }: ConfirmPro
             {verb} {object}?
           </AlertDialog.Title>
           <AlertDialog.Description className="muted">{consequence}</AlertDialog.Description>
+          {children}
           <Notice>{error?.message}</Notice>
           <div className="buttons">
             <AlertDialog.Cancel>Cancel</AlertDialog.Cancel>
