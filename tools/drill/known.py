@@ -156,10 +156,17 @@ KNOWN = [
         ["scim-deactivate"],
         ["scim-activate"],
         ["regions"],
+        ["previous-release"],
     ),
     # SCIM's groups
-    Known("an-admin-token-outlasts-a-removal-from-its-group", ["taken"], ["personal admin token"], ["leave-group"]),
-    Known("a-newcomer-gets-the-groups-of-a-leaver", ["taken"], ["leaver's group"], steps=["reuse-name"]),
+    Known(
+        "an-admin-token-outlasts-a-removal-from-its-group",
+        ["taken"],
+        ["personal admin token"],
+        ["leave-group"],
+        circumstances=["previous-release"],
+    ),
+    Known("a-newcomer-gets-the-groups-of-a-leaver", ["taken"], ["leaver's group"], circumstances=["previous-release"]),
 ]
 
 

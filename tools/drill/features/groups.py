@@ -3,10 +3,10 @@
 from typing import Optional
 
 from ..model import Fact, Store, of
-from ..node import Node
+from ..node import Node, verdict
 from ..parts import USERS, Part, need
 from ..world import LOGGED_IN, World
-from .logins import try_login
+from .logins import GROUPS, claims_of, try_login
 from .scim import SCHEMAS, Resource, patch, reaches_everywhere, resource, send
 
 part = Part(needs=["scim"])
@@ -14,6 +14,7 @@ part = Part(needs=["scim"])
 
 @part.hook
 def prepare(world: World) -> None:
+    world.connector["bearerTokens"] = {"enabled": True}
     rule = {"and": [{"contains": ["{{ corp.groups }}", "admins"]}]}
     world.settings["apps"].append(world.app("admins", {**LOGGED_IN, "authorization": {"rules": [rule]}}))
 
@@ -50,8 +51,13 @@ def join_group(world: World, user: str, at: Node) -> None:
 @part.act(weight=2)
 def leave_group(world: World, user: str, at: Node) -> None:
     """SCIM removes {user} from the group admins at {at}."""
+    earlier = world.realm.token(None, None, sub=user, **claims_of(user))
     write = _change(world, user, at, "remove").write
-    world.take(_membership(world, user), write)
+    membership = _membership(world, user)
+    # scim.md: a removal binds what the provider has issued before. A later login that lists the group has it.
+    if "admins" in GROUPS[user]:
+        membership.probe = lambda node: verdict(node.send("GET", "/admins", bearer=earlier))
+    world.take(membership, write)
     world.model.sweep(of("personal admin token", user=user), write)
 
 

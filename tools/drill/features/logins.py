@@ -9,7 +9,7 @@ from ..world import Broken, World, soon
 
 part = Part()
 # Every login of ann has the group. Bob has it only from SCIM.
-GROUPS = {"ann": ["admins"], "bob": []}
+GROUPS: dict[str, list[str]] = {"ann": ["admins"], "bob": []}
 
 
 def claims_of(user: str) -> dict[str, object]:

@@ -1,3 +1,4 @@
 topology one-node
+parts releases
 join-group bob a
 reuse-name a

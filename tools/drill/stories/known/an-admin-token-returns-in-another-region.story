@@ -1,4 +1,5 @@
 topology regions
+parts releases
 make-own-token c
 scim-deactivate ann b
 scim-activate ann a

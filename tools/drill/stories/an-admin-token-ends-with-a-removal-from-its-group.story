@@ -1,0 +1,3 @@
+topology one-node
+make-own-token a
+leave-group ann a

@@ -1,0 +1,4 @@
+topology regions
+make-own-token c
+scim-deactivate ann b
+scim-activate ann a
