@@ -39,6 +39,12 @@ bool is_grant(const store::SessionView& found) {
          !found.record->scopes.empty();
 }
 
+bool is_grant(const replication::StateEntry& state) {
+  if (state.store != StoreId::session) return false;
+  const auto entry = store::SessionEntry::decode(state.state);
+  return entry && entry->record && state::is_mode_record(*entry->record) && !entry->record->scopes.empty();
+}
+
 bool has_grants(const store::SessionTable& table, WallTime now) {
   for (size_t shard = 0; shard < store::SessionTable::kShards; ++shard) {
     const auto listed = table.list(shard, now);
@@ -83,7 +89,9 @@ void StateJournal::load() {
     is_damaged_ = true;
     log_.error("the disk did not take all revocations before the last stop", {{"directory", directory()}});
   }
+  is_outdated_ = names && std::find(names->begin(), names->end(), kOutdatedName) != names->end();
   Result<void> opened = open_files();
+  if (opened && is_outdated_) opened = replace_outdated_files();
   if (!opened && opened.error().code() != Code::conflict) {
     is_damaged_ = true;
     log_.error("the files of the journal cannot be used, and are set aside",
@@ -101,11 +109,41 @@ void StateJournal::load() {
 Result<void> StateJournal::open_files() {
   journal::Recovery::Stores stores{
       .apply_op = [this](const replication::Op& op) { table_.apply(op, opened_); },
-      .apply_state = [this](const replication::StateEntry& state) { table_.apply(state, opened_); },
+      .apply_state = [this](const replication::StateEntry& state) { take(state); },
       .note_gap = [this] { is_damaged_ = true; }};
   KITH_TRY(journal_,
            Journal::open(options_.files, disk_, ports_.loop, ports_.entropy, std::move(stores), log_));
   return {};
+}
+
+void StateJournal::take(const replication::StateEntry& state) {
+  if (is_outdated_ && is_grant(state)) {
+    has_dropped_grants_ = true;
+    return;
+  }
+  table_.apply(state, opened_);
+  if (is_outdated_) early_.emplace_back(state.store, state.key);
+}
+
+// The files must not give the grants to a later start, so what is kept goes into new ones. The flag stands
+// for it until it is there.
+Result<void> StateJournal::replace_outdated_files() {
+  if (has_dropped_grants_) {
+    log_.warn("an earlier release has run meanwhile, so the grants on the disk are dropped",
+              {{"directory", directory()}});
+    is_damaged_ = true;
+    journal_.reset();
+    KITH_TRY_VOID(write_flag(true));
+    has_flag_ = true;
+    KITH_TRY(const std::vector<std::string> names, disk_.list(directory()));
+    for (const std::string& name : names)
+      if (is_journal_file(name)) KITH_TRY_VOID(disk_.remove(directory() + "/" + name));
+    KITH_TRY_VOID(open_files());
+  } else {
+    early_.clear();
+  }
+  is_outdated_ = false;
+  return disk_.remove(directory() + "/" + std::string(kOutdatedName));
 }
 
 // The flag comes first: without the files nothing else would tell the next start of the loss.

@@ -28,6 +28,9 @@ class StateJournal final : public state::RecordsKeeper, replication::Source {
  public:
   // A write waits no longer for the disk, whatever its own deadline.
   static constexpr Duration kDiskPatience = 2s;
+  // An empty file of this name says that a release without this journal has run since, and may have revoked
+  // any grant in it. open() then drops the grants, and that counts as damage.
+  static constexpr std::string_view kOutdatedName = "outdated";
 
   // Reads what is there into the table; blocks. It never fails: what cannot be read counts as damage. The
   // disk and the table outlive it.
@@ -86,6 +89,8 @@ class StateJournal final : public state::RecordsKeeper, replication::Source {
   void load();
   Result<void> open_files();
   Result<void> set_files_aside();
+  void take(const replication::StateEntry& state);
+  Result<void> replace_outdated_files();
   void tend();
   void note_progress();
   bool needs_flag() const;
@@ -110,6 +115,8 @@ class StateJournal final : public state::RecordsKeeper, replication::Source {
   runtime::Timer timer_;
   runtime::Scope scope_;
 
+  bool is_outdated_ = false;  // while the files are read
+  bool has_dropped_grants_ = false;
   bool is_damaged_ = false;  // until settle()
   bool has_ended_all_ = false;
   bool has_read_grants_ = false;
