@@ -41,6 +41,7 @@ enum class Service : uint8_t {
   users = 18,          // asked: src/users/user_store.h
   user_reports = 19,   // asked: src/users/user_control.h
   configuration = 20,  // told: src/app/status/config_digests.h
+  compatibility = 31,  // told: src/app/upgrade/member_levels.h
 };
 
 // Whether a member does not know the service, or is stopping. There is no code of its own for this; every

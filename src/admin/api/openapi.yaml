@@ -721,8 +721,10 @@ paths:
   /restart:
     post:
       operationId: restart
-      summary: Restarts this node without refusing a connection.
+      summary: Restarts this node without refusing a connection. `warnings` says what an earlier release would ignore.
       x-role: admin
+      parameters:
+        - {name: force, in: query, description: Go back to an earlier release also at the compatibility level 0.4., schema: {type: boolean}}
       responses:
         "202":
           description: Accepted

@@ -2,6 +2,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "app/cli/cli_node.h"
+#include "app/configuration/changes.h"
 #include "base/text.h"
 
 namespace kith::app {
@@ -29,6 +30,14 @@ std::string status_text(const json::object& from, std::string_view key) {
 json::array status_list(const json::object& from, std::string_view key) {
   const json::value* value = find(from, key);
   return value != nullptr && value->is_array() ? value->get_array() : json::array();
+}
+
+std::string corrections_text(const json::object& level) {
+  std::vector<std::string> paths;
+  for (const json::value& change : status_list(level, "corrections"))
+    if (change.is_object()) paths.push_back(status_text(change.get_object(), "path"));
+  if (paths.empty()) return "";
+  return in_words(paths) + " (see kith upgrade check --from " + status_text(level, "comes_from") + ")";
 }
 
 }  // namespace
@@ -70,6 +79,10 @@ int NodeCommands::status() {
   row("requests", std::to_string(number("requests")));
   row("connections", text("connections"));
   row("secrets", text("secret_provider"));
+  if (const json::object* level = find_object(*body, "compatibility")) {
+    row("level", status_text(*level, "level") + " (" + status_text(*level, "reason") + ")");
+    row("corrected", corrections_text(*level));
+  }
   const json::array warnings = status_list(*body, "warnings");
   if (warnings.empty() && exit_status == kDone) out << "Nothing needs attention.\n";
   const json::array details = status_list(*body, "warning_details");  // a node of release 0.3.0 has none

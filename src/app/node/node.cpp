@@ -7,6 +7,7 @@
 #include <cstdlib>
 
 #include "app/node/node_parts.h"
+#include "app/upgrade/earlier_run.h"
 #include "app/version.h"
 #include "cluster/node_name.h"
 #include "platform/limits.h"
@@ -53,6 +54,7 @@ Node::Node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSource 
       log_(sink_, "node"),
       name_(node_name(config_)),
       is_successor_(!before.sockets.empty()),
+      follows_run_without_folder_(!before.memory.empty() && before.lock.get() < 0),
       memory_(std::move(before.memory)),
       left_counts_(std::move(before.counts)),
       check_(source.check),
@@ -156,7 +158,8 @@ runtime::Task<void> Node::obey(int signal) {
     auto reload = service_.reloading(reloader_.reload("SIGHUP"));
     (void)co_await std::move(reload);
   } else {
-    (void)co_await restart();
+    auto restarting = restart(RestartWish());
+    (void)co_await std::move(restarting);
   }
 }
 
@@ -204,7 +207,10 @@ int run_node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSourc
                                   platform::most_of_one_address(before.sockets));
   const std::vector<std::string> again = source.run;
   const std::shared_ptr<RemoteSecrets> provider = source.remote;
+  const std::string state_path = config.state_path;
   std::optional<platform::Handover> left;
+  int status = 0;
+  bool has_folder = false, goes_back = false;
   {
     Node node(std::move(config), std::move(sink), std::move(source), workers, std::move(before));
     auto built = node.build();
@@ -212,10 +218,17 @@ int run_node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSourc
       log.error("cannot start", {{"error", built.error().message()}});
       return 1;
     }
-    const int status = node.run();
+    status = node.run();
+    has_folder = node.holds_state_folder();
+    goes_back = node.goes_back_to_0_2();
     left = node.left();
-    if (!left) return status;
   }
+  if (has_folder) note_orderly_stop(state_path);
+  if (!left) return status;
+  if (const auto noted = has_folder && goes_back ? outdate_state_journals(state_path) : Result<void>();
+      !noted)
+    log.error("before the next upgrade, delete the subfolders local and cluster-* of the state folder",
+              {{"error", noted.error().message()}});
   if (const std::string login = provider ? provider->login_to_inherit() : ""; !login.empty())
     ::setenv(kInheritedLogin, login.c_str(), 1);
   const Error failed = platform::become(platform::own_program(), again, std::move(*left));

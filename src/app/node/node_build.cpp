@@ -106,22 +106,23 @@ Result<void> Node::build_control() {
   if (!opened)
     log_.warn("no control socket: kith members and its like cannot reach this node",
               {{"error", opened.error().message()}});
-  serve_node(*control_, {.name = name_,
-                         .loop = runtime_.control(),
-                         .clusters = clusters_.all,
-                         .digests = clusters_.digests,
-                         .health = *this,
-                         .workers = workers_,
-                         .leave =
-                             [this] {
-                               (void)end(Aim::stop, {{"asked", "control socket"}});
-                             },
-                         .reload =
-                             [this] {
-                               return runtime::await_in(
-                                   reload_scope_, service_.reloading(reloader_.reload("control socket")));
-                             },
-                         .restart = [this] { return runtime::await_in(reload_scope_, restart()); }});
+  serve_node(
+      *control_,
+      {.name = name_,
+       .loop = runtime_.control(),
+       .clusters = clusters_.all,
+       .digests = clusters_.digests,
+       .health = *this,
+       .workers = workers_,
+       .leave =
+           [this] {
+             (void)end(Aim::stop, {{"asked", "control socket"}});
+           },
+       .reload =
+           [this] {
+             return runtime::await_in(reload_scope_, service_.reloading(reloader_.reload("control socket")));
+           },
+       .restart = [this](RestartWish wish) { return runtime::await_in(reload_scope_, restart(wish)); }});
   admin::serve_events(*control_, runtime_.control(), clusters_.all);
   return {};
 }
@@ -245,6 +246,7 @@ void Node::serve_state() {
 }
 
 Result<void> Node::build() {
+  build_level();
   if (config_.control_plane.enabled) {  // first: the socket and the node key may be in the database's folder
     KITH_TRY(plane_, admin::ControlPlane::open(config_.control_plane, name_, admin_extensions(),
                                                runtime_.control_ports(), log_.named("admin")));
@@ -252,6 +254,7 @@ Result<void> Node::build() {
   begin_with_version();
   KITH_TRY_VOID(build_control());
   KITH_TRY_VOID(build_clusters());
+  for (const auto& cluster : clusters_.all) level_->attach(*cluster);
   build_roots();
   if (plane_) KITH_TRY_VOID(attach_control_plane());
   for (const admin::Extension* mode : admin_extensions())

@@ -64,10 +64,19 @@ admin::ControlReply refused(const Error& error) {
   return admin::control_failure(error.code() == Code::invalid ? 422 : 503, error.message());
 }
 
-runtime::Task<admin::ControlReply> restart(const NodeControl& node) {
-  auto begun = co_await node.restart();
-  if (!begun) co_return refused(begun.error());
-  co_return admin::ControlReply{202, {{"status", "restarting"}}};
+runtime::Task<admin::ControlReply> restart(const NodeControl& node, RestartWish wish) {
+  auto verdict = co_await node.restart(wish);
+  if (!verdict) co_return refused(verdict.error());
+  admin::ControlReply reply;
+  if (verdict->refusal.empty()) {
+    reply.status = 202;
+    reply.body["status"] = "restarting";
+  } else {
+    reply = admin::control_failure(409, verdict->refusal);
+    reply.body["needs_force"] = verdict->needs_force;
+  }
+  reply.body["warnings"] = list_of(verdict->warnings);
+  co_return reply;
 }
 
 runtime::Task<admin::ControlReply> reload(const NodeControl& node) {
@@ -96,7 +105,10 @@ void serve_node(admin::ControlServer& server, NodeControl node) {
     return admin::reply_now({202, {{"status", "leaving"}}});
   });
   server.on("POST /v1/reload", [node](const admin::ControlRequest&) { return reload(node); });
-  server.on("POST /v1/restart", [node](const admin::ControlRequest&) { return restart(node); });
+  server.on("POST /v1/restart", [node](const admin::ControlRequest& request) {
+    return restart(node, {.is_forced = request.get("force") == "true",
+                          .may_hide_warnings = request.caller.method == "socket"});
+  });
   server.on("DELETE /v1/departed/", [node](const admin::ControlRequest& request) {
     return admin::reply_now(forget(node, request.argument));
   });

@@ -6,9 +6,10 @@
 #include <vector>
 
 #include "admin/control_server.h"
-#include "app/status/config_digests.h"
 #include "app/configuration/reload.h"
 #include "app/serving/worker.h"
+#include "app/status/config_digests.h"
+#include "app/upgrade/going_back.h"
 #include "cluster/cluster.h"
 #include "gateway/health.h"
 
@@ -24,7 +25,8 @@ struct NodeControl {
   const std::vector<std::unique_ptr<Worker>>& workers;
   std::function<void()> leave;  // begins to drain; returns at once
   std::function<runtime::Task<Result<Reloader::Taken>>()> reload;
-  std::function<runtime::Task<Result<void>>()> restart;  // when it is checked that it will start again
+  std::function<runtime::Task<Result<RestartVerdict>>(RestartWish)>
+      restart;  // when it is checked that it will start again
 };
 
 void serve_node(admin::ControlServer& server, NodeControl node);

@@ -57,6 +57,7 @@ void Node::list_parts() {
   parts_.add(telemetry_.get());
   step([this] { reloader_.watch(reload_scope_, config_); });
   parts_.add(versions_part_.get());
+  parts_.add(&*level_);
 
   parts_.reload(*routes_);
   if (!plane_) return;

@@ -16,6 +16,7 @@
 #include "app/serving/worker.h"
 #include "app/status/service_status.h"
 #include "app/status/vitals.h"
+#include "app/upgrade/level_part.h"
 #include "app/versions/reloading_versions.h"
 #include "cluster/cluster.h"
 #include "gateway/session/observed_sessions.h"
@@ -53,6 +54,8 @@ class Node final : public gateway::HealthSource {
     left_.lock = folder_.hand_over();
     return std::move(left_);
   }
+  bool holds_state_folder() const { return folder_.is_held(); }
+  bool goes_back_to_0_2() const { return aim_ == Aim::restart && next_release_ == Compatibility::v0_2; }
 
   gateway::Health health() const override { return readiness().health; }
   cluster::Standing standing() const override { return clusters_.standing(); }
@@ -63,6 +66,7 @@ class Node final : public gateway::HealthSource {
  private:
   part::Readiness readiness() const;  // from any thread
   void list_parts();
+  void build_level();
   Result<void> build_clusters();
   Result<void> build_workers();
   Result<void> build_mode_listeners();
@@ -104,7 +108,8 @@ class Node final : public gateway::HealthSource {
   runtime::Task<void> open_doors_when_ready();
   void on_signal(int signal);
   runtime::Task<void> obey(int signal);
-  runtime::Task<Result<void>> restart();
+  runtime::Task<Result<RestartVerdict>> restart(RestartWish wish);
+  RestartVerdict judge_restart(Compatibility release, RestartWish wish);
   runtime::Task<void> wait_for_a_good_moment(MonoTime deadline);
   bool end(Aim how, Log::Fields why);
   runtime::Task<Result<Reloader::Taken>> apply(Config fresh);
@@ -122,6 +127,7 @@ class Node final : public gateway::HealthSource {
   Log log_;
   const std::string name_;
   const bool is_successor_;
+  const bool follows_run_without_folder_;  // as every run of release 0.2.0 is
   crypto::Secret memory_;                 // until it is read
   Bytes left_counts_;                     // likewise
   const std::vector<std::string> check_;  // arguments; empty: there can be no restart
@@ -174,6 +180,9 @@ class Node final : public gateway::HealthSource {
   Vitals vitals_{config_, runtime_.control(), name_, body_budget_, log_};
   std::unique_ptr<admin::ControlServer> control_;
   std::unique_ptr<admin::Listener> admin_;  // null: none is configured
+  std::optional<LevelPart> level_;
+  WayBack way_back_;
+  std::optional<Compatibility> next_release_;  // of a restart
   part::Group parts_;
   runtime::Scope control_scope_;
   runtime::Scope reload_scope_;  // what goes on beside serving, and ends before this node drains

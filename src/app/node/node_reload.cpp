@@ -20,6 +20,7 @@ std::vector<std::string> idle_edits(const Config& running, const Config& fresh) 
   for (const json::value& difference : differences(before, after))
     if (const std::string_view key = find_string(difference.get_object(), "key"); !key.empty())
       keys.emplace_back(key);
+  if (fresh.level_source != Config::LevelSource::version) std::erase(keys, "compatibility");
   return keys;
 }
 

@@ -98,6 +98,7 @@ runtime::Task<admin::ControlReply> Node::status() {
                               .clusters = clusters,
                               .secrets = secrets ? &*secrets : nullptr,
                               .warnings = warnings(samples)});
+  reply.body["compatibility"] = level_->describe();
   co_return reply;
 }
 

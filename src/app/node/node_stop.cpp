@@ -1,6 +1,7 @@
 // Drains a node, to stop or to restart.
 #include <algorithm>
 
+#include "app/configuration/compatibility.h"
 #include "app/node/node_parts.h"
 #include "app/serving/left_sessions.h"
 #include "runtime/sync.h"
@@ -17,16 +18,17 @@ constexpr Duration kShort = 300ms, kLook = 10ms;
 }  // namespace
 
 // The program that is there by now has to say first that it starts with the configuration that is there by
-// now.
-runtime::Task<Result<void>> Node::restart() {
+// now. Then it says its release, since an earlier one may ignore what this node holds.
+runtime::Task<Result<RestartVerdict>> Node::restart(RestartWish wish) {
   runtime::Ports& ports = runtime_.control_ports();
   std::function<Result<std::string>()> check = [arguments = check_,
                                                 provider = reloader_.provider()]() -> Result<std::string> {
     if (arguments.empty())
       return Error(Code::invalid, "a configuration that came from standard input cannot be read again");
     const std::string login = provider ? provider->login_to_inherit() : "";
-    return platform::run_program(platform::own_program(), arguments, kCheckTimeout,
-                                 login.empty() ? "" : std::string(kInheritedLogin) + "=" + login);
+    KITH_TRY_VOID(platform::run_program(platform::own_program(), arguments, kCheckTimeout,
+                                        login.empty() ? "" : std::string(kInheritedLogin) + "=" + login));
+    return platform::run_program(platform::own_program(), {"version"}, kCheckTimeout).value_or("");
   };
   auto checked = co_await runtime::run_in_pool<Result<std::string>>(ports.loop, reloader_.pool(), check);
   if (!checked) checked.emplace(Error(Code::limit, "too much work at hand"));
@@ -34,8 +36,16 @@ runtime::Task<Result<void>> Node::restart() {
     log_.error("not restarted: the node goes on as it is", {{"error", checked->error().message()}});
     co_return std::move(*checked).error();
   }
+  const Compatibility release = release_of(**checked).value_or(kNewestLevel);
+  RestartVerdict verdict = judge_restart(release, wish);
+  if (!verdict.refusal.empty()) {
+    log_.error("not restarted: the node goes on as it is", {{"error", verdict.refusal}});
+    co_return verdict;
+  }
   if (!end(Aim::restart, {{"then", "restart"}})) co_return Error(Code::unavailable, "the node is stopping");
-  co_return Result<void>();
+  next_release_ = release;
+  for (const std::string& warning : verdict.warnings) log_.warn("going back: " + warning);
+  co_return verdict;
 }
 
 // While requests go on being served, for each that is under way when the doors close keeps all others

@@ -20,6 +20,7 @@ std::string shared_digest(const Config& config) {
   for (const char* own : {"node", "control", "admin", "server", "storage", "http", "tls", "logger", "health",
                           "features", "cluster", "clusters", "caches", "events", "workers", "telemetry"})
     shown.erase(own);
+  shown.erase("compatibility");  // which has a warning of its own
   if (json::value* session = shown.if_contains("session")) session->as_object().erase("store");
   if (json::value* ldap = shown.if_contains("ldapProvider"); ldap != nullptr && ldap->is_object())
     ldap->get_object()["uri"] = nullptr;

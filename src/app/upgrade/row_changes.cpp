@@ -21,7 +21,8 @@ bool has_inner_wildcard(const StoredRow& key) {
 }
 
 bool has_default_azure_version(const StoredRow& provider) {
-  return find_string(provider.fields, "type") == "azure" && find_string(provider.fields, "api_version").empty();
+  return find_string(provider.fields, "type") == "azure" &&
+         find_string(provider.fields, "api_version").empty();
 }
 
 bool reads_texts(const StoredRow& guardrail) {
@@ -58,6 +59,10 @@ constexpr std::array kRowChanges{
 
 bool has_time_zone(const StoredRow& settings) { return settings.fields.contains("utc_offsets"); }
 
+bool has_budget_name(const StoredRow& budget) { return budget.id.find("/name:") != std::string::npos; }
+
+bool has_fallback_model(const StoredRow& budget) { return budget.fields.contains("fallback_model"); }
+
 bool is_persons_amount(const StoredRow& row) { return row.id.starts_with("amount "); }
 
 bool is_personal_key(const StoredRow& row) { return !is_persons_amount(row); }
@@ -84,6 +89,9 @@ constexpr std::array kIgnoredRows{
     IgnoredRows{25, any_stored_row, Compatibility::v0_3, "shows every caller's files and batches below /p/"},
     IgnoredRows{33, any_stored_row, Compatibility::v0_3, "ignores forced failovers"},
     IgnoredRows{12, has_time_zone, Compatibility::v0_4, "ignores the budgets' time zone, and counts anew"},
+    IgnoredRows{11, has_budget_name, Compatibility::v0_4, "does not enforce the budgets that have a name"},
+    IgnoredRows{11, has_fallback_model, Compatibility::v0_4,
+                "refuses the calls that a fallback model serves"},
     IgnoredRows{32, is_persons_amount, Compatibility::v0_4, "ignores the amounts of single people"},
     IgnoredRows{6, is_guardrail_of_0_4, Compatibility::v0_4,
                 "refuses the calls that a guardrail of Presidio or Bedrock covers"}};

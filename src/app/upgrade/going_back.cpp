@@ -1,0 +1,82 @@
+#include "app/upgrade/going_back.h"
+
+#include <unistd.h>
+
+#include "app/configuration/compatibility.h"
+#include "app/upgrade/row_changes.h"
+#include "cluster/keys.h"
+
+namespace kith::app {
+namespace {
+
+// These let somebody in who is kept out, or end what no return brings back.
+std::vector<std::string> grave_losses(Compatibility release, const NewerState& state) {
+  std::vector<std::string> clauses;
+  if (release >= Compatibility::v0_3) return clauses;
+  if (state.disabled_users > 0)
+    clauses.push_back("lets disabled users log in again; there " +
+                      (state.disabled_users == 1 ? "is 1" : "are " + std::to_string(state.disabled_users)));
+  if (state.has_replaced_roots)
+    clauses.emplace_back(
+        "cannot use the replaced root secrets: cookies, tokens, registered clients and the keys of stored "
+        "providers end, and the configured keys give the roots again");
+  if (!state.config.overlay_digest.empty())
+    clauses.emplace_back("runs this node's file, and not the cluster's version of the configuration");
+  return clauses;
+}
+
+bool keeps_grants_in_state_folder(const Config& config) {
+  using Store = gateway::SessionConfig::Store;
+  const gateway::SessionConfig& session = config.gateway.session;
+  if (session.store != Store::cluster) return session.store == Store::local;
+  const cluster::ClusterConfig* entry = cluster::find_cluster(config.clusters, session.cluster);
+  return entry == nullptr || entry->journal.directory.empty();
+}
+
+std::vector<std::string> lesser_losses(Compatibility release, const NewerState& state) {
+  std::vector<std::string> clauses;
+  if (const Compatibility level = state.config.gateway.compatibility; level != release)
+    clauses.push_back("behaves as level " + level_name(release) + " does, and not as level " +
+                      level_name(level));
+  if (release < Compatibility::v0_3) {
+    clauses.emplace_back("does not check users again, so somebody who is removed from a directory stays in");
+    if (keeps_grants_in_state_folder(state.config))
+      clauses.emplace_back("forgets grants and revocations when it stops, unless a member has them");
+  }
+  if (state.rows != nullptr)
+    for (std::string& clause : rows_ignored_by(release, *state.rows)) clauses.push_back(std::move(clause));
+  return clauses;
+}
+
+}  // namespace
+
+RestartVerdict WayBack::judge(Compatibility release, const NewerState& state, RestartWish wish,
+                              MonoTime now) {
+  RestartVerdict verdict;
+  if (release >= kNewestLevel) return verdict;
+  std::vector<std::string> clauses = grave_losses(release, state);
+  const bool is_grave = !clauses.empty();
+  for (std::string& clause : lesser_losses(release, state)) clauses.push_back(std::move(clause));
+  std::string lines;
+  for (const std::string& clause : clauses) {
+    verdict.warnings.push_back("release " + release_name(release) + " " + clause);
+    lines.append("\nwarning: ").append(verdict.warnings.back());
+  }
+  if (wish.is_forced) return verdict;
+  const std::string head = "not restarted: the installed program is of an earlier release" + lines;
+  if (state.config.gateway.compatibility >= Compatibility::v0_4) {
+    verdict.needs_force = true;
+    // The installed program has no such flag, and the file of the running one may be gone.
+    verdict.refusal = head +
+                      "\nTo go back all the same, give --force to the program that is running: /proc/" +
+                      std::to_string(::getpid()) + "/exe restart --force";
+  } else if (is_grave && wish.may_hide_warnings &&
+             (shown_ != verdict.warnings || now - shown_at_ > kRepeatWithin)) {
+    shown_ = verdict.warnings;
+    shown_at_ = now;
+    verdict.refusal = head + "\nTo go back all the same, repeat the command within ten minutes.";
+  }
+  return verdict;
+}
+
+}  // namespace kith::app

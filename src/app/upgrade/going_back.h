@@ -1,0 +1,42 @@
+// What a restart into an earlier release would lose, and whether it may go on
+// (docs/guides/mixed-versions.md#going-back). No IO.
+#pragma once
+
+#include "app/configuration/config.h"
+#include "rows/table.h"
+
+namespace kith::app {
+
+// What a node holds that an earlier release may not know.
+struct NewerState {
+  const Config& config;
+  const rows::Table* rows = nullptr;  // null: the node keeps none
+  size_t disabled_users = 0;
+  bool has_replaced_roots = false;
+};
+
+struct RestartWish {
+  bool is_forced = false;
+  // The command of an earlier release prints a refusal, but no warning.
+  bool may_hide_warnings = false;
+};
+
+struct RestartVerdict {
+  std::vector<std::string> warnings;  // a sentence for each loss
+  std::string refusal;                // with the warnings in it; "": the node restarts
+  bool needs_force = false;           // otherwise a refused wish only has to be repeated
+};
+
+class WayBack {
+ public:
+  static constexpr Duration kRepeatWithin = 10min;
+
+  // release: of the program that is to run.
+  RestartVerdict judge(Compatibility release, const NewerState& state, RestartWish wish, MonoTime now);
+
+ private:
+  std::vector<std::string> shown_;  // in the last refusal that asked for a repetition
+  MonoTime shown_at_{};
+};
+
+}  // namespace kith::app
