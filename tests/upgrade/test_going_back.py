@@ -125,6 +125,18 @@ class Release030(LevelTest):
         self.assertEqual(self.level(a), ("0.4", "version"))
         wait_until(lambda: not self.warns_of_levels(b), 60, "the warning ends")
 
+    def test_going_back_is_refused_while_the_release_cannot_run_the_version(self):
+        [node] = self.provider("node").nodes
+        node.extra = {"configuration": {"source": "cluster"}}
+        self.install(node, program()).start()
+        settings = json.loads(node.config_file.read_text()) | {"compatibility": "0.3"}
+        later = settings | {"resilience": {"circuit_breaker": {"fail_fast": True}}}
+        self.does(node, "config", "apply", self.run_.path("later.yaml", json.dumps(later)))
+        refused = self.kith(self.install(node, self.old), "restart", using=self.old)
+        self.assertEqual((refused.returncode, "fail_fast" in refused.stderr), (1, True), refused.stderr)
+        self.does(node, "config", "apply", self.run_.path("known.yaml", json.dumps(settings)))
+        self.assertIn("restarted, and up\nkith 0.3.0", self.does(node, "restart", using=self.old).stdout)
+
     def test_a_run_of_the_release_in_between_ends_no_grant(self):
         provider = self.provider("node")
         [node] = provider.nodes

@@ -1,17 +1,15 @@
 // Drains a node, to stop or to restart.
 #include <algorithm>
 
-#include "app/configuration/compatibility.h"
 #include "app/node/node_parts.h"
 #include "app/serving/left_sessions.h"
+#include "app/upgrade/installed_program.h"
 #include "runtime/sync.h"
 #include "state/local_records.h"
 
 namespace kith::app {
 namespace {
 
-// How long the installed program may take to say that it would start.
-constexpr Duration kCheckTimeout = 20s;
 // A restart waits until no request in flight is older than kShort, and looks every kLook.
 constexpr Duration kShort = 300ms, kLook = 10ms;
 
@@ -21,22 +19,20 @@ constexpr Duration kShort = 300ms, kLook = 10ms;
 // now. Then it says its release, since an earlier one may ignore what this node holds.
 runtime::Task<Result<RestartVerdict>> Node::restart(RestartWish wish) {
   runtime::Ports& ports = runtime_.control_ports();
-  std::function<Result<std::string>()> check = [arguments = check_,
-                                                provider = reloader_.provider()]() -> Result<std::string> {
-    if (arguments.empty())
-      return Error(Code::invalid, "a configuration that came from standard input cannot be read again");
+  const bool checks_version = !config_.overlay_digest.empty() && !wish.is_forced;
+  std::function<Result<Compatibility>()> check = [arguments = check_, provider = reloader_.provider(),
+                                                  checks_version] {
     const std::string login = provider ? provider->login_to_inherit() : "";
-    KITH_TRY_VOID(platform::run_program(platform::own_program(), arguments, kCheckTimeout,
-                                        login.empty() ? "" : std::string(kInheritedLogin) + "=" + login));
-    return platform::run_program(platform::own_program(), {"version"}, kCheckTimeout).value_or("");
+    return check_installed_program(
+        {arguments, login.empty() ? "" : std::string(kInheritedLogin) + "=" + login, checks_version});
   };
-  auto checked = co_await runtime::run_in_pool<Result<std::string>>(ports.loop, reloader_.pool(), check);
+  auto checked = co_await runtime::run_in_pool<Result<Compatibility>>(ports.loop, reloader_.pool(), check);
   if (!checked) checked.emplace(Error(Code::limit, "too much work at hand"));
   if (!*checked) {
     log_.error("not restarted: the node goes on as it is", {{"error", checked->error().message()}});
     co_return std::move(*checked).error();
   }
-  const Compatibility release = release_of(**checked).value_or(kNewestLevel);
+  const Compatibility release = **checked;
   RestartVerdict verdict = judge_restart(release, wish);
   if (!verdict.refusal.empty()) {
     log_.error("not restarted: the node goes on as it is", {{"error", verdict.refusal}});
