@@ -1,10 +1,12 @@
-// What a mode adds to a node: parts, kinds of rows, routes, its share of the OpenAPI document and a status
-// (docs/decisions/0041-extensions.md). Its ModeType points to one, which lasts as long as the program.
+// What a mode adds to a node: parts, kinds of rows, routes, its share of the OpenAPI document, a status and
+// commands (docs/decisions/0041-extensions.md). Its ModeType points to one, which lasts as long as the
+// program.
 #pragma once
 
 #include <span>
 
 #include "admin/api/kinds.h"
+#include "admin/command.h"
 #include "gateway/routes.h"
 #include "metrics/alarm.h"
 #include "part/group.h"
@@ -28,6 +30,7 @@ struct Extension {
   // YAML, merged into the document in order: maps member by member, and other values replace.
   std::vector<std::string> openapi{};
   TextFormats formats{};  // that its schemas use
+  std::vector<Command> commands{};
   // Adds the other routes, and the parts that need rows (plane.keep). Runs once on a node that keeps rows,
   // whatever apps it has: after the rows are loaded and before the cluster starts. A failure ends the start.
   Result<void> (*attach)(RouteTable& table, ControlPlane& plane) = nullptr;

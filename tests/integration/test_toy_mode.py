@@ -5,9 +5,11 @@ admin routes and adds a part to the node. kith-toy lacks the LLM gateway, and so
 import concurrent.futures
 import contextlib
 import json
+import pathlib
 import re
 import struct
 import subprocess
+import unittest
 
 from harness import admin, cluster, process, redis, resp
 from harness.browser import Browser
@@ -329,3 +331,26 @@ class WithoutTheLlmGateway(ProcessTest):
         image = re.sub(rb"http::readbudget|bodybudget|(?:read|body)_budget\.|eventbus::budget| budget:\d+ ", b"", image)
         image = re.sub(rb"'(?:const )?struct (?:read)?budget'|'budget \[2\]'", b"", image)  # g++ names no scopes
         self.assertEqual(re.findall(rb"(?:guardrail|price|pricing|budget)[ -~]{0,40}", image), [])
+
+    def test_the_program_has_none_of_its_commands_and_routes(self):
+        for name, has_them in (("kith", True), ("kith-toy", False)):
+            image = loaded_bytes(program(name))
+            for text in (b"/playground/chat", b"/v1/kith/login", b"Log in at an LLM gateway"):
+                self.assertEqual(text in image, has_them, (name, text))
+
+
+class OutsideTheModes(unittest.TestCase):
+    """The demo is left out, since it shows the modes."""
+
+    def files_with(self, pattern):
+        source = pathlib.Path(__file__).resolve().parents[2] / "src"
+        files = {str(path.relative_to(source)): path for path in source.rglob("*") if path.suffix in (".h", ".cpp")}
+        outside = (name for name in files if not name.startswith(("modes/", "demo/")))
+        return {name for name in outside if re.search(pattern, files[name].read_text())}
+
+    def test_no_room_picks_a_mode_by_its_type_or_by_a_cast(self):
+        self.assertEqual(self.files_with(r'mode->type\(\)\s*[!=]=\s*"'), set())
+        self.assertEqual(self.files_with(r"dynamic_(pointer_)?cast<[^;]*[.>]mode\b"), {"gateway/mode_config.h"})
+
+    def test_no_room_names_a_key_of_the_llm_gateway_or_its_type(self):
+        self.assertEqual(self.files_with(r'"llm"|\bllm\.[a-z]'), set())

@@ -8,6 +8,7 @@
 #include <boost/json/serialize.hpp>
 #include <iostream>
 
+#include "admin/extension.h"
 #include "app/cli/cli_explain.h"
 #include "app/cli/cli_init.h"
 #include "app/cli/cli_migrate.h"
@@ -17,7 +18,6 @@
 #include "app/cli/current_version.h"
 #include "app/configuration/keys.h"
 #include "app/configuration/sources.h"
-#include "app/login/commands.h"
 #include "app/node/state_folder.h"
 #include "app/upgrade/changes_report.h"
 #include "app/version.h"
@@ -42,7 +42,6 @@ struct Options {
   ExplainOptions explain;
   ScriptTestOptions script;
   InitOptions init;
-  LoginOptions login;
   UpgradeOptions upgrade;
   demo::Options demo;
   std::string format = "text";
@@ -591,20 +590,20 @@ void declare_first_steps(CLI::App& app, const Declare& command, Options& all, Co
   init->add_flag("--force", all.init.force, "Replace existing configurations (secrets are always kept)");
 }
 
-void declare_login(CLI::App& app, const Declare& command, LoginOptions& options, Shell& shell) {
-  CLI::App* in = command(app, "login", "Log in at an LLM gateway, so that kith token can print tokens for it",
-                         [&] { return run_login(shell, options); });
-  in->add_option("url", options.url, "The gateway, such as https://gateway.example.com")->required();
-  CLI::Option* device = in->add_flag("--device", options.by_device,
-                                     "Show a code to enter in any browser (the default without a display)");
-  in->add_flag("--browser", options.by_browser, "Use a browser on this machine")->excludes(device);
-  CLI::App* token = command(app, "token", "Print a fresh token for an LLM gateway",
-                            [&] { return run_token(shell, options); });
-  CLI::App* out = command(app, "logout", "End the login at an LLM gateway, and its tokens",
-                          [&] { return run_logout(shell, options); });
-  out->add_flag("--force", options.force, "Forget the login even if it cannot be revoked");
-  for (CLI::App* sub : {token, out})
-    sub->add_option("url", options.url, "The gateway (default: that of the only login)");
+void declare_mode_command(CLI::App& app, const Declare& command, const admin::Command& own, Shell& shell) {
+  const auto call = std::make_shared<admin::Invocation>(
+      admin::Invocation{shell.out, shell.err, shell.files, shell.entropy, shell.around, "", {}});
+  CLI::App* sub = command(app, own.name.c_str(), own.help.c_str(), [&own, call] {
+    const Result<void> done = own.run(*call);
+    if (!done) call->err << "kith: " << done.error().message() << '\n';
+    return done ? kDone : kFailed;
+  });
+  sub->add_option(own.argument, call->argument, own.argument_help)->required(own.needs_argument);
+  for (const admin::Command::Flag& flag : own.flags) {
+    CLI::Option* option = sub->add_flag_callback(
+        flag.name, [call, &flag] { call->flags.insert(flag.name); }, flag.help);
+    if (!flag.excludes.empty()) option->excludes(flag.excludes);
+  }
 }
 
 void declare_script_tests(CLI::App& app, const Declare& command, Options& all, Commands& commands) {
@@ -677,7 +676,8 @@ void declare(CLI::App& app, Options& options, Commands& commands, NodeCommands& 
   command(app, "hash-password", "Hash a password from standard input for a local connector",
           [&] { return commands.hash_password(); });
   declare_first_steps(app, command, options, commands);
-  declare_login(app, command, options.login, shell);
+  for (const admin::Extension* mode : admin_extensions())
+    for (const admin::Command& own : mode->commands) declare_mode_command(app, command, own, shell);
   declare_explain(app, command, options, commands);
   declare_upgrade(app, command, options, commands);
   declare_script_tests(app, command, options, commands);

@@ -6,6 +6,7 @@
 #include "modes/llm/admin/routes.h"
 #include "modes/llm/alerts/budget_alerts.h"
 #include "modes/llm/factory.h"
+#include "modes/llm/login/commands.h"
 #include "modes/llm/personal/admin_routes.h"
 #include "modes/llm/routing/provider_type.h"
 #include "modes/llm/rows/user_path.h"
@@ -73,6 +74,7 @@ const admin::Extension& admin_extension() {
                                                              kObjectKind, kRefundKind, kPersonalKeyKind},
                                           .openapi = {std::string(openapi_yaml()), provider_types_yaml()},
                                           .formats = {{"user-path", stated_user_path}},
+                                          .commands = login_commands(),
                                           .attach = attach,
                                           .audit_log = &audit_log(),
                                           .alarms = gateway_alarms(),

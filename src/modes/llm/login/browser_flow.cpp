@@ -1,16 +1,16 @@
 #include <array>
 #include <map>
 
-#include "app/login/flows.h"
 #include "base/text.h"
 #include "crypto/hash.h"
 #include "http/server/server.h"
 #include "identity/pages.h"
+#include "modes/llm/login/flows.h"
 #include "platform/desktop.h"
 #include "platform/runtime.h"
 #include "runtime/sync.h"
 
-namespace kith::app::login {
+namespace kith::modes::llm::login {
 namespace {
 
 constexpr Duration kBrowserPatience = 10min, kLastPagePatience = 2s;
@@ -80,8 +80,8 @@ Result<std::string> code_in(Callback callback, const Issuer& issuer) {
 
 }  // namespace
 
-Result<Tokens> authorize_in_browser(Shell& shell, const Issuer& issuer) {
-  const std::string state = random_text(shell.entropy), verifier = random_text(shell.entropy);
+Result<Tokens> authorize_in_browser(const Invocation& call, const Issuer& issuer) {
+  const std::string state = random_text(call.entropy), verifier = random_text(call.entropy);
   const std::string challenge = base64url(crypto::sha256(as_bytes(verifier)));
   platform::Runtime machine(0);
   KITH_TRY(auto listener, machine.control_ports().network.listen(Endpoint{IpAddress::v4(127, 0, 0, 1), 0}));
@@ -98,10 +98,10 @@ Result<Tokens> authorize_in_browser(Shell& shell, const Issuer& issuer) {
                                               {"code_challenge", challenge},
                                               {"code_challenge_method", "S256"}});
   const bool is_opened = platform::has_browser() && platform::open_in_browser(url);
-  shell.err << (is_opened ? "Sign in with your browser. If it does not open, go to\n"
-                          : "In a browser on this machine, open\n")
-            << url << '\n'
-            << std::flush;
+  call.err << (is_opened ? "Sign in with your browser. If it does not open, go to\n"
+                         : "In a browser on this machine, open\n")
+           << url << '\n'
+           << std::flush;
 
   CallbackHandler handler(state);
   runtime::Scope scope;
@@ -120,4 +120,4 @@ Result<Tokens> authorize_in_browser(Shell& shell, const Issuer& issuer) {
   return tokens_in(response);
 }
 
-}  // namespace kith::app::login
+}  // namespace kith::modes::llm::login

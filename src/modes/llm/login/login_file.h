@@ -3,10 +3,13 @@
 
 #include <string>
 
-#include "app/cli/cli.h"
+#include "admin/command.h"
+#include "base/json.h"
 #include "platform/fd.h"
 
-namespace kith::app::login {
+namespace kith::modes::llm::login {
+
+using admin::Invocation;
 
 struct StoredLogin {
   std::string gateway;
@@ -17,8 +20,8 @@ struct StoredLogin {
 // While it lasts, no other process reads or changes them.
 class LoginFile {
  public:
-  // Waits for its turn. The shell outlives the result.
-  static Result<LoginFile> open(Shell& shell);
+  // Waits for its turn. The call outlives the result.
+  static Result<LoginFile> open(const Invocation& call);
 
   // Both fail with not_found, in words that say what to do.
   Result<StoredLogin> find(const std::string& gateway) const;
@@ -38,4 +41,4 @@ class LoginFile {
   json::object logins_;  // by gateway
 };
 
-}  // namespace kith::app::login
+}  // namespace kith::modes::llm::login

@@ -1,4 +1,4 @@
-#include "app/login/issuer.h"
+#include "modes/llm/login/issuer.h"
 
 #include <thread>
 
@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "http/chars.h"
 
-namespace kith::app::login {
+namespace kith::modes::llm::login {
 namespace {
 
 // A refresh whose response was lost can be repeated for 10 s, so the second try has to begin before that.
@@ -140,4 +140,4 @@ Result<std::string> ask_user_path(const std::string& gateway, const std::string&
   return Error(Code::denied, "the gateway says: " + printable(find_string(error->get_object(), "message")));
 }
 
-}  // namespace kith::app::login
+}  // namespace kith::modes::llm::login

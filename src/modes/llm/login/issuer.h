@@ -3,10 +3,10 @@
 
 #include <string>
 
-#include "app/login/login_file.h"
 #include "cloud/access_token.h"
+#include "modes/llm/login/login_file.h"
 
-namespace kith::app::login {
+namespace kith::modes::llm::login {
 
 inline constexpr std::string_view kLoginScope = "offline_access";
 
@@ -41,4 +41,4 @@ Result<void> revoke(const StoredLogin& stored);
 // Whom the gateway takes the token for.
 Result<std::string> ask_user_path(const std::string& gateway, const std::string& access_token);
 
-}  // namespace kith::app::login
+}  // namespace kith::modes::llm::login

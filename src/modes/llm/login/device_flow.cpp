@@ -1,10 +1,10 @@
 #include <algorithm>
 #include <thread>
 
-#include "app/login/flows.h"
 #include "base/text.h"
+#include "modes/llm/login/flows.h"
 
-namespace kith::app::login {
+namespace kith::modes::llm::login {
 namespace {
 
 constexpr int64_t kDefaultPollSeconds = 5, kLongestPollSeconds = 60, kLongestCodeSeconds = 1800;
@@ -22,7 +22,7 @@ Error no_device_codes() {
 
 }  // namespace
 
-Result<Tokens> authorize_device(Shell& shell, const Issuer& issuer) {
+Result<Tokens> authorize_device(const Invocation& call, const Issuer& issuer) {
   if (issuer.device_endpoint.empty()) return no_device_codes();
   const cloud::FormFields asking = {
       {"client_id", issuer.client_id}, {"scope", kLoginScope}, {"resource", issuer.resource}};
@@ -30,9 +30,9 @@ Result<Tokens> authorize_device(Shell& shell, const Issuer& issuer) {
   if (find_string(begun.object, "error") == "unauthorized_client") return no_device_codes();
   if (begun.status != 200) return refusal_in(begun);
   KITH_TRY(const http::Url page, protected_url(find_string(begun.object, "verification_uri")));
-  shell.err << "In any browser, open " << page.text() << "\nand enter the code "
-            << printable(find_string(begun.object, "user_code"), 64) << '\n'
-            << std::flush;
+  call.err << "In any browser, open " << page.text() << "\nand enter the code "
+           << printable(find_string(begun.object, "user_code"), 64) << '\n'
+           << std::flush;
 
   const cloud::FormFields polling = {{"grant_type", "urn:ietf:params:oauth:grant-type:device_code"},
                                      {"device_code", find_string(begun.object, "device_code")},
@@ -57,4 +57,4 @@ Result<Tokens> authorize_device(Shell& shell, const Issuer& issuer) {
   return Error(Code::timeout, "the code has expired. Try again");
 }
 
-}  // namespace kith::app::login
+}  // namespace kith::modes::llm::login

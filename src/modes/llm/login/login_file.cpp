@@ -1,11 +1,11 @@
-#include "app/login/login_file.h"
+#include "modes/llm/login/login_file.h"
 
 #include <boost/json/serialize.hpp>
 
 #include "base/text.h"
 #include "platform/file_lock.h"
 
-namespace kith::app::login {
+namespace kith::modes::llm::login {
 namespace {
 
 constexpr size_t kMaxLoginFileBytes = 1 << 20;
@@ -21,11 +21,11 @@ Result<std::string> folder_of_logins(const config::Surroundings& around) {
   return Error(Code::invalid, "there is no place for logins: set HOME or XDG_STATE_HOME");
 }
 
-Result<json::object> read_logins(Shell& shell, const std::string& path) {
-  if (!shell.files.exists(path)) return json::object();
-  KITH_TRY(const std::string text, shell.files.read(path, kMaxLoginFileBytes));
-  if (shell.around.is_exposed(path))
-    shell.err << "warning: others can read or change " << path << ". Log in again if they may have.\n";
+Result<json::object> read_logins(const Invocation& call, const std::string& path) {
+  if (!call.files.exists(path)) return json::object();
+  KITH_TRY(const std::string text, call.files.read(path, kMaxLoginFileBytes));
+  if (call.around.is_exposed(path))
+    call.err << "warning: others can read or change " << path << ". Log in again if they may have.\n";
   const Result<json::value> parsed = parse_json(text);
   const json::object* fields = parsed ? parsed->if_object() : nullptr;
   const json::value* version = fields != nullptr ? find(*fields, "version") : nullptr;
@@ -43,13 +43,13 @@ std::string names_of_gateways(const json::object& logins) {
 
 }  // namespace
 
-Result<LoginFile> LoginFile::open(Shell& shell) {
-  KITH_TRY(const std::string folder, folder_of_logins(shell.around));
+Result<LoginFile> LoginFile::open(const Invocation& call) {
+  KITH_TRY(const std::string folder, folder_of_logins(call.around));
   // Not the file itself, which each write replaces.
   KITH_TRY(platform::Fd lock, platform::lock_file(folder + "/logins.lock", kTurnPatience));
   std::string path = folder + "/logins.json";
-  KITH_TRY(json::object logins, read_logins(shell, path));
-  return LoginFile(shell.files, std::move(path), std::move(lock), std::move(logins));
+  KITH_TRY(json::object logins, read_logins(call, path));
+  return LoginFile(call.files, std::move(path), std::move(lock), std::move(logins));
 }
 
 Result<StoredLogin> LoginFile::find(const std::string& gateway) const {
@@ -94,4 +94,4 @@ Result<void> LoginFile::save() const {
   return files_->write(path_, json::serialize(all) + "\n", 0600);
 }
 
-}  // namespace kith::app::login
+}  // namespace kith::modes::llm::login
