@@ -81,6 +81,13 @@ Digest hmac_sha256(ByteView key, std::initializer_list<ByteView> pieces) {
 
 Digest hmac_sha256(ByteView key, ByteView data) { return hmac_sha256(key, {data}); }
 
+std::array<uint8_t, 64> hmac_sha512(ByteView key, ByteView data) {
+  std::array<uint8_t, 64> mac{};
+  KITH_CHECK(EVP_Q_mac(nullptr, "HMAC", nullptr, "SHA512", nullptr, key.data(), key.size(), data.data(),
+                       data.size(), mac.data(), mac.size(), nullptr) != nullptr);
+  return mac;
+}
+
 Secret hkdf(ByteView key, ByteView salt, std::string_view info, size_t size) {
   KITH_CHECK(!key.empty() && size > 0 && size <= 255 * sizeof(Digest));
   std::array<OSSL_PARAM, 5> params;

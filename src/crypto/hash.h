@@ -18,6 +18,7 @@ Digest sha256(std::initializer_list<ByteView> pieces);  // of their concatenatio
 std::array<uint8_t, 20> sha1(ByteView data);
 Digest hmac_sha256(ByteView key, ByteView data);
 Digest hmac_sha256(ByteView key, std::initializer_list<ByteView> pieces);
+std::array<uint8_t, 64> hmac_sha512(ByteView key, ByteView data);  // the key is not empty
 
 // HKDF-SHA-256, extract and expand (RFC 5869).
 Secret hkdf(ByteView key, ByteView salt, std::string_view info, size_t size);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <ctime>
 
+#include "base/text.h"
 #include "crypto/certificates.h"
 
 namespace kith::crypto {
@@ -59,7 +60,36 @@ std::optional<WallTime> wall_time_of(const ASN1_TIME* time) {
   return WallTime(std::chrono::seconds(std::clamp<time_t>(::timegm(&parts), 0, kLastSecond)));
 }
 
+ByteView bytes_of_string(const ASN1_STRING* string) {
+  return {ASN1_STRING_get0_data(string), static_cast<size_t>(ASN1_STRING_length(string))};
+}
+
 }  // namespace
+
+Result<Leaf> read_leaf(std::string_view chain_pem) {
+  KITH_TRY(const std::vector<Certificate> chain, read_certificates(chain_pem, "issued chain"));
+  X509* certificate = chain.front().get();
+  Leaf leaf;
+  const Owned<GENERAL_NAMES, GENERAL_NAMES_free> names(
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
+  for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i)
+    if (const GENERAL_NAME* name = sk_GENERAL_NAME_value(names.get(), i); name->type == GEN_DNS)
+      leaf.names.push_back(lower(as_text(bytes_of_string(name->d.dNSName))));
+  std::array<uint8_t, 32> digest{};
+  const bool has_digest = X509_digest(certificate, EVP_sha256(), digest.data(), nullptr) == 1;
+  leaf.fingerprint = hex(digest);
+  const ByteView magnitude = bytes_of_string(X509_get0_serialNumber(certificate));
+  leaf.serial = hex(magnitude);
+  if (const ASN1_OCTET_STRING* issuer = X509_get0_authority_key_id(certificate)) {
+    // As DER has it, where a first byte of zero keeps the number positive.
+    Bytes serial(magnitude.empty() || magnitude.front() >= 0x80 ? 1 : 0, 0);
+    append(serial, magnitude);
+    leaf.renewal_id = base64url(bytes_of_string(issuer)) + "." + base64url(serial);
+  }
+  ERR_clear_error();
+  if (!has_digest) return Error(Code::invalid, "the certificate has no fingerprint");
+  return leaf;
+}
 
 Secret make_certificate_key() { return pem_of_key(new_issued_key().get()); }
 

@@ -1,9 +1,10 @@
 // What it takes to have a certificate issued (RFC 8555): keys, signing requests, and certificates that stand
-// in meanwhile. Names are host names without wildcards, and there is at least one.
+// in meanwhile. Names are host names or wildcards, and there is at least one.
 #pragma once
 
 #include <span>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "base/time.h"
@@ -19,6 +20,15 @@ struct CertifiedKey {
 struct Validity {
   WallTime from, until;
 };
+
+// What the first certificate of a chain says of itself.
+struct Leaf {
+  std::vector<std::string> names;  // of DNS, in lower case
+  std::string serial;              // in hex
+  std::string fingerprint;         // its SHA-256 in hex
+  std::string renewal_id;          // RFC 9773 section 4.1; "" if it does not name its issuer's key
+};
+Result<Leaf> read_leaf(std::string_view chain_pem);
 
 Secret make_certificate_key();  // P-256, in PEM
 // PKCS #10 in DER. Fails with invalid when the text holds no key.
