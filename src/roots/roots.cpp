@@ -378,11 +378,27 @@ Result<std::vector<std::string>> Roots::replace(Replacement how) {
                   .signs_from = signs_from,
                   .older_end = older_end});
   };
+  // A node whose cookie keys are those of Redis has no table yet, and has to remember a leak too.
+  const auto is_shared = [](const auto& entry) { return entry.second.cluster != nullptr; };
+  const bool needs_own = older_end == WallTime() && std::ranges::none_of(holdings_, is_shared);
+  if (needs_own) holdings_.try_emplace("");
   for (auto& [name, holding] : holdings_)
-    if (!holding.cookies.roots().empty() || holding.cookie_keys) replace_in(holding.cookies);
+    if (!holding.cookies.roots().empty() || holding.cookie_keys || (needs_own && name.empty()))
+      replace_in(holding.cookies);
   if (rows_ != nullptr) replace_in(holding_of_rows_->seals);
   tend();
   return left_behind;
+}
+
+std::vector<Root> Roots::answers_to_leaks() const {
+  const auto is_at_once = [](const Root& root) { return root.epoch > 0 && root.older_end == WallTime(); };
+  std::vector<Root> answers;
+  for (auto holding = holdings_.rbegin(); holding != holdings_.rend(); ++holding) {
+    const std::vector<Root>& all = holding->second.cookies.roots();
+    if (const auto found = std::ranges::find_if(all, is_at_once); found != all.end())
+      answers.push_back(*found);
+  }
+  return answers;
 }
 
 std::vector<std::string> Roots::waiting_for() const {

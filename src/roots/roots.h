@@ -76,6 +76,9 @@ class Roots {
   bool is_on_disk() const { return !options_.path.empty() && is_saved() && save_failure_.empty(); }
   // A new sealing root seals only once some disk has it, or a stop would take the credentials with it.
   bool is_seal_waiting_for_disk() const;
+  // The latest cookie root of each table that ended the older ones at once, the node's own last. Keys that
+  // outlive a routine replacement must not outlive these.
+  std::vector<Root> answers_to_leaks() const;
 
   // For a backup: what is small and must not be in it in the clear, such as exported() or a key. Any one of
   // the node's configured keys opens it; if storage.keys.current is set, only that one. Fails with conflict
