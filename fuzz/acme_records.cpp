@@ -1,5 +1,5 @@
-// A certificate and an order, as a cache or a disk may hold them. What is read is written and read again the
-// same, and any challenge that is read can be answered.
+// A certificate, an order and a request, as a cache or a disk may hold them. What is read is written and read
+// again the same, and any challenge that is read can be answered.
 #include "acme/records.h"
 #include "base/check.h"
 
@@ -19,6 +19,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     KITH_CHECK(again && encode(*again) == text);
     if (!order->challenges.empty())
       (void)crypto::make_self_signed(std::span(&order->challenges.front().domain, 1), order->begun);
+  }
+  if (const std::optional<Request> request = decode_request(as_text(bytes))) {
+    const crypto::Secret text = encode(*request);
+    const std::optional<Request> again = decode_request(text.reveal_text());
+    KITH_CHECK(again && encode(*again) == text);
   }
   return 0;
 }

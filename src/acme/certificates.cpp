@@ -39,6 +39,8 @@ void Certificates::configure(const gateway::GatewayConfig& config) {
     const auto known = entries_.find(profile);
     if (known == entries_.end() || known->second.certificate->config() != one) add(profile, std::move(one));
   }
+  // A node that joins may get these settings only with the cluster's version of the configuration.
+  if (!around_.has_caught_up()) is_ready_ = false;
   // The profiles may have been made anew from what was served before the last renewal.
   for (auto& entry : entries_) entry.second.served_chain.clear();
   publish();
@@ -82,6 +84,20 @@ void Certificates::publish() {
       scope_.spawn(save(profile));
   }
   publish_challenges();
+  const auto has_looked = [](const auto& entry) { return entry.second.certificate->has_looked(); };
+  if (std::ranges::all_of(entries_, has_looked)) is_ready_ = true;
+}
+
+std::vector<std::string> Certificates::profiles() const {
+  std::vector<std::string> names;
+  names.reserve(entries_.size());
+  for (const auto& entry : entries_) names.push_back(entry.first);
+  return names;
+}
+
+std::shared_ptr<Certificate> Certificates::find(const std::string& profile) const {
+  const auto found = entries_.find(profile);
+  return found == entries_.end() ? nullptr : found->second.certificate;
 }
 
 void Certificates::publish_challenges() {
@@ -89,6 +105,7 @@ void Certificates::publish_challenges() {
   std::vector<crypto::TlsHost> hosts;
   for (const auto& [profile, entry] : entries_) {
     const http::AcmeConfig& config = entry.certificate->config();
+    if (config.challenge == ChallengeKind::dns) continue;
     for (const Challenge& challenge : entry.certificate->challenges()) {
       if (std::ranges::count(config.domains, challenge.domain) == 0) continue;
       if (config.challenge == ChallengeKind::http) {
@@ -171,7 +188,8 @@ runtime::Task<void> Certificates::save(std::string profile) {
 void Certificates::add_warnings(metrics::Warnings& out) const {
   static constexpr metrics::WarningKind kNotIssued{
       "certificate_not_issued", metrics::Severity::warning,
-      "Check that the node reaches the ACME server, and that the server reaches each domain."};
+      "Check that the node reaches the ACME server, and that the server reaches each domain. "
+      "`kith certificates renew` then tries again at once."};
   static constexpr metrics::WarningKind kUnsaved{"certificate_unsaved", metrics::Severity::warning,
                                                  "Give the node a state folder that it can write to."};
   for (const auto& [profile, entry] : entries_) {

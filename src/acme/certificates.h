@@ -2,6 +2,7 @@
 // the challenges of its order. On the control loop, unless a method says otherwise.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <mutex>
 
@@ -27,6 +28,13 @@ class Certificates {
   void configure(const gateway::GatewayConfig& config);
   void start();
   runtime::Task<void> close();  // once, while the store still works
+
+  // From any thread: the node serves what the others do, as far as it can find out. A node that serves
+  // stays ready through a reload.
+  bool is_ready() const { return is_ready_.load(); }
+  std::vector<std::string> profiles() const;
+  std::shared_ptr<Certificate> find(const std::string& profile) const;  // null: it has no `acme`
+  WallTime now() const { return around_.ports.loop.wall_now(); }
 
   // From any thread: the key authorization for a token of HTTP-01, or "".
   std::string find_answer(std::string_view token) const;
@@ -55,6 +63,7 @@ class Certificates {
   std::optional<Result<crypto::Secret>> folder_key_;
   std::map<std::string, Entry> entries_;  // by profile
   bool has_started_ = false;
+  std::atomic<bool> is_ready_ = false;
   mutable std::mutex mutex_;
   std::map<std::string, std::string, std::less<>> answers_;  // by token
   runtime::Scope scope_;

@@ -1,10 +1,12 @@
 #include "acme/client.h"
 
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 
 #include "base/text.h"
 #include "crypto/hash.h"
 #include "http/retry_after.h"
+#include "identity/saml/protocol.h"
 
 namespace kith::acme {
 namespace {
@@ -13,7 +15,7 @@ constexpr Duration kAcmeRequestTimeout = 10s;
 constexpr size_t kMaxAcmeResponseBytes = 256 << 10;
 // A server may refuse any nonce, and gives another with the refusal.
 constexpr int kMostNonces = 8;
-constexpr Duration kLongestAskedWait = 24h;
+constexpr Duration kLongestAskedWait = 24h * 7;  // the longest limits of Let's Encrypt count by the week
 
 Response response_of(http::Client::Whole whole) {
   Response response{std::string(whole.head.headers.get("Location")), std::move(whole.body), {}};
@@ -34,6 +36,12 @@ Error refusal_of(int status, const json::object& problem) {
   return {code,
           "the authority responded with " + std::to_string(status) + (words.empty() ? "" : ": " + words),
           Side::upstream};
+}
+
+json::object only_existing() {
+  json::object account;
+  account["onlyReturnExisting"] = true;
+  return account;
 }
 
 std::string encoded_part(const json::object& part) { return base64url(as_bytes(json::serialize(part))); }
@@ -58,8 +66,27 @@ std::string describe_problem(const json::object& problem) {
   return type + (type.empty() || detail.empty() ? "" : ": ") + detail;
 }
 
+Names blamed_names(const json::object& problem, const Names& names) {
+  Names blamed;
+  const json::array* parts = find_array(problem, "subproblems");
+  for (const std::string& name : names) {
+    const auto is_about_name = [&name](const json::value& part) {
+      const json::object* identifier =
+          part.is_object() ? find_object(part.get_object(), "identifier") : nullptr;
+      return identifier != nullptr && iequals(find_string(*identifier, "value"), name);
+    };
+    // Let's Encrypt has no subproblems where it rejects one name, and quotes that.
+    const bool is_quoted = problem_type(problem) == "rejectedIdentifier" &&
+                           find_string(problem, "detail").find('"' + name + '"') != std::string_view::npos;
+    if (is_quoted || (parts != nullptr && std::ranges::any_of(*parts, is_about_name))) blamed.push_back(name);
+  }
+  return blamed;
+}
+
 // With an empty body it is a GET.
 runtime::Task<Result<http::Client::Whole>> Client::send(std::string url, std::string body) {
+  asked_wait_ = {};
+  problem_.clear();
   Result<http::Url> parsed = http::parse_url(url);
   if (!parsed || (parsed->scheme != "https" && !config_.directory.starts_with("http:")))
     co_return Error(Code::protocol, "the authority names no HTTPS address: " + printable(url),
@@ -85,7 +112,7 @@ runtime::Task<Result<http::Client::Whole>> Client::send(std::string url, std::st
 }
 
 json::object Client::public_key() const {
-  json::object jwk = key_.public_jwk();
+  json::object jwk = key_->public_jwk();
   jwk.erase("kid");
   jwk.erase("use");
   return jwk;
@@ -100,7 +127,7 @@ std::string Client::signed_body(const std::string& url, std::string_view payload
   } else {
     header["kid"] = account_url_;
   }
-  return json::serialize(flattened(key_.sign(identity::jose::Algorithm::es256, std::move(header), payload)));
+  return json::serialize(flattened(key_->sign(identity::jose::Algorithm::es256, std::move(header), payload)));
 }
 
 runtime::Task<Result<Response>> Client::post(std::string url, std::string payload) {
@@ -115,57 +142,150 @@ runtime::Task<Result<Response>> Client::post(std::string url, std::string payloa
     const int status = whole.head.status;
     Response response = response_of(std::move(whole));
     if (status / 100 == 2) co_return response;
-    if (problem_type(response.object) != "badNonce" || tries == kMostNonces)
-      co_return refusal_of(status, response.object);
+    problem_ = std::move(response.object);
+    if (problem_type(problem_) != "badNonce" || tries == kMostNonces) co_return refusal_of(status, problem_);
   }
 }
 
 // RFC 8555 section 7.3.4
-json::object Client::account_binding(std::string_view url) const {
+json::object Client::account_binding() const {
   json::object header;
   header["alg"] = "HS256";
   header["kid"] = config_.external_key_id;
-  header["url"] = url;
+  header["url"] = find_string(directory_, "newAccount");
   const std::string text = encoded_part(header) + "." + encoded_part(public_key());
   return flattened(text + "." +
                    base64url(crypto::hmac_sha256(config_.external_key.reveal(), as_bytes(text))));
 }
 
-runtime::Task<Result<void>> Client::log_in() {
+runtime::Task<Result<void>> Client::read_directory() {
+  if (!directory_.empty()) co_return Result<void>();
   auto reading = send(config_.directory, "");
   KITH_CO_TRY(http::Client::Whole whole, co_await std::move(reading));
   const int status = whole.head.status;
-  directory_ = response_of(std::move(whole)).object;
-  const std::string url(find_string(directory_, "newAccount"));
-  if (url.empty())
+  json::object directory = response_of(std::move(whole)).object;
+  if (find_string(directory, "newAccount").empty())
     co_return Error(Code::unavailable,
                     "the directory responded with " + std::to_string(status) + ", and is none of ACME",
                     Side::upstream);
-  json::object account;
-  account["termsOfServiceAgreed"] = true;
-  if (!config_.email.empty()) account["contact"].emplace_array().emplace_back("mailto:" + config_.email);
-  if (!config_.external_key_id.empty()) account["externalAccountBinding"] = account_binding(url);
-  auto posting = post(url, json::serialize(account));
-  KITH_CO_TRY(const Response made, co_await std::move(posting));
-  if (made.location.empty())
-    co_return Error(Code::protocol, "the authority named no account", Side::upstream);
-  account_url_ = made.location;
+  directory_ = std::move(directory);
   co_return Result<void>();
 }
 
-runtime::Task<Result<std::string>> Client::new_order() {
+runtime::Task<Result<void>> Client::begin_as(crypto::Secret key_pem) {
+  auto key = identity::jose::SigningKey::from_pem(key_pem.reveal_text());
+  if (!key || !key->supports(identity::jose::Algorithm::es256))
+    co_return Error(Code::denied, "the key of the account cannot be read").because(kAccountClosed);
+  key_ = std::move(*key);
+  account_url_.clear();
+  co_return co_await read_directory();
+}
+
+runtime::Task<Result<void>> Client::ask_for_account(json::object account) {
+  auto posting = post(std::string(find_string(directory_, "newAccount")), json::serialize(account));
+  Result<Response> made = co_await std::move(posting);
+  if (!made && problem_type(problem_) == "unauthorized")
+    co_return std::move(made).error().because(kAccountClosed);
+  if (!made) co_return made.error();
+  if (const std::string_view status = find_string(made->object, "status");
+      status == "deactivated" || status == "revoked")
+    co_return Error(Code::denied, "the account is " + std::string(status), Side::upstream)
+        .because(kAccountClosed);
+  if (made->location.empty())
+    co_return Error(Code::protocol, "the authority named no account", Side::upstream);
+  account_url_ = made->location;
+  co_return Result<void>();
+}
+
+runtime::Task<Result<void>> Client::log_in(crypto::Secret key_pem) {
+  auto beginning = begin_as(std::move(key_pem));
+  KITH_CO_TRY_VOID(co_await std::move(beginning));
+  json::object account;
+  account["termsOfServiceAgreed"] = true;
+  if (!config_.email.empty()) account["contact"].emplace_array().emplace_back("mailto:" + config_.email);
+  bool may_be_closed = true;
+  if (!config_.external_key_id.empty()) {
+    // Some authorities take a binding only once.
+    auto finding = ask_for_account(only_existing());
+    const Result<void> found = co_await std::move(finding);
+    if (found || found.error().code() != Code::denied) co_return found;
+    may_be_closed = found.error().is(kAccountClosed);
+    account["externalAccountBinding"] = account_binding();
+  }
+  auto making = ask_for_account(std::move(account));
+  const Result<void> made = co_await std::move(making);
+  // A binding that is wrong is refused in the same way as a closed account.
+  if (!made && !may_be_closed) co_return Error(made.error().code(), made.error().message(), Side::upstream);
+  co_return made;
+}
+
+runtime::Task<Result<void>> Client::deactivate(crypto::Secret key_pem) {
+  auto beginning = begin_as(std::move(key_pem));
+  KITH_CO_TRY_VOID(co_await std::move(beginning));
+  auto finding = ask_for_account(only_existing());
+  const Result<void> found = co_await std::move(finding);
+  if (!found && (found.error().is(kAccountClosed) || problem_type(problem_) == "accountDoesNotExist"))
+    co_return Result<void>();
+  if (!found) co_return found;
+  auto posting = post(account_url_, R"({"status":"deactivated"})");
+  KITH_CO_TRY_VOID(co_await std::move(posting));
+  co_return Result<void>();
+}
+
+// An authority without profiles would pass over the member, and issue what was not asked for.
+Result<void> Client::check_profile() const {
+  const json::object* meta = find_object(directory_, "meta");
+  const json::object* profiles = meta != nullptr ? find_object(*meta, "profiles") : nullptr;
+  if (config_.profile.empty() || (profiles != nullptr && profiles->contains(config_.profile))) return {};
+  std::string offered;
+  if (profiles != nullptr)
+    for (const auto& one : *profiles) offered.append(offered.empty() ? "" : ", ").append(one.key());
+  return Error(Code::denied,
+               "the authority has no profile " + config_.profile + ": it offers " +
+                   (offered.empty() ? "none" : printable(offered)),
+               Side::config);
+}
+
+runtime::Task<Result<std::string>> Client::new_order(Names names, std::string replaces) {
+  KITH_CO_TRY_VOID(check_profile());
   json::object order;
   json::array& identifiers = order["identifiers"].emplace_array();
-  for (const std::string& domain : config_.domains) {
+  for (const std::string& name : names) {
     json::object identifier;
     identifier["type"] = "dns";
-    identifier["value"] = domain;
+    identifier["value"] = name;
     identifiers.push_back(std::move(identifier));
   }
-  auto posting = post(std::string(find_string(directory_, "newOrder")), json::serialize(order));
-  KITH_CO_TRY(const Response made, co_await std::move(posting));
-  if (made.location.empty()) co_return Error(Code::protocol, "the authority named no order", Side::upstream);
-  co_return made.location;
+  if (!config_.profile.empty()) order["profile"] = config_.profile;
+  if (!replaces.empty() && directory_.contains("renewalInfo")) order["replaces"] = replaces;
+  while (true) {
+    auto posting = post(std::string(find_string(directory_, "newOrder")), json::serialize(order));
+    const Result<Response> made = co_await std::move(posting);
+    if (made && !made->location.empty()) co_return made->location;
+    if (made) co_return Error(Code::protocol, "the authority named no order", Side::upstream);
+    // An order that was lost may have replaced it already. Authorities refuse that in different ways.
+    const bool may_repeat = !problem_.empty() && made.error().code() != Code::limit && asked_wait_ == 0s;
+    if (!may_repeat || order.erase("replaces") == 0) co_return made.error();
+  }
+}
+
+runtime::Task<Result<Window>> Client::read_window(std::string renewal_id) {
+  KITH_CO_TRY_VOID(co_await read_directory());
+  std::string url(find_string(directory_, "renewalInfo"));
+  if (url.empty() || renewal_id.empty()) co_return Error(Code::not_found, "there is no renewal information");
+  if (!url.ends_with('/')) url += '/';
+  auto reading = send(url + renewal_id, "");
+  KITH_CO_TRY(http::Client::Whole whole, co_await std::move(reading));
+  const int status = whole.head.status;
+  const json::object said = response_of(std::move(whole)).object;
+  if (status != 200) co_return refusal_of(status, said);
+  if (const json::object* window = find_object(said, "suggestedWindow")) {
+    const std::optional<WallTime> start = identity::saml::parse_instant(find_string(*window, "start"));
+    const std::optional<WallTime> end = identity::saml::parse_instant(find_string(*window, "end"));
+    if (start && end && *start < *end)
+      co_return Window{*start, *end, printable(find_string(said, "explanationURL"))};
+  }
+  co_return Error(Code::protocol, "the renewal information has no valid window", Side::upstream);
 }
 
 }  // namespace kith::acme

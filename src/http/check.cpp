@@ -7,6 +7,7 @@
 #include "crypto/ocsp.h"
 #include "crypto/tls.h"
 #include "http/keys.h"
+#include "http/keys_acme.h"
 
 namespace kith::http {
 
@@ -27,7 +28,7 @@ class HttpChecker {
     // The file may have been named and not readable, which is told already.
     if (has_cert && !reader_.has(path + ".keyFile")) reader_.error_at(path, "certFile needs keyFile");
     if (has_key && !reader_.has(path + ".certFile")) reader_.error_at(path, "keyFile needs certFile");
-    if (profile.acme) check_acme(path, *profile.acme);
+    if (profile.acme) check_acme(reader_, path, *profile.acme, http_);
     bool wants_clients = tls.client_auth == crypto::TlsProfile::ClientAuth::verify_if_given ||
                          tls.client_auth == crypto::TlsProfile::ClientAuth::require_and_verify;
     if (wants_clients && !reader_.has(path + ".clientCAFiles")) {
@@ -40,27 +41,6 @@ class HttpChecker {
     const auto& worst = client ? server : client;
     if (!worst) return reader_.error_at(path, "not a usable profile: " + worst.error().message());
     check_stapling(path, tls);
-  }
-
-  void check_acme(const std::string& profile_path, const AcmeConfig& acme) {
-    const std::string path = profile_path + ".acme";
-    if (reader_.failed(path)) return;
-    if (reader_.has(profile_path + ".certFile") || reader_.has(profile_path + ".keyFile"))
-      reader_.error_at(path, "stands in place of certFile and keyFile: only one of them can be given");
-    if (acme.domains.empty() || acme.domains.size() > kMaxAcmeDomains)
-      reader_.error_at(path + ".domains", "expected 1 to 25 hosts");
-    for (size_t i = 0; i < acme.domains.size() && i <= kMaxAcmeDomains; ++i)
-      if (std::ranges::count(acme.domains, acme.domains[i]) > 1)
-        reader_.error_at(item(path + ".domains", i), "is named twice");
-    if (!acme.email.empty() && acme.email.find('@') == std::string::npos)
-      reader_.error_at(path + ".email", "expected an e-mail address");
-    if (acme.directory.starts_with("http:"))
-      reader_.warn_at(path + ".directory", "without HTTPS anybody on the way can pose as the authority");
-    const bool is_by_http = challenge_in_use(acme, http_) == AcmeConfig::Challenge::http;
-    if (is_by_http && !http_.redirect)
-      reader_.error_at(path + ".challenge", "needs http.redirect, which the authority reaches at port 80");
-    if (!is_by_http && http_.tls.empty() && http_.hosts.empty())
-      reader_.error_at(path, "needs a listener for its challenges: http.redirect, or http.tls at port 443");
   }
 
   void check_redirect_and_hsts() {

@@ -13,15 +13,37 @@ namespace kith::http {
 
 inline constexpr size_t kMaxAcmeDomains = 25;  // each costs requests, and an order has to fit a node's turn
 
+// tls.NAME.acme.dns.rfc2136
+struct DnsUpdateConfig {
+  enum class Algorithm : uint8_t { hmac_sha256, hmac_sha512 };
+  std::string host;  // server
+  uint16_t port = 53;
+  std::string key_name;  // in lower case, without a final dot
+  Algorithm algorithm = Algorithm::hmac_sha256;
+  crypto::Secret key;  // decoded
+  bool operator==(const DnsUpdateConfig&) const = default;
+};
+
+// tls.NAME.acme.dns. It has either an update or a command.
+struct AcmeDnsConfig {
+  std::optional<DnsUpdateConfig> update{};  // rfc2136
+  std::string command;
+  std::string alias;     // where all records go, in lower case; "": to _acme-challenge of each domain
+  Duration delay = 60s;  // propagationDelay
+  bool operator==(const AcmeDnsConfig&) const = default;
+};
+
 // tls.NAME.acme
 struct AcmeConfig {
-  enum class Challenge : uint8_t { automatic, http, tls_alpn };
+  enum class Challenge : uint8_t { automatic, http, tls_alpn, dns };
   std::string directory;
   std::vector<std::string> domains;  // in lower case
   std::string email;
   Challenge challenge = Challenge::automatic;
   std::string external_key_id;  // externalAccount
   crypto::Secret external_key;  // decoded
+  std::string profile;          // of the authority; "": its default
+  std::optional<AcmeDnsConfig> dns{};
   bool operator==(const AcmeConfig&) const = default;
 };
 
@@ -92,6 +114,7 @@ struct HttpConfig {
 // Never automatic.
 inline AcmeConfig::Challenge challenge_in_use(const AcmeConfig& acme, const HttpConfig& http) {
   if (acme.challenge != AcmeConfig::Challenge::automatic) return acme.challenge;
+  if (acme.dns) return AcmeConfig::Challenge::dns;
   return http.redirect ? AcmeConfig::Challenge::http : AcmeConfig::Challenge::tls_alpn;
 }
 

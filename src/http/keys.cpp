@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "http/keys.h"
+#include "http/keys_acme.h"
 
 namespace kith::http {
 
@@ -254,60 +255,6 @@ Keys<crypto::TlsProfile> profile_keys() {
   };
 }
 
-Codec<std::string> acme_domain() {
-  return leaf<std::string>(
-      {Shape::Kind::text, "a host such as app.example.test"},
-      [](const std::string& value) -> Result<std::string> {
-        if (value.starts_with("*."))
-          return Error(Code::invalid, "a wildcard needs a challenge by DNS, which Kith has not",
-                       Side::config);
-        for (const char c : value)
-          if (static_cast<unsigned char>(c) > 127)
-            return Error(Code::invalid, "write an international name in its form with xn--", Side::config);
-        if (!is_host_name(value) || value.ends_with('.') || IpAddress::parse(value)) return plain_mismatch();
-        return lower(value);
-      },
-      [](const std::string& value) { return json::value(value); });
-}
-
-Codec<crypto::Secret> external_account_key() {
-  Codec<crypto::Secret> codec = secret("a key in base64url, as the authority gives it");
-  codec.read = [read = codec.read, expected = codec.shape.expected](config::Reader& reader, const Node& node,
-                                                                    crypto::Secret& out) {
-    read(reader, node, out);
-    if (out.empty()) return;
-    const std::string_view text = out.reveal_text();
-    std::optional<Bytes> decoded = unbase64url(text.substr(0, text.find_last_not_of("=\r\n") + 1));
-    if (!decoded || decoded->empty()) return reader.mismatch(node, expected, "", true);
-    out = crypto::Secret(std::move(*decoded));
-  };
-  return codec;
-}
-
-Keys<AcmeConfig> acme_keys() {
-  using Challenge = AcmeConfig::Challenge;
-  return {
-      key("directory", &AcmeConfig::directory, url(),
-          "The authority's ACME directory. Setting it agrees to that authority's terms.")
-          .required(),
-      key("domains", &AcmeConfig::domains, list(acme_domain(), "a list of hosts"),
-          "The names of the certificate, at most 25.")
-          .required(),
-      key("email", &AcmeConfig::email, text("an e-mail address", 254), "The contact of the account."),
-      key("challenge", &AcmeConfig::challenge,
-          choice<Challenge>({{"auto", Challenge::automatic},
-                             {"http-01", Challenge::http},
-                             {"tls-alpn-01", Challenge::tls_alpn}}),
-          "How the authority checks the names. auto is http-01 with http.redirect, and else tls-alpn-01."),
-      group<AcmeConfig>(
-          "externalAccount", "The binding to an existing account, which some authorities need.",
-          {key("keyID", &AcmeConfig::external_key_id, text("the id of a key", 512),
-               "The id that the authority has given to the key.")
-               .required(),
-           key("hmacKey", &AcmeConfig::external_key, external_account_key(), "The key, in base64url.")
-               .required()})};
-}
-
 Keys<RedirectConfig> redirect_keys() {
   return {
       address_key(&RedirectConfig::host, &RedirectConfig::port, "0.0.0.0:80 or :80", "Its listen address.")
@@ -356,7 +303,7 @@ Keys<TlsProfileConfig> tls_profile_keys() {
           [](const TlsProfileConfig& value) { return show_pem(value.profile.ca_pem); }),
       client_cas_key(),
       suites_key(),
-      optional_key("acme", &TlsProfileConfig::acme, object<AcmeConfig>(acme_keys()),
+      optional_key("acme", &TlsProfileConfig::acme, acme_codec(),
                    "Has the certificate issued and renewed by ACME, in place of certFile and keyFile.")};
   return files + of(&TlsProfileConfig::profile, profile_keys());
 }

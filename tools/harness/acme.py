@@ -13,15 +13,25 @@ DOMAINS = (f"app.{dns.ZONE}", f"www.{dns.ZONE}")
 
 
 class Pebble:
-    """It validates DOMAINS at http_port and tls_port. With external_keys, by id, each account needs one of them."""
+    """It validates DOMAINS at http_port and tls_port. With external_keys, by id, each account needs one of them.
+
+    With dns_port it asks that server for names, and starts none.
+    """
 
     def __init__(
-        self, run: Run, http_port: int, tls_port: int, seconds: int = 86400, external_keys: dict[str, str] | None = None
+        self,
+        run: Run,
+        http_port: int,
+        tls_port: int,
+        seconds: int = 86400,
+        external_keys: dict[str, str] | None = None,
+        dns_port: int | None = None,
     ) -> None:
         port, self._management_port = run.ports.next(), run.ports.next()
         own = certificate(run, "pebble", "localhost")
         self.directory, self.ca_file = f"https://localhost:{port}/dir", own["certFile"]
-        self._names = dns.Dnsmasq(run)
+        self._names = None if dns_port else dns.Dnsmasq(run)
+        dns_port = self._names.port if self._names else dns_port
         settings = {
             "listenAddress": f"127.0.0.1:{port}",
             "managementListenAddress": f"127.0.0.1:{self._management_port}",
@@ -36,13 +46,14 @@ class Pebble:
         config = run.path("pebble.json", json.dumps({"pebble": settings}))
         self.process = run.process(
             "pebble",
-            ["pebble", "-strict", "-config", config, "-dnsserver", f"127.0.0.1:{self._names.port}"],
+            ["pebble", "-strict", "-config", config, "-dnsserver", f"127.0.0.1:{dns_port}"],
             # Every order is validated anew. A fifth of the nonces is refused, as a server may do.
             env={"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_AUTHZREUSE": "0", "PEBBLE_WFE_NONCEREJECT": "20"},
         )
 
     def start(self) -> None:
-        self._names.start([], {name: ["127.0.0.1"] for name in DOMAINS})
+        if self._names:
+            self._names.start([], {name: ["127.0.0.1"] for name in DOMAINS})
         self.process.start()
         wait_until(self._root, 30, self.process.tail, every=0.1)
 

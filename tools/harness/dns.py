@@ -64,16 +64,16 @@ class Dnsmasq:
 
 
 class Bind:
-    """named with one dynamic zone, changed by nsupdate under a TSIG key."""
+    """named with one dynamic zone, changed by nsupdate under the TSIG key "update"."""
 
-    def __init__(self, run):
+    def __init__(self, run, algorithm="hmac-sha256"):
         self.port = run.ports.next()
         self._run = run
         folder = run.dir / "bind"
         folder.mkdir()
-        secret = base64.b64encode(os.urandom(32)).decode()
+        self.secret = secret = base64.b64encode(os.urandom(32)).decode()
         self._key = folder / "update.key"
-        self._key.write_text(f'key "update" {{ algorithm hmac-sha256; secret "{secret}"; }};\n')
+        self._key.write_text(f'key "update" {{ algorithm {algorithm}; secret "{secret}"; }};\n')
         (folder / "zone").write_text(
             f"$ORIGIN {ZONE}.\n$TTL 1\n@ SOA ns.{ZONE}. admin.{ZONE}. 1 60 60 60 1\n@ NS ns\nns A 127.0.0.1\n")
         (folder / "named.conf").write_text(f"""\

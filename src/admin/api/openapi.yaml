@@ -544,6 +544,28 @@ paths:
           description: OK
           content: {application/json: {schema: {type: object}}}
         default: {$ref: "#/components/responses/Error"}
+  /certificates:
+    get:
+      operationId: listCertificates
+      summary: The certificates that ACME issues, as this node serves them.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {certificates: {type: array, items: {$ref: "#/components/schemas/Certificate"}}}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /certificates/{id}/renew:
+    post:
+      operationId: renewCertificate
+      summary: Has a new certificate ordered for this TLS profile at once. It responds before the order has ended.
+      x-role: operator
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {$ref: "#/components/schemas/Certificate"}}}
+        default: {$ref: "#/components/responses/Error"}
   /configuration:
     get:
       operationId: listConfigurationVersions
@@ -782,6 +804,31 @@ components:
         503 still catching up, 507 the disk is full.
       content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}
   schemas:
+    Certificate:
+      type: object
+      properties:
+        id: {type: string, description: The name of the TLS profile.}
+        directory: {type: string}
+        profile: {type: [string, "null"], description: The authority's certificate profile.}
+        domains: {type: array, items: {type: string}}
+        missing_domains: {type: array, items: {type: string}, description: Those that the served certificate lacks.}
+        state: {type: string, enum: [valid, ordering, failing]}
+        served:
+          type: [object, "null"]
+          properties:
+            serial: {type: string, description: In hex.}
+            fingerprint: {type: string, description: The SHA-256 of the certificate in hex.}
+            names: {type: array, items: {type: string}}
+            not_before: {type: string, format: date-time}
+            not_after: {type: string, format: date-time}
+            renew_at: {type: string, format: date-time}
+            window_start: {type: [string, "null"], format: date-time, description: Of the authority's renewal information.}
+            window_end: {type: [string, "null"], format: date-time}
+            explanation_url: {type: [string, "null"]}
+        failures: {type: integer, description: In a row.}
+        error: {type: [string, "null"]}
+        next_try: {type: [string, "null"], format: date-time}
+        warning: {type: [string, "null"], description: What the status says of it.}
     ConfigurationChange:
       type: object
       required: [text]

@@ -401,6 +401,23 @@ void declare_cache_commands(CLI::App& app, const Declare& command, NodeOptions& 
   }
 }
 
+void declare_certificate_commands(CLI::App& app, const Declare& command, NodeOptions& options,
+                                  NodeCommands& node) {
+  CLI::App* certificates = app.add_subcommand("certificates", "List the certificates of ACME, or renew one");
+  certificates->fallthrough()->require_subcommand(1);
+  CLI::App* list = command(*certificates, "list", "List the certificates, and when each is renewed",
+                           [&] { return node.list_certificates(); });
+  CLI::App* renew = command(*certificates, "renew", "Order a new certificate with a new key now",
+                            [&] { return node.renew_certificate(); });
+  renew->add_option("profile", options.profile, "The name of the TLS profile")->required();
+  renew->add_option("--wait", options.wait_seconds, "How many seconds to wait for it (default: 180)")
+      ->check(CLI::Range(0, 3600));
+  for (CLI::App* sub : {list, renew}) {
+    add_format(*sub, options.format, {"text", "json"});
+    add_node_options(*sub, options);
+  }
+}
+
 void declare_root_commands(CLI::App& app, const Declare& command, NodeOptions& options, NodeCommands& node) {
   CLI::App* roots = app.add_subcommand("roots", "List the root secrets, or replace them after a leak");
   roots->fallthrough()->require_subcommand(1);
@@ -686,6 +703,7 @@ void declare(CLI::App& app, Options& options, Commands& commands, NodeCommands& 
   declare_user_commands(app, command, options.node, node_commands);
   declare_cache_commands(app, command, options.node, node_commands);
   declare_root_commands(app, command, options.node, node_commands);
+  declare_certificate_commands(app, command, options.node, node_commands);
   declare_monitor(app, command, options.node, node_commands);
   declare_admin(app, command, options.node, node_commands);
   declare_backup_commands(app, command, options.node, node_commands);

@@ -47,6 +47,8 @@ struct NodeOptions {
   bool no_follow = false;          // monitor: only what has happened
   std::string bundle;              // debug: the file to create
   std::string publish, keep;       // roots replace: durations; "": not said
+  std::string profile;             // certificates renew: of TLS
+  int wait_seconds = 180;          // likewise: for the new certificate
   bool takes_standby = false;  // health
   bool at_once = false;  // roots replace
   bool is_forced = false;  // restart
@@ -82,6 +84,8 @@ class NodeCommands {
   int flush_cache();
   int list_roots();
   int replace_roots();
+  int list_certificates();  // cli_certificates.cpp
+  int renew_certificate();
   int apply_config(const std::string& file, bool is_dry_run);  // cli_config.cpp
   int roll_back_config();
   int config_history();

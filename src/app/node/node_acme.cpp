@@ -1,4 +1,5 @@
 // Wires the certificates that ACME issues, and the listener that redirects to HTTPS.
+#include "acme/routes.h"
 #include "app/node/node_parts.h"
 #include "app/outbound_proxy.h"
 #include "state/events_store.h"
@@ -13,9 +14,15 @@ const state::Store& store_for_certificates(const state::Stores& stores) {
   return of_rows.keys ? of_rows : state::events_store(stores);
 }
 
+constexpr std::string_view kCertificatesPart = "certificates";
+
 struct AcmePart final : part::Part {
   void reload(const gateway::Routes& routes) override { certificates->configure(routes.config); }
   void start() override { certificates->start(); }
+  part::Readiness readiness() const override {
+    if (certificates->is_ready()) return {};
+    return {part::Health::syncing, kCertificatesPart, "it has not yet looked for the members' certificates"};
+  }
   void collect(metrics::Samples& out) const override { certificates->collect(out); }
   void add_warnings(metrics::Warnings& out) const override { certificates->add_warnings(out); }
   runtime::Task<void> drain() override { return certificates->close(); }
@@ -28,18 +35,29 @@ struct AcmePart final : part::Part {
 Result<void> Node::build_acme() {
   runtime::Ports& ports = runtime_.control_ports();
   const state::Store& store = store_for_certificates(*stores_);
-  // Before that, a member may have a certificate that this node has not heard of.
-  const auto may_order = [this] {
-    return health() == gateway::Health::up || health() == gateway::Health::standby;
+  const auto has_caught_up = [this] {
+    const part::Readiness found = readiness();
+    return found.health == part::Health::up || found.health == part::Health::standby ||
+           found.part == kCertificatesPart;
   };
-  acme::Surroundings around{ports, store, store.keys ? store.keys : cookie_keys_, may_order,
-                            log_.named("acme")};
+  const auto leaks = [this] {
+    std::vector<acme::Leak> all;
+    for (const auto& root : roots_->answers_to_leaks()) all.push_back({root.created, root.secret});
+    return all;
+  };
+  acme::Surroundings around{.ports = ports,
+                            .store = store,
+                            .keys = store.keys ? store.keys : cookie_keys_,
+                            .has_caught_up = has_caught_up,
+                            .log = log_.named("acme"),
+                            .leaks = leaks};
   acme::Certificates::Folder folder{folder_.is_held() ? folder_.path("certificate-") : "",
                                     [this] { return journals_.folder_key("certificates-key"); }};
   auto made = std::make_unique<AcmePart>();
   made->certificates = std::make_unique<acme::Certificates>(
       std::move(around), tls_, http::make_client(ports, {.proxy = outbound_proxy().value_or(nullptr)}),
       std::move(folder));
+  acme::serve_certificates(*control_, *made->certificates);
   const acme::Certificates& certificates = *made->certificates;
   acme_ = std::move(made);
 

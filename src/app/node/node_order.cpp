@@ -53,11 +53,11 @@ void Node::list_parts() {
     step([this] { admin_ports().loop.post([this] { admin_->start(); }); },
          [this] { return stop_listener(*admin_, runtime_.control(), admin_ports().loop); });
   parts_.add(&vitals_);
-  parts_.add(acme_.get());
   parts_.add(telemetry_.get());
   step([this] { reloader_.watch(reload_scope_, config_); });
   parts_.add(versions_part_.get());
   parts_.add(&*level_);
+  parts_.add(acme_.get());  // last, since it looks for certificates once all others are ready
 
   parts_.reload(*routes_);
   if (!plane_) return;

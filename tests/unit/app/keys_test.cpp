@@ -7,6 +7,7 @@
 #include <set>
 
 #include "app/configuration/keys.h"
+#include "gateway/answers.h"
 #include "gateway/keys.h"
 #include "identity/connectors/local/config.h"
 #include "identity/connectors/oidc/config.h"
@@ -1732,11 +1733,58 @@ std::vector<Row> https_rows() {
   };
 }
 
+std::vector<Row> acme_dns_rows() {
+  using Update = kith::http::DnsUpdateConfig;
+  const auto dns_of = [](const Config& c) { return first_acme(c).dns.value_or(kith::http::AcmeDnsConfig()); };
+  const auto update_of = [dns_of](const Config& c) { return dns_of(c).update.value_or(Update()); };
+  const auto by_command = [](const std::string& more) { return acme_key("dns: {command: /hook, " + more + "}"); };
+  const auto by_update = [](const std::string& with) { return acme_key("dns: {rfc2136: {" + with + "}}"); };
+  const std::string signer = "keyName: Kith., secret: '+/8='", whole = "server: ns.test, " + signer;
+  return {
+      {"tls.<name>.acme.profile", acme_key("profile: shortlived"),
+       [](const Config& c) { return first_acme(c).profile == "shortlived"; }, acme_key("profile: [a]"),
+       "acme.profile: expected"},
+      {"tls.<name>.acme.dns",
+       profile("acme: {" + kAcmeDirectory + ", domains: ['*.A.test'], dns: {command: /hook}}"),
+       [](const Config& c) { return first_acme(c).domains.at(0) == "*.a.test"; }, acme_key("dns: {alias: b.test}"),
+       "needs either rfc2136 or command"},
+      {"tls.<name>.acme.dns", "", nullptr, by_command("rfc2136: {" + whole + "}"), "needs either"},
+      {"tls.<name>.acme.dns", "", nullptr, acme_key("challenge: dns-01"), "needs dns"},
+      {"tls.<name>.acme.dns", "", nullptr, acme_key("challenge: tls-alpn-01, dns: {command: /hook}"),
+       "is only for the challenge dns-01"},
+      {"tls.<name>.acme.domains", "", nullptr, acme_domains("'a.*.test'"), "expected a host"},
+      {"tls.<name>.acme.dns.command", acme_key("dns: {command: /hook}"),
+       [dns_of](const Config& c) { return dns_of(c).command == "/hook"; }, acme_key("dns: {command: hook}"),
+       "expected the absolute path"},
+      {"tls.<name>.acme.dns.alias", by_command("alias: _A.b.test."),
+       [dns_of](const Config& c) { return dns_of(c).alias == "_a.b.test"; }, by_command("alias: 'a b'"),
+       "dns.alias: expected"},
+      {"tls.<name>.acme.dns.propagationDelay", by_command("propagationDelay: 5s"),
+       [dns_of](const Config& c) { return dns_of(c).delay == 5s; }, by_command("propagationDelay: 2h"),
+       "propagationDelay: expected"},
+      {"tls.<name>.acme.dns.rfc2136", by_update(whole),
+       [update_of](const Config& c) { return update_of(c).host == "ns.test" && update_of(c).port == 53; },
+       by_update(signer), "server"},
+      {"tls.<name>.acme.dns.rfc2136.server", by_update("server: '[::1]:5353', " + signer),
+       [update_of](const Config& c) { return update_of(c).host == "::1" && update_of(c).port == 5353; },
+       by_update("server: ':53', " + signer), "expected HOST or HOST:PORT"},
+      {"tls.<name>.acme.dns.rfc2136.keyName", by_update(whole),
+       [update_of](const Config& c) { return update_of(c).key_name == "kith"; },
+       by_update("server: ns.test, keyName: 'a b', secret: YWJj"), "keyName: expected"},
+      {"tls.<name>.acme.dns.rfc2136.algorithm", by_update(whole + ", algorithm: HMAC-SHA512"),
+       [update_of](const Config& c) { return update_of(c).algorithm == Update::Algorithm::hmac_sha512; },
+       by_update(whole + ", algorithm: hmac-md5"), "algorithm: expected"},
+      {"tls.<name>.acme.dns.rfc2136.secret", by_update(whole),
+       [update_of](const Config& c) { return hex(update_of(c).key.reveal()) == "fbff"; },
+       by_update("server: ns.test, keyName: kith, secret: 'a b'"), "expected a key in base64"},
+  };
+}
+
 std::vector<Row> all_rows() {
   std::vector<Row> out;
   for (auto&& rows :
        {top_rows(), http_rows(), session_rows(), cluster_rows(), cache_rows(), connector_rows(), app_rows(),
-        later_rows(), page_rows(), assertion_rows(), signal_rows(), control_plane_rows(), https_rows()}) {
+        later_rows(), page_rows(), assertion_rows(), signal_rows(), control_plane_rows(), https_rows(), acme_dns_rows()}) {
     out.insert(out.end(), rows.begin(), rows.end());
   }
   return out;
