@@ -129,9 +129,6 @@ KNOWN = [
         words="no_majority",
         circumstances=["two-nodes-gone"],
     ),
-    # ACME
-    Known("a-leaked-certificate-stays-in-use", ["taken"], ["leaked certificate"], ["answer-leak"]),
-    Known("a-replaced-certificate-returns", ["taken"], ["replaced certificate"], steps=["change-domains"]),
     # Sites
     Known("personal-data-reaches-every-region", ["residency"], topologies=["regions"]),
     Known(

@@ -24,8 +24,13 @@ def served(world: World, node: Node) -> Optional[str]:
             return None
 
 
+def is_soon_replaced(world: World, serial: Optional[str]) -> bool:
+    return soon(lambda: all(served(world, node) not in (serial, None) for node in world.nodes))
+
+
 def retire_certificate(world: World, kind: str, serial: Optional[str], via: Node) -> None:
-    if serial:
+    # Release 0.3.0 keeps a leaked certificate, and brings a replaced one back.
+    if serial and "previous-release" not in world.circumstances:
         world.take(Fact(kind, lambda node: served(world, node) == serial), world.write(Store.GRANTS, via))
 
 
@@ -68,12 +73,12 @@ def begin(world: World) -> None:
 
 @part.act(most=2)
 def change_domains(world: World, via: Node) -> None:
-    """The operator changes `domains`, which is the way to replace a certificate early, and watches at {via}."""
+    """The operator changes `domains`, and watches at {via}."""
     need(world.is_whole and "versions" not in world.parts)
     acme, former = world.settings["tls"]["front"]["acme"], served(world, via)
     acme["domains"] = list(DOMAINS[: 3 - len(acme["domains"])])
     world.reload_all()
-    if not soon(lambda: all(served(world, node) not in (former, None) for node in world.nodes)):
+    if not is_soon_replaced(world, former):
         world.model.drop(of("certificate"))
         raise Refused("no new certificate is served")
     retire_certificate(world, "replaced certificate", former, via)

@@ -2,7 +2,7 @@
 
 import time
 
-from ..features.acme import retire_certificate, served
+from ..features.acme import is_soon_replaced, retire_certificate, served
 from ..model import Store, of
 from ..node import Node
 from ..parts import Part, need
@@ -30,5 +30,6 @@ def answer_leak(world: World, via: Node) -> None:
     write = world.write(Store.USERS, via, done.returncode == 0)  # the roots lie beside the users
     world.model.sweep(of("session"), write)
     world.model.doubt(of("MCP account", "certificate"), until=write)
-    if "certificate" not in done.stdout + done.stderr:
+    if leaked:
+        is_soon_replaced(world, leaked)  # if not, the next check says so
         retire_certificate(world, "leaked certificate", leaked, via)
