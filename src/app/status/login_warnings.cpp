@@ -48,7 +48,7 @@ std::vector<std::string> policies_with_text(const gateway::GatewayConfig& gatewa
   const auto search = [&](const gateway::AppConfig& app) {
     for (const gateway::PolicyConfig& policy : app.policies)
       if (has_text_in_rules(policy, text)) found.push_back(policy.location + " of the app " + app.name);
-    const auto* client = dynamic_cast<const gateway::ListedApp*>(app.mode.get());
+    const auto* client = gateway::find_mode<gateway::ListedApp>(app);
     const gateway::PolicyConfig* own = client != nullptr ? client->listing().policy : nullptr;
     if (own != nullptr && has_text_in_rules(*own, text)) found.push_back("the app " + app.name);
   };
