@@ -171,6 +171,8 @@ class ThreeNodes(AcmeTest):
         self.start_pebble(http_port=self.behind_a_balancer(self.plain.values()))
         cluster.start()
         self.wait_served(cluster.nodes, 1)
+        self.assertEqual(self.kith(cluster.a, "roots", "replace", "--now").returncode, 0)
+        self.wait_served(cluster.nodes, 2)
 
     @heavy("it waits for a renewal, and twice for the turn of a dead node to end")
     def test_one_order_issues_and_one_renews_while_the_ordering_node_is_killed(self):
