@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
-#include "gateway/session/deflate.h"
+#include "base/compression.h"
 #include "gateway/session/packed_claims.h"
 
 using namespace kith;

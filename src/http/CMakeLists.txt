@@ -1,1 +1,1 @@
-kith_room(http ROOMS base crypto runtime config net PRIVATE_LIBS PkgConfig::nghttp2 ZLIB::ZLIB)
+kith_room(http ROOMS base crypto runtime config net PRIVATE_LIBS PkgConfig::nghttp2)

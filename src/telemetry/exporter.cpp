@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/compression.h"
 #include "base/text.h"
-#include "http/gzip.h"
 #include "http/retry_after.h"
 #include "runtime/sync.h"
 #include "telemetry/collector_tls.h"
@@ -110,7 +110,7 @@ runtime::Task<Exporter::Outcome> Exporter::send(Collector& to, std::string body)
   for (const auto& [name, value] : to.otlp.headers) request.head.headers.add(name, value.reveal_text());
   if (to.otlp.is_compressed) {
     request.head.headers.add("Content-Encoding", "gzip");
-    body = http::gzip(std::move(body));
+    body = as_text(deflate_bytes(as_bytes(body), Framing::gzip));
   }
   request.tls = to.tls;
   request.use_proxy = true;

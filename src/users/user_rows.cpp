@@ -4,10 +4,10 @@
 #include <limits>
 
 #include "base/codec.h"
+#include "base/compression.h"
 #include "base/json.h"
 #include "base/text.h"
 #include "crypto/hash.h"
-#include "gateway/session/deflate.h"
 #include "gateway/session/session_body.h"
 #include "storage/witness.h"
 
@@ -43,8 +43,8 @@ std::optional<std::vector<std::string>> groups_in(const json::object& fields) {
   if (groups == nullptr) return std::vector<std::string>();
   if (!groups->is_string()) return texts_of(*groups);
   const std::optional<Bytes> plain =
-      gateway::inflate_bytes(unbase64(groups->get_string()).value_or(Bytes()),
-                             storage::unsigned_of(find(fields, "size")), kMaxGroupsBytes);
+      inflate_bytes(unbase64(groups->get_string()).value_or(Bytes()),
+                    storage::unsigned_of(find(fields, "size")), kMaxGroupsBytes);
   if (!plain) return std::nullopt;
   const Result<json::value> parsed = parse_json(as_text(*plain), {.max_bytes = kMaxGroupsBytes});
   return parsed ? texts_of(*parsed) : std::nullopt;
@@ -87,7 +87,7 @@ std::string encode_user(const UserRecord& user) {
     fields["lost_roles"] = json::array(user.lost_roles.begin(), user.lost_roles.end());
   json::array groups(user.groups.begin(), user.groups.end());
   if (const std::string plain = json::serialize(groups); plain.size() > kPlainGroupsBytes) {
-    fields["groups"] = base64(gateway::deflate_bytes(to_bytes(plain)));
+    fields["groups"] = base64(deflate_bytes(as_bytes(plain)));
     fields["size"] = plain.size();
   } else if (!groups.empty()) {
     fields["groups"] = std::move(groups);

@@ -2,8 +2,8 @@
 
 #include <boost/json/serialize.hpp>
 
+#include "base/compression.h"
 #include "base/text.h"
-#include "gateway/session/deflate.h"
 #include "state/rows.h"
 #include "storage/witness.h"
 
@@ -42,7 +42,7 @@ Result<PackedContent> pack_content(const VersionContent& content) {
   const std::string plain = json::serialize(whole);
   const Error too_large(Code::limit, "a version holds at most 24 MiB with its files, and 768 KiB compressed");
   if (plain.size() > VersionContent::kMaxBytes) return too_large;
-  PackedContent packed{kith::base64(gateway::deflate_bytes(to_bytes(plain))), plain.size()};
+  PackedContent packed{kith::base64(deflate_bytes(as_bytes(plain))), plain.size()};
   if (packed.base64.size() > kMaxPackedBytes) return too_large;
   return packed;
 }
@@ -51,8 +51,7 @@ Result<VersionContent> unpack_content(const PackedContent& packed) {
   const Error malformed(Code::protocol, "the version is malformed");
   const std::optional<Bytes> deflated = unbase64(packed.base64);
   if (!deflated) return malformed;
-  const std::optional<Bytes> plain =
-      gateway::inflate_bytes(*deflated, packed.plain_bytes, VersionContent::kMaxBytes);
+  const std::optional<Bytes> plain = inflate_bytes(*deflated, packed.plain_bytes, VersionContent::kMaxBytes);
   if (!plain) return malformed;
   Result<json::value> parsed =
       parse_json(as_text(*plain), {.max_bytes = VersionContent::kMaxBytes, .max_depth = kMaxContentDepth});

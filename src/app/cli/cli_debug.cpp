@@ -5,9 +5,9 @@
 #include <numeric>
 
 #include "app/cli/cli_node.h"
+#include "base/compression.h"
 #include "base/text.h"
 #include "config/yaml_text.h"
-#include "http/gzip.h"
 
 namespace kith::app {
 namespace {
@@ -64,7 +64,9 @@ int NodeCommands::debug() {
   tar.append(2 * kTarBlock, '\0');
 
   const std::string file = options_.bundle.empty() ? folder + ".tar.gz" : options_.bundle;
-  if (const auto written = shell_.files.create(file, http::gzip(std::move(tar)), 0600); !written) {
+  if (const auto written =
+          shell_.files.create(file, as_text(deflate_bytes(as_bytes(tar), Framing::gzip)), 0600);
+      !written) {
     shell_.err << "kith: " << written.error().message() << '\n';
     return kFailed;
   }

@@ -1,8 +1,7 @@
 #include "gateway/login/ticket.h"
 
-#include <zlib.h>
-
 #include "base/codec.h"
+#include "base/compression.h"
 #include "gateway/login/return_target.h"
 
 namespace kith::gateway {
@@ -63,11 +62,9 @@ Bytes pack_ticket(const Bytes& plain) {
   Bytes packed;
   Writer writer(packed);
   if (plain.size() > kCompressAbove) {
-    uLongf size = compressBound(plain.size());
-    Bytes compressed(size);
-    if (compress(compressed.data(), &size, plain.data(), plain.size()) == Z_OK && size < plain.size()) {
+    if (const Bytes compressed = deflate_bytes(plain); compressed.size() < plain.size()) {
       writer.varint(plain.size());
-      writer.raw(ByteView(compressed).first(size));
+      writer.raw(compressed);
       return packed;
     }
   }
@@ -82,11 +79,7 @@ std::optional<Bytes> unpack_ticket(ByteView packed) {
   const ByteView rest = reader.raw(reader.remaining());
   if (!reader.ok() || announced > kMaxTicketBytes) return std::nullopt;
   if (announced == 0) return Bytes(rest.begin(), rest.end());
-  Bytes plain(announced);
-  uLongf size = announced;
-  if (uncompress(plain.data(), &size, rest.data(), rest.size()) != Z_OK || size != announced)
-    return std::nullopt;
-  return plain;
+  return inflate_bytes(rest, announced, kMaxTicketBytes);
 }
 
 }  // namespace

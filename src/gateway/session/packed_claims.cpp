@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/codec.h"
-#include "gateway/session/deflate.h"
+#include "base/compression.h"
 
 namespace kith::gateway {
 namespace {

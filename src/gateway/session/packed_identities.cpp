@@ -1,7 +1,7 @@
 #include "gateway/session/packed_identities.h"
 
 #include "base/codec.h"
-#include "gateway/session/deflate.h"
+#include "base/compression.h"
 #include "identity/users.h"
 
 namespace kith::gateway {

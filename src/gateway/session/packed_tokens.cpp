@@ -1,8 +1,8 @@
 #include "gateway/session/packed_tokens.h"
 
 #include "base/codec.h"
+#include "base/compression.h"
 #include "base/text.h"
-#include "gateway/session/deflate.h"
 
 namespace kith::gateway {
 namespace {

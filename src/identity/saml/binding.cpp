@@ -1,7 +1,6 @@
 #include "identity/saml/binding.h"
 
-#include <zlib.h>
-
+#include "base/compression.h"
 #include "base/text.h"
 #include "identity/saml/signature.h"
 
@@ -11,41 +10,12 @@ namespace {
 constexpr std::string_view kRedirectBinding = "urn:oasis:names:tc:SAML:2.0:bindings:HTTP-Redirect";
 constexpr std::string_view kPostBinding = "urn:oasis:names:tc:SAML:2.0:bindings:HTTP-POST";
 
-// RFC 1951, without a header.
-Result<std::string> inflate_message(Bytes& compressed, size_t max_bytes) {
-  z_stream stream{};
-  KITH_CHECK(inflateInit2(&stream, -MAX_WBITS) == Z_OK);
-  stream.next_in = compressed.data();
-  stream.avail_in = static_cast<uInt>(compressed.size());
-  std::string text;
-  int status = Z_OK;
-  while (status == Z_OK && text.size() <= max_bytes) {
-    std::array<uint8_t, 4096> piece;
-    stream.next_out = piece.data();
-    stream.avail_out = piece.size();
-    status = inflate(&stream, Z_NO_FLUSH);
-    text += as_text(ByteView(piece).first(piece.size() - stream.avail_out));
-  }
-  inflateEnd(&stream);
-  if (text.size() > max_bytes)
-    return Error(Code::limit, "the XML is larger than " + std::to_string(max_bytes >> 10) + " KiB",
-                 Side::client);
-  if (status != Z_STREAM_END) return refusal("the message is not compressed with DEFLATE");
-  return text;
-}
-
-Bytes deflate_message(std::string_view text) {
-  z_stream stream{};
-  KITH_CHECK(deflateInit2(&stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, -12, 6, Z_DEFAULT_STRATEGY) == Z_OK);
-  Bytes plain = to_bytes(text), compressed(deflateBound(&stream, text.size()));
-  stream.next_in = plain.data();
-  stream.avail_in = static_cast<uInt>(plain.size());
-  stream.next_out = compressed.data();
-  stream.avail_out = static_cast<uInt>(compressed.size());
-  KITH_CHECK(deflate(&stream, Z_FINISH) == Z_STREAM_END);
-  compressed.resize(stream.total_out);
-  deflateEnd(&stream);
-  return compressed;
+Result<std::string> inflate_message(ByteView compressed, size_t max_bytes) {
+  const Result<Bytes> text = inflate_up_to(compressed, Framing::raw, max_bytes);
+  if (text) return std::string(as_text(*text));
+  if (text.error().code() != Code::limit) return refusal("the message is not compressed with DEFLATE");
+  return Error(Code::limit, "the XML is larger than " + std::to_string(max_bytes >> 10) + " KiB",
+               Side::client);
 }
 
 // The signature covers the parameters as the sender encoded them (section 3.4.4.1). Names are compared
@@ -131,7 +101,7 @@ Result<Navigation> encode_message(const Outgoing& message, const MessageWriter& 
     if (!message.relay_state.empty()) navigation.form.emplace_back("RelayState", message.relay_state);
     return navigation;
   }
-  std::string query = name + "=" + http::encode_component(base64(deflate_message(xml)));
+  std::string query = name + "=" + http::encode_component(base64(deflate_bytes(as_bytes(xml), Framing::raw)));
   if (!message.relay_state.empty()) query += "&RelayState=" + http::encode_component(message.relay_state);
   if (message.signer) {
     query += "&SigAlg=" + http::encode_component(signature_algorithm(message.signer.private_key));

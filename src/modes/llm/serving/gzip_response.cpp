@@ -1,7 +1,6 @@
 #include "modes/llm/serving/gzip_response.h"
 
-#include <zlib.h>
-
+#include "base/compression.h"
 #include "base/text.h"
 
 namespace kith::modes::llm {
@@ -10,15 +9,10 @@ namespace {
 class GzipResponse final : public http::ClientResponse, public http::BodyReader {
  public:
   GzipResponse(std::unique_ptr<http::ClientResponse> coded, size_t max_bytes)
-      : coded_(std::move(coded)), head_(coded_->head()), max_bytes_(max_bytes) {
-    constexpr int kGzipWindowBits = 16 + MAX_WBITS;
+      : coded_(std::move(coded)), head_(coded_->head()), inflater_(Framing::gzip, max_bytes) {
     head_.headers.remove("Content-Encoding");
     head_.content_length.reset();
-    status_ = inflateInit2(&stream_, kGzipWindowBits);
   }
-  GzipResponse(const GzipResponse&) = delete;
-  GzipResponse& operator=(const GzipResponse&) = delete;
-  ~GzipResponse() override { inflateEnd(&stream_); }
 
   const http::ResponseHead& head() const override { return head_; }
   http::BodyReader& body() override { return *this; }
@@ -26,30 +20,23 @@ class GzipResponse final : public http::ClientResponse, public http::BodyReader 
   void abort() override { coded_->abort(); }
 
   runtime::Task<Result<size_t>> read(MutableByteView buffer) override {
-    while (status_ == Z_OK || status_ == Z_BUF_ERROR) {
-      stream_.next_out = buffer.data();
-      stream_.avail_out = static_cast<uInt>(std::min(buffer.size(), max_bytes_));
-      status_ = inflate(&stream_, Z_SYNC_FLUSH);
-      if (stream_.total_out > max_bytes_)
+    for (;;) {
+      const Result<size_t> size = inflater_.read(buffer);
+      if (!size && size.error().code() == Code::limit)
         co_return Error(Code::limit, "the body is too large", Side::upstream);
-      const auto size = static_cast<size_t>(stream_.next_out - buffer.data());
-      if (size > 0) co_return size;
-      if (stream_.avail_in > 0 || (status_ != Z_OK && status_ != Z_BUF_ERROR)) continue;
+      if (!size) break;
+      if (*size > 0 || inflater_.has_ended()) co_return *size;
       KITH_CO_TRY(const size_t count, co_await coded_->body().read(input_));
       if (count == 0) break;
-      stream_.next_in = input_.data();
-      stream_.avail_in = static_cast<uInt>(count);
+      inflater_.feed(ByteView(input_).first(count));
     }
-    if (status_ == Z_STREAM_END) co_return size_t{0};
     co_return Error(Code::protocol, "the body is not whole gzip", Side::upstream);
   }
 
  private:
   std::unique_ptr<http::ClientResponse> coded_;
   http::ResponseHead head_;
-  size_t max_bytes_;
-  z_stream stream_{};
-  int status_ = Z_OK;
+  Inflater inflater_;
   std::array<uint8_t, 8 << 10> input_{};
 };
 

@@ -1,10 +1,9 @@
 #include "modes/llm/dialects/clouds/aws_event_stream.h"
 
-#include <zlib.h>
-
 #include <array>
 
 #include "base/codec.h"
+#include "base/compression.h"
 
 namespace kith::modes::llm::dialects {
 namespace {
@@ -22,7 +21,7 @@ size_t big_endian(std::string_view bytes) {
 
 bool ends_in_checksum(std::string_view bytes) {
   const size_t size = bytes.size() - kChecksumBytes;
-  return crc32_z(0, as_bytes(bytes).data(), size) == big_endian(bytes.substr(size));
+  return crc32_of(as_bytes(bytes).first(size)) == big_endian(bytes.substr(size));
 }
 
 Error bad_frame(std::string_view problem) {
