@@ -127,7 +127,7 @@ Result<void> Calls::on_question(NodeId from, ByteView payload) {
   if (!in.ok()) return malformed();
   auto answering = answering_.find(service);
   if (answering == answering_.end() || scope_.stopping()) {
-    send_answer(from, id, Error(Code::unavailable, "this member does not answer such questions"));
+    send_answer(from, id, Error(Code::unavailable, std::string(kUnknownService.name)));
   } else if (working_[from] >= kMaxFromPeer) {
     send_answer(from, id, Error(Code::unavailable, "the other member has too many questions at a time"));
   } else {
@@ -173,6 +173,9 @@ Result<void> Calls::on_answer(NodeId from, ByteView payload) {
     const auto code = static_cast<Code>(in.u8());
     const std::string reason = in.string(kMaxReason);
     answer = Error(code <= Code::internal ? code : Code::internal, reason, Side::peer);
+    // The wire has no causes. Every version since 0.1.0 sends this one as these words.
+    if (code == Code::unavailable && reason == kUnknownService.name)
+      answer = Error(code, reason, Side::peer).because(kUnknownService);
   }
   if (!in.ok()) return malformed();
   // Of a question that nobody waits for any more, or that another was asked: nothing.

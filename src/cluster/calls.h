@@ -44,11 +44,9 @@ enum class Service : uint8_t {
   compatibility = 31,  // told: src/app/upgrade/member_levels.h
 };
 
-// Whether a member does not know the service, or is stopping. There is no code of its own for this; every
-// version since 0.1.0 uses these words.
-inline bool is_unknown_service(const Error& error) {
-  return error.code() == Code::unavailable && error.message() == "this member does not answer such questions";
-}
+// The member does not know the service, or is stopping.
+inline constexpr Cause kUnknownService{"this member does not answer such questions"};
+inline bool is_unknown_service(const Error& error) { return error.is(kUnknownService); }
 
 class Calls {
  public:

@@ -9,6 +9,7 @@
 namespace kith::identity {
 namespace {
 
+constexpr Cause kExpiredPassword{"the password has expired"};
 // Takes the value out of the parameters and leaves no copy behind.
 crypto::Secret take_password(std::map<std::string, std::string>& params) {
   auto it = params.find("password");
@@ -54,7 +55,8 @@ Error PasswordConnector::wrong_password() {
 }
 
 Error PasswordConnector::expired_password() {
-  return Error(Code::unauthenticated, "the password has expired", Side::client);
+  return Error(Code::unauthenticated, std::string(kExpiredPassword.name), Side::client)
+      .because(kExpiredPassword);
 }
 
 Error PasswordConnector::too_many_attempts() { return Error(Code::limit, "too many attempts", Side::client); }
@@ -80,7 +82,7 @@ runtime::Task<Result<LoginResult>> PasswordConnector::finish_login(Callback call
   auto verified = co_await verify_password(std::move(username), std::move(password), callback.client);
   if (verified) co_return LoginResult(std::move(*verified));
   const Code code = verified.error().code();
-  if (verified.error().message() == expired_password().message())
+  if (verified.error().is(kExpiredPassword))
     co_return LoginResult(
         form(403, state, shown, "Your password has expired. Change it, then sign in with the new one."));
   if (is_disabled_user(verified.error()))
@@ -127,8 +129,7 @@ runtime::Task<Result<Identity>> PasswordConnector::check_attempt(std::string use
   if (!checked) co_return checked;
   if (checked->acr.empty()) checked->acr = kPasswordContext;
   if (const Result<void> admitted = admit_user(users_, *checked, Proof::login); !admitted) {
-    if (is_disabled_user(admitted.error()))
-      co_return Error(Code::unauthenticated, admitted.error().message(), Side::client);
+    if (is_disabled_user(admitted.error())) co_return disabled_user(Code::unauthenticated);
     log_.error("login refused",
                {{"connector", name_}, {"user", shown}, {"error", admitted.error().message()}});
     co_return admitted.error();

@@ -7,9 +7,15 @@
 
 namespace kith::identity {
 
-Error disabled_user() { return Error(Code::denied, "the user is disabled", Side::client); }
+namespace {
+constexpr Cause kDisabledUser{"the user is disabled"};
+}
 
-bool is_disabled_user(const Error& error) { return error.message() == disabled_user().message(); }
+Error disabled_user(Code code) {
+  return Error(code, std::string(kDisabledUser.name), Side::client).because(kDisabledUser);
+}
+
+bool is_disabled_user(const Error& error) { return error.is(kDisabledUser); }
 
 Users* users_of(const state::Stores* stores) {
   return stores == nullptr ? nullptr : stores->service<Users>();

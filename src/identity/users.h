@@ -72,7 +72,7 @@ class Users {
   virtual DirectoryIds* directory_ids() { return nullptr; }
 };
 
-Error disabled_user();  // denied
+Error disabled_user(Code code = Code::denied);
 bool is_disabled_user(const Error& error);
 
 // Null where there is no node, as in unit tests and in commands that only inspect.

@@ -52,7 +52,10 @@ Error system_error(int error, std::string_view doing) {
               : error == ENETUNREACH || error == EHOSTUNREACH || error == EADDRNOTAVAIL   ? Code::unreachable
               : error == EMFILE || error == ENFILE || error == ENOMEM || error == ENOBUFS ? Code::limit
                                                                                           : Code::io;
-  return Error(code, std::string(doing) + ": " + std::generic_category().message(error));
+  Error failure(code, std::string(doing) + ": " + std::generic_category().message(error));
+  if (error == ENOSPC || error == EDQUOT || error == EFBIG || error == EROFS || error == EIO)
+    return std::move(failure).because(kDiskFault);
+  return failure;
 }
 
 namespace {

@@ -20,5 +20,6 @@ class SystemFiles final : public runtime::Files {
 
 // The errno text as an Error of the fitting code: "reading /a/b: Permission denied".
 Error system_error(int error, std::string_view doing);
+inline constexpr Cause kDiskFault{"the disk is full, read-only or broken"};  // of a system_error
 
 }  // namespace kith::platform

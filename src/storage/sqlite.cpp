@@ -37,6 +37,7 @@ Error sqlite_error(sqlite3* connection) {
                          message == "unsupported file format";
   if (const int number = sqlite3_system_errno(connection); number != 0 && !is_damage && code != SQLITE_FULL)
     message += " (" + std::system_category().message(number) + ")";
+  if (code == SQLITE_NOTADB) return Error(Code::protocol, std::move(message)).because(kNoDatabase);
   return {is_damage ? Code::protocol : Code::io, std::move(message)};
 }
 

@@ -13,6 +13,7 @@ struct sqlite3_stmt;
 
 namespace kith::storage {
 
+inline constexpr Cause kNoDatabase{"the file is not a database"};
 Error sqlite_error(sqlite3* connection);
 Error errno_error(const std::string& path);
 Result<void> execute(sqlite3* connection, const std::string& sql);

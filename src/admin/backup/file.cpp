@@ -21,7 +21,7 @@ Error damaged_backup(const std::string& how) {
 }
 
 Error unreadable_backup(const Error& error) {
-  if (error.message().ends_with("not a database"))
+  if (error.is(storage::kNoDatabase))
     return {Code::invalid, "this is no backup of kith: it is not a SQLite database", Side::client};
   if (error.code() == Code::protocol) return damaged_backup(error.message());
   return {Code::invalid, "the backup cannot be read: " + error.message(), Side::client};

@@ -38,8 +38,10 @@ Error token_error(int status, const Result<json::object>& body, bool is_refresh)
     return Error(Code::unavailable, std::move(message), Side::upstream);
   // Providers refuse a refresh token in many words: invalid_grant, invalid_request, interaction_required,
   // access_denied. A response without any is from something in front of the provider.
-  if (is_refresh && !error.empty() && (status == 400 || status == 401 || status == 403))
-    return Error(Code::denied, std::move(message), Side::upstream);
+  if (is_refresh && !error.empty() && (status == 400 || status == 401 || status == 403)) {
+    Error refusal(Code::denied, std::move(message), Side::upstream);
+    return error == kScopeRefused.name ? std::move(refusal).because(kScopeRefused) : std::move(refusal);
+  }
   if (error == "invalid_grant") return Error(Code::invalid, std::move(message), Side::client);
   return wrong(std::move(message));
 }

@@ -50,6 +50,7 @@ struct Tokens {
   std::string refresh_token;  // likewise
   std::optional<std::chrono::seconds> expires_in;
 };
+inline constexpr Cause kScopeRefused{"invalid_scope"};  // with denied
 // Failures: invalid (side client: the code is spent, old or not ours), denied (the refresh token is refused),
 // unavailable (the provider fails or is busy), protocol (anything else; side config when our client
 // credentials are refused).

@@ -9,31 +9,32 @@
 namespace kith::modes::oidc {
 namespace {
 
-constexpr std::pair<std::string_view, int> kErrorStatuses[] = {{"invalid_request", 400},
-                                                               {"invalid_client", 401},
-                                                               {"invalid_grant", 400},
-                                                               {"unauthorized_client", 400},
-                                                               {"unsupported_grant_type", 400},
-                                                               {"unsupported_response_type", 400},
-                                                               {"invalid_scope", 400},
-                                                               {"invalid_target", 400},
-                                                               {"invalid_redirect_uri", 400},
-                                                               {"invalid_client_metadata", 400},
-                                                               {"access_denied", 400},
-                                                               {"login_required", 400},
-                                                               {"consent_required", 400},
-                                                               {"unmet_authentication_requirements", 400},
-                                                               {"invalid_request_uri", 400},
-                                                               {"request_not_supported", 400},
-                                                               {"request_uri_not_supported", 400},
-                                                               {"registration_not_supported", 400},
-                                                               {"authorization_pending", 400},
-                                                               {"slow_down", 400},
-                                                               {"expired_token", 400},
-                                                               {"invalid_dpop_proof", 400},
-                                                               {"invalid_token", 401},
-                                                               {"insufficient_scope", 403},
-                                                               {"temporarily_unavailable", 429}};
+// The error codes of OAuth and OpenID Connect, and their statuses.
+constexpr std::pair<Cause, int> kErrorStatuses[] = {{{"invalid_request"}, 400},
+                                                    {{"invalid_client"}, 401},
+                                                    {{"invalid_grant"}, 400},
+                                                    {{"unauthorized_client"}, 400},
+                                                    {{"unsupported_grant_type"}, 400},
+                                                    {{"unsupported_response_type"}, 400},
+                                                    {{"invalid_scope"}, 400},
+                                                    {{"invalid_target"}, 400},
+                                                    {{"invalid_redirect_uri"}, 400},
+                                                    {{"invalid_client_metadata"}, 400},
+                                                    {{"access_denied"}, 400},
+                                                    {{"login_required"}, 400},
+                                                    {{"consent_required"}, 400},
+                                                    {{"unmet_authentication_requirements"}, 400},
+                                                    {{"invalid_request_uri"}, 400},
+                                                    {{"request_not_supported"}, 400},
+                                                    {{"request_uri_not_supported"}, 400},
+                                                    {{"registration_not_supported"}, 400},
+                                                    {{"authorization_pending"}, 400},
+                                                    {{"slow_down"}, 400},
+                                                    {{"expired_token"}, 400},
+                                                    {{"invalid_dpop_proof"}, 400},
+                                                    {{"invalid_token"}, 401},
+                                                    {{"insufficient_scope"}, 403},
+                                                    {{"temporarily_unavailable"}, 429}};
 
 }  // namespace
 
@@ -121,15 +122,17 @@ std::string join_words(const Strings& words) {
 }
 
 Error oauth_error(std::string_view code, std::string_view description) {
-  return Error(Code::denied, std::string(code).append(": ").append(description), Side::client);
+  Error error(Code::denied, std::string(code).append(": ").append(description), Side::client);
+  for (const auto& [cause, status] : kErrorStatuses)
+    if (cause.name == code) return std::move(error).because(cause);
+  return error;
 }
 
 ProtocolError describe(const Error& error) {
-  if (error.code() != Code::denied || error.side() != Side::client) return {};
-  const std::string_view message = error.message();
-  const std::string_view name = message.substr(0, message.find(": "));
-  for (const auto& [code, status] : kErrorStatuses)
-    if (code == name) return {status, code, std::string(message.substr(name.size() + 2))};
+  const std::string& message = error.message();
+  for (const auto& [cause, status] : kErrorStatuses)
+    if (error.is(cause))
+      return {status, cause.name, message.substr(message.find(cause.name) + cause.name.size() + 2)};
   return {};
 }
 

@@ -14,9 +14,11 @@ constexpr Duration kLogPause = 60s;  // between two lines about the same
 // Names that are asked about at a time: their values, of 64 KiB at most, fit what one exchange may bring.
 constexpr size_t kTogether = 100;
 constexpr std::string_view kScanned = "1000";  // keys of anybody that a server looks at for one SCAN
+constexpr Cause kOutOfMemory{"OOM"};
 
 Error unavailable(const Reply& error) {
-  return Error(Code::unavailable, "redis: " + printable(error.text), Side::upstream);
+  Error failure(Code::unavailable, "redis: " + printable(error.text), Side::upstream);
+  return error.error_code() == kOutOfMemory.name ? std::move(failure).because(kOutOfMemory) : std::move(failure);
 }
 
 // Something else than a string has the name.
@@ -34,7 +36,7 @@ std::string all_with(std::string_view prefix) {
 
 }  // namespace
 
-bool is_out_of_memory(const Error& failure) { return failure.message().starts_with("redis: OOM "); }
+bool is_out_of_memory(const Error& failure) { return failure.is(kOutOfMemory); }
 
 RedisAccess::RedisAccess(std::span<runtime::Ports* const> loops, RedisConfig config, Log log)
     : log_(std::move(log)), sealer_(config, loops.front()->entropy) {
@@ -165,7 +167,7 @@ runtime::Task<Result<RedisAccess::Reports>> RedisAccess::reports(runtime::Loop& 
 // Whatever the reason, who asks does the same about it.
 Error RedisAccess::failed(const runtime::Loop& here, const Error& why) {
   note(failures_, here, "redis does not do what it is asked", why.message());
-  return Error(Code::unavailable, why.message(), why.side());
+  return why.code() == Code::unavailable ? why : Error(Code::unavailable, why.message(), why.side());
 }
 
 void RedisAccess::note(Seldom& what, const runtime::Loop& here, std::string_view message,

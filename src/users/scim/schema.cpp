@@ -1,5 +1,6 @@
 #include "users/scim/schema.h"
 
+#include "base/check.h"
 #include "base/text.h"
 #include "identity/ldap/names.h"
 
@@ -91,7 +92,9 @@ Result<json::value> complex_value(const Attribute& attribute, const json::value&
 }  // namespace
 
 Error mistake(std::string_view scim_type, std::string detail) {
-  return Error(Code::invalid, std::move(detail), Side::client).within(scim_type);
+  const Cause* type = std::ranges::find(kScimTypes, scim_type, &Cause::name);
+  KITH_CHECK(type != std::end(kScimTypes));
+  return Error(Code::invalid, std::move(detail), Side::client).within(scim_type).because(*type);
 }
 
 const ResourceType& user_type() { return kUserType; }

@@ -17,7 +17,11 @@ inline constexpr std::string_view kEnterpriseUrn =
 inline constexpr size_t kMaxText = 4096;   // bytes of one value; a certificate is the longest
 inline constexpr size_t kMaxValues = 100;  // of one attribute, but for members
 
-// An error of the client, with a scimType of RFC 7644 section 3.12 as the first word of its message.
+// The values of scimType, RFC 7644 section 3.12.
+inline constexpr Cause kScimTypes[] = {{"invalidFilter"}, {"tooMany"},     {"uniqueness"}, {"mutability"},
+                                       {"invalidSyntax"}, {"invalidPath"}, {"noTarget"},   {"invalidValue"},
+                                       {"invalidVers"},   {"sensitive"}};
+// An error of the client, with one of these as its cause and as the first word of its message.
 Error mistake(std::string_view scim_type, std::string detail);
 
 struct Attribute {  // NOLINT(clang-analyzer-optin.performance.Padding): in the order that the tables read

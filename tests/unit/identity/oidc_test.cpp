@@ -258,6 +258,11 @@ TEST(TokenResponse, OnlyTheProvidersOwnWordRefusesARefresh) {
   EXPECT_EQ(failure(400, "temporarily_unavailable"), Code::unavailable);
   EXPECT_EQ(failure(500, "invalid_grant"), Code::unavailable);
   EXPECT_EQ(failure(404, "not_found"), Code::protocol);
+  const auto is_about_scopes = [](const char* body) {
+    return read_token_response(400, "application/json", body, true).error().within("exchange").is(kScopeRefused);
+  };
+  EXPECT_TRUE(is_about_scopes(R"({"error":"invalid_scope"})"));
+  EXPECT_FALSE(is_about_scopes(R"({"error":"invalid_grant","error_description":"not 'invalid_scope'"})"));
   EXPECT_EQ(read_token_response(403, "text/html", "<h1>Blocked", true).error().code(), Code::protocol);
 }
 

@@ -85,8 +85,7 @@ Result<Identity> OidcBearerVerifier::identify(const AcceptedToken& accepted) con
   if (provider_.config().scim) note_stated(user, accepted.access.issued);
   const Result<void> admitted = admit_user(users_, user, Proof::token);
   if (admitted) return user;
-  if (!is_disabled_user(admitted.error())) return admitted.error();
-  return Error(Code::unauthenticated, admitted.error().message(), Side::client);
+  return is_disabled_user(admitted.error()) ? disabled_user(Code::unauthenticated) : admitted.error();
 }
 
 runtime::Task<Result<BearerIdentity>> OidcBearerVerifier::verify(std::string token) {

@@ -78,9 +78,7 @@ void ExchangeCache::erase(const HashKey& key) {
   entries_.erase(key);
 }
 
-bool is_scope_refusal(const Error& error) {
-  return error.code() == Code::denied && error.message().find("'invalid_scope'") != std::string::npos;
-}
+bool is_scope_refusal(const Error& error) { return error.is(identity::oidc::kScopeRefused); }
 
 Task<Result<CredentialPtr>> Credentials::get(const Principal& principal, const App& app,
                                              const ExchangeTerms& terms, const Credential* refused) {

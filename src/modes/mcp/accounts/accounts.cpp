@@ -11,10 +11,12 @@ namespace {
 
 using Millis = std::chrono::milliseconds;
 
-constexpr std::string_view kAccountProblems[] = {
-    "", "the user has no account there", "the server refuses the user's token",
-    "the server refuses a token that was just refreshed, so refreshes pause for up to 30 s"};
-constexpr std::string_view kNotRefreshed = "the user's token cannot be refreshed now";
+constexpr Cause kAccountProblems[] = {
+    {""},
+    {"the user has no account there"},
+    {"the server refuses the user's token"},
+    {"the server refuses a token that was just refreshed, so refreshes pause for up to 30 s"}};
+constexpr Cause kNotRefreshed{"the user's token cannot be refreshed now"};
 constexpr Duration kRefreshTurn = identity::kCallTimeout + 5s;
 constexpr Duration kRefreshWait = 2 * kRefreshTurn + 2s;  // a holder that hangs is overtaken
 constexpr Millis kRefreshRetryPause = 2s;
@@ -73,19 +75,17 @@ std::optional<AccountOwner> owner_of(const Principal& principal) {
 }
 
 Error account_error(AccountProblem problem) {
-  return {Code::denied, std::string(kAccountProblems[static_cast<size_t>(problem)]), Side::client};
+  const Cause& cause = kAccountProblems[static_cast<size_t>(problem)];
+  return Error(Code::denied, std::string(cause.name), Side::client).because(cause);
 }
 
 AccountProblem account_problem_of(const Error& error) {
-  if (error.code() != Code::denied || error.side() != Side::client) return AccountProblem::none;
   for (const AccountProblem one : {AccountProblem::missing, AccountProblem::refused, AccountProblem::paused})
-    if (error.message().ends_with(kAccountProblems[static_cast<size_t>(one)])) return one;
+    if (error.is(kAccountProblems[static_cast<size_t>(one)])) return one;
   return AccountProblem::none;
 }
 
-bool is_refresh_failure(const Error& error) {
-  return error.code() == Code::unavailable && error.message().ends_with(kNotRefreshed);
-}
+bool is_refresh_failure(const Error& error) { return error.is(kNotRefreshed); }
 
 Accounts::Accounts(const gateway::Services& node)
     : store(node.stores.main().records, node.ports.loop),
@@ -165,7 +165,7 @@ runtime::Task<Result<void>> Accounts::renew(const AccountOwner& owner, const App
     if (turn.ours || loop_.wall_now() < outcome.retry_at) break;
     known = turn.number;
   }
-  co_return Error(Code::unavailable, std::string(kNotRefreshed), Side::upstream);
+  co_return Error(Code::unavailable, std::string(kNotRefreshed.name), Side::upstream).because(kNotRefreshed);
 }
 
 runtime::Task<Accounts::Outcome> Accounts::hold_turn(const AccountOwner& owner, const App& app,

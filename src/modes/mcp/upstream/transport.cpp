@@ -11,8 +11,8 @@ namespace {
 
 constexpr Duration kDrainTimeout = 1s;
 constexpr size_t kMaxCauseBytes = 300;
-// The message of an error begins so when it was made here of a response, and so has no address in it.
-constexpr std::string_view kResponded = "responded with ";
+// The error was made here of a response, so its message has no address in it.
+constexpr Cause kResponded{"responded with "};
 // From here on such a message is for the log alone.
 constexpr std::string_view kRedirectedTo = "; its Location is ";
 constexpr std::string_view kNotJson = "a message that is not JSON, or is nested more than 128 levels deep";
@@ -20,7 +20,7 @@ constexpr std::string_view kNotJson = "a message that is not JSON, or is nested 
 Error too_large() { return {Code::limit, "the response is larger than maxResponseBytes", Side::upstream}; }
 
 Error responded_with(Code code, std::string_view what) {
-  return {code, std::string(kResponded).append(what), Side::upstream};
+  return Error(code, std::string(kResponded.name).append(what), Side::upstream).because(kResponded);
 }
 
 // What the server says of its refusal, in any of the usual forms. A page of HTML says nothing.
@@ -248,7 +248,7 @@ Refusal refusal_for(const Call& call, const App& app, const ExchangeTerms& terms
     return refusal(200, kInternalError,
                    "The user's token for " + app.name +
                        " cannot be refreshed at its authorization server now. Try again later.");
-  const bool has_cause = error.message().starts_with(kResponded);
+  const bool has_cause = error.is(kResponded);
   const std::string cause =
       "The server " + app.name + " " + error.message().substr(0, error.message().find(kRedirectedTo));
   if (error.code() == Code::denied)
