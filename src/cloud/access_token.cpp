@@ -3,36 +3,20 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "http/chars.h"
+#include "identity/oidc/token_response.h"
 
 namespace kith::cloud {
 namespace {
 
 // For a response that does not say. No cloud issues shorter tokens by default.
-constexpr uint64_t kUnstatedLifetimeSeconds = 600, kLongestLifetimeSeconds = 86'400;
-
-// Azure's metadata services write numbers as strings.
-std::optional<uint64_t> seconds_at(const json::object& body, std::string_view key) {
-  const json::value* value = find(body, key);
-  if (value != nullptr && value->is_int64())
-    return static_cast<uint64_t>(std::max<int64_t>(value->get_int64(), 0));
-  return parse_u64(find_string(body, key));
-}
-
-Duration lifetime_of(const json::object& body, WallTime now) {
-  std::optional<uint64_t> seconds = seconds_at(body, "expires_in");
-  if (const auto end = seconds_at(body, "expires_on"); end && !seconds)
-    seconds = *end - std::min(*end, static_cast<uint64_t>(unix_ms(now) / 1000));
-  return std::chrono::seconds(std::min(seconds.value_or(kUnstatedLifetimeSeconds), kLongestLifetimeSeconds));
-}
+constexpr Duration kUnstatedLifetime = 10min, kLongestLifetime = 24h;
 
 std::string refusal_reason(const json::object& body, std::string_view proof) {
-  const json::value* error = find(body, "error");
-  const bool is_nested = error != nullptr && error->is_object();
+  const json::object* nested = find_object(body, "error");
   std::string reason;
   for (const std::string_view part :
        {find_string(body, "error"),
-        is_nested ? find_string(error->get_object(), "message") : find_string(body, "error_description")}) {
+        nested != nullptr ? find_string(*nested, "message") : find_string(body, "error_description")}) {
     const bool has_proof =
         !proof.empty() && (part.find(proof) != std::string_view::npos ||
                            part.find(http::encode_component(proof)) != std::string_view::npos);
@@ -68,11 +52,11 @@ Result<AccessToken> request_token(std::string_view source, const BlockingRequest
                  std::string(source) + " responded with " + std::to_string(response->status) +
                      refusal_reason(body, proof),
                  Side::upstream);
-  const std::string_view token =
-      find_string(body, body.contains("accessToken") ? "accessToken" : "access_token");
-  if (token.empty() || !http::chars::all_value(token))
+  const identity::oidc::Tokens tokens = identity::oidc::read_tokens(body, now);
+  if (tokens.access_token.empty())
     return Error(Code::protocol, std::string(source) + " gave no access token", Side::upstream);
-  return AccessToken{crypto::Secret(token), lifetime_of(body, now)};
+  const Duration lifetime = tokens.expires_in ? Duration(*tokens.expires_in) : kUnstatedLifetime;
+  return AccessToken{crypto::Secret(tokens.access_token), std::min(lifetime, kLongestLifetime)};
 }
 
 }  // namespace kith::cloud

@@ -7,6 +7,7 @@
 #include "identity/connectors/oidc/provider.h"
 #include "identity/jose/signing_key.h"
 #include "identity/jose/strict_json.h"
+#include "identity/oidc/token_response.h"
 
 namespace kith::gateway {
 
@@ -157,18 +158,14 @@ runtime::Task<Result<std::string>> Transmitter::authorization() {
                 co_await identity::exchange(ports_.loop, client_, std::move(call)));
     const json::object body =
         identity::jose::parse_strict_object(answer.body, response_limits()).value_or(json::object());
-    const std::string_view token = find_string(body, "access_token");
-    const bool is_usable =
-        !token.empty() && std::ranges::all_of(token, [](char c) { return c > ' ' && c < 0x7f; });
-    if (answer.status != 200 || !is_usable) {
+    const identity::oidc::Tokens tokens = identity::oidc::read_tokens(body, ports_.loop.wall_now());
+    if (answer.status != 200 || tokens.access_token.empty()) {
       co_return transmitter_error("the token endpoint answered " + std::to_string(answer.status) + " " +
                                   printable(find_string(body, "error"), 80));
     }
-    const json::value* lasts = find(body, "expires_in");
-    const int64_t seconds = lasts != nullptr && lasts->is_int64() ? lasts->get_int64() : kUsualTokenSeconds;
-    access_token_ = crypto::Secret(token);
-    renew_token_at_ =
-        ports_.loop.now() + std::chrono::seconds(std::clamp<int64_t>(seconds, 0, kLongestTokenSeconds) / 2);
+    const int64_t seconds = tokens.expires_in ? tokens.expires_in->count() : kUsualTokenSeconds;
+    access_token_ = crypto::Secret(tokens.access_token);
+    renew_token_at_ = ports_.loop.now() + std::chrono::seconds(std::min(seconds, kLongestTokenSeconds) / 2);
   }
   co_return "Bearer " + std::string(as_text(access_token_.reveal()));
 }

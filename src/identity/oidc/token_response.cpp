@@ -1,8 +1,10 @@
 #include "identity/oidc/token_response.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include "base/text.h"
+#include "http/chars.h"
 #include "identity/jose/strict_json.h"
 
 namespace kith::identity::oidc {
@@ -66,20 +68,27 @@ Result<ClientAuth> choose_method(const Metadata& metadata, const ClientCredentia
       Side::config);
 }
 
-// A number, or its digits as a text. Anything else says nothing.
-std::optional<std::chrono::seconds> read_expires_in(const json::object& object) {
-  const json::value* value = find(object, "expires_in");
-  if (value == nullptr) return std::nullopt;
-  double seconds = 0;
-  if (value->is_string())
-    seconds = static_cast<double>(parse_u64(find_string(object, "expires_in")).value_or(0));
-  if (value->is_int64()) seconds = static_cast<double>(value->get_int64());
-  if (value->is_double()) seconds = value->get_double();
-  if (!(seconds >= 1)) return std::nullopt;
-  return std::chrono::seconds(static_cast<int64_t>(std::min<double>(seconds, INT32_MAX)));
+// A number, or its digits as a text, as Azure has it. Anything else says nothing.
+std::optional<double> find_seconds(const json::object& body, std::string_view key) {
+  if (const auto digits = parse_u64(find_string(body, key))) return static_cast<double>(*digits);
+  return find_double(body, key);
 }
 
 }  // namespace
+
+Tokens read_tokens(const json::object& body, std::optional<WallTime> now) {
+  Tokens tokens;
+  tokens.id_token = find_string(body, "id_token");
+  tokens.refresh_token = find_string(body, "refresh_token");
+  // The second name is that of Google's service for impersonation.
+  const std::string_view token = find_string(body, body.contains("access_token") ? "access_token" : "accessToken");
+  if (http::chars::all_value(token)) tokens.access_token = token;
+  std::optional<double> seconds = find_seconds(body, "expires_in");
+  if (const auto end = find_seconds(body, "expires_on"); end && now && !seconds)
+    seconds = *end - std::floor(static_cast<double>(unix_ms(*now)) / 1000);
+  if (seconds) tokens.expires_in.emplace(static_cast<int64_t>(std::clamp<double>(*seconds, 0, INT32_MAX)));
+  return tokens;
+}
 
 bool is_media_type(std::string_view content_type, std::string_view wanted) {
   return iequals(trim(content_type.substr(0, content_type.find(';'))), wanted);
@@ -134,16 +143,13 @@ Result<Tokens> read_token_response(int status, std::string_view content_type, st
   if (status != 200) return token_error(status, object, is_refresh);
   if (!object) return std::move(object).error().within("token endpoint");
   const Result<std::optional<std::string>> access_token = jose::optional_text(*object, "access_token");
-  Tokens tokens;
-  tokens.id_token = find_string(*object, "id_token");
-  tokens.refresh_token = find_string(*object, "refresh_token");
-  tokens.expires_in = read_expires_in(*object);
-  if (access_token) tokens.access_token = access_token->value_or("");
+  Tokens tokens = read_tokens(*object);
+  if (tokens.expires_in == 0s) tokens.expires_in.reset();  // some providers mean "never" by it
   // It is put into a header: RFC 6750 section 2.1 allows visible ASCII only.
   auto odd = [](char c) { return c <= ' ' || c > '~'; };
-  if (!access_token || std::any_of(tokens.access_token.begin(), tokens.access_token.end(), odd))
+  if (!access_token || std::ranges::any_of(access_token->value_or(""), odd))
     return wrong("the token endpoint sent a malformed access token");
-  if (!tokens.access_token.empty() && !iequals(find_string(*object, "token_type"), "Bearer"))
+  if (!access_token->value_or("").empty() && !iequals(find_string(*object, "token_type"), "Bearer"))
     return wrong("the token is not a bearer token");
   if (tokens.id_token.empty() && (!is_refresh || tokens.access_token.empty()))
     return wrong("the token endpoint sent no ID token");

@@ -50,7 +50,12 @@ struct Tokens {
   std::string refresh_token;  // likewise
   std::optional<std::chrono::seconds> expires_in;
 };
+// The members of any token response: of a provider, a transmitter, a cloud or Kith itself. An access token that
+// cannot stand in a header counts as none. now: without it, `expires_on` says nothing.
+Tokens read_tokens(const json::object& body, std::optional<WallTime> now = std::nullopt);
+
 inline constexpr Cause kScopeRefused{"invalid_scope"};  // with denied
+// With the checks of OAuth and OpenID Connect.
 // Failures: invalid (side client: the code is spent, old or not ours), denied (the refresh token is refused),
 // unavailable (the provider fails or is busy), protocol (anything else; side config when our client
 // credentials are refused).

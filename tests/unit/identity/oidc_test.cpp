@@ -219,6 +219,18 @@ TEST(TokenRequest, AuthenticatesTheWayTheProviderTakes) {
   EXPECT_EQ(token_request(jwt_only, {"me", secret}, code_grant("c", "u", "")).error().side(), Side::config);
 }
 
+TEST(TokenResponse, HasOneReaderForTheFormsOfAllIssuers) {
+  const auto read = [](const char* body) { return read_tokens(parse_json(body)->as_object(), from_unix_ms(1'000'000)); };
+  for (const char* body : {R"({"expires_in":60})", R"({"expires_in":"60"})", R"({"expires_in":60.5})",
+                           R"({"expires_on":"1060"})", R"({"expires_in":60,"expires_on":5})"})
+    EXPECT_EQ(read(body).expires_in, 60s) << body;
+  for (const char* body : {R"({"expires_in":-1})", R"({"expires_on":5})"}) EXPECT_EQ(read(body).expires_in, 0s) << body;
+  for (const char* body : {"{}", R"({"expires_in":"soon"})", R"({"expires_in":[60]})"})
+    EXPECT_EQ(read(body).expires_in, std::nullopt) << body;
+  EXPECT_EQ(read(R"({"accessToken":"a"})").access_token, "a");
+  EXPECT_EQ(read(R"({"access_token":"a\r\nX: y"})").access_token, "");
+}
+
 TEST(TokenResponse, IsReadStrictlyAndItsErrorsAreToldApart) {
   const std::string json = "application/json; charset=utf-8";
   Result<Tokens> good =

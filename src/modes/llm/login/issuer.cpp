@@ -4,7 +4,6 @@
 
 #include "base/net.h"
 #include "base/text.h"
-#include "http/chars.h"
 
 namespace kith::modes::llm::login {
 namespace {
@@ -97,11 +96,8 @@ Error refusal_in(const cloud::BlockingResponse& response) {
 
 Result<Tokens> tokens_in(const cloud::BlockingResponse& response) {
   if (response.status != 200) return refusal_in(response);
-  Tokens tokens;
-  tokens.access_token = find_string(response.object, "access_token");
-  tokens.refresh_token = find_string(response.object, "refresh_token");
-  if (tokens.access_token.empty() || !http::chars::all_value(tokens.access_token))
-    return Error(Code::protocol, "the issuer gave no access token");
+  Tokens tokens = identity::oidc::read_tokens(response.object);
+  if (tokens.access_token.empty()) return Error(Code::protocol, "the issuer gave no access token");
   return tokens;
 }
 

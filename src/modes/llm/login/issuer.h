@@ -4,6 +4,7 @@
 #include <string>
 
 #include "cloud/access_token.h"
+#include "identity/oidc/token_response.h"
 #include "modes/llm/login/login_file.h"
 
 namespace kith::modes::llm::login {
@@ -19,9 +20,7 @@ struct Issuer {
   std::string authorization_endpoint, device_endpoint, token_endpoint, revocation_endpoint;
 };
 
-struct Tokens {
-  std::string access_token, refresh_token;
-};
+using identity::oidc::Tokens;
 
 // As it names a login: without a slash or /v1 at its end, and with https if no scheme is given. Refuses http
 // to another machine.
