@@ -30,8 +30,7 @@ std::string refusal_reason(const json::object& body, std::string_view proof) {
 std::string encode_form(FormFields fields) {
   std::string form;
   for (const auto& [name, value] : fields)
-    if (!value.empty())
-      form.append(form.empty() ? "" : "&").append(name).append("=").append(http::encode_component(value));
+    if (!value.empty()) identity::oidc::add_field(form, name, value);
   return form;
 }
 

@@ -248,11 +248,10 @@ class Restoring {
     if (merged) {
       const int64_t added = integer_at(restored_, word) + integer_at(*merged, "added");
       restored_[word] = added;
-      if (const json::value* names = find(*merged, "waiting_for"); names != nullptr && names->is_array())
-        for (const json::value& name : names->get_array())
-          if (name.is_string() && waiting_for_.emplace(name.get_string()).second)
-            backups_.log().warn("a node has not confirmed in time that it has saved a part of a backup",
-                                {{"node_id", std::string_view(name.get_string())}, {"part", word}});
+      for (const json::value& name : array_at(*merged, "waiting_for"))
+        if (name.is_string() && waiting_for_.emplace(name.get_string()).second)
+          backups_.log().warn("a node has not confirmed in time that it has saved a part of a backup",
+                              {{"node_id", std::string_view(name.get_string())}, {"part", word}});
       return {};
     }
     const Error& error = merged.error();

@@ -34,9 +34,8 @@ std::string names_at(const json::object& body, std::string_view key) {
 std::string counts_text(const json::object& body, std::string_view rows_key, std::string_view parts_key) {
   const json::value* rows = find(body, rows_key);
   std::string text = "rows " + (rows != nullptr ? json::serialize(*rows) : "0");
-  if (const json::value* parts = find(body, parts_key); parts != nullptr && parts->is_object())
-    for (const auto& part : parts->get_object())
-      text.append(", ").append(printable(part.key())).append(" ").append(json::serialize(part.value()));
+  for (const auto& part : object_at(body, parts_key))
+    text.append(", ").append(printable(part.key())).append(" ").append(json::serialize(part.value()));
   return text;
 }
 

@@ -224,9 +224,7 @@ class Migrator {
   void take_listener() {
     std::optional<json::value> address = take_key(config_, "listenAddress");
     if (!address) return;
-    const json::value* profiles = find(config_, "tls");
-    const bool has_tls =
-        profiles != nullptr && profiles->is_object() && profiles->get_object().contains("maverics");
+    const bool has_tls = object_at(config_, "tls").contains("maverics");
     json::object& http = map_at(config_, "http");
     if (!http.emplace("address", *std::move(address)).second)
       note("listenAddress", "is left out, since http.address is set");

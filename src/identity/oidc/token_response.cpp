@@ -48,11 +48,6 @@ Error token_error(int status, const Result<json::object>& body, bool is_refresh)
   return wrong(std::move(message));
 }
 
-void add_field(std::string& form, std::string_view name, std::string_view value) {
-  if (!form.empty()) form += '&';
-  form += std::string(name) + "=" + http::encode_component(value);
-}
-
 Result<ClientAuth> choose_method(const Metadata& metadata, const ClientCredentials& client) {
   if (client.method != ClientAuth::automatic) return client.method;
   const std::vector<std::string>& methods = metadata.token_auth_methods;
@@ -92,6 +87,11 @@ Tokens read_tokens(const json::object& body, std::optional<WallTime> now) {
 
 bool is_media_type(std::string_view content_type, std::string_view wanted) {
   return iequals(trim(content_type.substr(0, content_type.find(';'))), wanted);
+}
+
+void add_field(std::string& form, std::string_view name, std::string_view value) {
+  if (!form.empty()) form += '&';
+  form += std::string(name) + "=" + http::encode_component(value);
 }
 
 Grant code_grant(const std::string& code, const std::string& redirect_uri, const std::string& pkce_verifier) {

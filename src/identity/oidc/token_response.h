@@ -28,6 +28,9 @@ struct ClientCredentials {
   std::string_view assertion{};  // for private_key_jwt
 };
 
+// To a form, with the value encoded.
+void add_field(std::string& form, std::string_view name, std::string_view value);
+
 struct Grant {
   std::string form;  // the grant's own parameters, encoded
   bool is_refresh = false;

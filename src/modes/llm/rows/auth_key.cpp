@@ -53,8 +53,7 @@ KeyLimits KeyLimits::of(std::string_view key_id, const json::object& fields) {
   const json::value* stated = find(fields, "rate_limits");
   if (stated == nullptr || !stated->is_object()) return found;
   for (KeyLimit kind : kKinds) {
-    const json::value* value = find(stated->get_object(), kind.name);
-    const double limit = value != nullptr && value->is_number() ? value->to_number<double>() : 0;
+    const double limit = find_double(stated->get_object(), kind.name).value_or(0);
     if (limit < 1) continue;
     kind.limit =
         static_cast<metering::Amount>(std::min(limit, static_cast<double>(metering::kMaxAmount) / 2));

@@ -5,6 +5,8 @@
 namespace kith::modes::mcp {
 namespace {
 
+using identity::oidc::add_field;
+
 constexpr std::string_view kAccessTokenType = "urn:ietf:params:oauth:token-type:access_token";
 constexpr Duration kAssumedLifetime = 1min;  // of a token without expires_in
 constexpr Duration kLongestCached = 1h;
@@ -23,30 +25,25 @@ Duration usable_time(const identity::oidc::Tokens& tokens, Duration ttl) {
   return std::min(usable, ttl > 0s ? ttl : kLongestCached);
 }
 
-void add_form_field(std::string& form, std::string_view name, std::string_view value) {
-  form.append(form.empty() ? "" : "&").append(name).append("=").append(http::encode_component(value));
-}
-
 identity::oidc::Grant exchange_grant(const Principal& principal, const App& app, const ExchangeTerms& terms,
                                      const crypto::Secret& actor) {
   identity::oidc::Grant grant;
   grant.wants_access_token = true;
-  add_form_field(grant.form, "grant_type", "urn:ietf:params:oauth:grant-type:token-exchange");
-  add_form_field(grant.form, "subject_token", principal.text);
-  add_form_field(grant.form, "subject_token_type", kAccessTokenType);
-  add_form_field(grant.form, "requested_token_type", kAccessTokenType);
-  add_form_field(grant.form, "audience", app.settings.outbound.audience);
+  add_field(grant.form, "grant_type", "urn:ietf:params:oauth:grant-type:token-exchange");
+  add_field(grant.form, "subject_token", principal.text);
+  add_field(grant.form, "subject_token_type", kAccessTokenType);
+  add_field(grant.form, "requested_token_type", kAccessTokenType);
+  add_field(grant.form, "audience", app.settings.outbound.audience);
   std::string scope;
   for (const std::string& one : terms.scopes) scope.append(scope.empty() ? "" : " ").append(one);
   // Without the parameter, Kith's provider grants all that the subject token has. A blank asks it for none.
   if (scope.empty() && (principal.local || principal.claims.contains("kith_grants"))) scope = " ";
-  if (!scope.empty()) add_form_field(grant.form, "scope", scope);
+  if (!scope.empty()) add_field(grant.form, "scope", scope);
   if (terms.ttl > 0s)
-    add_form_field(grant.form, "requested_expires_in",
-                   std::to_string(std::max<Duration>(terms.ttl, 2s) / 1s));
+    add_field(grant.form, "requested_expires_in", std::to_string(std::max<Duration>(terms.ttl, 2s) / 1s));
   if (!actor.empty()) {
-    add_form_field(grant.form, "actor_token", actor.reveal_text());
-    add_form_field(grant.form, "actor_token_type", kAccessTokenType);
+    add_field(grant.form, "actor_token", actor.reveal_text());
+    add_field(grant.form, "actor_token_type", kAccessTokenType);
   }
   return grant;
 }

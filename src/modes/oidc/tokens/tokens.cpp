@@ -119,11 +119,7 @@ Task<Result<std::string>> issue_id_token(Services& services, const Issuance& iss
   co_return co_await services.signer.sign(client.id_token_algorithm, claims, "JWT");
 }
 
-std::string_view AccessToken::dpop_thumbprint() const {
-  const json::value* confirmation = find(claims, "cnf");
-  return confirmation != nullptr && confirmation->is_object() ? find_string(confirmation->get_object(), "jkt")
-                                                              : "";
-}
+std::string_view AccessToken::dpop_thumbprint() const { return find_string(object_at(claims, "cnf"), "jkt"); }
 
 Task<Result<std::optional<AccessToken>>> find_access_token(Services& services, std::string_view text,
                                                            WithheldGrants withheld) {
