@@ -8,7 +8,8 @@
 
 namespace kith::admin {
 
-Role role_named(std::string_view name);  
+Role role_named(std::string_view name);  // none for any other text
+
 // The greater of the general role and that in the team. team: empty for the general role alone.
 Role role_of(const ControlPlane& plane, std::span<const std::string> values, std::string_view team);
 
