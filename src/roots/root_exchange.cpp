@@ -18,11 +18,6 @@ constexpr int kQuickTries = 40;
 // A member that is stopping refuses every service in the same words, but does not live to do it twice.
 constexpr int kRefusalsOfOutdated = 2;
 
-bool is_said(const json::object& info, std::string_view name) {
-  const json::value* value = find(info, name);
-  return value != nullptr && value->is_bool() && value->get_bool();
-}
-
 }  // namespace
 
 RootExchange::RootExchange(cluster::Cluster& cluster, rows::Table& table, std::function<Holder()> self,
@@ -135,9 +130,9 @@ Bytes RootExchange::summary(bool is_reaction) const {
 void RootExchange::note_summary(Peer& peer, const rows::Summary& theirs) {
   const auto parsed = parse_json(theirs.node_info);
   const json::object info = parsed && parsed->is_object() ? parsed->get_object() : json::object();
-  const Holder holder{.has_disk = is_said(info, "disk"),
-                      .is_saved = is_said(info, "saved"),
-                      .keeps_rows = is_said(info, "rows")};
+  const Holder holder{.has_disk = find_bool(info, "disk").value_or(false),
+                      .is_saved = find_bool(info, "saved").value_or(false),
+                      .keeps_rows = find_bool(info, "rows").value_or(false)};
   has_seen_disk_ = has_seen_disk_ || holder.has_disk;
   peer.holder = holder;
   peer.digests = theirs.digests;

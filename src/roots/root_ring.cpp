@@ -16,10 +16,8 @@ constexpr int64_t kMaxRootEpoch = int64_t{1} << 30;
 constexpr int64_t kLatestRootMs = 7'258'118'400'000;  // the year 2200, which every clock type holds
 
 std::optional<int64_t> root_number(const json::object& fields, std::string_view name, int64_t most) {
-  const json::value* value = find(fields, name);
-  if (value == nullptr || !value->is_int64() || value->get_int64() < 0 || value->get_int64() > most)
-    return std::nullopt;
-  return value->get_int64();
+  const std::optional<int64_t> number = find_int(fields, name);
+  return number >= 0 && number <= most ? number : std::nullopt;
 }
 
 std::optional<Root> root_in(const rows::Row& row) {

@@ -15,11 +15,6 @@ namespace {
 constexpr std::string_view kSetAsideRoots = ".unreadable-";
 constexpr int64_t kLatestStopMs = 7'258'118'400'000;  // the year 2200
 
-int64_t saved_number(const json::object& fields, std::string_view name) {
-  const json::value* value = find(fields, name);
-  return value != nullptr && value->is_int64() ? value->get_int64() : -1;
-}
-
 json::object saved_row(const rows::Row& row) {
   json::object fields;
   fields["kind"] = static_cast<int>(row.kind);
@@ -36,16 +31,17 @@ json::object saved_row(const rows::Row& row) {
 rows::RowPtr row_from_saved(const json::value& value) {
   const json::object* fields = value.if_object();
   if (fields == nullptr) return nullptr;
-  const int64_t kind = saved_number(*fields, "kind"), state = saved_number(*fields, "state");
-  const int64_t generation = saved_number(*fields, "generation");
+  const int64_t kind = find_int(*fields, "kind").value_or(-1),
+                state = find_int(*fields, "state").value_or(-1);
+  const int64_t generation = find_int(*fields, "generation").value_or(-1);
   if ((kind != static_cast<int>(kCookieRoots) && kind != static_cast<int>(kSealingRoots)) || state < 0 ||
       state > static_cast<int>(rows::State::deleted) || generation < 0 || generation > UINT32_MAX)
     return nullptr;
   rows::Row row{.kind = static_cast<rows::Kind>(kind),
                 .state = static_cast<rows::State>(state),
                 .generation = static_cast<uint32_t>(generation),
-                .stamp = static_cast<uint64_t>(saved_number(*fields, "stamp")),
-                .created_ms = saved_number(*fields, "created_ms"),
+                .stamp = static_cast<uint64_t>(find_int(*fields, "stamp").value_or(-1)),
+                .created_ms = find_int(*fields, "created_ms").value_or(-1),
                 .id = std::string(find_string(*fields, "id")),
                 .body = std::string(find_string(*fields, "body"))};
   return rows::is_valid(row) ? std::make_shared<const rows::Row>(std::move(row)) : nullptr;
@@ -95,9 +91,9 @@ Result<SavedRoots> decode_roots(std::string_view text) {
   const json::object& all = parsed->get_object();
   const json::value* tables = find(all, "tables");
   const json::value* psks = find(all, "psks");
-  const int64_t stopped_ms = saved_number(all, "stopped_ms");
-  if (saved_number(all, "roots") != 1 || tables == nullptr || !tables->is_object() || psks == nullptr ||
-      !psks->is_object() || stopped_ms < 0 || stopped_ms > kLatestStopMs)
+  const int64_t stopped_ms = find_int(all, "stopped_ms").value_or(-1);
+  if (find_int(all, "roots").value_or(-1) != 1 || tables == nullptr || !tables->is_object() ||
+      psks == nullptr || !psks->is_object() || stopped_ms < 0 || stopped_ms > kLatestStopMs)
     return damaged;
   SavedRoots saved;
   saved.stopped = from_unix_ms(stopped_ms);

@@ -27,7 +27,9 @@ Tallies tallies_in(const json::value* list) {
   if (list == nullptr || !list->is_array()) return tallies;
   for (const json::value& entry : list->get_array()) {
     if (!entry.is_array()) continue;
-    const auto number = [&entry](size_t at) { return unsigned_of(entry.get_array().if_contains(at)); };
+    const auto number = [&entry](size_t at) {
+      return to_uint(entry.get_array().if_contains(at)).value_or(0);
+    };
     if (number(0) == 0 || number(0) >= rows::kKindCount) continue;
     tallies[static_cast<rows::Kind>(number(0))] = {number(1), {number(2), number(3), number(4), number(5)}};
   }
@@ -73,8 +75,8 @@ uint64_t RowLoss::mask() const {
 
 RowWitness RowWitness::of(const json::object& statement) {
   return {.held = tallies_in(find(statement, "held")),
-          .checkpoint = static_cast<int64_t>(unsigned_of(find(statement, "checkpoint"))),
-          .loss = {.since_ms = static_cast<int64_t>(unsigned_of(find(statement, "lost_ms"))),
+          .checkpoint = static_cast<int64_t>(find_uint(statement, "checkpoint").value_or(0)),
+          .loss = {.since_ms = static_cast<int64_t>(find_uint(statement, "lost_ms").value_or(0)),
                    .cause = std::string(find_string(statement, "cause")),
                    .kinds = tallies_in(find(statement, "lost"))}};
 }

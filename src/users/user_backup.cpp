@@ -19,7 +19,7 @@ std::optional<rows::Row> user_row_in(const json::value& item) {
   const json::array* fields = item.if_array();
   if (fields == nullptr || fields->size() != 6 || !fields->at(4).is_string() || !fields->at(5).is_string())
     return std::nullopt;
-  const auto number = [fields](size_t at) { return storage::unsigned_of(&fields->at(at)); };
+  const auto number = [fields](size_t at) { return to_uint(&fields->at(at)).value_or(0); };
   const std::optional<Bytes> id = unhex(fields->at(4).get_string());
   const std::optional<Bytes> body = unbase64(fields->at(5).get_string());
   if (!id || !body || number(0) >= rows::kKindCount || number(1) > std::numeric_limits<uint32_t>::max())

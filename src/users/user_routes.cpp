@@ -21,7 +21,7 @@ void add_by(std::string_view field, const json::value* list, std::map<std::strin
 
 template <class Holdings>
 void add_report(const json::object& report, Holdings& holdings) {
-  const auto checked_ms = static_cast<int64_t>(storage::unsigned_of(find(report, "last_check_ms")));
+  const auto checked_ms = static_cast<int64_t>(find_uint(report, "last_check_ms").value_or(0));
   holdings.last_check = std::max(holdings.last_check, from_unix_ms(checked_ms));
   add_by("ref", find(report, "sessions"), holdings.sessions);
   add_by("id", find(report, "grants"), holdings.grants);

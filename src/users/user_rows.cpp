@@ -9,7 +9,6 @@
 #include "base/text.h"
 #include "crypto/hash.h"
 #include "gateway/session/session_body.h"
-#include "storage/witness.h"
 
 namespace kith::users {
 namespace {
@@ -42,9 +41,8 @@ std::optional<std::vector<std::string>> groups_in(const json::object& fields) {
   const json::value* groups = find(fields, "groups");
   if (groups == nullptr) return std::vector<std::string>();
   if (!groups->is_string()) return texts_of(*groups);
-  const std::optional<Bytes> plain =
-      inflate_bytes(unbase64(groups->get_string()).value_or(Bytes()),
-                    storage::unsigned_of(find(fields, "size")), kMaxGroupsBytes);
+  const std::optional<Bytes> plain = inflate_bytes(unbase64(groups->get_string()).value_or(Bytes()),
+                                                   find_uint(fields, "size").value_or(0), kMaxGroupsBytes);
   if (!plain) return std::nullopt;
   const Result<json::value> parsed = parse_json(as_text(*plain), {.max_bytes = kMaxGroupsBytes});
   return parsed ? texts_of(*parsed) : std::nullopt;

@@ -7,7 +7,6 @@
 #include "base/text.h"
 #include "config/typing.h"
 #include "runtime/awaited.h"
-#include "storage/witness.h"
 
 namespace kith::versions {
 namespace {
@@ -39,10 +38,7 @@ json::array list_of_texts(const Texts& texts) {
 }
 
 void add_texts(const json::object& answer, std::string_view key, std::set<std::string>& texts) {
-  const json::value* list = find(answer, key);
-  if (list == nullptr || !list->is_array()) return;
-  for (const json::value& text : list->get_array())
-    if (text.is_string()) texts.emplace(std::string_view(text.get_string()));
+  for (std::string& text : find_strings(answer, key)) texts.insert(std::move(text));
 }
 
 Error silence_of(const std::string& name, const Error& error) {
@@ -212,7 +208,7 @@ runtime::Task<Result<void>> Agreement::commit(std::vector<Member>& asked, const 
   json::object failures;
   for (const Member& member : asked) {
     const bool has_answered = !member.is_gone && member.answer.has_value();
-    if (has_answered && storage::unsigned_of(find(*member.answer, "running")) >= version.number) continue;
+    if (has_answered && find_uint(*member.answer, "running").value_or(0) >= version.number) continue;
     waiting_for.insert(member.name);
     if (has_answered && member.answer->contains("problem"))
       failures[member.name] = find_string(*member.answer, "problem");
@@ -282,7 +278,7 @@ runtime::Task<Result<json::object>> Agreement::answer(json::object question) {
     co_return json::object();
   }
   if (op != "check" && op != "await") co_return Error(Code::protocol, "unknown question", Side::peer);
-  const uint64_t number = storage::unsigned_of(find(question, "number"));
+  const uint64_t number = find_uint(question, "number").value_or(0);
   runtime::Task<Result<json::object>> answering =
       op == "check" ? answer_check(std::move(question)) : answer_await(number);
   co_return co_await std::move(answering);
@@ -290,8 +286,7 @@ runtime::Task<Result<json::object>> Agreement::answer(json::object question) {
 
 // A reservation ends with its version's arrival. A member that lacks earlier versions may agree all the same.
 json::object Agreement::answer_reserve(const json::object& question) {
-  const uint64_t number = storage::unsigned_of(find(question, "number")),
-                 current = versions_.current_number();
+  const uint64_t number = find_uint(question, "number").value_or(0), current = versions_.current_number();
   if (number <= current) return refusal_with("version " + std::to_string(current) + " is current by now");
   const std::string_view token = find_string(question, "token");
   if (token.empty()) return {};

@@ -5,7 +5,6 @@
 #include "base/compression.h"
 #include "base/text.h"
 #include "state/rows.h"
-#include "storage/witness.h"
 
 namespace kith::versions {
 namespace {
@@ -23,10 +22,9 @@ void PackedContent::add_to(json::object& fields) const {
 
 // A content that is there and malformed must not pass for none, which would put the files in force.
 std::optional<PackedContent> PackedContent::of(const json::object& fields) {
-  const json::value* is_files = find(fields, "files");
-  if (is_files != nullptr && is_files->is_bool() && is_files->get_bool()) return std::nullopt;
+  if (find_bool(fields, "files").value_or(false)) return std::nullopt;
   return PackedContent{std::string(find_string(fields, "content")),
-                       storage::unsigned_of(find(fields, "content_bytes"))};
+                       find_uint(fields, "content_bytes").value_or(0)};
 }
 
 Result<PackedContent> pack_content(const VersionContent& content) {
@@ -79,7 +77,7 @@ ConfigVersion ConfigVersion::of(const rows::Row& row) {
                         .comment = std::string(find_string(fields, "comment")),
                         .content = PackedContent::of(fields)};
   if (const json::value* restored = find(fields, "restores"))
-    version.restores = storage::unsigned_of(restored);
+    version.restores = to_uint(restored).value_or(0);
   return version;
 }
 

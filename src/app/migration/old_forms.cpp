@@ -233,9 +233,7 @@ class Migrator {
 
   json::array connector_names(bool for_logins) const {
     json::array names;
-    const json::value* connectors = find(config_, "connectors");
-    if (connectors == nullptr || !connectors->is_array()) return names;
-    for (const json::value& one : connectors->get_array())
+    for (const json::value& one : array_at(config_, "connectors"))
       if (one.is_object() && !(for_logins && find_string(one.get_object(), "type") == "ldap"))
         names.emplace_back(find_string(one.get_object(), "name"));
     return names;

@@ -125,10 +125,8 @@ class Vault final : public SecretStore {
   Error failure(const std::string& doing, const cloud::BlockingResponse& response) const {
     std::string said;
     for (const char* list : {"errors", "warnings"}) {
-      const json::value* lines = find(response.object, list);
-      if (lines == nullptr || !lines->is_array()) continue;
-      for (const json::value& line : lines->get_array())
-        if (line.is_string()) said.append(": ").append(printable(line.get_string(), 400));
+      for (const std::string& line : find_strings(response.object, list))
+        said.append(": ").append(printable(line, 400));
     }
     if (said.empty() && response.status == 404) said = ": there is no secret at this path";
     if (url_.path.starts_with("v1/")) said += " (Kith adds /v1 itself: begin the path with the mount)";

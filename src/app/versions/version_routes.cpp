@@ -6,7 +6,6 @@
 #include "config/yaml_text.h"
 #include "identity/jose/strict_json.h"
 #include "runtime/awaited.h"
-#include "storage/witness.h"
 #include "versions/difference.h"
 
 namespace kith::app {
@@ -100,7 +99,7 @@ Replying make_current(VersionParts parts, ConfigVersion version, const VersionCo
     co_return Error(Code::unavailable,
                     "this node has lost versions; a member or a backup has to make up for them");
   if (const json::value* stated = find(body, "base");
-      stated != nullptr && storage::unsigned_of(stated) != base)
+      stated != nullptr && to_uint(stated).value_or(0) != base)
     co_return Error(Code::conflict, "version " + std::to_string(base) + " is current by now");
   if (base >= ConfigVersion::kMaxNumber) co_return Error(Code::conflict, "no number is left for a version");
   KITH_CO_TRY(const ConfigVersion current, parts.versions.find_version(base));
@@ -186,7 +185,7 @@ Replying roll_back(VersionParts parts, ControlRequest request) {
   if (refusal) co_return std::move(*refusal);
   const json::value* stated = find(body, "version");
   if (stated == nullptr && base == 0) co_return Error(Code::conflict, "no version has been applied yet");
-  const uint64_t number = stated != nullptr ? storage::unsigned_of(stated) : base - 1;
+  const uint64_t number = stated != nullptr ? to_uint(stated).value_or(0) : base - 1;
   KITH_CO_TRY(ConfigVersion version, parts.versions.find_version(number));
   KITH_CO_TRY(const VersionContent content, co_await content_by_number(parts.versions, number));
   version.restores = number;

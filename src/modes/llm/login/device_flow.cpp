@@ -11,9 +11,8 @@ constexpr int64_t kDefaultPollSeconds = 5, kLongestPollSeconds = 60, kLongestCod
 
 std::chrono::seconds seconds_in(const json::object& fields, std::string_view name, int64_t otherwise,
                                 int64_t most) {
-  const json::value* value = find(fields, name);
-  return std::chrono::seconds(
-      value != nullptr && value->is_int64() ? std::clamp<int64_t>(value->get_int64(), 1, most) : otherwise);
+  const std::optional<int64_t> seconds = find_int(fields, name);
+  return std::chrono::seconds(seconds ? std::clamp<int64_t>(*seconds, 1, most) : otherwise);
 }
 
 Error no_device_codes() {

@@ -50,10 +50,8 @@ KeyLimits KeyLimits::of(std::string_view key_id, const json::object& fields) {
        {"tokens_per_minute", metering::Unit::tokens, 60'000},
        {"tokens_per_day", metering::Unit::tokens, 86'400'000}}};
   KeyLimits found;
-  const json::value* stated = find(fields, "rate_limits");
-  if (stated == nullptr || !stated->is_object()) return found;
   for (KeyLimit kind : kKinds) {
-    const double limit = find_double(stated->get_object(), kind.name).value_or(0);
+    const double limit = find_double(object_at(fields, "rate_limits"), kind.name).value_or(0);
     if (limit < 1) continue;
     kind.limit =
         static_cast<metering::Amount>(std::min(limit, static_cast<double>(metering::kMaxAmount) / 2));

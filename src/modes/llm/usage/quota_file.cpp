@@ -167,9 +167,7 @@ Result<void> write_quotas(sqlite3* connection, const metering::SavedQuotas& chan
 }
 
 QuotaFile::Witness quota_witness_of(const json::object& statement) {
-  const auto number = [&statement](std::string_view key) {
-    return storage::unsigned_of(find(statement, key));
-  };
+  const auto number = [&statement](std::string_view key) { return find_uint(statement, key).value_or(0); };
   const auto time = [&number](std::string_view key) { return static_cast<int64_t>(number(key)); };
   return {.transactions = number("transactions"),
           .sum = number("sum"),

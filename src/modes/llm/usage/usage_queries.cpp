@@ -140,8 +140,7 @@ Result<json::object> read_usage_totals(const std::string& path, const json::obje
   SumsWanted wanted{.from_hour = time_at(query, "from_ms", 0) / kHourMs,
                     .to_hour = (time_at(query, "to_ms", kLatestMs) + kHourMs - 1) / kHourMs,
                     .columns = {}};
-  const json::value* group = find(query, "group");
-  for (const json::value& name : group != nullptr && group->is_array() ? group->get_array() : json::array()) {
+  for (const json::value& name : array_at(query, "group")) {
     const std::string_view column = name.is_string() ? std::string_view(name.get_string()) : "";
     if (std::ranges::find(kFurtherGroups, column) == kFurtherGroups.end() &&
         std::ranges::find(kFilterColumns, column) == kFilterColumns.end())
