@@ -6,7 +6,6 @@
 #include "admin/access/known_users.h"
 #include "admin/access/makers.h"
 #include "admin/access/roles.h"
-#include "admin/api/parameters.h"
 #include "admin/team_kind.h"
 #include "base/text.h"
 #include "crypto/hash.h"
@@ -66,7 +65,7 @@ std::string_view token_refusal(const ControlPlane& plane, const rows::Row& token
   if (const std::string_view id = find_string(fields, "team"); !id.empty()) {
     const rows::RowPtr team = plane.store().find(kTeamKind, id);
     // A later team of the same path may be other people's.
-    if (!team || team->generation != integer_at(fields, "team_generation"))
+    if (!team || team->generation != find_int(fields, "team_generation").value_or(0))
       return "is of a team that was deleted";
   }
   if (const std::string_view parent_id = find_string(fields, "parent_id"); !parent_id.empty()) {

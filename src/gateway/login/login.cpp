@@ -6,8 +6,8 @@
 #include "gateway/config.h"
 #include "gateway/login/diagnosis.h"
 #include "gateway/login/return_target.h"
+#include "gateway/session/logout_note.h"
 #include "runtime/within.h"
-#include "gateway/logout/logout_note.h"
 #include "gateway/session/affinity.h"
 
 namespace kith::gateway {

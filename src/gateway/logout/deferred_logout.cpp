@@ -10,8 +10,8 @@
 #include "gateway/config.h"
 #include "gateway/login/return_target.h"
 #include "gateway/logout/logout.h"
-#include "gateway/logout/logout_note.h"
 #include "gateway/mode_config.h"
+#include "gateway/session/logout_note.h"
 #include "state/cache.h"
 
 namespace kith::gateway {

@@ -10,8 +10,8 @@
 #include "gateway/login/login.h"
 #include "gateway/login/participants.h"
 #include "gateway/login/return_target.h"
+#include "gateway/session/logout_note.h"
 #include "runtime/within.h"
-#include "gateway/logout/logout_note.h"
 #include "identity/authentication.h"
 
 namespace kith::gateway {

@@ -2,7 +2,7 @@
 
 #include "base/text.h"
 #include "gateway/config.h"
-#include "gateway/logout/logout_note.h"
+#include "gateway/session/logout_note.h"
 
 namespace kith::gateway {
 namespace {

@@ -1,7 +1,7 @@
 // The gateway on a node, until the next reload.
 #pragma once
 
-#include "modes/llm/personal/key_service.h"
+#include "modes/llm/self_service/key_service.h"
 #include "modes/llm/serving/front.h"
 
 namespace kith::modes::llm {

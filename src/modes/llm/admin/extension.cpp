@@ -2,12 +2,12 @@
 
 #include "base/text.h"
 #include "modes/llm/admin/auth_keys.h"
+#include "modes/llm/admin/personal_routes.h"
 #include "modes/llm/admin/provider_metrics.h"
 #include "modes/llm/admin/routes.h"
 #include "modes/llm/alerts/budget_alerts.h"
 #include "modes/llm/factory.h"
 #include "modes/llm/login/commands.h"
-#include "modes/llm/personal/admin_routes.h"
 #include "modes/llm/routing/provider_type.h"
 #include "modes/llm/rows/user_path.h"
 

@@ -3,7 +3,7 @@
 #include <array>
 
 #include "modes/llm/factory.h"
-#include "modes/llm/shared/breaker_rules.h"
+#include "modes/llm/routing/breaker_rules.h"
 
 namespace kith::modes::llm {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "modes/llm/shared/breaker_rules.h"
+#include "modes/llm/routing/breaker_rules.h"
 #include "modes/llm/traits/pattern.h"
 
 namespace kith::modes::llm {

@@ -6,13 +6,13 @@
 #include "gateway/mode.h"
 #include "http/body_budget.h"
 #include "modes/llm/ledger/ledger.h"
+#include "modes/llm/objects/stored_responses.h"
 #include "modes/llm/personal/personal_callers.h"
+#include "modes/llm/routing/breakers.h"
 #include "modes/llm/routing/caller.h"
 #include "modes/llm/routing/catalog.h"
 #include "modes/llm/serving/scan_threads.h"
-#include "modes/llm/shared/breakers.h"
 #include "modes/llm/shared/signers.h"
-#include "modes/llm/shared/stored_responses.h"
 
 namespace kith::modes::llm {
 

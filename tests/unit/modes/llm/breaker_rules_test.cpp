@@ -1,7 +1,7 @@
-#include "modes/llm/shared/breaker_rules.h"
 
 #include <gtest/gtest.h>
 
+#include "modes/llm/routing/breaker_rules.h"
 #include "modes/llm/routing/caller.h"
 
 namespace kith::modes::llm {

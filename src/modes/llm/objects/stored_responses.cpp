@@ -1,5 +1,5 @@
-#include "modes/llm/shared/stored_responses.h"
 
+#include "modes/llm/objects/stored_responses.h"
 #include "modes/llm/conversation/splices.h"
 #include "modes/llm/dialects/request.h"
 

@@ -8,8 +8,8 @@
 #pragma once
 
 #include "base/log.h"
+#include "modes/llm/routing/breaker_rules.h"
 #include "modes/llm/routing/provider.h"
-#include "modes/llm/shared/breaker_rules.h"
 #include "state/stores.h"
 
 namespace kith::modes::llm {

@@ -1,4 +1,3 @@
-#include "modes/llm/personal/admin_routes.h"
 
 #include <algorithm>
 
@@ -6,6 +5,7 @@
 #include "base/text_search.h"
 #include "base/utf8.h"
 #include "modes/llm/admin/budget_gate.h"
+#include "modes/llm/admin/personal_routes.h"
 #include "modes/llm/personal/key_rows.h"
 #include "modes/llm/personal/own_amount.h"
 #include "modes/llm/personal/person.h"

@@ -1,4 +1,3 @@
-#include "modes/llm/personal/key_service.h"
 
 #include <algorithm>
 
@@ -8,8 +7,9 @@
 #include "gateway/tokens/refresh_phase.h"
 #include "modes/llm/admin/auth_keys.h"
 #include "modes/llm/personal/key_rows.h"
-#include "modes/llm/personal/overview.h"
 #include "modes/llm/personal/own_amount.h"
+#include "modes/llm/self_service/key_service.h"
+#include "modes/llm/self_service/overview.h"
 
 namespace kith::modes::llm {
 namespace {

@@ -1,9 +1,9 @@
-#include "modes/llm/shared/breaker_rules.h"
 
 #include <algorithm>
 
 #include "base/codec.h"
 #include "crypto/hash.h"
+#include "modes/llm/routing/breaker_rules.h"
 #include "modes/llm/routing/caller.h"
 
 namespace kith::modes::llm {

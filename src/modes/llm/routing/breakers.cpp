@@ -1,6 +1,7 @@
-#include "modes/llm/shared/breakers.h"
 
 #include <algorithm>
+
+#include "modes/llm/routing/breakers.h"
 
 namespace kith::modes::llm {
 namespace {

@@ -1,5 +1,5 @@
-#include "modes/llm/personal/overview.h"
 
+#include "modes/llm/self_service/overview.h"
 #include "modes/llm/admin/routes.h"
 #include "modes/llm/serving/endpoints.h"
 #include "modes/llm/usage/limit_status.h"

@@ -1,5 +1,5 @@
-#include "gateway/logout/logout_note.h"
 
+#include "gateway/session/logout_note.h"
 #include "gateway/session/affinity.h"
 
 namespace kith::gateway {
