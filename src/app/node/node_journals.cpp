@@ -5,6 +5,7 @@
 #include "admin/backup/table_parts.h"
 #include "cluster/links/node_key.h"
 #include "journal/file.h"
+#include "platform/system.h"
 #include "roots/disk_key.h"
 #include "state/local_records.h"
 
@@ -88,7 +89,7 @@ cluster::ClusterConfig NodeJournals::with_node_key(cluster::ClusterConfig entry)
   if (entry.node_key_file.empty() || ports.files.exists(entry.node_key_file)) return entry;
   const auto made =
       cluster::load_node_key(entry.node_key_file, ports.files, ports.entropy, log_.named("cluster"));
-  if (made || (folder_.is_usable() && !is_disk_fault(made.error()))) return entry;
+  if (made || (folder_.is_usable() && !made.error().is(platform::kDiskFault))) return entry;
   log_.warn("the node key cannot be saved: this node has a new id at each start",
             {{"cluster", entry.name}, {"error", made.error().message()}});
   node_key_problems_.push_back(made.error().message());

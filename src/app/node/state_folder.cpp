@@ -88,12 +88,4 @@ std::string lost_at_a_stop(const Config& config) {
          "them";
 }
 
-// An Error has no errno, but it ends in its words.
-bool is_disk_fault(const Error& error) {
-  constexpr std::array kFaults{ENOSPC, EDQUOT, EFBIG, EROFS, EIO};
-  return std::any_of(kFaults.begin(), kFaults.end(), [&error](int fault) {
-    return error.message().ends_with(std::generic_category().message(fault));
-  });
-}
-
 }  // namespace kith::app

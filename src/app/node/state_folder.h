@@ -51,7 +51,4 @@ class StateFolder {
 
 // What a node without a usable folder forgets, as a list in words.
 std::string lost_at_a_stop(const Config& config);
-// Whether a write has failed because the disk is full or read-only.
-bool is_disk_fault(const Error& error);
-
 }  // namespace kith::app
