@@ -8,7 +8,6 @@
 #include "config/yaml_json.h"
 #include "gateway/config.h"
 #include "modes/llm/config.h"
-#include "modes/llm/routing/fields.h"
 #include "modes/llm/rows/kinds.h"
 
 namespace kith::modes::llm {

@@ -5,7 +5,6 @@
 
 #include "base/text.h"
 #include "modes/llm/admin/budget_gate.h"
-#include "modes/llm/routing/fields.h"
 #include "modes/llm/rows/budgets.h"
 #include "modes/llm/usage/labels.h"
 
@@ -42,7 +41,7 @@ FieldCheck check_budget(const admin::ApiSpec& /*spec*/, const std::string& id, j
     if (array_at(fields, name).empty()) fields.erase(name);
   if (find_string(fields, "fallback_model").empty()) fields.erase("fallback_model");
   if (object_at(fields, "end_user_amounts").empty()) fields.erase("end_user_amounts");
-  if (!flag_at(fields, "per_end_user", false)) fields.erase("per_end_user");
+  if (!find_bool(fields, "per_end_user").value_or(false)) fields.erase("per_end_user");
 
   const Budget budget = Budget::of({.kind = kBudgetKind, .id = id, .body = "{}"});
   for (const char* name : {"models", "providers", "per_end_user"})

@@ -2,7 +2,6 @@
 
 #include <re2/re2.h>
 
-#include "modes/llm/routing/fields.h"
 #include "modes/llm/routing/guardrail.h"
 
 namespace kith::modes::llm {

@@ -101,7 +101,7 @@ FieldCheck check_guardrail(const ApiSpec& spec, const std::string& /*id*/, json:
 
 // An import takes what an earlier release has taken.
 FieldCheck prepare_guardrail(Draft& draft) {
-  if (std::string excess = find_excess(strings_at(object_at(draft.fields, "config"), "patterns"));
+  if (std::string excess = find_excess(find_strings(object_at(draft.fields, "config"), "patterns"));
       !excess.empty())
     return FieldError{"config.patterns", std::move(excess)};
   warn_of_guardrail(draft);

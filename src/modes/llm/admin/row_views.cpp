@@ -6,7 +6,6 @@
 
 #include "base/text.h"
 #include "modes/llm/admin/guardrail_rows.h"
-#include "modes/llm/routing/fields.h"
 #include "modes/llm/rows/auth_key.h"
 #include "modes/llm/rows/budgets.h"
 #include "modes/llm/rows/workflows.h"

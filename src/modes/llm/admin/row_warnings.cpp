@@ -10,7 +10,6 @@
 #include "modes/llm/admin/aurora_bodies.h"
 #include "modes/llm/config.h"
 #include "modes/llm/factory.h"
-#include "modes/llm/routing/fields.h"
 #include "modes/llm/routing/plan.h"
 #include "modes/llm/rows/budgets.h"
 #include "modes/llm/rows/kinds.h"
@@ -149,7 +148,7 @@ void warn_of_pool(admin::Draft& draft) {
     add_warning(draft, "weights need the strategy weighted or adaptive");
   const LlmConfig* llm = served_config(draft);
   if (llm == nullptr) return;
-  for (const std::string& name : strings_at(draft.fields, "members"))
+  for (const std::string& name : find_strings(draft.fields, "members"))
     if (!llm->providers.contains(name) && !draft.rows.find(kProviderKind, name))
       add_warning(draft, name + " is left out until there is a provider of this name");
 }

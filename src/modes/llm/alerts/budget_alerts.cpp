@@ -8,7 +8,6 @@
 #include "base/text.h"
 #include "crypto/hash.h"
 #include "modes/llm/objects/stored_object.h"
-#include "modes/llm/routing/fields.h"
 #include "modes/llm/usage/usage_queries.h"
 
 namespace kith::modes::llm {
@@ -120,7 +119,7 @@ void BudgetAlerts::read_budgets() {
       if (percent.is_number())
         thresholds.insert(static_cast<int64_t>(std::clamp(percent.to_number<double>(), 1.0, 100.0)));
     // A budget for each end user has no one count that a metric could show.
-    if ((watches_all || !thresholds.empty()) && !flag_at(fields, "per_end_user", false))
+    if ((watches_all || !thresholds.empty()) && !find_bool(fields, "per_end_user").value_or(false))
       watches_.emplace(row->id, Watch{row, Budget::of(*row), {thresholds.begin(), thresholds.end()}});
   }
 }

@@ -91,12 +91,12 @@ StoredObject object_of(const rows::Row& row) {
     object.charge = BatchCharge{.key_id = text_at(charge, "key_id"),
                                 .tenant = text_at(charge, "tenant"),
                                 .user_path = text_at(charge, "user_path"),
-                                .records_usage = flag_at(charge, "records_usage", true),
+                                .records_usage = find_bool(charge, "records_usage").value_or(true),
                                 .amount = count_at(charge, "amount"),
-                                .windows = strings_at(charge, "windows"),
-                                .is_booked = flag_at(charge, "is_booked", false),
+                                .windows = find_strings(charge, "windows"),
+                                .is_booked = find_bool(charge, "is_booked").value_or(false),
                                 .end_user = text_at(charge, "end_user"),
-                                .tags = strings_at(charge, "tags")};
+                                .tags = find_strings(charge, "tags")};
   return object;
 }
 

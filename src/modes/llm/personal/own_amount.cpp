@@ -2,7 +2,6 @@
 
 #include "base/text.h"
 #include "crypto/hash.h"
-#include "modes/llm/routing/fields.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -22,7 +21,7 @@ std::optional<json::object> own_amount_of(const rows::RowPtr& row, WallTime now)
   json::object fields = state::fields_of(*row);
   // The API stores times in UTC, so their texts sort as they do.
   const std::string_view expires_at = find_string(fields, "expires_at");
-  if (!number_at(fields, "amount") || (!expires_at.empty() && expires_at <= format_rfc3339(now)))
+  if (!find_double(fields, "amount") || (!expires_at.empty() && expires_at <= format_rfc3339(now)))
     return std::nullopt;
   return fields;
 }

@@ -7,7 +7,6 @@
 
 #include "base/text.h"
 #include "modes/llm/dialects/usage_reader.h"
-#include "modes/llm/routing/fields.h"
 #include "rows/row.h"
 
 namespace kith::modes::llm {
@@ -87,7 +86,7 @@ std::optional<Rate> rate_in(const json::value& value) {
   if (tiered == nullptr) return rate;
   for (const json::value& tier : array_at(*tiered, "tiers")) {
     if (!tier.is_object() || rate.tiers.size() == kMaxTerms) return std::nullopt;
-    const auto start = number_at(tier.get_object(), "start"),
+    const auto start = find_double(tier.get_object(), "start"),
                price = price_in(find(tier.get_object(), "price"));
     if (!start || !price) return std::nullopt;
     rate.tiers.emplace_back(*start, *price);

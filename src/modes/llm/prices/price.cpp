@@ -4,8 +4,6 @@
 #include <cmath>
 #include <span>
 
-#include "modes/llm/routing/fields.h"
-
 namespace kith::modes::llm {
 namespace {
 
@@ -87,8 +85,8 @@ std::optional<Rate> tiered_rate(const json::array& tiers, std::string_view field
   std::vector<std::pair<double, double>> bounded;
   for (const json::value& tier : tiers) {
     if (!tier.is_object()) continue;
-    const auto bound = number_at(tier.get_object(), "up_to_mtok"),
-               price = number_at(tier.get_object(), field);
+    const auto bound = find_double(tier.get_object(), "up_to_mtok"),
+               price = find_double(tier.get_object(), field);
     if (bound && price) bounded.emplace_back(std::round(*bound * kMillion), *price);
   }
   if (bounded.empty()) return std::nullopt;
@@ -164,14 +162,14 @@ bool Rates::override_with(const json::object& pricing) {
   for (const UnitNames& names : kUnits) {
     if (names.pricing.empty()) continue;
     std::optional<Rate> rate = tiered_rate(array_at(pricing, "tiers"), names.pricing);
-    if (const auto flat = number_at(pricing, names.pricing); flat && !rate) rate = Rate{*flat, {}};
+    if (const auto flat = find_double(pricing, names.pricing); flat && !rate) rate = Rate{*flat, {}};
     if (!rate) continue;
     set(names.unit, rate->times(kMillion / names.pricing_per));
     if (names.unit == &Usage::cache_write_tokens)
       std::erase_if(by_unit, [](const auto& entry) { return entry.first == &Usage::cache_write_1h_tokens; });
     has_any = true;
   }
-  const auto each = number_at(pricing, "per_request");
+  const auto each = find_double(pricing, "per_request");
   per_request = each.value_or(per_request);
   return has_any || each.has_value();
 }
@@ -236,9 +234,9 @@ void Price::override_with(const json::object& pricing, std::string_view new_sour
   }
   Term batch;
   batch.when.service_tier = "batch";
-  if (const auto rate = number_at(pricing, "batch_input_per_mtok"))
+  if (const auto rate = find_double(pricing, "batch_input_per_mtok"))
     batch.rates.set(&Usage::input_tokens, {*rate, {}});
-  if (const auto rate = number_at(pricing, "batch_output_per_mtok"))
+  if (const auto rate = find_double(pricing, "batch_output_per_mtok"))
     batch.rates.set(&Usage::output_tokens, {*rate, {}});
   if (!batch.rates.by_unit.empty()) variants.insert(variants.begin(), std::move(batch));
 }

@@ -7,7 +7,6 @@
 #include "base/text.h"
 #include "modes/llm/prices/catalog_data.h"
 #include "modes/llm/prices/catalog_format.h"
-#include "modes/llm/routing/fields.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -83,7 +82,7 @@ const PriceList::Lists& PriceList::lists_of(std::string_view id) {
 std::vector<const json::array*> PriceList::models_of(std::string_view provider) {
   std::vector<std::string> ids = {std::string(catalog_id(provider))};
   for (const json::object& own : lists_of(ids.front()))
-    for (std::string& other : strings_at(own, "fallback_model_providers"))
+    for (std::string& other : find_strings(own, "fallback_model_providers"))
       if (ids.size() <= kMaxFallbackProviders && std::ranges::count(ids, other) == 0)
         ids.push_back(std::move(other));
   std::vector<const json::array*> models;

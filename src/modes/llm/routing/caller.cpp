@@ -4,7 +4,6 @@
 #include <cstring>
 
 #include "base/text.h"
-#include "modes/llm/routing/fields.h"
 #include "modes/llm/rows/user_path.h"
 
 namespace kith::modes::llm {
@@ -14,7 +13,7 @@ constexpr size_t kMaxTenantBytes = 256;  // as in the admin API
 
 std::optional<Strings> optional_list(const json::object& fields, std::string_view key) {
   const json::value* list = find(fields, key);
-  return list != nullptr && !list->is_null() ? std::optional(strings_at(fields, key)) : std::nullopt;
+  return list != nullptr && !list->is_null() ? std::optional(find_strings(fields, key)) : std::nullopt;
 }
 
 std::shared_ptr<const Caller> caller_of_key(const rows::Row& row, const json::object& fields) {
@@ -22,13 +21,13 @@ std::shared_ptr<const Caller> caller_of_key(const rows::Row& row, const json::ob
   caller->method = "api_key";
   caller->key_id = row.id;
   caller->first_key_id = first_key_id(row.id, fields);
-  caller->tags = strings_at(fields, "tags");
+  caller->tags = find_strings(fields, "tags");
   if (const std::string_view tenant = find_string(fields, "tenant_id"); !tenant.empty())
     caller->tenant = tenant;
   caller->user_path = find_string(fields, "user_path");
   caller->allowed_providers = optional_list(fields, "allowed_providers");
   caller->allowed_models = optional_list(fields, "allowed_models");
-  caller->denied_models = strings_at(fields, "denied_models");
+  caller->denied_models = find_strings(fields, "denied_models");
   caller->pool = find_string(fields, "provider_pool_id");
   caller->limits = KeyLimits::of(row.id, fields);
   return caller;

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "modes/llm/routing/cloud_settings.h"
-#include "modes/llm/routing/fields.h"
 #include "modes/llm/rows/workflows.h"
 
 namespace kith::modes::llm {
@@ -44,7 +43,8 @@ void update_rows(Catalog::Part<T>& part, const state::Rows* rows, Kind kind,
 }
 
 void add_model(ByName<ModelInfo>& all, const rows::Row& row, const json::object& fields) {
-  all[row.id] = {flag_at(fields, "enabled", true), std::string(find_string(fields, "display_name")),
+  all[row.id] = {find_bool(fields, "enabled").value_or(true),
+                 std::string(find_string(fields, "display_name")),
                  std::string(find_string(fields, "owned_by")), std::string(find_string(fields, "family")),
                  row.created_ms / 1000};
 }
@@ -62,7 +62,7 @@ void add_aliases(ByName<Alias>& all, const state::Rows* rows, const LlmConfig& c
     const json::object fields = state::fields_of(*row);
     all[row->id] = {std::string(find_string(fields, "target_provider")),
                     std::string(find_string(fields, "target_model"))};
-    if (!flag_at(fields, "enabled", true)) all.erase(row->id);
+    if (!find_bool(fields, "enabled").value_or(true)) all.erase(row->id);
   }
 }
 
@@ -72,17 +72,18 @@ void add_combos(ByName<Strings>& all, const state::Rows* rows, const LlmConfig& 
   for (const rows::RowPtr& row : rows_of(rows, kAliasKind)) all.erase(row->id);
   for (const rows::RowPtr& row : rows_of(rows, kComboKind)) {
     const json::object fields = state::fields_of(*row);
-    all[row->id] = strings_at(fields, "models");
-    if (!flag_at(fields, "enabled", true)) all.erase(row->id);
+    all[row->id] = find_strings(fields, "models");
+    if (!find_bool(fields, "enabled").value_or(true)) all.erase(row->id);
   }
 }
 
 void add_override(ByName<AccessOverride>& all, const rows::Row& row, const json::object& fields) {
-  all[row.id] = {flag_at(fields, "enabled", true) ? strings_at(fields, "user_paths") : Strings()};
+  all[row.id] = {find_bool(fields, "enabled").value_or(true) ? find_strings(fields, "user_paths")
+                                                             : Strings()};
 }
 
 void add_team(ByName<Strings>& all, const rows::Row& row, const json::object& fields) {
-  Strings models = strings_at(fields, "allowed_models");
+  Strings models = find_strings(fields, "allowed_models");
   if (std::ranges::find(models, "*") == models.end()) all[row.id] = std::move(models);
 }
 
@@ -94,15 +95,15 @@ void add_workflow(ByName<Workflow>& all, const rows::Row& row, const json::objec
       all[scope_key(find_string(scope, "scope_provider_name"), find_string(scope, "scope_model"),
                     find_string(scope, "scope_user_path"))];
   workflow.id = row.id;
-  workflow.cache = flag_at(features, "cache", false);
-  workflow.audit = flag_at(features, "audit", false);
-  workflow.usage = flag_at(features, "usage", false);
-  workflow.guardrails = flag_at(features, "guardrails", false);
-  workflow.budget = flag_at(features, "budget", true);
-  workflow.fallback = flag_at(features, "fallback", true);
+  workflow.cache = find_bool(features, "cache").value_or(false);
+  workflow.audit = find_bool(features, "audit").value_or(false);
+  workflow.usage = find_bool(features, "usage").value_or(false);
+  workflow.guardrails = find_bool(features, "guardrails").value_or(false);
+  workflow.budget = find_bool(features, "budget").value_or(true);
+  workflow.fallback = find_bool(features, "fallback").value_or(true);
   for (const json::value& step : array_at(payload, "guardrails")) {
     if (!step.is_object()) continue;
-    const double number = std::clamp(number_at(step.get_object(), "step").value_or(0), -1e15, 1e15);
+    const double number = std::clamp(find_double(step.get_object(), "step").value_or(0), -1e15, 1e15);
     workflow.steps.push_back(
         {std::string(find_string(step.get_object(), "ref")), static_cast<int64_t>(number)});
   }
@@ -228,7 +229,7 @@ void Catalogs::add_providers(ByName<Provider>& providers, const Catalog* former)
     const Result<crypto::Secret> key = rows_->unseal(*row, kApiKeyField);
     ProviderConfig settings = provider_of_row(fields, key.value_or(crypto::Secret()));
     std::string problem = key ? find_borrowing_problem(settings, config_) : std::string(kCannotUnseal);
-    if (!flag_at(fields, "enabled", true)) problem = "it is disabled";
+    if (!find_bool(fields, "enabled").value_or(true)) problem = "it is disabled";
     const auto added =
         providers.try_emplace(row->id, row->id, std::move(settings), config_, std::move(problem));
     added.first->second.is_row = true;

@@ -65,13 +65,13 @@ Rewrites operators_patterns(const json::object& config) {
   const std::string_view replacement =
       config.contains("replacement") ? find_string(config, "replacement") : "[REDACTED]";
   Rewrites rewrites;
-  for (const std::string& expression : strings_at(config, "patterns"))
+  for (const std::string& expression : find_strings(config, "patterns"))
     rewrites.push_back({compile_pattern(expression), std::string(replacement)});
   return rewrites;
 }
 
 Rewrites pii_patterns(const json::object& config) {
-  const Strings kinds = strings_at(config, "kinds");
+  const Strings kinds = find_strings(config, "kinds");
   Rewrites rewrites;
   for (const PiiPattern& pattern : kPiiPatterns)
     if (kinds.empty() || std::ranges::find(kinds, pattern.kind) != kinds.end())
@@ -111,7 +111,7 @@ void read_bedrock(Guardrail& guardrail, const json::object& config) {
   guardrail.provider = find_string(config, "provider");
   guardrail.bedrock_id = find_string(config, "guardrail_id");
   guardrail.bedrock_version = find_string(config, "guardrail_version");
-  const double seconds = std::clamp(number_at(config, "timeout_seconds").value_or(5), 0.001, 30.0);
+  const double seconds = std::clamp(find_double(config, "timeout_seconds").value_or(5), 0.001, 30.0);
   guardrail.timeout = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
 }
 
@@ -277,8 +277,8 @@ Guardrail::Guardrail(rows::RowPtr source) : row(std::move(source)) {
   on_input = direction != "output";
   on_output = direction == "output" || direction == "both";
   user_path = find_string(fields, "user_path");
-  order = static_cast<int64_t>(std::clamp(number_at(fields, "order").value_or(0), -1e15, 1e15));
-  roles = strings_at(config, "roles");
+  order = static_cast<int64_t>(std::clamp(find_double(fields, "order").value_or(0), -1e15, 1e15));
+  roles = find_strings(config, "roles");
   std::ranges::replace(roles, std::string("developer"), std::string("system"));
   const auto named = std::ranges::find(kGuardrailTypes, find_string(fields, "type"));
   if (named == kGuardrailTypes.end()) {

@@ -5,7 +5,6 @@
 
 #include "base/codec.h"
 #include "crypto/hash.h"
-#include "modes/llm/routing/fields.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -21,11 +20,11 @@ int64_t load_of(const Pool::Member& member) { return member.provider->state->in_
 
 PoolConfig pool_of_row(const json::object& fields) {
   PoolConfig config;
-  config.members = strings_at(fields, "members");
+  config.members = find_strings(fields, "members");
   config.strategy = find_string(fields, "strategy");
   for (const std::string& name : config.members)
-    config.weights[name] = number_at(object_at(fields, "weights"), name).value_or(1);
-  config.is_health_aware = flag_at(fields, "health_aware", true);
+    config.weights[name] = find_double(object_at(fields, "weights"), name).value_or(1);
+  config.is_health_aware = find_bool(fields, "health_aware").value_or(true);
   return config;
 }
 

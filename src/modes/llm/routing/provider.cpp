@@ -10,7 +10,6 @@
 #include "modes/llm/dialects/request.h"
 #include "modes/llm/dialects/stand_in.h"
 #include "modes/llm/routing/cloud_settings.h"
-#include "modes/llm/routing/fields.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -36,7 +35,7 @@ std::optional<Duration> duration_at(const json::object& fields, std::string_view
 
 template <class T>
 std::optional<T> bounded_at(const json::object& fields, std::string_view key, double min, double max) {
-  const std::optional<double> number = number_at(fields, key);
+  const std::optional<double> number = find_double(fields, key);
   return number ? std::optional(static_cast<T>(std::clamp(*number, min, max))) : std::nullopt;
 }
 
@@ -204,11 +203,11 @@ ProviderConfig provider_of_row(const json::object& fields, crypto::Secret api_ke
   config.api_key = std::move(api_key);
   config.base_url = find_string(fields, "base_url");
   config.api_version = find_string(fields, "api_version");
-  config.models = strings_at(fields, "models");
-  for (const std::string& name : strings_at(fields, "dialects"))
+  config.models = find_strings(fields, "models");
+  for (const std::string& name : find_strings(fields, "dialects"))
     for (const Dialect dialect : {Dialect::chat, Dialect::responses, Dialect::messages, Dialect::gemini})
       if (dialects::to_string(dialect) == name) config.dialects.push_back(dialect);
-  config.drop_fields = strings_at(fields, "drop_fields");
+  config.drop_fields = find_strings(fields, "drop_fields");
   config.drain_timeout = duration_at(fields, "drain_timeout", 10min).value_or(Duration::zero());
   config.timeout = duration_at(fields, "timeout", 24h);
   for (const auto& header : object_at(fields, "headers"))

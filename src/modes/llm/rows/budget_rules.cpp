@@ -11,10 +11,10 @@ namespace kith::modes::llm {
 
 std::shared_ptr<const BudgetRules> BudgetRules::of(const json::object& fields) {
   BudgetRules rules;
-  rules.models = strings_at(fields, "models");
-  rules.providers = strings_at(fields, "providers");
+  rules.models = find_strings(fields, "models");
+  rules.providers = find_strings(fields, "providers");
   rules.fallback_model = find_string(fields, "fallback_model");
-  rules.is_per_end_user = flag_at(fields, "per_end_user", false);
+  rules.is_per_end_user = find_bool(fields, "per_end_user").value_or(false);
   if (!rules.is_selective() && rules.fallback_model.empty() && !rules.is_per_end_user) return nullptr;
   rules.max_end_users = count_at(fields, "max_end_users", kUsualMaxEndUsers);
   for (const auto& own : object_at(fields, "end_user_amounts"))

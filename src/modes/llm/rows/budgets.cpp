@@ -5,7 +5,6 @@
 
 #include "base/text.h"
 #include "modes/llm/prices/price.h"
-#include "modes/llm/routing/fields.h"
 #include "modes/llm/rows/user_path.h"
 
 namespace kith::modes::llm {

@@ -4,7 +4,6 @@
 
 #include "base/text.h"
 #include "http/read_body.h"
-#include "modes/llm/routing/fields.h"
 #include "modes/llm/serving/provider_http.h"
 #include "modes/llm/serving/provider_identity.h"
 
@@ -53,7 +52,7 @@ std::string take_page(const json::object& page, const Provider& provider, NameSe
   if (const std::string_view token = find_string(page, "nextPageToken"); is_google && !token.empty())
     return "pageToken=" + http::encode_component(token);
   if (const std::string_view last = find_string(page, "last_id");
-      flag_at(page, "has_more", false) && !last.empty())
+      find_bool(page, "has_more").value_or(false) && !last.empty())
     return "after_id=" + http::encode_component(last);
   return "";
 }

@@ -6,7 +6,6 @@
 
 #include "base/text.h"
 #include "modes/llm/dialects/response.h"
-#include "modes/llm/routing/fields.h"
 #include "modes/llm/serving/endpoints.h"
 #include "modes/llm/serving/provider_http.h"
 #include "modes/llm/serving/provider_identity.h"

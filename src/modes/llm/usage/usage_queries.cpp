@@ -8,7 +8,6 @@
 
 #include "admin/api/logs.h"
 #include "base/text.h"
-#include "modes/llm/routing/fields.h"
 #include "modes/llm/usage/rollups.h"
 #include "modes/llm/usage/usage_file.h"
 
