@@ -16,11 +16,11 @@
 #include "modes/llm/admin/row_warnings.h"
 #include "modes/llm/admin/teams.h"
 #include "modes/llm/routing/cloud_settings.h"
-#include "modes/llm/routing/fields.h"
 #include "modes/llm/routing/guardrail.h"
 #include "modes/llm/routing/provider.h"
 #include "modes/llm/rows/auth_key.h"
 #include "modes/llm/rows/budgets.h"
+#include "modes/llm/rows/fields.h"
 #include "modes/llm/rows/workflows.h"
 
 namespace kith::modes::llm {

@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "base/text_search.h"
 #include "modes/llm/prices/biller.h"
-#include "modes/llm/routing/fields.h"
+#include "modes/llm/rows/fields.h"
 
 namespace kith::modes::llm {
 namespace {

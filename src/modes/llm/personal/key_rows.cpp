@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "gateway/session/packed_identities.h"
-#include "modes/llm/routing/fields.h"
+#include "modes/llm/rows/fields.h"
 
 namespace kith::modes::llm {
 

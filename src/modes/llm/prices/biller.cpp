@@ -5,7 +5,7 @@
 #include <span>
 
 #include "base/text.h"
-#include "modes/llm/routing/fields.h"
+#include "modes/llm/rows/fields.h"
 #include "modes/llm/traits/traits.h"
 
 namespace kith::modes::llm {

@@ -99,13 +99,6 @@ std::optional<Rate> tiered_rate(const json::array& tiers, std::string_view field
 
 }  // namespace
 
-metering::Amount to_amount(double dollars) {
-  const double billionths = std::round(dollars * 1e9);
-  return billionths > 0 ? static_cast<metering::Amount>(
-                              std::min(billionths, static_cast<double>(metering::kMaxAmount) / 2))
-                        : 0;
-}
-
 double Rate::at(uint64_t input_tokens) const {
   double price = base;
   for (const auto& [start, tier_price] : tiers)

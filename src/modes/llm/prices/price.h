@@ -10,6 +10,7 @@
 #include "base/time.h"
 #include "metering/quota/hold.h"
 #include "modes/llm/prices/units.h"
+#include "modes/llm/rows/fields.h"
 
 namespace kith::modes::llm {
 
@@ -17,9 +18,6 @@ struct Cost {
   double input = 0, output = 0;  // the fees for requests and tools are part of the output
   double total() const { return input + output; }
 };
-
-metering::Amount to_amount(double dollars);
-inline double to_dollars(metering::Amount amount) { return static_cast<double>(amount) / 1e9; }
 
 // Of a million units. Above a tier's start, in input tokens, all units cost that tier's price.
 struct Rate {

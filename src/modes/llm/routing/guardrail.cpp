@@ -7,8 +7,8 @@
 #include <chrono>
 
 #include "base/text.h"
-#include "modes/llm/routing/fields.h"
 #include "modes/llm/routing/personal_numbers.h"
+#include "modes/llm/rows/fields.h"
 #include "state/rows.h"
 
 namespace kith::modes::llm {

@@ -2,8 +2,7 @@
 
 #include <algorithm>
 
-#include "modes/llm/prices/price.h"
-#include "modes/llm/routing/fields.h"
+#include "modes/llm/rows/fields.h"
 #include "modes/llm/traits/pattern.h"
 #include "modes/llm/usage/labels.h"
 

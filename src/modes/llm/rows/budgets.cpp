@@ -4,7 +4,7 @@
 #include <array>
 
 #include "base/text.h"
-#include "modes/llm/prices/price.h"
+#include "modes/llm/rows/fields.h"
 #include "modes/llm/rows/user_path.h"
 
 namespace kith::modes::llm {

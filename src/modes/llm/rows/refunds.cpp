@@ -1,6 +1,6 @@
 #include "modes/llm/rows/refunds.h"
 
-#include "modes/llm/routing/fields.h"
+#include "modes/llm/rows/fields.h"
 
 namespace kith::modes::llm {
 
