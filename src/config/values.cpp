@@ -32,6 +32,16 @@ std::string_view placeholder_sign(const Bytes& key) {
 
 }  // namespace
 
+Codec<std::string> text_if(std::string expected, bool (*is_good)(std::string_view)) {
+  return leaf<std::string>(
+      {Shape::Kind::text, std::move(expected)},
+      [is_good](const std::string& value) -> Result<std::string> {
+        if (!is_good(value)) return plain_mismatch();
+        return value;
+      },
+      [](const std::string& value) { return json::value(value); });
+}
+
 Codec<std::string> name(std::string what, bool dots) {
   Shape shape{Shape::Kind::text,
               what + " (letters, digits, '-'" + (dots ? ", '_' and '.'" : " and '_'") + ", at most 64)"};

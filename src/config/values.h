@@ -8,6 +8,7 @@
 namespace kith::config {
 
 Codec<std::string> name(std::string what, bool dots = true);  // letters, digits, '-', '_', '.'; at most 64
+Codec<std::string> text_if(std::string expected, bool (*is_good)(std::string_view));
 Codec<crypto::Secret> secret(std::string what);
 Codec<crypto::Secret> random_key();  // 32 bytes, as `kith keygen psk` makes them
 Codec<Level> level(std::vector<std::pair<std::string, Level>> words);

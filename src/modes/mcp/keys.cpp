@@ -15,16 +15,6 @@ using namespace config;
 
 namespace {
 
-Codec<std::string> checked_text(std::string expected, bool (*is_good)(std::string_view)) {
-  return leaf<std::string>(
-      {Shape::Kind::text, std::move(expected)},
-      [is_good](const std::string& value) -> Result<std::string> {
-        if (!is_good(value)) return plain_mismatch();
-        return value;
-      },
-      [](const std::string& value) { return json::value(value); });
-}
-
 bool is_origin(std::string_view text) {
   const size_t slashes = text.find("://");
   return text == "*" || (slashes != std::string_view::npos && text.find('/', slashes + 3) >= text.size() - 1);
@@ -33,7 +23,7 @@ bool is_origin(std::string_view text) {
 Keys<ProviderConfig> stream_keys() {
   using P = ProviderConfig;
   const auto header_name =
-      checked_text("a header name", [](std::string_view text) { return http::chars::is_token(text); });
+      text_if("a header name", [](std::string_view text) { return http::chars::is_token(text); });
   return {
       key("enabled", &P::stream_enabled, flag(), "Serves this transport."),
       key("path", &P::stream_path, http::local_path(), "The path of the MCP endpoint."),
@@ -135,11 +125,11 @@ Keys<ProviderConfig> provider_keys() {
   return {
       key("enabled", &P::enabled, flag(), "Serves the gateway."),
       key("hosts", &P::hosts,
-          list(checked_text("a host name", gateway::is_host_with_port), "a list of hosts", true),
+          list(text_if("a host name", gateway::is_host_with_port), "a list of hosts", true),
           "The hosts on which the endpoints are served. By default, all that no app claims by name."),
       key("allowedOrigins", &P::allowed_origins,
-          list(checked_text("an origin such as https://app.example.test, or *", is_origin),
-               "a list of origins", true),
+          list(text_if("an origin such as https://app.example.test, or *", is_origin), "a list of origins",
+               true),
           "Origins whose pages may call the gateway, beside those of the audiences. Others get 403."),
       key("endpoints", &P::endpoints, list(object<EndpointConfig>(endpoint_keys()), "a list of endpoints"),
           "Endpoints with apps, tools and audiences of their own, in place of the one at "
@@ -172,7 +162,7 @@ Keys<ProviderConfig> provider_keys() {
 }  // namespace
 
 Codec<std::string> scope_text() {
-  return checked_text("a scope without spaces, quotes and backslashes", [](std::string_view text) {
+  return text_if("a scope without spaces, quotes and backslashes", [](std::string_view text) {
     return !text.empty() &&
            std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~' && c != '"' && c != '\\'; });
   });

@@ -33,16 +33,6 @@ Codec<std::optional<T>> optional_leaf(Shape shape, std::function<Result<T>(const
       [show](const std::optional<T>& value) { return value ? show(*value) : json::value(); });
 }
 
-Codec<std::string> text_if(std::string expected, bool (*is_good)(std::string_view)) {
-  return leaf<std::string>(
-      {Shape::Kind::text, std::move(expected)},
-      [is_good](const std::string& value) -> Result<std::string> {
-        if (!is_good(value)) return plain_mismatch();
-        return value;
-      },
-      [](const std::string& value) { return json::value(value); });
-}
-
 Codec<std::optional<jose::Algorithm>> signature_algorithm() {
   const std::vector<std::string> names = {"RS256", "RSA256", "RS384", "RS512", "PS256", "PS384",
                                           "PS512", "ES256",  "ES384", "ES512", "EdDSA"};
