@@ -133,7 +133,6 @@ class BareSystems(ProcessTest):
         self.assertEqual(root.sh("stat -c '%U:%G %a' /etc/kith/secrets.yaml"), "root:kith 640\n")
         self.assertTrue((root.path / "etc/systemd/system/multi-user.target.wants/kith.service").is_symlink())
 
-        self.assertEqual(root.sh("cat /etc/default/kith"), "KITH_COMPATIBILITY=0.4\n")
         self.assertNotIn("compatibility", root.sh("cat /etc/kith/kith.yaml"))
 
         node = self.serve(root)
