@@ -1,11 +1,15 @@
 """What the tests of the compatibility level and of going back share."""
 
 import json
+import pathlib
+import shutil
 import subprocess
 
 from harness import oidc
 from harness.admin import MASTER_KEY
 from harness.testing import ProcessTest, program
+
+HERE = pathlib.Path(__file__).resolve().parent
 
 
 class LevelTest(ProcessTest):
@@ -19,6 +23,10 @@ class LevelTest(ProcessTest):
 
         web = oidc.client_app("web", idToken={"signingAlgorithm": "ES256"})
         return oidc.Provider(self.run_, program(), layout, [web], customize, False, {"master-key": MASTER_KEY})
+
+    def give_data_of_0_2_0(self, node):
+        (self.run_.dir / "data").mkdir(exist_ok=True)
+        shutil.copyfile(HERE / "0.2.0/data/kith.db", self.run_.dir / "data" / f"{node.name}.db")
 
     def install(self, node, installed):
         """Chooses the program of the node's next start or hot restart."""

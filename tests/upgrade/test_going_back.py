@@ -76,6 +76,17 @@ class Release020(LevelTest):
 
         self.revocation_outlives_the_return(self.provider("node"), stop_and_start)
 
+    def test_a_hot_restart_from_the_release_revives_no_grant_of_a_cluster(self):
+        provider = self.provider("cluster", has_database=False)
+        node = provider.nodes[0]
+        self.install(node, program()).start()
+        revoked = self.grant(provider, "bob")
+        node.kill()
+        self.install(node, self.old).start()
+        self.does(node, "sessions", "revoke", "--user", "bob", using=self.old)
+        self.switch(node, program())
+        self.assert_refused(provider, revoked)
+
     def test_hot_restarts_there_and_back_keep_the_other_grants(self):
         provider = self.provider("node")
         [node] = provider.nodes
@@ -136,6 +147,15 @@ class Release030(LevelTest):
         self.assertEqual((refused.returncode, "fail_fast" in refused.stderr), (1, True), refused.stderr)
         self.does(node, "config", "apply", self.run_.path("known.yaml", json.dumps(settings)))
         self.assertIn("restarted, and up\nkith 0.3.0", self.does(node, "restart", using=self.old).stdout)
+
+    def test_a_node_that_the_release_has_run_leaves_level_0_2(self):
+        [node] = self.provider("node").nodes
+        self.give_data_of_0_2_0(node)
+        self.assertEqual(self.level(self.install(node, program()).start()), ("0.2", "decided"))
+        self.does(self.install(node, self.old), "restart")
+        self.assertIn("Compatibility level 0.3", self.kith(node, "upgrade", "check").stdout)
+        self.does(self.install(node, program()), "restart")
+        self.assertEqual(self.level(node), ("0.3", "decided"))
 
     def test_a_run_of_the_release_in_between_ends_no_grant(self):
         provider = self.provider("node")

@@ -1,22 +1,15 @@
 """The compatibility level of running nodes, and `kith upgrade check`, with the data that the releases left."""
 
 import json
-import pathlib
 import shutil
 import signal
 
 from harness.process import wait_until
 from harness.testing import program
-from leveled import LevelTest
-
-HERE = pathlib.Path(__file__).resolve().parent
+from leveled import HERE, LevelTest
 
 
 class WithRecordedData(LevelTest):
-    def give_data_of_0_2_0(self, node):
-        (self.run_.dir / "data").mkdir(exist_ok=True)
-        shutil.copyfile(HERE / "0.2.0/data/kith.db", self.run_.dir / "data" / f"{node.name}.db")
-
     def empty(self, node):
         node.key_file.unlink(missing_ok=True)
         for path in (self.run_.dir / "data").glob(f"{node.name}.db*"):

@@ -90,7 +90,8 @@ Result<void> look_at_node(Shell& shell, const std::string& socket, const json::o
   found.release = *release;
   found.known_by = "node";
   if (*release < kNewestLevel) {
-    if (*release == Compatibility::v0_3 && !found.decision.is_settled) found.decision = shown_by(*release);
+    if (*release == Compatibility::v0_3 && found.decision.origin == Origin::unknown)
+      found.decision = shown_by(*release);
     found.decision = decide(found.decision, shown_by_members(members));
     if (found.level_source == Config::LevelSource::decided) found.level = found.decision.level();
   } else {
@@ -161,11 +162,13 @@ int check_upgrade(Shell& shell, const UpgradeOptions& options, const Loaded& loa
   for (BehaviorChange& change : changes_of_rows(found->rows)) all.push_back(std::move(change));
   BehaviorChanges changes = changes_since(found->release, found->level, all);
   if (found->may_look_new)
-    changes.insert(changes.begin(),
-                   BehaviorChange{Compatibility::v0_3, true, kLevelKey,
-                                  "nothing on the disk shows release 0.2.0, so a start of this program takes "
-                                  "the installation for a new one",
-                                  std::string("set ") + kLevelVariable + "=0.2 before the upgrade"});
+    changes.insert(
+        changes.begin(),
+        BehaviorChange{Compatibility::v0_3, true, kLevelKey,
+                       "nothing on the disk shows release 0.2.0, so a start of this program takes "
+                       "the installation for a new one",
+                       std::string("set ") + kLevelVariable +
+                           "=0.2, and stop and start the node, since a hot restart keeps its variables"});
   const BehaviorChanges above = changes_above(found->level, all);
   const json::object level = level_as_json(found->level, found->level_source, found->decision);
   const int status = !loaded.ok() ? kFailed : changes.empty() ? kDone : kHasChanges;

@@ -45,16 +45,24 @@ void hold_signals_to_end(int how) {
   ::pthread_sigmask(how, &signals, nullptr);
 }
 
+// Every release holds both signals when it restarts. A service manager hands over sockets too, and holds
+// none.
+bool are_signals_to_end_held() {
+  sigset_t held;
+  ::pthread_sigmask(SIG_BLOCK, nullptr, &held);
+  return sigismember(&held, SIGTERM) == 1 && sigismember(&held, SIGINT) == 1;
+}
+
 }  // namespace
 
 Node::Node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSource source, size_t workers,
-           platform::Handover before)
+           platform::Handover before, bool is_restart)
     : config_(std::move(config)),
       sink_(std::move(sink)),
       log_(sink_, "node"),
       name_(node_name(config_)),
       is_successor_(!before.sockets.empty()),
-      follows_run_without_folder_(!before.memory.empty() && before.lock.get() < 0),
+      follows_run_without_folder_(is_restart && before.lock.get() < 0),
       memory_(std::move(before.memory)),
       left_counts_(std::move(before.counts)),
       check_(source.check),
@@ -194,6 +202,7 @@ int run_node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSourc
   // Until the node listens to them, and between two lives of this process, they must not end it.
   for (int signal : {SIGHUP, SIGUSR2}) std::signal(signal, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);  // a limit on the size of files fails the write, as a full disk does
+  const bool were_signals_held = are_signals_to_end_held();
   // The first process of a container would not even see those that it does not listen to.
   hold_signals_to_end(SIG_BLOCK);
   // Strangers may hold cluster::Doorkeeper::kMaxKnocking connections; the rest must be enough for all
@@ -212,13 +221,11 @@ int run_node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSourc
   int status = 0;
   bool has_folder = false, goes_back = false;
   {
-    Node node(std::move(config), std::move(sink), std::move(source), workers, std::move(before));
+    const bool is_restart = were_signals_held && !before.sockets.empty();
+    Node node(std::move(config), std::move(sink), std::move(source), workers, std::move(before), is_restart);
     auto built = node.build();
-    if (!built) {
-      log.error("cannot start", {{"error", built.error().message()}});
-      return 1;
-    }
-    status = node.run();
+    if (!built) log.error("cannot start", {{"error", built.error().message()}});
+    status = built ? node.run() : 1;
     has_folder = node.holds_state_folder();
     goes_back = node.goes_back_to_0_2();
     left = node.left();

@@ -41,9 +41,9 @@ enum class Aim { serve, restart, stop };
 
 class Node final : public gateway::HealthSource {
  public:
-  // before: what the program that ran in this process left for its successor.
+  // before: what the program that ran in this process left for its successor. is_restart: there was one.
   Node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSource source, size_t workers,
-       platform::Handover before);
+       platform::Handover before, bool is_restart);
   ~Node() override = default;
 
   Result<void> build();

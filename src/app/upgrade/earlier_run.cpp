@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 
 #include <filesystem>
 
@@ -13,6 +14,18 @@ namespace kith::app {
 namespace {
 
 std::string stop_note_of(const std::string& state_path) { return state_path + ".state/stopped"; }
+
+std::string identity_of_folder(const std::string& state_path) {
+  struct stat about {};
+  return ::stat((state_path + ".state/lock").c_str(), &about) == 0 ? std::to_string(about.st_ino) : "";
+}
+
+bool are_roots_newer_than_stop(const std::string& state_path) {
+  std::error_code no_note, no_roots;
+  const auto stopped = std::filesystem::last_write_time(stop_note_of(state_path), no_note);
+  const auto written = std::filesystem::last_write_time(state_path + ".state/roots", no_roots);
+  return !no_note && !no_roots && written > stopped;
+}
 
 }  // namespace
 
@@ -33,19 +46,28 @@ Result<void> outdate_state_journals(const std::string& state_path) {
 void note_orderly_stop(const std::string& state_path) {
   const std::string lock = state_path + ".lock";
   const platform::Fd file(::open(lock.c_str(), O_RDONLY | O_CLOEXEC));
-  if (file.get() < 0 || ::flock(file.get(), LOCK_EX | LOCK_NB) != 0) return;
+  if (file.get() >= 0 && ::flock(file.get(), LOCK_EX | LOCK_NB) != 0) return;
   std::error_code failed;
-  if (std::filesystem::remove(lock, failed))
-    (void)platform::SystemFiles().write(stop_note_of(state_path), "", 0600);
+  std::filesystem::remove(lock, failed);
+  if (failed) return;
+  platform::SystemFiles files;
+  const std::string note = stop_note_of(state_path);
+  if (!files.write(note, identity_of_folder(state_path), 0600)) (void)files.write(note, "", 0600);
 }
 
-// Release 0.3.0 makes the lock file too. It keeps the journals current, and writes the roots at each start.
+// Release 0.3.0 makes the lock file too, and keeps the journals current.
 bool has_earlier_release_run(const std::string& state_path) {
-  std::error_code failed;
-  const auto stopped = std::filesystem::last_write_time(stop_note_of(state_path), failed);
-  if (failed || !std::filesystem::exists(state_path + ".lock", failed)) return false;
-  const auto roots_written = std::filesystem::last_write_time(state_path + ".state/roots", failed);
-  return !failed && roots_written <= stopped;
+  platform::SystemFiles files;
+  return files.exists(stop_note_of(state_path)) && files.exists(state_path + ".lock") &&
+         !are_roots_newer_than_stop(state_path);
+}
+
+// In a copy of the folder, the files' times say nothing.
+bool has_release_0_3_run(const std::string& state_path) {
+  constexpr size_t kMaxNoteBytes = 64;
+  const std::string noted =
+      platform::SystemFiles().read(stop_note_of(state_path), kMaxNoteBytes).value_or("");
+  return !noted.empty() && noted == identity_of_folder(state_path) && are_roots_newer_than_stop(state_path);
 }
 
 void forget_orderly_stop(const std::string& state_path) {

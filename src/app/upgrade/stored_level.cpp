@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "app/node/state_folder.h"
+#include "app/upgrade/earlier_run.h"
 #include "storage/row_tables.h"
 
 namespace kith::app {
@@ -63,6 +64,7 @@ std::vector<std::string> decision_files(const Config& config) {
 FoundDecision find_decision(const Config& config, runtime::Files& files) {
   FoundDecision found;
   if (config.state_path.empty()) return found;
+  if (has_release_0_3_run(config.state_path)) return {{Origin::release_0_3, true}, false};
   for (const std::string& path : decision_files(config)) {
     if (!files.exists(path)) continue;
     found.is_stored = true;
