@@ -7,6 +7,7 @@
 
 #include "admin/api/kinds.h"
 #include "admin/command.h"
+#include "base/compatibility.h"
 #include "gateway/routes.h"
 #include "metrics/alarm.h"
 #include "part/group.h"
@@ -21,6 +22,16 @@ struct StatusRoute {
   std::string_view path;                // "/mcp"
   std::string_view type;                // as ModeConfig::type()
   std::string_view operation, summary;  // for the OpenAPI document
+};
+
+// Stored rows that releases treat differently.
+struct RowChange {
+  rows::Kind kind;
+  bool (*concerns)(std::string_view id, const json::object& fields);  // null: all rows of the kind
+  Compatibility release;                                              // that brought the change
+  std::string_view message;
+  std::string_view remedy{};
+  bool follows_level = false;
 };
 
 struct Extension {
@@ -41,6 +52,9 @@ struct Extension {
   const LogKind* audit_log = nullptr;
   std::span<const metrics::Alarm> alarms{};         // of its gauges, for the warnings of the status
   std::vector<std::string_view> other_resources{};  // of `kith admin`, beside the paths of its kinds
+  std::span<const RowChange> changed_rows{};        // of `kinds`, for `kith upgrade check`
+  // For a restart into a release before the change. Each message says what that one does: "ignores notes".
+  std::span<const RowChange> newer_rows{};
 };
 
 using PresentRoutes = std::function<std::shared_ptr<const gateway::Routes>()>;  // for the control loop
