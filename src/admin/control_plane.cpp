@@ -29,9 +29,9 @@ ControlPlane::ControlPlane(ControlPlaneConfig config, std::string node_name, Ext
 
 Result<std::unique_ptr<ControlPlane>> ControlPlane::open(ControlPlaneConfig config, std::string node_name,
                                                          const Extensions& extensions, runtime::Ports& ports,
-                                                         Log log) {
+                                                         Log log, runtime::Pool* pool) {
   const StorageBlock& storage = config.storage;
-  storage::RowStore::Options options{storage.path, {}, storage.audit_retention};
+  storage::RowStore::Options options{storage.path, {}, storage.audit_retention, pool};
   std::unique_ptr<ControlPlane> plane(
       new ControlPlane(std::move(config), std::move(node_name), extensions, ports, log));
   auto store = storage::RowStore::open(std::move(options), ports, log.named("storage"));

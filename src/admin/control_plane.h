@@ -21,10 +21,10 @@ struct Reports {
 
 class ControlPlane final : public part::Group {
  public:
-  // Opens the database and loads it. The ports are the control loop's.
+  // Opens the database and loads it. The ports are the control loop's. pool: as in RowStore::Options.
   static Result<std::unique_ptr<ControlPlane>> open(ControlPlaneConfig config, std::string node_name,
                                                     const Extensions& extensions, runtime::Ports& ports,
-                                                    Log log);
+                                                    Log log, runtime::Pool* pool = nullptr);
   ~ControlPlane() override { clear(); }  // its parts refer to its members
   // Before start(). cluster: the one that shares the rows, or null. requests: how many the node has served.
   Result<void> attach(cluster::Cluster* cluster, RouteTable& table, PresentRoutes routes,

@@ -22,6 +22,7 @@ std::unique_ptr<storage::RowStore> open_users(const UserStore::Options& options,
   file.path = options.path;
   file.audit_retention = options.audit_retention;
   file.file_key = options.key.value_or(crypto::Secret());
+  file.pool = options.pool;
   file.is_quiet = true;
   Opened opened =
       options.key ? storage::RowStore::open(std::move(file), ports, log) : Opened(options.key.error());

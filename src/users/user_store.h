@@ -25,6 +25,7 @@ class UserStore {
     std::string node_name;
     std::vector<cluster::Cluster*> clusters;  // they outlive this, and have not started
     Duration audit_retention{};
+    runtime::Pool* pool = nullptr;  // as in RowStore::Options
   };
   // Blocks until all rows are loaded. A database that cannot be opened counts as lost.
   UserStore(Options options, runtime::Ports& ports, Log log);
