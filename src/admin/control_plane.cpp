@@ -47,7 +47,7 @@ Result<void> ControlPlane::attach(cluster::Cluster* cluster, RouteTable& table, 
   requests_ = std::move(requests);
   if (cluster != nullptr) {
     replicator_ = std::make_unique<storage::Replicator>(
-        *store_, *cluster, ports_.loop, std::chrono::seconds(config_.cluster.heartbeat_seconds),
+        *store_, *cluster, std::chrono::seconds(config_.cluster.heartbeat_seconds),
         [this] { return node_info(); }, log_.named("rows"));
     cluster->calls().answer(cluster::Service::audit,
                             [this](NodeId, Bytes request) { return report(std::move(request)); });

@@ -35,7 +35,7 @@ enum class Service : uint8_t {
   audit = 10,          // asked: src/admin/api/audit_routes.cpp
   members = 12,        // told: former_members.h
   revocations = 13,    // asked: src/admin/confirmation.h
-  roots = 14,          // asked: src/roots/root_exchange.h
+  roots = 14,          // asked: src/roots/root_holders.h
   subscribers = 16,    // asked: src/redis/server/pubsub.h
   all_counts = 17,     // asked: shared_counters.h
   users = 18,          // asked: src/users/user_store.h

@@ -96,10 +96,10 @@ void Roots::attach(cluster::Cluster& cluster, storage::RowStore* rows) {
   holding.cookie_keys = cluster.keys().cookie_keys();
   if (const auto latest = holding.cookies.latest_replacement()) holding.replacement = latest->id;
   auto self = [this, keeps_rows = rows != nullptr] {
-    return RootExchange::Holder{.has_disk = has_disk_, .is_saved = is_saved(), .keeps_rows = keeps_rows};
+    return RootHolders::Holder{.has_disk = has_disk_, .is_saved = is_saved(), .keeps_rows = keeps_rows};
   };
-  holding.exchange = std::make_unique<RootExchange>(cluster, holding.table, self, [this] { tend_soon(); });
-  exchanges_[&cluster] = holding.exchange.get();
+  holding.holders = std::make_unique<RootHolders>(cluster, holding.table, self, [this] { tend_soon(); });
+  holders_[&cluster] = holding.holders.get();
   cluster.keys().hand_over_cookie_keys([this, &holding] { publish_cookie_keys(holding); });
   publish_cookie_keys(holding);
   if (rows != nullptr) take_rows(*rows, holding);
@@ -170,6 +170,8 @@ bool Roots::has_outlived_a_key(bool with_earlier_runs) const {
 runtime::Task<void> Roots::stop() {
   co_await scope_.close();
   timer_.reset();
+  for (const auto& [name, holding] : holdings_)
+    if (holding.holders) co_await holding.holders->stop();
   if (options_.path.empty()) co_return;
   SavedRoots saved = snapshot();
   for (const auto& [name, holding] : holdings_)
@@ -180,7 +182,7 @@ runtime::Task<void> Roots::stop() {
 }
 
 bool Roots::has_caught_up(const cluster::Cluster& cluster) const {
-  return exchanges_.at(&cluster)->has_caught_up();
+  return holders_.at(&cluster)->has_caught_up();
 }
 
 // ---------------------------------------------------------------- from roots to keys
@@ -198,7 +200,7 @@ void Roots::tend() {
   for (auto& [name, holding] : holdings_) {
     holding.cookies.drop_ended(ports_.loop.wall_now());
     if (holding.cookie_keys) publish_cookie_keys(holding);
-    is_busy = is_busy || (holding.exchange && holding.exchange->is_busy());
+    is_busy = is_busy || (holding.holders && holding.holders->is_due_within(kTendRoots));
   }
   timer_ = ports_.loop.call_after(is_busy ? kTendRootsWhenBusy : kTendRoots, [this] { tend(); });
   const bool is_due = !options_.path.empty() && (!is_saved() || !save_failure_.empty());
@@ -235,7 +237,7 @@ void Roots::tend_cluster(const std::string& name, Holding& holding) {
     own.replace(std::move(same_times));
   }
   holding.cookies.drop_ended(ports_.loop.wall_now());
-  holding.exchange->tend();
+  holding.holders->tend();
 }
 
 // Until the cluster has a root, and where the roots would not last or not be known to all, the configured
@@ -246,10 +248,10 @@ void Roots::publish_cookie_keys(Holding& holding) {
   bool follows = false;
   if (holding.cluster != nullptr) derived = holding.cluster->keys().derived_cookie_keys();
   if (holding.cluster != nullptr && !holding.cookies.latest_replacement()) {
-    const RootExchange& exchange = *holding.exchange;
-    const bool is_forgetful = !has_disk_ && !exchange.has_seen_disk();
-    follows = !exchange.outdated().empty() || (exchange.has_caught_up() && is_forgetful);
-    if (follows || (exchange.has_caught_up() && holding.cookies.roots().empty())) {
+    const RootHolders& holders = *holding.holders;
+    const bool is_forgetful = !has_disk_ && !holders.has_seen_disk();
+    follows = !holders.outdated().empty() || (holders.has_caught_up() && is_forgetful);
+    if (follows || (holders.has_caught_up() && holding.cookies.roots().empty())) {
       for (const crypto::Secret& key : derived) holding.cookies.remember(key, now);
       // Once for each change, or two nodes that offer different keys would write in turns.
       const std::string offered = root_id(derived.front());
@@ -266,9 +268,9 @@ void Roots::publish_cookie_keys(Holding& holding) {
 void Roots::publish_sealing_keys() {
   if (rows_ == nullptr) return;
   RootRing& ring = holding_of_rows_->seals;
-  const RootExchange* exchange = holding_of_rows_->exchange.get();
+  const RootHolders* holders = holding_of_rows_->holders.get();
   const std::optional<Root> latest = ring.latest_replacement();
-  if (latest && (is_on_disk() || (exchange != nullptr && exchange->has_saved_seals())))
+  if (latest && (is_on_disk() || (holders != nullptr && holders->has_saved_seals())))
     saved_seal_ = latest->secret;
   std::vector<crypto::Secret> keys;
   add_key(keys, keys_.storage);
@@ -343,16 +345,16 @@ bool Roots::has_link_by_former_key(const cluster::Cluster& cluster) const {
 runtime::Task<void> Roots::learn_releases() {
   const MonoTime deadline = ports_.loop.now() + kRootsReleasePatience;
   const auto knows = [](const auto& entry) { return entry.second->knows_releases(); };
-  while (!std::ranges::all_of(exchanges_, knows) && ports_.loop.now() < deadline && !scope_.stopping())
+  while (!std::ranges::all_of(holders_, knows) && ports_.loop.now() < deadline && !scope_.stopping())
     (void)co_await runtime::sleep(ports_.loop, kTendRootsWhenBusy);
 }
 
 Result<std::vector<std::string>> Roots::replace(Replacement how) {
   std::vector<std::string> left_behind;
-  for (const auto& [cluster, exchange] : exchanges_) {
-    if (!exchange->has_caught_up() || scope_.stopping())
+  for (const auto& [cluster, holders] : holders_) {
+    if (!holders->has_caught_up() || scope_.stopping())
       return Error(Code::unavailable, "this node is not ready in the cluster " + cluster->name());
-    const std::vector<std::string> outdated = exchange->outdated();
+    const std::vector<std::string> outdated = holders->outdated();
     // Otherwise whoever has the leaked key could prevent the replacement by joining with an earlier release.
     if (!outdated.empty() && !has_link_by_former_key(*cluster))
       return Error(Code::conflict,
@@ -404,8 +406,8 @@ std::vector<Root> Roots::answers_to_leaks() const {
 std::vector<std::string> Roots::waiting_for() const {
   std::set<std::string> names;
   if (!is_saved()) names.insert(options_.node_name);
-  for (const auto& [cluster, exchange] : exchanges_)
-    for (std::string& name : exchange->waiting_for()) names.insert(std::move(name));
+  for (const auto& [cluster, holders] : holders_)
+    for (std::string& name : holders->waiting_for()) names.insert(std::move(name));
   return {names.begin(), names.end()};
 }
 

@@ -12,7 +12,7 @@
 #include "admin/config.h"
 #include "metrics/cells.h"
 #include "metrics/warning.h"
-#include "roots/root_exchange.h"
+#include "roots/root_holders.h"
 #include "roots/root_ring.h"
 #include "roots/roots_file.h"
 #include "storage/row_store.h"
@@ -102,7 +102,7 @@ class Roots {
     RootRing cookies{table, kCookieRoots}, seals{table, kSealingRoots};
     std::shared_ptr<state::CookieKeys> cookie_keys;  // null: the cookie roots are only kept
     cluster::Cluster* cluster = nullptr;             // null: the node's own, or of a cluster that it has left
-    std::unique_ptr<RootExchange> exchange;
+    std::unique_ptr<RootHolders> holders;
     std::string replacement;        // the id of the latest that was acted on
     std::string followed;           // the id of the offered key's root, while that one signs
     bool has_company = false;       // there were other members when this node was last ready
@@ -132,7 +132,7 @@ class Roots {
   runtime::Ports& ports_;
   Log log_;
   std::map<std::string, Holding> holdings_;  // by the name of the cluster; "": the node's own
-  std::map<const cluster::Cluster*, const RootExchange*> exchanges_;  // unchanged after start()
+  std::map<const cluster::Cluster*, const RootHolders*> holders_;  // unchanged after start()
   storage::RowStore* rows_ = nullptr;
   Holding* holding_of_rows_ = nullptr;
   crypto::Secret saved_seal_;  // the latest replacement of the sealing root that a disk is known to have

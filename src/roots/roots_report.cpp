@@ -52,8 +52,8 @@ void Roots::add_warnings(metrics::Warnings& out) const {
   if (!save_failure_.empty())
     out.push_back({kUnsaved, "the root secrets cannot be saved, and a stop may lose them: " + save_failure_});
   for (const auto& [name, holding] : holdings_) {
-    if (!holding.exchange || !holding.cookies.latest_replacement()) continue;
-    if (const std::vector<std::string> outdated = holding.exchange->outdated(); !outdated.empty())
+    if (!holding.holders || !holding.cookies.latest_replacement()) continue;
+    if (const std::vector<std::string> outdated = holding.holders->outdated(); !outdated.empty())
       out.push_back({kOutdated,
                      "the root secrets were replaced, and these members are of a release that cannot use "
                      "the new ones: " +

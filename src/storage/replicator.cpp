@@ -7,8 +7,9 @@ namespace kith::storage {
 namespace {
 
 constexpr Duration kTick = 200ms, kTickWhileJoining = 20ms;
-constexpr Duration kSweepEvery = 2s;    // one member, whatever the heartbeat: the one not asked for longest
-constexpr Duration kRecheckAfter = 1s;  // a difference or a failure
+constexpr Duration kSweepEvery = 2s;      // one member, whatever the heartbeat: the one not asked for longest
+constexpr Duration kRecheckAfter = 1s;    // a difference or a failure
+constexpr Duration kFirstRecheck = 16ms;  // of a guarded table; it doubles up to that
 constexpr Duration kRowsCallTimeout = 5s;  // a hung member is given up sooner, which ends the call too
 constexpr Duration kConfirmPatience = 1s;  // without progress, before a write's response goes out
 constexpr Duration kLinkPatience = 10s;    // of a starting node, for a member that it has no link to
@@ -21,22 +22,29 @@ std::string Replicator::Peer::node_id() const {
   return told.empty() ? record.name : std::string(told);
 }
 
-Replicator::Replicator(RowStore& store, cluster::Cluster& cluster, runtime::Loop& loop, Duration heartbeat,
+Replicator::Replicator(RowStore& store, cluster::Cluster& cluster, Duration heartbeat,
                        std::function<json::object()> info, Log log, cluster::Service service)
-    : store_(store),
+    : Replicator(store.table(), Guard(), cluster, heartbeat, std::move(info), service) {
+  store_ = &store;
+  log_ = std::move(log);
+}
+
+Replicator::Replicator(rows::Table& table, Guard guard, cluster::Cluster& cluster, Duration heartbeat,
+                       std::function<json::object()> info, cluster::Service service)
+    : table_(table),
+      guard_(std::move(guard)),
       cluster_(cluster),
-      loop_(loop),
+      loop_(cluster.loop()),
       service_(service),
       heartbeat_(heartbeat),
-      info_(std::move(info)),
-      log_(std::move(log)) {
+      info_(std::move(info)) {
   cluster_.calls().answer(service_,
                           [this](NodeId from, Bytes message) { return respond(from, std::move(message)); });
 }
 
 void Replicator::start() {
-  started_ = loop_.now();
-  tick();
+  tend();
+  timer_ = loop_.call_after(is_ready_ ? kTick : kTickWhileJoining, [this] { start(); });
 }
 
 runtime::Task<void> Replicator::stop() {
@@ -44,12 +52,20 @@ runtime::Task<void> Replicator::stop() {
   return scope_.close();
 }
 
-void Replicator::tick() {
+void Replicator::tend() {
   refresh();
   start_exchanges();
   is_degraded_ = lacks_rows();
   check_readiness();
-  timer_ = loop_.call_after(is_ready_ ? kTick : kTickWhileJoining, [this] { tick(); });
+}
+
+void Replicator::announce() {
+  for (auto& [id, peer] : peers_) {
+    if (!peer.keeps_rows) continue;
+    peer.owes_notice = true;
+    peer.due = loop_.now();
+    peer.rechecks = 0;
+  }
 }
 
 void Replicator::refresh() {
@@ -61,7 +77,11 @@ void Replicator::refresh() {
     Peer& peer = peers_[member.record.id];
     const bool has_restarted = peer.record.incarnation != member.record.incarnation;
     const bool was_linked = std::exchange(peer.is_linked, linked.contains(member.record.id));
-    if (has_restarted) peer.heard = loop_.wall_now();
+    if (has_restarted) {
+      peer.heard = loop_.wall_now();
+      peer.digests.reset();
+      peer.refusals = peer.rechecks = 0;
+    }
     if (has_restarted || (peer.is_linked && !was_linked)) {
       peer.keeps_rows = peer.owes_notice = true;
       peer.due = loop_.now();
@@ -114,11 +134,11 @@ void Replicator::start_exchanges() {
   std::vector<NodeId> due;
   for (auto& [id, peer] : peers_) {
     if (!peer.is_linked || peer.is_exchanging) continue;
-    if (peer.due <= now && exchanges_ + due.size() < kMaxExchanges) due.push_back(id);
+    if (peer.due <= now && (store_ == nullptr || exchanges_ + due.size() < kMaxExchanges)) due.push_back(id);
     if (peer.keeps_rows && (stalest == nullptr || peer.last_exchange < stalest->last_exchange))
       stalest = &peer;
   }
-  if (stalest != nullptr && now >= next_sweep_) {
+  if (store_ != nullptr && stalest != nullptr && now >= next_sweep_) {
     next_sweep_ = now + kSweepEvery;
     stalest->due = std::min(stalest->due, now);
   }
@@ -128,7 +148,7 @@ void Replicator::start_exchanges() {
 // The cluster's own readiness says that the members have been found, and nothing about rows.
 void Replicator::check_readiness() {
   if (is_ready_ || cluster_.phase() == cluster::Phase::syncing) return;
-  const bool waits_for_links = loop_.now() - started_ < kLinkPatience;
+  const bool waits_for_links = loop_.now() - cluster_.started() < kLinkPatience;
   size_t skipped = 0;
   for (const auto& [id, peer] : peers_) {
     if (!peer.is_member || peer.was_pulled) continue;
@@ -151,7 +171,20 @@ bool Replicator::lacks_rows() const {
 }
 
 rows::Summary Replicator::summary(bool is_reaction) const {
-  return {is_reaction, store_.table().digests(), json::serialize(info_())};
+  return {is_reaction, table_.digests(), json::serialize(info_())};
+}
+
+rows::Digests Replicator::shared_with(const Peer& peer, rows::Digests digests) const {
+  std::erase_if(digests, [&](const auto& each) { return !guard_.shares(peer, each.first); });
+  return digests;
+}
+
+bool Replicator::agrees(const Peer& peer) const {
+  return peer.digests && guard_.has_saved(peer) && *peer.digests == shared_with(peer, table_.digests());
+}
+
+Duration Replicator::recheck_delay(const Peer& peer) const {
+  return store_ != nullptr ? kRecheckAfter : std::min(kFirstRecheck * (1 << peer.rechecks), kRecheckAfter);
 }
 
 // Whether its rows differ from ours.
@@ -161,7 +194,9 @@ bool Replicator::note_summary(Peer& peer, const rows::Summary& theirs) {
   if (service_ == cluster::Service::rows) cluster_.label_member(peer.record.id, peer.node_id());
   peer.heard = loop_.wall_now();
   peer.keeps_rows = true;
-  const bool differs = theirs.digests != store_.table().digests();
+  peer.refusals = 0;
+  peer.digests = shared_with(peer, theirs.digests);
+  const bool differs = *peer.digests != shared_with(peer, table_.digests());
   on_summary_(peer.info, theirs.digests, false);
   if (!differs) on_summary_(peer.info, theirs.digests, true);
   if (!differs) peer.differs_since.reset();
@@ -182,7 +217,9 @@ runtime::Task<void> Replicator::exchange(NodeId id) {
   const Result<void> pulled = co_await compare_and_pull(id);
   --exchanges_;
   peer.is_exchanging = false;
-  if (!pulled && cluster::is_unknown_service(pulled.error())) {
+  const bool is_unknown = !pulled && cluster::is_unknown_service(pulled.error());
+  if (is_unknown && !peer.digests && !peer.is_outdated()) ++peer.refusals;
+  if (is_unknown && (store_ != nullptr || peer.is_outdated())) {
     peer.keeps_rows = false;
     peer.differs_since.reset();
     peer.heard = loop_.wall_now();
@@ -191,8 +228,12 @@ runtime::Task<void> Replicator::exchange(NodeId id) {
               {{"peer", peer.record.name}, {"error", pulled.error().message()}});
   }
   peer.was_pulled = peer.was_pulled || pulled || !peer.keeps_rows;
-  if (peer.keeps_rows && (!pulled || peer.differs_since))
-    peer.due = std::min(peer.due, loop_.now() + kRecheckAfter);
+  if (!peer.keeps_rows || (pulled && !peer.differs_since && guard_.has_saved(peer))) {
+    peer.rechecks = 0;
+    co_return;
+  }
+  peer.due = std::min(peer.due, loop_.now() + recheck_delay(peer));
+  if (recheck_delay(peer) < kRecheckAfter) ++peer.rechecks;
 }
 
 runtime::Task<Result<void>> Replicator::compare_and_pull(NodeId id) {
@@ -204,15 +245,16 @@ runtime::Task<Result<void>> Replicator::compare_and_pull(NodeId id) {
   if (!note_summary(peer, theirs)) co_return Result<void>();
 
   const json::object info = peer.info;  // a later summary may replace it
+  const rows::Digests offered = *peer.digests;
   const std::stop_token stop = scope_.stop_token();
   while (is_pulling_ && !stop.stop_requested()) (void)co_await pull_ended_.wait_until(loop_, kNever, stop);
   if (stop.stop_requested()) co_return Error(Code::cancelled, "the node is stopping");
-  is_pulling_ = true;
+  is_pulling_ = store_ != nullptr;
   const uint64_t before = repaired_rows_;
-  rows::Pull pull(store_.table(), rows::differing_kinds(store_.table().digests(), theirs.digests));
+  rows::Pull pull(table_, rows::differing_kinds(table_.digests(), offered));
   const Result<void> pulled = co_await run_pull(id, pull, true);
   if (pulled) on_summary_(info, theirs.digests, true);
-  if (theirs.digests == store_.table().digests()) peer.differs_since.reset();
+  if (offered == shared_with(peer, table_.digests())) peer.differs_since.reset();
   // What was missing here may be missing elsewhere, on a member that has no link to this peer.
   if (repaired_rows_ > before && is_ready_) {
     for (auto& [other_id, other] : peers_) {
@@ -234,7 +276,7 @@ runtime::Task<Result<void>> Replicator::run_pull(NodeId id, rows::Pull& pull, bo
     const Result<void> handled = pull.handle_response(response);
     const std::vector<rows::RowPtr> merged = pull.take_merged();
     if (is_repair) repaired_rows_ += merged.size();
-    store_.note_merged(merged);
+    if (store_ != nullptr) store_->note_merged(merged);
     if (!handled) co_return handled;
   }
   if (!pull.is_complete()) co_return Error(Code::conflict, "a row changed while it was fetched");
@@ -243,37 +285,40 @@ runtime::Task<Result<void>> Replicator::run_pull(NodeId id, rows::Pull& pull, bo
 
 runtime::Task<Result<Bytes>> Replicator::respond(NodeId from, Bytes message) {
   KITH_CO_TRY(rows::Request request, rows::decode_request(message));
-  const rows::Table& table = store_.table();
+  if (const auto* theirs = std::get_if<rows::Summary>(&request)) {
+    if (!peers_.contains(from)) refresh();
+    if (const auto found = peers_.find(from); found != peers_.end()) {
+      Peer& peer = found->second;
+      if (note_summary(peer, *theirs) || !guard_.has_saved(peer)) {
+        if (!theirs->is_reaction) peer.rechecks = 0;
+        peer.due = std::min(peer.due, loop_.now() + (theirs->is_reaction ? recheck_delay(peer) : 0s));
+      }
+    }
+    co_return rows::encode(summary(true));
+  }
+  if (!guard_.may_hand_out()) co_return Error(Code::unavailable, "the rows are changing");
   if (const auto* leaves = std::get_if<rows::LeavesRequest>(&request))
-    co_return rows::respond(table, *leaves);
-  if (const auto* fetch = std::get_if<rows::FetchRequest>(&request)) co_return rows::respond(table, *fetch);
-  if (const auto* piece = std::get_if<rows::PieceRequest>(&request)) co_return rows::respond(table, *piece);
-  if (auto* pushed = std::get_if<rows::Push>(&request)) {
-    runtime::Task<Result<Bytes>> taking = take_push(from, std::move(*pushed));
-    co_return co_await std::move(taking);
-  }
-  const rows::Summary& theirs = std::get<rows::Summary>(request);
-  if (!peers_.contains(from)) refresh();
-  if (const auto peer = peers_.find(from); peer != peers_.end()) {
-    const bool differs = note_summary(peer->second, theirs);
-    if (differs)
-      peer->second.due = std::min(peer->second.due, loop_.now() + (theirs.is_reaction ? kRecheckAfter : 0s));
-  }
-  co_return rows::encode(summary(true));
+    co_return rows::respond(table_, *leaves);
+  if (const auto* fetch = std::get_if<rows::FetchRequest>(&request)) co_return rows::respond(table_, *fetch);
+  if (store_ == nullptr)
+    co_return Error(Code::protocol, "these rows are only compared and fetched", Side::peer);
+  if (const auto* piece = std::get_if<rows::PieceRequest>(&request)) co_return rows::respond(table_, *piece);
+  runtime::Task<Result<Bytes>> taking = take_push(from, std::get<rows::Push>(std::move(request)));
+  co_return co_await std::move(taking);
 }
 
 runtime::Task<Result<Bytes>> Replicator::take_push(NodeId from, rows::Push pushed) {
   std::vector<std::pair<rows::Kind, std::string>> names;
   names.reserve(pushed.entries.size());
   for (const rows::Entry& entry : pushed.entries) names.emplace_back(entry.row.kind, entry.row.id);
-  rows::Pull pull(store_.table(), std::move(pushed));
+  rows::Pull pull(table_, std::move(pushed));
   (void)pull.take_merged();  // they are saved below, and not with the backlog
   const Result<void> fetched = co_await run_pull(from, pull, false);
   // Also what did not change the table: a pull may have brought it, and then it still waits to be saved.
   std::vector<rows::RowPtr> held;
   for (const auto& [kind, id] : names)
-    if (rows::RowPtr row = store_.table().find(kind, id).row) held.push_back(std::move(row));
-  runtime::Task<Result<void>> saving = store_.save(std::move(held));
+    if (rows::RowPtr row = table_.find(kind, id).row) held.push_back(std::move(row));
+  runtime::Task<Result<void>> saving = store_->save(std::move(held));
   KITH_CO_TRY_VOID(co_await std::move(saving));
   KITH_CO_TRY_VOID(fetched);
   co_return Bytes();

@@ -25,18 +25,33 @@ class Replicator {
     bool was_pulled = false;                // this node has once had all that the peer had
     bool is_owed = false;                   // it came while this node was catching up, and may know more
     std::optional<MonoTime> differs_since;  // its rows from ours
+    std::optional<rows::Digests> digests;   // from the latest summary of its present incarnation
+    int refusals = 0;                       // of the service as unknown, before any such summary
 
     MonoTime due{}, last_exchange{};
+    int rechecks = 0;  // since there was news
     bool is_exchanging = false;
     bool owes_notice = false;  // the next summary invites the peer to pull
 
     std::string node_id() const;
+    // A member that is stopping refuses every service in the same words, but does not live to do it twice.
+    bool is_outdated() const { return refusals >= 2; }
+  };
+  // The rules of a small table of secrets, which its owner saves.
+  struct Guard {
+    std::function<bool(const Peer&, rows::Kind)> shares = [](const Peer&, rows::Kind) { return true; };
+    std::function<bool(const Peer&)> has_saved = [](const Peer&) { return true; };  // by its info
+    std::function<bool()> may_hand_out = [] { return true; };
   };
 
   // info: what this node tells of itself in each summary. The store and the cluster outlive this. Each
   // store of a node has its own service.
-  Replicator(RowStore& store, cluster::Cluster& cluster, runtime::Loop& loop, Duration heartbeat,
+  Replicator(RowStore& store, cluster::Cluster& cluster, Duration heartbeat,
              std::function<json::object()> info, Log log, cluster::Service service = cluster::Service::rows);
+  // Such a table is only pulled, never pushed. It is compared again within milliseconds, and with all members
+  // at once, so that no member can keep it from the others. Its owner calls tend() in place of start().
+  Replicator(rows::Table& table, Guard guard, cluster::Cluster& cluster, Duration heartbeat,
+             std::function<json::object()> info, cluster::Service service);
 
   // Hears each summary of a member, and once more (is_pulled) when this node has all the rows that it tells
   // of.
@@ -45,6 +60,8 @@ class Replicator {
   void on_summary(OnSummary hear) { on_summary_ = std::move(hear); }
 
   void start();
+  void tend();                 // starts the exchanges that are due
+  void announce();             // the table has changed: invites every member to pull, from the next tend()
   runtime::Task<void> stop();  // after the cluster's, which fails the calls in flight
 
   // From any thread. Whether this node has taken everything from the members that it found when it started.
@@ -60,7 +77,8 @@ class Replicator {
   const std::map<NodeId, Peer>& peers() const { return peers_; }
   // The nodes that are gone, but for those that have come back with another mesh id.
   std::vector<const Peer*> gone() const;
-  void refresh();  // brings both up to date with the cluster's view
+  void refresh();                       // brings both up to date with the cluster's view
+  bool agrees(const Peer& peer) const;  // by its latest summary, it has saved the rows that this node has
   uint64_t repaired_rows() const { return repaired_rows_; }
 
  private:
@@ -71,12 +89,13 @@ class Replicator {
     runtime::Event progress;
   };
 
-  void tick();
   void add_gone_peers();
   void start_exchanges();
   void check_readiness();
   bool lacks_rows() const;
   rows::Summary summary(bool is_reaction) const;
+  rows::Digests shared_with(const Peer& peer, rows::Digests digests) const;
+  Duration recheck_delay(const Peer& peer) const;
   bool note_summary(Peer& peer, const rows::Summary& theirs);
   runtime::Task<void> exchange(NodeId id);
   runtime::Task<Result<void>> compare_and_pull(NodeId id);
@@ -86,7 +105,9 @@ class Replicator {
   runtime::Task<Result<Bytes>> take_push(NodeId from, rows::Push pushed);
   runtime::Task<Result<Bytes>> ask(NodeId id, Bytes request);
 
-  RowStore& store_;
+  rows::Table& table_;
+  const Guard guard_;
+  RowStore* store_ = nullptr;  // null: the table is a guarded one
   cluster::Cluster& cluster_;
   runtime::Loop& loop_;
   const cluster::Service service_;
@@ -98,7 +119,7 @@ class Replicator {
   size_t exchanges_ = 0;
   bool is_pulling_ = false;  // from one peer at a time, or a joining node would get every row from each
   runtime::Event pull_ended_;
-  MonoTime started_{}, next_sweep_{};
+  MonoTime next_sweep_{};
   uint64_t repaired_rows_ = 0;
   std::atomic<bool> is_ready_{false}, is_degraded_{false};
   runtime::Timer timer_;

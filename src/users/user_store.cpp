@@ -47,8 +47,7 @@ UserStore::UserStore(Options options, runtime::Ports& ports, Log log)
     : options_(std::move(options)), loop_(ports.loop), rows_(open_users(options_, ports, log)) {
   for (cluster::Cluster* cluster : options_.clusters) {
     replicators_.push_back(std::make_unique<storage::Replicator>(
-        *rows_, *cluster, loop_, kUsersHeartbeat, [this] { return node_info(); }, log,
-        cluster::Service::users));
+        *rows_, *cluster, kUsersHeartbeat, [this] { return node_info(); }, log, cluster::Service::users));
     replicators_.back()->on_summary([this](const json::object& info, const rows::Digests& digests,
                                            bool is_pulled) { note_member(info, digests, is_pulled); });
   }

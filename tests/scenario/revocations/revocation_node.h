@@ -47,7 +47,7 @@ class RevocationNode final : public StoredNode {
     store_ = storage::RowStore::open({.path = path("kith.db"), .pool = &ports().pool}, ports(), log("rows"))
                  .value();
     const auto info = [this] { return json::object{{"node_id", name()}}; };
-    replicator_ = std::make_unique<storage::Replicator>(*store_, cluster(), loop(), 10s, info, log("rows"));
+    replicator_ = std::make_unique<storage::Replicator>(*store_, cluster(), 10s, info, log("rows"));
     confirmer_ = std::make_unique<admin::Confirmer>(
         admin::Confirmer::Parts{.loop = loop(), .clusters = {&cluster()}, .sessions = &cluster()});
   }
