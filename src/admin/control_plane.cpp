@@ -3,6 +3,7 @@
 #include "admin/api/logs.h"
 #include "admin/api/routes.h"
 #include "admin/backup/backups.h"
+#include "admin/configuration_kind.h"
 #include "admin/losses.h"
 #include "base/text.h"
 #include "identity/connectors/continuity/failover_row.h"
@@ -34,6 +35,8 @@ Result<std::unique_ptr<ControlPlane>> ControlPlane::open(ControlPlaneConfig conf
   storage::RowStore::Options options{storage.path, {}, storage.audit_retention, pool};
   std::unique_ptr<ControlPlane> plane(
       new ControlPlane(std::move(config), std::move(node_name), extensions, ports, log));
+  options.main_kinds = storage::bit_of(kConfigurationVersions);
+  for (const RowKind* kind : plane->kinds_.all()) options.main_kinds |= storage::bit_of(kind->kind);
   auto store = storage::RowStore::open(std::move(options), ports, log.named("storage"));
   if (!store) return std::move(store).error().within("storage.sqlite.path (SQLITE_PATH)");
   plane->store_ = std::move(*store);
@@ -119,12 +122,10 @@ json::object ControlPlane::node_info() const {
   const ClusterBlock& block = config_.cluster;
   const bool is_named =
       block.enabled && (block.goes_by_defaults || block.node_name != ClusterBlock().node_name);
-  json::object info{{"node_id", node_id()},
-                    {"node_name", is_named ? block.node_name : node_name_},
-                    {"advertise_url", config_.cluster.advertise_url},
-                    {"requests", requests_()}};
-  losses_->tell_members(info);
-  return info;
+  return {{"node_id", node_id()},
+          {"node_name", is_named ? block.node_name : node_name_},
+          {"advertise_url", config_.cluster.advertise_url},
+          {"requests", requests_()}};
 }
 
 void ControlPlane::collect(metrics::Samples& out) const {

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "admin/api/parameters.h"
-#include "admin/configuration_kind.h"
 #include "base/text.h"
 #include "http/message.h"
 
@@ -38,7 +37,7 @@ void collect_shut(metrics::Samples& out, const std::string& name, bool is_shut) 
 Losses::Losses(ControlPlane& plane, RouteTable& table) : plane_(plane), log_(plane.log().named("storage")) {
   add({.name = "rows",
        .look = [this] { return lost_rows(); },
-       .accept = [this] { return accept_lost_rows(); },
+       .accept = [this] { return plane_.store().accept_loss(); },
        .pack = [this] { return storage::RowWitness{.loss = plane_.store().loss()}.to_json(); },
        .take = [this](const json::object& packed,
                       bool is_database) { take_lost_rows(packed, is_database); }});
@@ -47,10 +46,10 @@ Losses::Losses(ControlPlane& plane, RouteTable& table) : plane_(plane), log_(pla
            [this](ControlRequest request) { return accept_everywhere(std::move(request.caller)); },
            {.audits_itself = true});
   if (plane.replicator() != nullptr)
-    plane.replicator()->on_summary([this](const json::object& info, const rows::Digests& digests,
-                                          bool is_pulled) { note_member(info, digests, is_pulled); });
-  if (!has_managed_rows(plane.store().table().digests()))
-    others_ = other_databases(plane.store().path(), plane.config().cluster);
+    plane.replicator()->on_summary([this](const json::object&, bool has_shut) {
+      if (has_shut) log_.error("stored state is missing", {{"detail", sentence_of("rows", *lost_rows())}});
+    });
+  if (plane.store().is_empty()) others_ = other_databases(plane.store().path(), plane.config().cluster);
   if (!plane.store().is_new() || !others_.with_rows.empty()) others_.with_state.clear();
 }
 
@@ -105,7 +104,7 @@ std::optional<Losses::Loss> Losses::lost_rows() const {
 std::string Losses::other_databases_concern() const {
   std::string found;
   const bool has_pulled = plane_.cluster() == nullptr || plane_.is_ready();
-  if (!others_.with_rows.empty() && has_pulled && !has_managed_rows(plane_.store().table().digests())) {
+  if (!others_.with_rows.empty() && has_pulled && plane_.store().is_empty()) {
     found = "is empty, and beside it there are rows in " + with_commas(others_.with_rows);
   } else if (!others_.with_state.empty() && is_alone_) {
     found = "is new, and so is its state folder, with no revocations and grants. Beside it is the state of " +
@@ -147,48 +146,6 @@ void Losses::collect(metrics::Samples& out) const {
             other_databases_concern().empty() ? 0 : 1);
 }
 
-// ---------------------------------------------------------------- members
-
-bool Losses::has_managed_rows(const rows::Digests& digests) const {
-  return std::ranges::any_of(digests, [this](const auto& each) {
-    return each.first == kConfigurationVersions || plane_.kinds().find(each.first) != nullptr;
-  });
-}
-
-void Losses::tell_members(json::object& node_info) const {
-  if (plane_.store().shut_kinds() == 0) return;
-  node_info["lost_kinds"] = plane_.store().shut_kinds();
-  node_info["lost_ms"] = plane_.store().loss().since_ms;
-}
-
-// An empty node makes up for nothing. It is about to copy what is left, so it takes the loss with it.
-void Losses::note_member(const json::object& info, const rows::Digests& digests, bool is_pulled) {
-  storage::RowStore& store = plane_.store();
-  const uint64_t lost_there = storage::unsigned_of(find(info, "lost_kinds"));
-  const auto is_lost_there = [lost_there](rows::Kind kind) {
-    return (lost_there >> static_cast<size_t>(kind) & 1U) != 0;
-  };
-  if (is_pulled) {
-    if (store.shut_kinds() == 0 || !has_managed_rows(digests)) return;
-    const auto is_made_up = [&](rows::Kind kind, const storage::Tally& expected) {
-      return !is_lost_there(kind) && expected.progress <= storage::tally_of(store.table(), kind).progress;
-    };
-    store.reopen(is_made_up, "a member had their rows");
-    return;
-  }
-  const auto since_ms = static_cast<int64_t>(storage::unsigned_of(find(info, "lost_ms")));
-  if ((lost_there & ~store.shut_kinds()) == 0 || since_ms == accepted_ms_ ||
-      has_managed_rows(store.table().digests()))
-    return;
-  storage::RowLoss loss{since_ms, "it is a copy of a damaged member's", {}};
-  for (size_t number = 1; number < rows::kKindCount; ++number)
-    if (const auto kind = static_cast<rows::Kind>(number); is_lost_there(kind) && !store.is_shut(kind))
-      loss.kinds[kind] = {};
-  store.shut(loss);
-  if (const std::optional<Loss> lost = lost_rows())
-    log_.error("stored state is missing", {{"detail", sentence_of("rows", *lost)}});
-}
-
 // ---------------------------------------------------------------- backups
 
 json::object Losses::pack() const {
@@ -209,25 +166,13 @@ void Losses::take(const json::object& packed, bool is_database) {
 }
 
 void Losses::take_lost_rows(const json::object& packed, bool is_database) {
-  storage::RowStore& store = plane_.store();
   storage::RowLoss loss = storage::RowWitness::of(packed).loss;
-  if (loss.since_ms == accepted_ms_) return;
   loss.since_ms = std::clamp<int64_t>(loss.since_ms, 1, kLatestMs);
   loss.cause = kLostInBackup;
-  const rows::Digests held = store.table().digests();
-  std::erase_if(loss.kinds, [&](const auto& each) {
-    return store.is_shut(each.first) || (!is_database && held.contains(each.first));
-  });
-  store.shut(loss);
+  plane_.store().take_backup_loss(std::move(loss), is_database);
 }
 
 // ---------------------------------------------------------------- accepting
-
-runtime::Task<Result<void>> Losses::accept_lost_rows() {
-  accepted_ms_ = plane_.store().loss().since_ms;
-  plane_.store().reopen([](rows::Kind, const storage::Tally&) { return true; }, "their loss was accepted");
-  return plane_.store().checkpoint();
-}
 
 // Nothing opens unless the audit log has taken the entry.
 runtime::Task<Report> Losses::accept_here(const json::object& query) {

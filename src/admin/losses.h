@@ -1,6 +1,5 @@
-// What this node has lost to damage and therefore keeps shut (docs/decisions/0048-damage.md): says so, lets
-// members make up for lost rows, and opens it all when an administrator accepts the loss. On the control
-// loop.
+// What this node has lost to damage and therefore keeps shut (docs/decisions/0048-damage.md): says so, and
+// opens it all when an administrator accepts the loss. On the control loop.
 #pragma once
 
 #include "admin/control_plane.h"
@@ -36,7 +35,6 @@ class Losses final : public part::Part {
   void add(Source source) { sources_.push_back(std::move(source)); }  // before start()
 
   json::array report() const;  // for GET /storage
-  void tell_members(json::object& node_info) const;
 
   // A loss travels in a backup, or restoring that would open what is shut. Empty: nothing is.
   json::object pack() const;
@@ -49,10 +47,7 @@ class Losses final : public part::Part {
 
  private:
   std::optional<Loss> lost_rows() const;
-  runtime::Task<Result<void>> accept_lost_rows();
   void take_lost_rows(const json::object& packed, bool is_database);
-  bool has_managed_rows(const rows::Digests& digests) const;
-  void note_member(const json::object& info, const rows::Digests& digests, bool is_pulled);
   void look_for_members();
   std::string other_databases_concern() const;
   runtime::Task<Report> accept_here(const json::object& query);
@@ -61,7 +56,6 @@ class Losses final : public part::Part {
   ControlPlane& plane_;
   const Log log_;
   std::vector<Source> sources_;
-  int64_t accepted_ms_ = 0;  // of the last loss of rows that was accepted, which a member may still report
   OtherDatabases others_;
   bool is_alone_ = false;  // it became ready without a member
   runtime::Timer timer_;

@@ -32,11 +32,10 @@ RootHolders::RootHolders(cluster::Cluster& cluster, rows::Table& table, std::fun
            // A new root may first cut off those who have only a former pre-shared key.
            .may_hand_out = [this] { return tended_revision_ == revision(); }},
           cluster, kRootsHeartbeat, [self] { return info_of(self()); }, cluster::Service::roots) {
-  replicator_.on_summary(
-      [this, on_news = std::move(on_news)](const json::object& info, const rows::Digests&, bool) {
-        has_seen_disk_ = has_seen_disk_ || says(info, "disk");
-        on_news();
-      });
+  replicator_.on_summary([this, on_news = std::move(on_news)](const json::object& info, bool) {
+    has_seen_disk_ = has_seen_disk_ || says(info, "disk");
+    on_news();
+  });
 }
 
 uint64_t RootHolders::revision() const {

@@ -171,7 +171,9 @@ bool Replicator::lacks_rows() const {
 }
 
 rows::Summary Replicator::summary(bool is_reaction) const {
-  return {is_reaction, table_.digests(), json::serialize(info_())};
+  json::object info = info_();
+  if (store_ != nullptr) store_->tell_loss(info);
+  return {is_reaction, table_.digests(), json::serialize(info)};
 }
 
 rows::Digests Replicator::shared_with(const Peer& peer, rows::Digests digests) const {
@@ -197,8 +199,9 @@ bool Replicator::note_summary(Peer& peer, const rows::Summary& theirs) {
   peer.refusals = 0;
   peer.digests = shared_with(peer, theirs.digests);
   const bool differs = *peer.digests != shared_with(peer, table_.digests());
-  on_summary_(peer.info, theirs.digests, false);
-  if (!differs) on_summary_(peer.info, theirs.digests, true);
+  on_summary_(peer.info,
+              store_ != nullptr && store_->take_told_loss(peer.info, "it is a copy of a damaged member's"));
+  if (!differs && store_ != nullptr) store_->note_pulled(peer.info, theirs.digests);
   if (!differs) peer.differs_since.reset();
   if (differs && !peer.differs_since) peer.differs_since = loop_.now();
   return differs;
@@ -253,7 +256,8 @@ runtime::Task<Result<void>> Replicator::compare_and_pull(NodeId id) {
   const uint64_t before = repaired_rows_;
   rows::Pull pull(table_, rows::differing_kinds(table_.digests(), offered));
   const Result<void> pulled = co_await run_pull(id, pull, true);
-  if (pulled) on_summary_(info, theirs.digests, true);
+  if (pulled && store_ != nullptr) store_->note_pulled(info, theirs.digests);
+  on_summary_(info, false);
   if (offered == shared_with(peer, table_.digests())) peer.differs_since.reset();
   // What was missing here may be missing elsewhere, on a member that has no link to this peer.
   if (repaired_rows_ > before && is_ready_) {

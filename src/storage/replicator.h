@@ -53,10 +53,9 @@ class Replicator {
   Replicator(rows::Table& table, Guard guard, cluster::Cluster& cluster, Duration heartbeat,
              std::function<json::object()> info, cluster::Service service);
 
-  // Hears each summary of a member, and once more (is_pulled) when this node has all the rows that it tells
-  // of.
-  using OnSummary =
-      std::function<void(const json::object& info, const rows::Digests& digests, bool is_pulled)>;
+  // Hears each summary of a member, and once more when its rows were pulled. has_shut: the store has taken
+  // the member's loss.
+  using OnSummary = std::function<void(const json::object& info, bool has_shut)>;
   void on_summary(OnSummary hear) { on_summary_ = std::move(hear); }
 
   void start();
@@ -113,7 +112,7 @@ class Replicator {
   const cluster::Service service_;
   const Duration heartbeat_;
   const std::function<json::object()> info_;
-  OnSummary on_summary_ = [](const json::object&, const rows::Digests&, bool) {};
+  OnSummary on_summary_ = [](const json::object&, bool) {};
   Log log_;
   std::map<NodeId, Peer> peers_;
   size_t exchanges_ = 0;

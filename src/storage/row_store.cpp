@@ -245,52 +245,6 @@ runtime::Task<void> RowStore::checkpoint_loop() {
   }
 }
 
-void RowStore::shut(const RowLoss& loss) {
-  loss_.add(loss);
-  recorded_loss_.add(loss);
-  shut_kinds_ = loss_.mask();
-  needs_checkpoint_ = true;
-}
-
-// Of a row that is about to be merged. A change since the loss must not pass for one that was lost.
-void RowStore::expect_also(const rows::Row& row) {
-  const rows::RowPtr former = table_.find(row.kind, row.id).row;
-  if (unix_ms(row.updated()) < loss_.since_ms || (former && !rows::wins(row, *former))) return;
-  Tally& expected = loss_.kinds.at(row.kind);
-  if (former) expected.remove(*former, 0);
-  expected.add(row, 0);
-  recorded_loss_.kinds[row.kind] = expected;
-  needs_checkpoint_ = true;
-}
-
-void RowStore::reopen(const std::function<bool(rows::Kind, const Tally&)>& is_made_up, std::string_view why) {
-  const size_t count =
-      std::erase_if(loss_.kinds, [&](const auto& each) { return is_made_up(each.first, each.second); });
-  if (count == 0) return;
-  shut_kinds_ = loss_.mask();
-  needs_checkpoint_ = true;
-  log_.info("kinds of rows that were shut are open again",
-            {{"because", why}, {"opened", count}, {"still_shut", loss_.kinds.size()}});
-}
-
-void RowStore::reopen_complete_kinds() {
-  if (loss_.kinds.empty()) return;
-  rows::Digests digests = table_.digests();
-  reopen([&](rows::Kind kind,
-             const Tally& expected) { return expected.digest != 0 && digests[kind] == expected.digest; },
-         "their rows are as they were before the loss");
-}
-
-void RowStore::note_restored(const std::vector<rows::RowPtr>& backup) {
-  if (loss_.kinds.empty()) return;
-  rows::Digests digests;
-  for (const rows::RowPtr& row : backup)
-    if (is_shut(row->kind)) digests[row->kind] += rows::fingerprint_of(*row);
-  reopen([&](rows::Kind kind,
-             const Tally& expected) { return expected.digest != 0 && digests[kind] == expected.digest; },
-         "a backup had all their rows");
-}
-
 AuditEntry RowStore::audit_entry(std::string actor, std::string client_ip, std::string action,
                                  std::string target) {
   const int64_t now_ms = unix_ms(ports_.loop.wall_now());

@@ -18,6 +18,7 @@
 
 namespace kith::storage {
 
+constexpr uint64_t bit_of(rows::Kind kind) { return uint64_t{1} << static_cast<size_t>(kind); }
 inline std::string sealed_name(std::string_view field) { return "sealed_" + std::string(field); }
 // What seals rows where no other key is configured.
 crypto::Secret sealing_key_of(const crypto::Secret& master_key);
@@ -33,6 +34,9 @@ class RowStore final : public state::Rows {
     runtime::Pool* pool = nullptr;             // runs its jobs in order; null: a thread of the store's own
     crypto::Secret file_key = {};              // as of Database::open
     bool is_quiet = false;                     // open() leaves it to the caller to log how it went
+    // These two have a bit for each kind.
+    uint64_t kinds = ~uint64_t{1};       // that it may hold, and so may lose
+    uint64_t main_kinds = ~uint64_t{0};  // a store without rows of these counts as empty
   };
   // Blocks until all rows are loaded. Errors as of Database::open.
   static Result<std::unique_ptr<RowStore>> open(Options options, runtime::Ports& ports, Log log);
@@ -69,14 +73,22 @@ class RowStore final : public state::Rows {
   AuditEntry audit_entry(std::string actor, std::string client_ip, std::string action, std::string target);
   runtime::Task<Result<std::vector<AuditEntry>>> read_audit(AuditQuery query);
 
-  // Kinds of which rows were lost, so that those that are left cannot be trusted (losses.h). From any thread.
+  // Kinds of which rows were lost, so that those that are left cannot be trusted. From any thread.
   uint64_t shut_kinds() const { return shut_kinds_.load(std::memory_order_relaxed); }  // a bit for each
-  bool is_shut(rows::Kind kind) const { return (shut_kinds() >> static_cast<size_t>(kind) & 1U) != 0; }
+  bool is_shut(rows::Kind kind) const { return (shut_kinds() & bit_of(kind)) != 0; }
   const RowLoss& loss() const { return loss_; }
+  bool is_empty() const { return !has_main_kind(table_.digests()); }
   void shut(const RowLoss& loss);
-  // At once, and on the disk with the first checkpoint after the table's rows. why: for the log.
-  void reopen(const std::function<bool(rows::Kind kind, const Tally& expected)>& is_made_up,
-              std::string_view why);
+  void shut_all(uint64_t kinds, int64_t since_ms, std::string cause);  // of which nothing is known
+  runtime::Task<Result<void>> accept_loss();  // opens all at once; fails if the disk is not told
+  // A loss travels in a node's summaries and backups. An empty store that is about to copy what is left takes
+  // the loss with it, unless it has accepted that loss before.
+  void tell_loss(json::object& info) const;
+  bool take_told_loss(const json::object& info, std::string cause);  // true: it has shut a kind
+  // Of a backup, for each kind of which this store has no rows. is_database: its rows are the backup's.
+  void take_backup_loss(RowLoss loss, bool is_database);
+  // After all of a member's rows were pulled: reopens the kinds that it makes up for.
+  void note_pulled(const json::object& info, const rows::Digests& digests);
   // After a backup's rows were written: reopens the kinds of which it has exactly what the database had.
   void note_restored(const std::vector<rows::RowPtr>& backup);
   runtime::Task<Result<void>> checkpoint();  // happens by itself within a second of a change
@@ -98,6 +110,10 @@ class RowStore final : public state::Rows {
   runtime::Task<void> write_loop();
   runtime::Task<bool> write_next();
   runtime::Task<void> checkpoint_loop();
+  bool has_main_kind(const rows::Digests& digests) const;
+  // At once, and on the disk with the first checkpoint after the table's rows. why: for the log.
+  void reopen(const std::function<bool(rows::Kind kind, const Tally& expected)>& is_made_up,
+              std::string_view why);
   void expect_also(const rows::Row& row);
   void reopen_complete_kinds();
   runtime::Task<void> expire_audit();
@@ -116,7 +132,8 @@ class RowStore final : public state::Rows {
   runtime::Scope scope_;
   std::string failure_;
   RowLoss loss_;
-  RowLoss recorded_loss_;  // for the disk, which may lack the rows that made up for a part of it
+  RowLoss recorded_loss_;    // for the disk, which may lack the rows that made up for a part of it
+  int64_t accepted_ms_ = 0;  // of the last loss that was accepted, which a member may still report
   std::atomic<uint64_t> shut_kinds_{0};
   bool needs_checkpoint_ = false;
   bool was_written_ = false;  // since the start

@@ -6,14 +6,8 @@ namespace kith::users {
 namespace {
 
 constexpr Duration kUsersHeartbeat = 30s;
-constexpr std::array kUserKinds = {kUserRecords, kUserSubjects, kUserStatuses};
-
-storage::RowLoss loss_of_users(int64_t since_ms, std::string cause, uint64_t kinds) {
-  storage::RowLoss loss{since_ms, std::move(cause), {}};
-  for (const rows::Kind kind : kUserKinds)
-    if ((kinds >> static_cast<size_t>(kind) & 1U) != 0) loss.kinds[kind] = {};
-  return loss;
-}
+constexpr uint64_t kUserKinds =
+    storage::bit_of(kUserRecords) | storage::bit_of(kUserSubjects) | storage::bit_of(kUserStatuses);
 
 std::unique_ptr<storage::RowStore> open_users(const UserStore::Options& options, runtime::Ports& ports,
                                               const Log& log) {
@@ -24,13 +18,15 @@ std::unique_ptr<storage::RowStore> open_users(const UserStore::Options& options,
   file.file_key = options.key.value_or(crypto::Secret());
   file.pool = options.pool;
   file.is_quiet = true;
+  file.kinds = kUserKinds;
   Opened opened =
       options.key ? storage::RowStore::open(std::move(file), ports, log) : Opened(options.key.error());
   if (opened) return std::move(*opened);
   log.error("the users are kept in memory only", {{"error", opened.error().message()}});
-  std::unique_ptr<storage::RowStore> in_memory = storage::RowStore::open({}, ports, log).value();
+  std::unique_ptr<storage::RowStore> in_memory =
+      storage::RowStore::open({.kinds = kUserKinds}, ports, log).value();
   if (options.is_out_of_reach || ports.files.exists(options.path))
-    in_memory->shut(loss_of_users(unix_ms(ports.loop.wall_now()), opened.error().message(), ~uint64_t{0}));
+    in_memory->shut_all(kUserKinds, unix_ms(ports.loop.wall_now()), opened.error().message());
   return in_memory;
 }
 
@@ -48,8 +44,6 @@ UserStore::UserStore(Options options, runtime::Ports& ports, Log log)
   for (cluster::Cluster* cluster : options_.clusters) {
     replicators_.push_back(std::make_unique<storage::Replicator>(
         *rows_, *cluster, kUsersHeartbeat, [this] { return node_info(); }, log, cluster::Service::users));
-    replicators_.back()->on_summary([this](const json::object& info, const rows::Digests& digests,
-                                           bool is_pulled) { note_member(info, digests, is_pulled); });
   }
 }
 
@@ -137,44 +131,10 @@ std::optional<admin::Losses::Loss> UserStore::loss() const {
                                             : "Users with an immutable id and no record cannot log in"};
 }
 
-runtime::Task<Result<void>> UserStore::accept_loss() {
-  accepted_ms_ = rows_->loss().since_ms;
-  rows_->reopen([](rows::Kind, const storage::Tally&) { return true; }, "their loss was accepted");
-  return rows_->checkpoint();
-}
-
-json::object UserStore::node_info() const {
-  json::object info{{"node_id", options_.node_name}};
-  if (rows_->shut_kinds() == 0) return info;
-  info["lost_kinds"] = rows_->shut_kinds();
-  info["lost_ms"] = rows_->loss().since_ms;
-  return info;
-}
-
-// As with administrative rows (losses.cpp): an empty member makes up for nothing, and an empty node takes the
-// loss along with what is left.
-void UserStore::note_member(const json::object& info, const rows::Digests& digests, bool is_pulled) {
-  const uint64_t lost_there = storage::unsigned_of(find(info, "lost_kinds"));
-  if (is_pulled) {
-    if (rows_->shut_kinds() == 0 || digests.empty()) return;
-    const auto is_made_up = [&](rows::Kind kind, const storage::Tally& expected) {
-      return (lost_there >> static_cast<size_t>(kind) & 1U) == 0 &&
-             expected.progress <= storage::tally_of(table(), kind).progress;
-    };
-    rows_->reopen(is_made_up, "a member had their rows");
-    return;
-  }
-  take_over_loss(info, "it is a copy of a damaged member's");
-}
-
-// Unless this node has users of its own.
-void UserStore::take_over_loss(const json::object& info, std::string cause) {
-  const auto since_ms =
-      static_cast<int64_t>(std::min(storage::unsigned_of(find(info, "lost_ms")), rows::kMaxStamp >> 16));
-  if (since_ms == accepted_ms_ || !table().digests().empty()) return;
-  const uint64_t kinds = storage::unsigned_of(find(info, "lost_kinds")) & ~rows_->shut_kinds();
-  const storage::RowLoss loss = loss_of_users(since_ms, std::move(cause), kinds);
-  if (!loss.kinds.empty()) rows_->shut(loss);
+json::object UserStore::pack_loss() const {
+  json::object packed = node_info();
+  rows_->tell_loss(packed);
+  return packed;
 }
 
 }  // namespace kith::users

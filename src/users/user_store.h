@@ -48,15 +48,15 @@ class UserStore {
   const std::vector<cluster::Cluster*>& clusters() const { return options_.clusters; }
 
   std::optional<admin::Losses::Loss> loss() const;
-  runtime::Task<Result<void>> accept_loss();
   // As Losses::Source has them.
-  json::object pack_loss() const { return node_info(); }
-  void take_loss(const json::object& packed) { take_over_loss(packed, std::string(admin::kLostInBackup)); }
+  runtime::Task<Result<void>> accept_loss() { return rows_->accept_loss(); }
+  json::object pack_loss() const;
+  void take_loss(const json::object& packed) {
+    rows_->take_told_loss(packed, std::string(admin::kLostInBackup));
+  }
 
  private:
-  json::object node_info() const;
-  void note_member(const json::object& info, const rows::Digests& digests, bool is_pulled);
-  void take_over_loss(const json::object& info, std::string cause);
+  json::object node_info() const { return {{"node_id", options_.node_name}}; }
   runtime::Task<void> pass_on();
   runtime::Task<void> spread(std::vector<rows::RowPtr> rows, admin::Confirmation& confirmation);
 
@@ -64,7 +64,6 @@ class UserStore {
   runtime::Loop& loop_;
   std::unique_ptr<storage::RowStore> rows_;
   std::vector<std::unique_ptr<storage::Replicator>> replicators_;  // as options_.clusters
-  int64_t accepted_ms_ = 0;  // of the last loss that was accepted, which a member may still report
   std::mutex mutex_;
   std::vector<rows::RowPtr> waiting_;  // in the table, and neither saved nor pushed
   bool is_passing_on_ = false;
