@@ -36,6 +36,8 @@ kith_test(membership_scenarios ROOMS sim SOURCES ${membership_sources} LABEL sce
 # Revocations need the admin room, which no other scenario has to wait for.
 file(GLOB revocation_sources CONFIGURE_DEPENDS scenario/revocations/*.cpp)
 kith_test(revocation_scenarios ROOMS sim admin SOURCES ${revocation_sources} LABEL scenario TIMEOUT 3600)
+file(GLOB protocol_sources CONFIGURE_DEPENDS scenario/protocols/*.cpp)
+kith_test(protocol_scenarios ROOMS sim users roots versions SOURCES ${protocol_sources} LABEL scenario TIMEOUT 3600)
 file(GLOB sources CONFIGURE_DEPENDS scenario/*.cpp)
 list(REMOVE_ITEM sources ${membership_sources})
 kith_test(scenario_tests ROOMS sim cluster redis lease once journal rows metering SOURCES ${sources} LABEL scenario TIMEOUT 3600 SHARDS 4)

@@ -99,7 +99,7 @@ void Roots::attach(cluster::Cluster& cluster, storage::RowStore* rows) {
     return RootHolders::Holder{.has_disk = has_disk_, .is_saved = is_saved(), .keeps_rows = keeps_rows};
   };
   holding.holders = std::make_unique<RootHolders>(cluster, holding.table, self, [this] { tend_soon(); });
-  holders_[&cluster] = holding.holders.get();
+  exchanges_[&cluster] = holding.holders.get();
   cluster.keys().hand_over_cookie_keys([this, &holding] { publish_cookie_keys(holding); });
   publish_cookie_keys(holding);
   if (rows != nullptr) take_rows(*rows, holding);
@@ -182,7 +182,13 @@ runtime::Task<void> Roots::stop() {
 }
 
 bool Roots::has_caught_up(const cluster::Cluster& cluster) const {
-  return holders_.at(&cluster)->has_caught_up();
+  return exchanges_.at(&cluster)->has_caught_up();
+}
+
+bool Roots::is_degraded() const {
+  return std::ranges::any_of(exchanges_, [](const auto& entry) {
+    return entry.second->has_caught_up() && entry.second->is_degraded();
+  });
 }
 
 // ---------------------------------------------------------------- from roots to keys
@@ -345,13 +351,13 @@ bool Roots::has_link_by_former_key(const cluster::Cluster& cluster) const {
 runtime::Task<void> Roots::learn_releases() {
   const MonoTime deadline = ports_.loop.now() + kRootsReleasePatience;
   const auto knows = [](const auto& entry) { return entry.second->knows_releases(); };
-  while (!std::ranges::all_of(holders_, knows) && ports_.loop.now() < deadline && !scope_.stopping())
+  while (!std::ranges::all_of(exchanges_, knows) && ports_.loop.now() < deadline && !scope_.stopping())
     (void)co_await runtime::sleep(ports_.loop, kTendRootsWhenBusy);
 }
 
 Result<std::vector<std::string>> Roots::replace(Replacement how) {
   std::vector<std::string> left_behind;
-  for (const auto& [cluster, holders] : holders_) {
+  for (const auto& [cluster, holders] : exchanges_) {
     if (!holders->has_caught_up() || scope_.stopping())
       return Error(Code::unavailable, "this node is not ready in the cluster " + cluster->name());
     const std::vector<std::string> outdated = holders->outdated();
@@ -406,7 +412,7 @@ std::vector<Root> Roots::answers_to_leaks() const {
 std::vector<std::string> Roots::waiting_for() const {
   std::set<std::string> names;
   if (!is_saved()) names.insert(options_.node_name);
-  for (const auto& [cluster, holders] : holders_)
+  for (const auto& [cluster, holders] : exchanges_)
     for (std::string& name : holders->waiting_for()) names.insert(std::move(name));
   return {names.begin(), names.end()};
 }

@@ -59,6 +59,7 @@ class Roots {
 
   // From any thread: whether this node has taken the roots of the members that it found.
   bool has_caught_up(const cluster::Cluster& cluster) const;
+  bool is_degraded() const;  // likewise: a member that it has not taken them from may have later ones
 
   struct Replacement {
     Duration publish{};  // until the new roots sign; 0: at once
@@ -132,7 +133,7 @@ class Roots {
   runtime::Ports& ports_;
   Log log_;
   std::map<std::string, Holding> holdings_;  // by the name of the cluster; "": the node's own
-  std::map<const cluster::Cluster*, const RootHolders*> holders_;  // unchanged after start()
+  std::map<const cluster::Cluster*, const RootHolders*> exchanges_;  // unchanged after start()
   storage::RowStore* rows_ = nullptr;
   Holding* holding_of_rows_ = nullptr;
   crypto::Secret saved_seal_;  // the latest replacement of the sealing root that a disk is known to have

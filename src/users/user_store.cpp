@@ -69,6 +69,11 @@ bool UserStore::is_ready() const {
   return true;
 }
 
+bool UserStore::is_degraded() const {
+  return std::ranges::any_of(replicators_,
+                             [](const auto& one) { return one->is_ready() && one->is_degraded(); });
+}
+
 void UserStore::write_soon(rows::Row row) {
   auto shared = std::make_shared<const rows::Row>(std::move(row));
   if (!rows::is_valid(*shared) || !rows_->table().merge(shared)) return;

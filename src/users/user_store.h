@@ -36,7 +36,8 @@ class UserStore {
 
   // These from any thread.
   const rows::Table& table() const { return rows_->table(); }
-  bool is_ready() const;  // it has the rows of the members that it found at the start, or they refuse it
+  bool is_ready() const;     // it has the rows of the members that it found at the start, or they refuse it
+  bool is_degraded() const;  // a member whose rows it has not taken may have disabled a user
   bool is_shut(rows::Kind kind) const { return rows_->is_shut(kind); }
   void write_soon(rows::Row row);
 

@@ -18,6 +18,7 @@ ROOT = HERE.parent.parent
 COPY = ROOT / "build" / "plants"
 SEEN_BY = "Seen by: "
 PROGRAMS = COPY / "build" / "release" / "tests"
+OWN_PROGRAMS = {"RevocationScenarios": "revocation_scenarios", "ProtocolScenarios": "protocol_scenarios"}
 
 
 def run(*argv, **more):
@@ -48,7 +49,7 @@ def refresh():
 
 def program_of(plant):
     seen_by = plant.read_text().splitlines()[1].removeprefix(SEEN_BY)
-    return PROGRAMS / ("revocation_scenarios" if seen_by.startswith("RevocationScenarios") else "scenario_tests")
+    return PROGRAMS / OWN_PROGRAMS.get(seen_by.partition(".")[0], "scenario_tests")
 
 
 def sound(program):

@@ -1,0 +1,164 @@
+// The users' store: users are disabled and enabled, and logins write their records. Beyond storm.h:
+//
+//   After a start     A node whose database has lost a status that it had saved fails closed.
+//   After the storm   It has opened again by itself, unless every member fails closed or a row is lost for
+//   good.
+#include "storm.h"
+#include "users/user_store.h"
+
+namespace kith {
+namespace {
+
+class UserNode final : public StoredNode {
+ public:
+  using StoredNode::StoredNode;
+
+  users::UserStore& store() { return *store_; }  // while it runs
+  bool is_up() const override { return StoredNode::is_up() && store_->is_ready(); }
+  // By the users' replicator too, which /status does not ask.
+  bool is_degraded() const override { return StoredNode::is_degraded() || store_->is_degraded(); }
+  runtime::Task<void> drain() { return store_->leave(); }
+
+  // While it does not run. The witness stays, so the loss can be noticed.
+  void damage_database(bool is_old_copy) {
+    for (const char* file : {"users.db", "users.db-wal", "users.db-shm"}) std::filesystem::remove(path(file));
+    std::error_code missing;  // a replaced node has no old copy
+    if (is_old_copy) std::filesystem::copy(old_path("users.db"), path("users.db"), missing);
+  }
+
+  std::vector<rows::RowPtr> rows_at_stop;
+
+ private:
+  void attach() override {
+    users::UserStore::Options options;
+    options.path = path("users.db");
+    options.key = crypto::Secret(Bytes(32, 7));
+    options.node_name = name();
+    options.clusters = {&cluster()};
+    options.pool = &ports().pool;
+    store_.emplace(std::move(options), ports(), log("users"));
+  }
+  void start_parts() override { store_->start(); }
+  runtime::Task<void> stop_parts() override {
+    co_await requests().close();
+    co_await store_->leave();
+    co_await store_->stop();
+  }
+  void drop_parts() override {
+    rows_at_stop = store_->table().all(users::kUserStatuses);
+    for (rows::RowPtr& row : store_->table().all(users::kUserRecords)) rows_at_stop.push_back(std::move(row));
+    store_.reset();
+  }
+
+  std::optional<users::UserStore> store_;
+};
+
+class UserWorld final : public Storm<UserNode> {
+ public:
+  using Storm::Storm;
+
+ private:
+  static bool has_row(UserNode& node, const rows::Row& row) {
+    const rows::RowPtr held = node.store().table().find(row.kind, row.id).row;
+    return held && !rows::wins(row, *held);
+  }
+  static rows::Row next_row(UserNode& node, rows::Kind kind, const std::string& id, std::string body) {
+    const rows::RowPtr former = node.store().table().find(kind, id).row;
+    return rows::next_version(former.get(), kind, id, rows::State::live, std::move(body),
+                              node.loop().wall_now());
+  }
+
+  void write(size_t at, bool is_plain) override {
+    UserNode& node = nodes_[at];
+    const std::string subject = "user-" + std::to_string(pick(4)), key = users::user_key("idp", subject);
+    const std::string number = std::to_string(++writes_);
+    if (!is_plain && pick(4) == 0) {
+      note(subject + " logs in at " + node.name());
+      const users::UserRecord record{.connector = "idp", .subject = subject, .name = number};
+      return node.store().write_soon(next_row(node, users::kUserRecords, key, users::encode_user(record)));
+    }
+    const users::UserStatus status{.connector = "idp", .subject = subject, .is_disabled = pick(3) != 0};
+    note(node.name() + (status.is_disabled ? " disables " : " enables ") + subject + ", as status " + number);
+    rows::Row row =
+        next_row(node, users::kUserStatuses, users::status_id(key, users::DisableCause::administrator),
+                 users::encode_status(status));
+    node.requests().spawn(
+        write_status(at, std::make_shared<const rows::Row>(std::move(row)), "status " + number));
+  }
+
+  runtime::Task<void> write_status(size_t at, rows::RowPtr row, std::string name) {
+    UserNode& node = nodes_[at];
+    const Reach reach = reach_of(at);
+    admin::Confirmation confirmation;
+    runtime::Task<void> writing =
+        node.store().write({row}, node.store().rows().audit_entry("test", "", "write", name), confirmation);
+    co_await std::move(writing);
+    if (!node.runs()) co_return;  // nobody was told anything
+    Fact fact{.name = name,
+              .holds = [row](UserNode& holder) { return has_row(holder, *row); },
+              .is_confirmed = confirmation.is_at_level && confirmation.waiting_for.empty()};
+    acknowledge(at, reach, std::move(fact), confirmation.is_at_level);
+  }
+
+  bool refuses_all(UserNode& node) override { return node.store().is_shut(users::kUserStatuses); }
+  bool are_equal() override {
+    return std::ranges::all_of(nodes_, [this](UserNode& node) {
+      return node.store().table().digests() == nodes_[0].store().table().digests();
+    });
+  }
+
+  void start_with_any_disk(size_t at) override {
+    if (has_damage_ || !may_lose_disk(at) || pick(4) != 0) return Storm::start_with_any_disk(at);
+    has_damage_ = true;
+    std::vector<const Fact*> saved;
+    for (const Fact& fact : facts_)
+      if (fact.saved.contains(at)) saved.push_back(&fact);
+    note(nodes_[at].name() + " has a damaged database");
+    before_damage_ = nodes_[at].rows_at_stop;
+    nodes_[at].damage_database(pick(2) == 0);
+    note_lost_disk(at);
+    start(at);
+    for (const Fact* fact : saved)
+      ASSERT_TRUE(fact->holds(nodes_[at]) || refuses_all(nodes_[at]))
+          << nodes_[at].name() << " has lost " << fact->name << " and does not know it\n"
+          << story_;
+  }
+
+  static runtime::Task<void> accept_loss(UserNode& node) {
+    runtime::Task<Result<void>> accepting = node.store().accept_loss();
+    const Result<void> accepted = co_await std::move(accepting);
+    EXPECT_TRUE(accepted);
+  }
+  void recover() override {
+    const auto has_loss = [](UserNode& node) { return node.store().rows().shut_kinds() != 0; };
+    if (run_until([&] { return std::ranges::none_of(nodes_, has_loss); }, 10s)) return;
+    const bool is_lost_for_good = !std::ranges::all_of(
+        before_damage_, [this](const rows::RowPtr& row) { return has_row(nodes_[0], *row); });
+    ASSERT_TRUE(is_lost_for_good || std::ranges::all_of(nodes_, has_loss))
+        << "a member does not make up for the loss\n"
+        << story_;
+    note("the loss is accepted");
+    for (UserNode& node : nodes_)
+      if (has_loss(node)) node.requests().spawn(accept_loss(node));
+    run_for(kSavedAfter);
+    ASSERT_TRUE(std::ranges::none_of(nodes_, has_loss)) << "an accepted loss has come back\n" << story_;
+  }
+
+  int writes_ = 0;
+  bool has_damage_ = false;
+  std::vector<rows::RowPtr> before_damage_;
+};
+
+TEST(ProtocolScenarios, AUsersStatusHoldsUnderCrashesPartitionsAndOldOrDamagedDisks) {
+  sim::for_each_seed([](uint64_t seed) { UserWorld(seed).run(); });
+}
+
+TEST(ProtocolScenarios, ASeedOfUsersReplays) {
+  UserWorld first(1), second(1);
+  first.run();
+  second.run();
+  EXPECT_EQ(first.hash(), second.hash());
+}
+
+}  // namespace
+}  // namespace kith
