@@ -78,12 +78,16 @@ bool RootHolders::has_saved_seals() const {
   });
 }
 
+// By the cluster's view: a node that has just returned is no longer absent, and may not be a peer yet.
 std::vector<std::string> RootHolders::waiting_for() const {
   std::set<std::string> names, present{cluster_.node_name()};
-  for (const auto& [id, peer] : replicator_.peers()) {
-    if (!peer.is_member) continue;
-    present.insert(peer.record.name);
-    if (!replicator_.agrees(peer)) names.insert(peer.record.name);
+  for (const membership::Member& member : cluster_.membership().members()) {
+    present.insert(member.record.name);
+    const auto found = replicator_.peers().find(member.record.id);
+    const bool agrees = found != replicator_.peers().end() &&
+                        found->second.record.incarnation == member.record.incarnation &&
+                        replicator_.agrees(found->second);
+    if (!member.self && !agrees) names.insert(member.record.name);
   }
   for (const auto& [id, absent] : cluster_.absences().nodes())
     if (absent.why != "left" && !present.contains(absent.name)) names.insert(absent.name);
