@@ -24,7 +24,7 @@ class RootNode final : public StoredNode {
   std::shared_ptr<const state::CookieKeys::List> accepted() { return cluster().cookie_keys()->current(); }
   bool accepts(const crypto::Secret& root) { return std::ranges::count(*accepted(), root) > 0; }
   bool is_up() const override { return StoredNode::is_up() && roots_->has_caught_up(*cluster_); }
-  // KNOWN FAULT: the status of a node asks only its cluster, which catches up before the roots do.
+  // By the roots' replicator too, which /status does not ask.
   bool is_degraded() const override { return StoredNode::is_degraded() || roots_->is_degraded(); }
   static runtime::Task<void> drain() { co_return; }
 
@@ -33,11 +33,11 @@ class RootNode final : public StoredNode {
     ASSERT_TRUE(cluster().reload_keys(psks_));
     roots_->configure(keys());
   }
-  roots::Root latest_replacement() {
+  roots::Root latest_replacement(rows::Kind kind = roots::kCookieRoots) {
     rows::Table table;
     roots::SavedRoots saved = roots::decode_roots(roots_->exported().reveal_text()).value();
     for (const rows::RowPtr& row : saved.tables["main"]) table.merge(row);
-    return roots::RootRing(table, roots::kCookieRoots).latest_replacement().value();
+    return roots::RootRing(table, kind).latest_replacement().value();
   }
   bool has_on_disk(const crypto::Secret& root) {
     const auto file = host().files.find(path("roots"));
@@ -92,7 +92,9 @@ class RootWorld final : public Storm<RootNode> {
     EXPECT_TRUE(is_replaced);
     if (is_replaced && !has_failed()) {
       const roots::Root root = made_.back().root;
-      for (const size_t at : {0U, 1U}) nodes_[2].requests().spawn(steal(at, root.id));
+      for (const rows::Kind kind : {roots::kCookieRoots, roots::kSealingRoots})
+        for (const size_t at : {0U, 1U})
+          nodes_[2].requests().spawn(steal(at, kind, nodes_[0].latest_replacement(kind).id));
       if (choice == 1) {
         run_until([&] { return nodes_[1].cluster().keys_in_use().size() > 1; }, 5s);
         run_for(world_.random().between(0ms, 5ms));
@@ -169,10 +171,10 @@ class RootWorld final : public Storm<RootNode> {
   }
 
   // It knows which row to ask for, and asks as often as its link allows while that row can be at the victim.
-  runtime::Task<void> steal(size_t victim, std::string id) {
+  runtime::Task<void> steal(size_t victim, rows::Kind kind, std::string id) {
     RootNode& thief = nodes_[2];
     rows::FetchRequest fetch;
-    fetch.kind = roots::kCookieRoots;
+    fetch.kind = kind;
     fetch.leaves.emplace_back().index = rows::leaf_of(rows::position_of(id));
     while (thief.runs()) {
       const bool is_worth_asking = are_linked(2, victim) && (victim == 0 || are_linked(victim, 0));
