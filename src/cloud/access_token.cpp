@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "http/chars.h"
 #include "identity/oidc/token_response.h"
 
 namespace kith::cloud {
@@ -51,7 +52,10 @@ Result<AccessToken> request_token(std::string_view source, const BlockingRequest
                  std::string(source) + " responded with " + std::to_string(response->status) +
                      refusal_reason(body, proof),
                  Side::upstream);
-  const identity::oidc::Tokens tokens = identity::oidc::read_tokens(body, now);
+  identity::oidc::Tokens tokens = identity::oidc::read_tokens(body, now);
+  // Google's service for impersonation has a name of its own.
+  if (const std::string_view token = find_string(body, "accessToken"); !token.empty())
+    tokens.access_token = http::chars::all_value(token) ? token : "";
   if (tokens.access_token.empty())
     return Error(Code::protocol, std::string(source) + " gave no access token", Side::upstream);
   const Duration lifetime = tokens.expires_in ? Duration(*tokens.expires_in) : kUnstatedLifetime;

@@ -75,8 +75,7 @@ Tokens read_tokens(const json::object& body, std::optional<WallTime> now) {
   Tokens tokens;
   tokens.id_token = find_string(body, "id_token");
   tokens.refresh_token = find_string(body, "refresh_token");
-  // The second name is that of Google's service for impersonation.
-  const std::string_view token = find_string(body, body.contains("access_token") ? "access_token" : "accessToken");
+  const std::string_view token = find_string(body, "access_token");
   if (http::chars::all_value(token)) tokens.access_token = token;
   std::optional<double> seconds = find_seconds(body, "expires_in");
   if (const auto end = find_seconds(body, "expires_on"); end && now && !seconds)
