@@ -27,17 +27,16 @@ struct Installation {
 
 Result<std::vector<StoredRow>> rows_of_node(Shell& shell, const std::string& socket) {
   std::vector<StoredRow> found;
-  for (const NamedKind& of : kChangedKinds) {
+  for (const auto& of : changed_kinds()) {
     const HearLine hear = [&found, &of](std::string_view line) {
       const Result<json::value> parsed = parse_json(line, {.max_bytes = kMaxExportLine, .max_depth = 64});
       if (!parsed || !parsed->is_object()) return true;
       const json::object& row = parsed->get_object();
       if (const json::object* body = find_object(row, "body"); body && find_string(row, "state") == "live")
-        found.push_back({of.kind, std::string(find_string(row, "id")), *body});
+        found.push_back({of.first, std::string(find_string(row, "id")), *body});
       return true;
     };
-    KITH_TRY(const ControlAnswer answer,
-             shell.listen_to_node(socket, "/v1/export?kind=" + std::string(of.name), hear));
+    KITH_TRY(const ControlAnswer answer, shell.listen_to_node(socket, "/v1/export?kind=" + of.second, hear));
     // The node keeps no rows, or none of this kind.
     if (answer.status == 404 || answer.status == 400) continue;
     if (answer.status != 200) return Error(Code::unavailable, std::string(find_string(answer.body, "error")));
@@ -49,8 +48,9 @@ Result<std::vector<StoredRow>> rows_of_database(const Config& config) {
   std::vector<StoredRow> found;
   if (!config.control_plane.enabled) return found;
   KITH_TRY(const std::vector<rows::RowPtr> all, read_stored_rows(config.state_path));
+  const std::map<rows::Kind, std::string> kinds = changed_kinds();
   for (const rows::RowPtr& row : all)
-    if (row->state == rows::State::live && std::ranges::count(kChangedKinds, row->kind, &NamedKind::kind) > 0)
+    if (row->state == rows::State::live && kinds.contains(row->kind))
       found.push_back({row->kind, row->id, state::fields_of(*row)});
   return found;
 }

@@ -1,8 +1,8 @@
-// Which stored rows another release treats differently. This goes by the released formats of the rows
-// (docs/formats/rows.md), and not by the modes, since the rows may be those of another release's node. No IO.
+// Which stored rows another release treats differently. The modes say so of theirs (admin/extension.h). No
+// IO.
 #pragma once
 
-#include <array>
+#include <map>
 #include <span>
 
 #include "app/upgrade/changes_report.h"
@@ -17,16 +17,8 @@ struct StoredRow {
   json::object fields;
 };
 
-struct NamedKind {
-  rows::Kind kind;
-  std::string_view name;  // as an export has it
-};
-// The kinds that changes_of_rows() looks at.
-inline constexpr NamedKind kStoredKeys{rows::Kind{1}, "auth_key"};
-inline constexpr NamedKind kStoredGuardrails{rows::Kind{6}, "guardrail"};
-inline constexpr NamedKind kStoredProviders{rows::Kind{9}, "provider"};
-inline constexpr NamedKind kStoredBudgets{rows::Kind{11}, "budget"};
-inline constexpr std::array kChangedKinds{kStoredKeys, kStoredGuardrails, kStoredProviders, kStoredBudgets};
+// The kinds that changes_of_rows() looks at, with their names in an export.
+std::map<rows::Kind, std::string> changed_kinds();
 
 // Each change names the rows that it concerns.
 BehaviorChanges changes_of_rows(std::span<const StoredRow> stored);

@@ -193,12 +193,16 @@ Codec<std::vector<CallLimitConfig>> call_limits() {
 }
 
 gateway::ModeType mode_type() {
+  static const admin::RowChange agent_keys{agent_key_kinds().front().kind, nullptr, Compatibility::v0_3,
+                                           "refuses MCP keys"};
   static const admin::Extension extension{
       .kinds = agent_key_kinds(),
       .openapi = {agent_key_openapi()},
-      .status = admin::StatusRoute{
-          "/mcp", ProviderConfig::kType, "getMcpGateway",
-          "The MCP gateway of this node, with its apps, its sessions and its latest calls."}};
+      .status =
+          admin::StatusRoute{
+              "/mcp", ProviderConfig::kType, "getMcpGateway",
+              "The MCP gateway of this node, with its apps, its sessions and its latest calls."},
+      .newer_rows = {&agent_keys, 1}};
   return {.apps = {gateway::app_type<ProxyConfig>(proxy_app_keys()),
                    gateway::app_type<BridgeConfig>(bridge_app_keys())},
           .blocks = {gateway::block_key<ProviderConfig>(

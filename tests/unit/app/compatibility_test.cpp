@@ -122,7 +122,7 @@ TEST(ChangesOfRows, name_only_the_rows_concerned) {
     json::object fields;
     fields["name"] = name;
     fields["allowed_models"].emplace_array().emplace_back(model);
-    return StoredRow{kStoredKeys.kind, "id", fields};
+    return StoredRow{rows::Kind{1}, "id", fields};
   };
   const BehaviorChanges changes = changes_of_rows(std::vector{key("plain", "a/b"), key("wide", "a/*-mini")});
   ASSERT_EQ(changes.size(), 1U);

@@ -4,6 +4,7 @@
 #include "modes/llm/admin/auth_keys.h"
 #include "modes/llm/admin/personal_routes.h"
 #include "modes/llm/admin/provider_metrics.h"
+#include "modes/llm/admin/release_changes.h"
 #include "modes/llm/admin/routes.h"
 #include "modes/llm/alerts/budget_alerts.h"
 #include "modes/llm/factory.h"
@@ -78,7 +79,9 @@ const admin::Extension& admin_extension() {
                                           .attach = attach,
                                           .audit_log = &audit_log(),
                                           .alarms = gateway_alarms(),
-                                          .other_resources = {"prices", "personal-keys", "personal-budgets"}};
+                                          .other_resources = {"prices", "personal-keys", "personal-budgets"},
+                                          .changed_rows = rows_changed_by_releases(),
+                                          .newer_rows = rows_added_by_releases()};
   return extension;
 }
 
