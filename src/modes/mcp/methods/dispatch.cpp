@@ -173,7 +173,10 @@ Task<void> serve_initialize(Call& call, Reply& reply) {
 Task<void> respond_to_discover(Call& call, Reply& reply) {
   const std::vector<Description> descriptions = co_await describe_apps(call);
   bool is_declined = may_decline_discover(call) && is_session_better(call.services.provider, descriptions);
-  if (is_declined) is_declined = !co_await cannot_fall_back(call);
+  if (is_declined) {
+    const bool is_stuck = co_await cannot_fall_back(call);
+    is_declined = !is_stuck;
+  }
   if (is_declined) {
     // As a legacy server has it. An error of the modern era would keep the client from falling back.
     const Refusal older = refusal(
