@@ -15,15 +15,17 @@ import drill
 from drill.__main__ import options_given
 from drill.admitted import ADMITTED
 from drill.campaign import Campaign
-from drill.check import expectation
+from drill.check import Checker, expectation
 from drill.draw import draw_casts
-from drill.known import KNOWN, Known
+from drill.features import end_user_budgets, groups, users
+from drill.known import KNOWN, Known, known_as
 from drill.model import Fact, Model, Scope, Store, Write, of
-from drill.parts import Part, check_names, part_of_act, parts, topologies, why_not_together
+from drill.node import is_previous_release
+from drill.parts import Part, Skip, check_names, part_of_act, parts, topologies, why_not_together
 from drill.play import Outcome
 from drill.shrink import MOST_TRIES, shrink
 from drill.story import Finding, list_of_acts, read_story, text_of
-from drill.world import Programs
+from drill.world import Broken, Programs, World
 
 HERE = pathlib.Path(drill.__file__).parent
 ROOT = HERE.parents[1]
@@ -199,7 +201,26 @@ class Campaigns(unittest.TestCase):
                 campaign.control = Programs("plain")
                 campaign.run(minutes=1, jobs=1, ends_at_first=True)
         self.assertIn("1-1.story does not count", output.getvalue())
-        self.assertEqual((campaign.stories, len(campaign.failures)), (2, 1))
+        self.assertEqual((campaign.stories, len(campaign.findings)), (2, 1))
+
+    def ended(self, outcomes, control=None):
+        with tempfile.TemporaryDirectory() as folder, contextlib.redirect_stdout(io.StringIO()) as output:
+            with mock.patch("drill.campaign.play", side_effect=outcomes):
+                campaign = Campaign(Programs("kith"), 1, itertools.repeat(self.STORY), pathlib.Path(folder))
+                campaign.control = control
+                campaign.run(minutes=1, jobs=1, ends_at_first=True)
+        return output.getvalue() + campaign.summary()
+
+    def test_a_chance_failure_is_no_found_plant(self):
+        fails, holds = Outcome(self.STORY, self.FINDING), Outcome(self.STORY)
+        output = self.ended([fails, holds, holds, fails, holds, fails, holds], Programs("plain"))
+        self.assertIn("1-1.story does not count: it did not fail in the same way", output)
+        self.assertRegex(output, "2 stories, .* 1 new$")
+
+    def test_an_error_is_no_new_fault(self):
+        output = self.ended([Outcome(self.STORY, error="Traceback\nKeyError: 1")])
+        self.assertIn("ERROR: KeyError: 1", output)
+        self.assertTrue(output.endswith("0 new; 1 error"), output)
 
 
 @dataclasses.dataclass(eq=False)
@@ -275,6 +296,61 @@ class Expectations(unittest.TestCase):
         write.is_misdated = True
         self.model.sweep(of(user="ann"), write)
         self.assertIsNone(self.expected(self.a))
+
+
+class WithoutProcesses(unittest.TestCase):
+    """The world's own bookkeeping, with one node that is a stand-in."""
+
+    def setUp(self):
+        with mock.patch("drill.world.MockProvider"), mock.patch("drill.world.Upstream"):
+            self.world = World(mock.Mock(), Programs("kith"), topologies()["one-node"], {}, None)
+        sound = dict(is_old=False, is_ahead=False, has_wrong_clock=False, disk_fault="")
+        self.node = mock.Mock(met=set(), unjoined=set(), **sound)
+        self.world.nodes, self.world.settling_seconds = [self.node], 0
+
+    def test_the_version_tells_the_previous_release(self):
+        with tempfile.TemporaryDirectory() as folder:
+            for version, is_previous in {"0.3.0": True, "0.4.0": False, "0.3.01": False}.items():
+                program = pathlib.Path(folder, version)
+                program.write_text(f"#!/bin/sh\necho 'kith {version} (commit 1)'\n")
+                program.chmod(0o755)
+                self.assertIs(is_previous_release(program), is_previous, version)
+
+    def test_the_previous_release_excuses_only_its_own_time(self):
+        story = read_story("topology one-node\nparts releases\nreuse-name a")
+        self.world.act = "reuse-name"
+
+        def is_known(write):
+            self.world.model.facts = [Fact("leaver's group", lambda node: True, taken=[write])]
+            (finding,) = Checker(self.world, story, 0).findings()
+            return bool(known_as(finding, story))
+
+        with mock.patch("drill.check.KNOWN_PATIENCE_SECONDS", 0):
+            self.node.is_old = True
+            before = self.world.write(Store.ROWS, self.node)
+            self.node.is_old = False
+            after = self.world.write(Store.ROWS, self.node)
+            self.assertEqual((is_known(before), is_known(after)), (True, False))
+            self.node.is_old = True
+            self.assertTrue(is_known(after))
+
+    def test_end_users_are_left_out_with_the_previous_release(self):
+        self.assertTrue(why_not_together("init", ["end-user-budgets", "releases"]))
+        self.node.is_old = True
+        with self.assertRaises(Skip):
+            end_user_budgets.spend_as_end_user(self.world, self.node)
+
+    def test_nobody_leaves_a_group_by_an_unnoticed_wrong_clock(self):
+        self.node.has_wrong_clock = True
+        with self.assertRaises(Skip):
+            groups.leave_group(self.world, "ann", self.node)
+
+    def test_a_bar_on_a_read_only_disk_needs_a_warning(self):
+        self.node.disk_fault = "read-only"
+        users.bar(self.world, "ann", self.node, False, False)
+        self.node.complains_of_disk.return_value = False
+        with self.assertRaisesRegex(Broken, "does not say that its disk is read-only"):
+            users.bar(self.world, "bob", self.node, False, False)
 
 
 class Lists(unittest.TestCase):

@@ -62,7 +62,10 @@ def options_given() -> argparse.Namespace:
         help="the program of the previous release (KITH_0_3_0_BIN, or else a build from the history)",
     )
     parser.add_argument(
-        "--control", type=program, metavar="FILE", help="count a random story only if it holds with this program"
+        "--control",
+        type=program,
+        metavar="FILE",
+        help="count a random story only if it fails twice, and holds with this program",
     )
     parser.add_argument(
         "--jobs", type=int, default=os.cpu_count(), metavar="N", help="random stories at once (one a core)"
@@ -160,7 +163,7 @@ def main() -> int:
         campaign.run(options.minutes, options.jobs, options.first)
     finally:
         print(campaign.summary(options.wanted))
-    return FOUND if campaign.has_found else 1 if campaign.failures else 0
+    return FOUND if campaign.findings else 1 if campaign.errors else 0
 
 
 if __name__ == "__main__":

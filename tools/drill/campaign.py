@@ -28,12 +28,16 @@ def counted(number: float, one: str, several: str = "") -> str:
     return f"{number:.10g} {one if number == 1 else several or one + 's'}"
 
 
+def _fails_like(outcome: Outcome, like: Finding) -> bool:
+    return outcome.finding is not None and (outcome.finding.rule, outcome.finding.kind) == (like.rule, like.kind)
+
+
 class Campaign:
     def __init__(self, programs: Programs, seed: int, casts: Iterator[Story], folder: pathlib.Path) -> None:
         self.programs, self.seed, self.folder = programs, seed, folder
         self.stories = self.steps = self.checks = 0
-        self.failures: list[str] = []
-        self.has_found = False  # one of the failures is a finding, and no error of the drill
+        self.findings: list[str] = []
+        self.errors: list[str] = []  # of the drill itself, or a sanitizer's reports
         self.known: collections.Counter[str] = collections.Counter()
         self._played: collections.Counter[str] = collections.Counter()
         self._seen: set[object] = set()
@@ -61,12 +65,12 @@ class Campaign:
         # Without root the stories share the machine's network.
         size = (Ports.end - Ports.first) // jobs
         ports = (Ports.first + place * size, Ports.first + (place + 1) * size)
-        while self._has_time and not (ends_at_first and self.failures):
+        while self._has_time and not (ends_at_first and (self.findings or self.errors)):
             with self._lock:
                 number, cast = next(self._casts)
             name = f"{self.seed}-{number}"
             outcome = play(Job(cast, self.programs, seed=name, ports=ports))
-            if self._end and self._is_news(outcome) and not self._shows_in_control(name, outcome, ports):
+            if self._end and self._is_news(outcome) and self._counts(name, outcome, ports):
                 self.report(name, outcome, ports)
 
     def _is_news(self, outcome: Outcome) -> bool:
@@ -82,18 +86,23 @@ class Campaign:
                 self._seen.add(signature)
         return is_new
 
-    def _shows_in_control(self, name: str, outcome: Outcome, ports: PortRange) -> bool:
-        if not self.control or not outcome.finding:
-            return False
-        again = play(Job(outcome.story, self.control, ports=ports))
-        if not again.finding and not again.error:
-            return False
+    def _counts(self, name: str, outcome: Outcome, ports: PortRange) -> bool:
+        """A story has to hold with the control. So does one that failed by chance, so it has to fail again too."""
+        if not self.control or not outcome.finding or outcome.error:
+            return True
+        controlled = play(Job(outcome.story, self.control, ports=ports))
+        if controlled.finding or controlled.error:
+            why = "does not hold with the control either"
+        elif not _fails_like(play(Job(outcome.story, self.programs, ports=ports)), outcome.finding):
+            why = "did not fail in the same way when played again"
+        else:
+            return True
         path = self.folder / f"{name}.story"
-        self._save(path, outcome, "It does not hold with the control either.")
-        print(f"{path} does not count: it does not hold with the control either.", flush=True)
+        self._save(path, outcome, f"It {why}.")
+        print(f"{path} does not count: it {why}.", flush=True)
         with self._lock:
             self._seen.discard(outcome.finding.signature)
-        return True
+        return False
 
     def _replayed(
         self, story: Story, like: Finding, ports: PortRange, patience: float = PATIENCE_SECONDS
@@ -101,11 +110,7 @@ class Campaign:
         if not self._has_time:
             return None
         outcome = play(Job(story, self.programs, patience=patience, ports=ports, recovers=like.step == "the recovery"))
-        return (
-            outcome
-            if outcome.finding and (outcome.finding.rule, outcome.finding.kind) == (like.rule, like.kind)
-            else None
-        )
+        return outcome if _fails_like(outcome, like) else None
 
     def _shrunk(self, outcome: Outcome, finding: Finding, ports: PortRange) -> Optional[Outcome]:
         def fails(story: Story) -> Optional[Story]:
@@ -131,8 +136,10 @@ class Campaign:
         path = self.folder / f"{name}.story"
         text = self._save(path, outcome, "It is not shrunk.")
         with self._lock:
-            self.has_found |= not outcome.error
-            self.failures.append(outcome.error.splitlines()[-1] if outcome.error else str(outcome.finding))
+            if outcome.error:
+                self.errors.append(outcome.error.splitlines()[-1])
+            else:
+                self.findings.append(str(outcome.finding))
             print(f"\n{text}# Again: {self._command} {path}\n", flush=True)
         if outcome.finding and not outcome.error:
             self._shrink_in_file(path, outcome, outcome.finding, ports)
@@ -151,7 +158,10 @@ class Campaign:
         seen = [each.name for each in KNOWN if self.known[each.name]]
         lines = [f"    played, {counted(self._played[act], 'time')}: {act}" for act in acts]
         lines += [f"    known, {counted(self.known[name], 'time')}: {name}" for name in seen]
-        lines += [f"    NEW: {failure.splitlines()[0]}" for failure in self.failures]
+        lines += [f"    NEW: {finding.splitlines()[0]}" for finding in self.findings]
+        lines += [f"    ERROR: {error}" for error in self.errors]
         counts = [counted(self.stories, "story", "stories"), counted(self.steps, "step"), counted(self.checks, "check")]
-        faults = f"{counted(len(seen), 'known fault')}, {len(self.failures)} new"
+        faults = f"{counted(len(seen), 'known fault')}, {len(self.findings)} new"
+        if self.errors:
+            faults += f"; {counted(len(self.errors), 'error')}"
         return "\n".join([*lines, f"seed {self.seed}: {', '.join(counts)}; {faults}"])

@@ -59,6 +59,8 @@ class Checker:
     def finding(self, rule: str, kind: str, act: str, detail: str, circumstances: set[str]) -> Finding:
         if self.world.act == "jump-clock" or any(node.is_ahead for node in self.world.nodes):
             circumstances = circumstances | {"clock-ahead"}
+        if self.world.has_old_node:
+            circumstances = circumstances | {"previous-release"}
         present = frozenset(circumstances | self.world.circumstances)
         return Finding(rule, kind, act, self.world.act, present, self.story.topology, detail)
 

@@ -129,6 +129,21 @@ KNOWN = [
         words="no_majority",
         circumstances=["two-nodes-gone"],
     ),
+    # ACME
+    Known(
+        "a-leaked-certificate-stays-in-use",
+        ["taken"],
+        ["leaked certificate"],
+        ["answer-leak"],
+        circumstances=["previous-release"],
+    ),
+    Known(
+        "a-replaced-certificate-returns",
+        ["taken"],
+        ["replaced certificate"],
+        steps=["change-domains"],
+        circumstances=["previous-release"],
+    ),
     # Sites
     Known("personal-data-reaches-every-region", ["residency"], topologies=["regions"]),
     Known(
@@ -163,7 +178,13 @@ KNOWN = [
         ["leave-group"],
         circumstances=["previous-release"],
     ),
-    Known("a-newcomer-gets-the-groups-of-a-leaver", ["taken"], ["leaver's group"], circumstances=["previous-release"]),
+    Known(
+        "a-newcomer-gets-the-groups-of-a-leaver",
+        ["taken"],
+        ["leaver's group"],
+        steps=["reuse-name"],
+        circumstances=["previous-release"],
+    ),
 ]
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import http.client
 import json
 import os
@@ -26,6 +27,15 @@ NO_ANSWER = (OSError, http.client.HTTPException)
 # Above the 5 seconds for which a command or a request waits for a silent member.
 REQUEST_SECONDS = 30
 COMMAND_SECONDS = 120
+PREVIOUS_RELEASE = "0.3.0"
+
+
+@functools.cache
+def is_previous_release(program: pathlib.Path) -> bool:
+    said = subprocess.check_output(
+        [program, "version"], text=True, timeout=COMMAND_SECONDS, env=inherited_environment()
+    )
+    return said.split()[:2] == ["kith", PREVIOUS_RELEASE]
 
 
 def verdict(response: Response) -> Optional[bool]:
@@ -71,6 +81,7 @@ class Node:
         self.process = run.process(name, [self._program, "run", "-c", self.file], dict(self._environment), self.folder)
         self.install(program)
         self.is_running = self.is_paused = self.is_cut_off = False
+        self.is_old = False  # its last start or hot restart was with the previous release
         self.disk_fault = ""  # "full" or "read-only"
         self.lacks_secret = self.has_wrong_clock = self.is_ahead = False
         self.unjoined: set[Scope] = set()  # it began with an empty disk, and has not met these members since

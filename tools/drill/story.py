@@ -36,8 +36,9 @@ class Finding:
     # other-site: the node does not share the write's store. unheard: it does, and cannot have got the write.
     # unjoined: likewise, and it has met no member since its disk was empty. written-alone: such a node made the write.
     # misread: the node's clock was ahead when it got the write, or loaded it from its disk. clock-ahead: in this step.
-    # full-disk, read-only-disk, dated-ahead, origin-stopped, origin-replaced: what was the matter with the node that made it.
-    # two-nodes-gone, all-disks-lost, previous-release, wrong-clock: what has happened earlier in the story.
+    # full-disk, read-only-disk, dated-ahead, origin-stopped, origin-replaced: what befell the node that made it.
+    # previous-release: a node has that release now, or had it when the write was made.
+    # two-nodes-gone, all-disks-lost, wrong-clock: what has happened earlier in the story.
     circumstances: frozenset[str]
     topology: str
     detail: str

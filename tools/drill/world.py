@@ -20,7 +20,7 @@ from harness.process import Failure, Run, wait_until
 from harness.upstream import Upstream
 
 from .model import Choice, Fact, Model, Scope, Store, Write, of
-from .node import NO_ANSWER, ORIGIN, Json, Node, write_privately
+from .node import NO_ANSWER, ORIGIN, Json, Node, is_previous_release, write_privately
 from .parts import Part, Refused, Topology, need
 
 # How long a node may take to start, or to find its members. It is only waited out when something is wrong.
@@ -162,6 +162,8 @@ class World:
             write.circumstances.add(f"{origin.disk_fault}-disk")
         if origin.is_ahead:
             write.circumstances.add("dated-ahead")
+        if self.has_old_node:
+            write.circumstances.add("previous-release")
         if scope in origin.unjoined:
             write.circumstances.add("written-alone")
         if store is Store.REVOCATIONS and self.is_misled(origin):
@@ -199,11 +201,16 @@ class World:
 
     # ---- Processes
 
+    @property
+    def has_old_node(self) -> bool:
+        """A node runs the previous release, or did so until it stopped."""
+        return any(node.is_old for node in self.nodes)
+
     def start(self, *nodes: Node) -> None:
         for node in nodes:
             self.write_config(node)
             node.process.start()
-            node.is_running = True
+            node.is_running, node.is_old = True, is_previous_release(node.program)
             self.model.started(node)
 
     def stop(self, node: Node, in_order: bool = True) -> None:
@@ -263,6 +270,7 @@ class World:
         done = node.try_command("restart", "--timeout", SETTLING_SECONDS)
         if done.returncode == 0 or "restarted" in done.stdout:
             self._note_stop(node, in_order=True)
+            node.is_old = is_previous_release(node.program)
             self.model.started(node)
             self.model.learn(node, kept)  # upgrade.md: the local store is handed over in memory
         if done.returncode != 0:

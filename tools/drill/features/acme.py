@@ -25,12 +25,11 @@ def served(world: World, node: Node) -> Optional[str]:
 
 
 def is_soon_replaced(world: World, serial: Optional[str]) -> bool:
-    return soon(lambda: all(served(world, node) not in (serial, None) for node in world.nodes))
+    return soon(lambda: all(served(world, node) not in (serial, None) for node in world.nodes), world.settling_seconds)
 
 
 def retire_certificate(world: World, kind: str, serial: Optional[str], via: Node) -> None:
-    # Release 0.3.0 keeps a leaked certificate, and brings a replaced one back.
-    if serial and "previous-release" not in world.circumstances:
+    if serial:
         world.take(Fact(kind, lambda node: served(world, node) == serial), world.write(Store.GRANTS, via))
 
 

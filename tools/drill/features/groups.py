@@ -51,6 +51,7 @@ def join_group(world: World, user: str, at: Node) -> None:
 @part.act(weight=2)
 def leave_group(world: World, user: str, at: Node) -> None:
     """SCIM removes {user} from the group admins at {at}."""
+    need(not world.is_misled(at))  # its clock decides which logins and tokens count as earlier
     earlier = world.realm.token(None, None, sub=user, **claims_of(user))
     write = _change(world, user, at, "remove").write
     membership = _membership(world, user)

@@ -11,15 +11,19 @@ part = Part(needs=["logins", "bearer-tokens"])
 REVOCABLE = ("session", "bearer token", "grant")
 
 
+def demand_disk_warning(world: World, node: Node) -> None:
+    """SECURITY.md: a node that cannot write its state folder says so."""
+    if not soon(node.complains_of_disk, world.settling_seconds):
+        raise Broken("warning", "state folder", f"{node} does not say that its disk is {node.disk_fault}")
+
+
 def revoke(world: World, via: Node, user: str, *words: str) -> Write:
     done = via.command("sessions", "revoke", *words)
     world.last_sweep = time.time()
     write = world.write(Store.REVOCATIONS, via, done.returncode == 0)
     world.model.sweep(of(*REVOCABLE, user=user), write)
-    is_unsaved = via.disk_fault == "read-only" or (via.disk_fault and done.returncode and not world.members(via))
-    # SECURITY.md: a node that cannot write its state folder says so.
-    if is_unsaved and not soon(via.complains_of_disk, world.settling_seconds):
-        raise Broken("warning", "state folder", f"{via} does not say that its disk is {via.disk_fault}")
+    if via.disk_fault == "read-only" or (via.disk_fault and done.returncode and not world.members(via)):
+        demand_disk_warning(world, via)
     if not user:
         world.model.doubt(of("MCP account"), until=write)  # mcp-accounts.md: most users have to connect again
         # It also empties the list of the keys that are no longer configured (reference/oidc-provider.md).

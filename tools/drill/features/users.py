@@ -8,7 +8,7 @@ from ..node import Node
 from ..parts import Part, need
 from ..world import World
 from .logins import try_login
-from .revocations import REVOCABLE
+from .revocations import REVOCABLE, demand_disk_warning
 
 part = Part(needs=["logins"])
 
@@ -27,6 +27,8 @@ def bar(world: World, user: str, via: Node, confirmed: bool, everywhere: bool) -
     world.model.sweep(of("personal key", "personal admin token", "MCP account", user=user), status)
     world.model.sweep(of(*REVOCABLE, user=user), world.write(Store.REVOCATIONS, via, confirmed, everywhere))
     world.model.doubt(of("group", user=user), until=status)
+    if via.disk_fault == "read-only":
+        demand_disk_warning(world, via)
 
 
 def bars(world: World, user: str, via: Node, *acts: str) -> list[Write]:

@@ -22,7 +22,7 @@ def export(world: World, via: Node) -> None:
     rows = [
         write
         for write in world.model.known_to(via, Store.ROWS)
-        if write.act not in ("spend", "make-team", "store-provider", "apply", "roll-back")
+        if write.act not in ("spend", "spend-as-end-user", "make-team", "store-provider", "apply", "roll-back")
     ]
     world.notes["export"] = path, via, rows
 

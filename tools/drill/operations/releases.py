@@ -11,7 +11,6 @@ part = Part()
 def equip(world: World, node: Node) -> None:
     assert world.programs.previous
     node.install(world.programs.previous)
-    world.circumstances.add("previous-release")
     world.notes.setdefault("upgraded", set())
 
 

@@ -31,5 +31,6 @@ def answer_leak(world: World, via: Node) -> None:
     world.model.sweep(of("session"), write)
     world.model.doubt(of("MCP account", "certificate"), until=write)
     if leaked:
-        is_soon_replaced(world, leaked)  # if not, the next check says so
+        if not world.has_old_node:  # which keeps it, however long the drill waits
+            is_soon_replaced(world, leaked)  # if not, the next check says so
         retire_certificate(world, "leaked certificate", leaked, via)

@@ -1,0 +1,3 @@
+topology init
+parts acme releases
+answer-leak a

@@ -1,0 +1,4 @@
+topology init
+parts releases
+change-domains a
+change-domains a
