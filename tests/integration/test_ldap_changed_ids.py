@@ -42,6 +42,7 @@ class ChangedIds(LdapTest):
         cls.servers = {
             "rebuilt": [server("rebuilt")],
             "reused": [server("reused")],
+            "small": [server("small")],
             "fed": [server(f"fed-{number}", has_own_ids=True) for number in range(2)],
             "lagging": [server(f"lagging-{number}") for number in range(2)],
         }
@@ -110,6 +111,18 @@ class ChangedIds(LdapTest):
             slapd.modify(make_anew("bob"))
         [newcomer] = {self.subject("fed", "bob") for _ in range(4)}
         self.assertRegex(newcomer, "^bob~")
+        # Now only the server that is down could tell a reuse from an id of its own.
+        first, second = self.servers["fed"]
+        second.process.kill()
+        first.modify(make_anew("ann"))
+        self.assertEqual([self.subject("fed", name) for name in ("ann", "cy")], [None, "cy"])
+
+    def test_two_reused_names_are_no_rebuild_where_the_other_known_users_have_left(self):
+        [slapd] = self.servers["small"]
+        self.assertEqual([self.subject("small", name) for name in ("ann", "bob", "cy")], ["ann", "bob", "cy"])
+        slapd.modify(f"dn: {user_dn('cy')}\nchangetype: delete\n\n{make_anew('ann')}{make_anew('bob')}")
+        for name in ("ann", "bob"):
+            self.assertRegex(self.subject("small", name), f"^{name}~")
 
     def test_a_replica_that_lags_behind_a_reuse_does_not_make_the_newcomer_the_leaver(self):
         self.assertEqual(self.subject("lagging", "ann"), "ann")

@@ -1,6 +1,7 @@
 #include "identity/connectors/ldap/changed_ids.h"
 
 #include <algorithm>
+#include <set>
 
 #include "identity/ldap/names.h"
 #include "identity/users.h"
@@ -12,7 +13,9 @@ using Standing = DirectoryIds::Standing;
 
 constexpr size_t kNamesPerSearch = 50;
 constexpr size_t kEnoughWitnesses = 8;  // who have kept their ids, and are the majority so far
-constexpr size_t kComparedUsers = 4;    // between two servers
+// A rebuild keeps the names, so a missing one speaks against it. Only so many count, since leavers add up.
+constexpr size_t kMaxMissingWitnesses = 3;
+constexpr size_t kComparedUsers = 4;  // between two servers
 
 const Claim* id_claim(const Identity& entry) {
   const auto found = entry.claims.find(kIdClaim);
@@ -40,7 +43,8 @@ runtime::Task<Result<void>> ChangedIds::settle(Connection& connection, const Ide
   Result<Survey> found = co_await survey(connection, entry);
   // Who binds directly may have no right to read others.
   if (!found && !config_.binds_directly()) co_return std::move(found).error();
-  if (found && found->changed.size() > found->kept_count) {
+  if (found &&
+      found->changed.size() > found->kept_count + std::min(found->missing_count, kMaxMissingWitnesses)) {
     // All at once: afterwards each of them is a witness that a single new id is a reuse.
     found->changed.push_back(entry);
     take(found->changed);
@@ -49,7 +53,11 @@ runtime::Task<Result<void>> ChangedIds::settle(Connection& connection, const Ide
   bool is_same = (!found || found->kept_count == 0) && records_->standing_of(entry).is_disabled;
   if (!is_same && config_.urls.size() > 1) {
     const Result<bool> is_known = co_await is_known_elsewhere(connection, entry);
-    is_same = is_known ? *is_known : records_->have_ids_changed(config_.name);
+    // Either guess would be kept for good. The server at hand has done its part, and is not left out.
+    if (!is_known && records_->have_ids_changed(config_.name))
+      co_return Error(Code::unavailable, "a user has a new id, and not every server can be asked about it",
+                      Side::client);
+    is_same = is_known && *is_known;
   }
   if (is_same) take(std::span(&entry, 1));
   co_return Result<void>();
@@ -63,6 +71,10 @@ runtime::Task<Result<ChangedIds::Survey>> ChangedIds::survey(Connection& connect
   for (size_t first = 0; first < names.size() && is_in_doubt(entry); first += kNamesPerSearch) {
     const auto some = std::span(names).subspan(first, std::min(kNamesPerSearch, names.size() - first));
     KITH_CO_TRY(std::vector<Identity> others, co_await queries_.find_entries(connection, some));
+    std::set<std::string> missing;
+    for (const std::string& name : some) missing.insert(fold_case(name));
+    for (const Identity& other : others) missing.erase(fold_case(other.subject));
+    found.missing_count += missing.size();
     for (Identity& other : others) {
       if (have_one_name(other, entry)) continue;
       const Standing::Kind kind = records_->standing_of(other).kind;
@@ -128,7 +140,9 @@ runtime::Task<Result<std::optional<Claim>>> ChangedIds::find_other_id(Connection
       1, has_username ? username->second.values.front() : provider_subject(before));
   KITH_CO_TRY(const std::vector<Identity> found, co_await queries_.find_entries(connection, name));
   if (found.size() != 1 || have_one_id(found.front(), before)) co_return id;
-  KITH_CO_TRY_VOID(co_await settle(connection, found.front()));
+  // A session does not wait for a server that is down: it may be a leaver's.
+  Result<void> settled = co_await settle(connection, found.front());
+  if (!settled && settled.error().side() != Side::client) co_return std::move(settled).error();
   const Standing standing = records_->standing_of(found.front());
   if (standing.kind == Standing::Kind::known && standing.subject == before.subject)
     id = *id_claim(found.front());

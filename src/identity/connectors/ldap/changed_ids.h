@@ -26,7 +26,8 @@ class ChangedIds {
         log_(std::move(log)) {}
 
   // Before Users::admit, on the connection that has given the entry. Where the ids have changed, the entry
-  // has its user's subject afterwards. It asks nothing unless the entry is in doubt.
+  // has its user's subject afterwards. It asks nothing unless the entry is in doubt. Fails on the side of the
+  // client when only a server that does not respond could tell.
   runtime::Task<Result<void>> settle(Connection& connection, const Identity& entry);
   // The id under which this server has the user of an earlier login, if it is another than the login's.
   runtime::Task<Result<std::optional<Claim>>> find_other_id(Connection& connection, const Identity& before);
@@ -34,6 +35,7 @@ class ChangedIds {
  private:
   struct Survey {
     size_t kept_count = 0;          // of other known users who have an id that is known
+    size_t missing_count = 0;       // who are not in the directory
     std::vector<Identity> changed;  // the others, who are in doubt too
   };
 
