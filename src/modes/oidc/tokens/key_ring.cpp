@@ -76,6 +76,9 @@ class KeyRing::Round {
     Loaded loaded;
     loaded.newly_removed = publish_listed();
     if (provider_.config.keys.empty()) publish_derivable();
+    // Lists only merge, so a key that had been on one would come back at a higher level.
+    if (!provider_.keeps_removed_keys)
+      std::erase_if(ring_.list_, [](const auto& each) { return !each.second.period; });
     ring_.derived_ = std::move(derived_);
     ring_.configured_ = std::move(configured_);
 
