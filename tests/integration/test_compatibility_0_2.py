@@ -46,6 +46,10 @@ class Models(llm_nodes.GatewayTest):
         cost = float(self.stating("east/gpt-4.1", MASTER_KEY).headers["X-Kith-Cost"])
         self.assertAlmostEqual(cost, 0.5 if self.level else 0.0028)
 
+    def test_a_price_of_0_stays_whatever_is_stated(self):
+        self.put("model-pricing", "east/local", {"input_per_mtok": 0, "output_per_mtok": 0})
+        self.assertEqual(float(self.stating("east/local", self.spend("/free")).headers["X-Kith-Cost"]), 0)
+
     def test_the_level_says_whether_a_budget_that_is_made_again_keeps_its_count(self):
         key = self.spend("/again")
         self.remove("/budgets/" + llm_nodes.quoted("/again/monthly"))
@@ -175,13 +179,17 @@ class SigningKeys(ProviderTest):
         signer = oidc.header_of(oidc.succeeded(web.refresh(tokens["refresh_token"]))["id_token"])["kid"]
         self.assertEqual(signer, old.thumbprint if is_kept else new.thumbprint)
         self.assertEqual(old.thumbprint in told and "kith sessions revoke --everybody" in told, is_kept, told)
+        level.clear()
+        provider.nodes[0].write_config()
+        provider.command("reload")
+        self.assertEqual(old.thumbprint in [key["kid"] for key in web.jwks()["keys"]], is_kept, "at the usual level")
         return is_kept
 
     def test_a_reload_says_that_a_removed_key_stays_valid(self):
         self.assertTrue(self.replace_key({}))
 
     def test_at_the_old_level_a_removed_key_is_withdrawn_at_once(self):
-        self.assertFalse(self.replace_key(OLD))
+        self.assertFalse(self.replace_key(dict(OLD)))
 
 
 class PreSharedKeys(RootsTest):

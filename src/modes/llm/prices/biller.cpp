@@ -145,8 +145,8 @@ Bill Biller::bill(const ProviderModel& asked, const Usage& usage, WallTime time)
   }
   // A batch is nothing but its iterations.
   if (made.cost || usage.total_tokens() == 0) add_iterations(asked, usage, time, made);
-  // Without a price the call would be free, so any provider's figure is better than none.
-  const bool is_heeded = !made.cost || believes_all_ || states_costs(asked);
+  // Without a price the call would be free, so any provider's figure is better than none. A price of 0 stays.
+  const bool is_heeded = !made.cost || (believes_all_ && made.cost->total() > 0) || states_costs(asked);
   if (usage.cost_usd && is_heeded && is_believable(*usage.cost_usd, usage, made.cost)) {
     made.cost = as_stated(*usage.cost_usd, made.cost);
     made.source = "provider";
