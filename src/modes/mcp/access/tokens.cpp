@@ -5,6 +5,7 @@
 
 #include "base/codec.h"
 #include "gateway/config.h"
+#include "gateway/provisioning.h"
 #include "gateway/tokens/bearer_phase.h"
 #include "identity/jose/strict_json.h"
 #include "identity/user_names.h"
@@ -263,6 +264,8 @@ TokenVerifier::Made TokenVerifier::verify_anew(std::string_view token) {
 
 TokenVerifier::Made TokenVerifier::verify_local(const Server& server, std::string_view token) {
   std::string text(token);
+  const bool follows_scim = users_ != nullptr && gateway::has_scim(routes_.config.connectors);
+  const uint64_t revision = follows_scim ? users_->revision() : 0;
   KITH_CO_TRY(std::optional<gateway::IssuedToken> issued, co_await local_->verify(std::move(text)));
   if (!issued) co_return invalid_token("it is invalid, expired or revoked");
   if (issued->claims.contains("cnf")) co_return invalid_token("it is bound to a key, and so no bearer token");
@@ -277,6 +280,7 @@ TokenVerifier::Made TokenVerifier::verify_local(const Server& server, std::strin
   if (!issued->user_id.empty()) principal->user_id = issued->user_id;
   principal->verify_again =
       std::min({time_claim(issued->claims, "exp"), loop_.wall_now() + kVerifiedFor, issued->check_again});
+  if (!issued->user_id.empty()) principal->provisioned = revision;
   principal->local = std::move(issued);
   co_return principal;
 }
