@@ -299,3 +299,19 @@ class WithLocalUsers(Crossing, recheck.Scene):
             recheck.reload(self)
 
         self.cross("robbed", replace)
+
+
+class WithoutChecks(recheck.Directory):
+    layout, names, recheck = "node", ["stayer", "robbed"], {"enabled": False}
+    prepare = classmethod(AtADirectory.prepare.__func__)
+
+    @classmethod
+    def connector(cls):
+        return {**super().connector(), "passwordChangeEndsLogins": True}
+
+    def test_a_login_with_a_new_password_ends_the_older_session(self):
+        thief = recheck.Person(self, "robbed")
+        self.assertTrue(thief.has_session())
+        AtADirectory.reset(self, "robbed")
+        self.password = "another password"
+        self.assertEqual([one.has_session() for one in (recheck.Person(self, "robbed"), thief)], [True, False])

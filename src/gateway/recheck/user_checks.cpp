@@ -5,6 +5,7 @@
 #include "gateway/recheck/provisioned.h"
 #include "gateway/session/session_manager.h"
 #include "gateway/tokens/refresh_phase.h"
+#include "identity/authentication.h"
 
 namespace kith::gateway {
 namespace {
@@ -46,7 +47,8 @@ bool UserChecks::is_provisioned(const identity::Identity& identity) const {
 // For other sessions the decision has no input but the user's status, by which the store has refused them.
 bool UserChecks::applies_to(const Identities& identities) const {
   return std::ranges::any_of(identities, [this](const identity::Identity& each) {
-    return directories_.rechecker_of(each.connector) != nullptr || is_provisioned(each);
+    return directories_.rechecker_of(each.connector) != nullptr || is_provisioned(each) ||
+           identity::is_password_login(each);
   });
 }
 
@@ -223,16 +225,29 @@ runtime::Task<void> UserChecks::follow(OpenStreams& streams, std::shared_ptr<Ope
     co_return;
   }
   Identities identities = stream->identities();
+  const uint64_t judged = revision();
   const Outcome outcome = co_await check(identities, holding, key, Patience::issuance);
   if (!stream->is_open) co_return;
   stream->check_at = streams.is_with(this) ? outcome.until : WallTime();
   const bool has_own_terms = stream->terms.has_value();
-  if (has_own_terms) stream->check_at = std::min(stream->check_at, loop_.wall_now() + kOwnTermsLook);
   if (outcome.has_changed) stream->present = std::make_shared<const Identities>(std::move(identities));
   const bool is_unconfirmed = outcome.standing == UserStanding::unconfirmed;
-  if (!outcome.may_go_on() ||
-      ((outcome.has_changed || is_unconfirmed || has_own_terms) && !streams.admits(*stream, is_unconfirmed)))
+  if (!outcome.may_go_on() || ((outcome.has_changed || is_unconfirmed || has_own_terms) &&
+                               !streams.admits(*stream, is_unconfirmed))) {
     stream->cut();
+    co_return;
+  }
+  // Until the next check is due, only the terms are looked at.
+  const std::stop_token stop = scope_.stop_token();
+  while (has_own_terms) {
+    const bool has_slept = co_await runtime::sleep(loop_, kOwnTermsLook, stop);
+    if (!has_slept || !stream->is_open || !streams.is_with(this) || revision() != judged ||
+        loop_.wall_now() >= outcome.until)
+      co_return;
+    if (streams.admits(*stream)) continue;
+    stream->cut();
+    co_return;
+  }
 }
 
 }  // namespace kith::gateway
