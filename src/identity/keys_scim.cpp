@@ -99,6 +99,10 @@ Codec<std::shared_ptr<const ScimSettings>> scim_codec() {
            "The claim that gets the SCIM groups. By default that of groupMapping, else groups."),
        key("attributeMapping", &S::attribute_mapping, scim_attribute_mapping(),
            "Claims that get an attribute of the SCIM user, such as department: department."),
+       key("removalsBindLaterLogins", &S::removals_bind_later_logins, flag(),
+           "A removal from a group also takes it out of later logins, while SCIM has that group. It is false "
+           "by "
+           "default from compatibility level 0.4."),
        key("putClearsMembers", &S::put_clears_members, flag(),
            "A PUT of a group that has no members and changes nothing else empties the group. It is true by "
            "default from compatibility level 0.4.")});
@@ -106,6 +110,7 @@ Codec<std::shared_ptr<const ScimSettings>> scim_codec() {
           [read = codec.read](config::Reader& reader, const Node& node, std::shared_ptr<const S>& out) {
             auto settings = std::make_shared<S>();
             settings->put_clears_members = reader.around().compatibility >= Compatibility::v0_4;
+            settings->removals_bind_later_logins = reader.around().compatibility < Compatibility::v0_4;
             read(reader, node, *settings);
             out = std::move(settings);
           },

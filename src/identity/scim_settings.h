@@ -18,6 +18,7 @@ struct ScimSettings {
   std::string groups_claim;                              // "": that of groupMapping, else `groups`
   std::map<std::string, std::string> attribute_mapping;  // the attribute of a SCIM user, by its claim
   bool put_clears_members = false;
+  bool removals_bind_later_logins = true;
 };
 
 struct GroupMapping;

@@ -12,10 +12,13 @@ void note_user_changes(config::Reader& reader, const ConnectorSettings& connecto
                         "Set it to false to keep them."});
   }
   if (!connector.scim) return;
-  reader.note_change({Compatibility::v0_4, false, path + ".scim",
-                      "A removal from a group binds only earlier logins. A later login that lists the group "
-                      "has it.",
-                      "Remove the user from the group at the provider too, if you did so by SCIM alone."});
+  if (const std::string key = path + ".scim.removalsBindLaterLogins"; !reader.has(key)) {
+    reader.note_change(
+        {Compatibility::v0_4, true, key,
+         "A removal from a group binds only earlier logins. A later login that lists the group "
+         "has it.",
+         "Set it to true if you remove users by SCIM whose logins still list the group."});
+  }
   if (const std::string key = path + ".scim.putClearsMembers"; !reader.has(key)) {
     reader.note_change({Compatibility::v0_4, true, key,
                         "A PUT of a group that has no members and changes nothing else empties the group.",

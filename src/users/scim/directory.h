@@ -33,6 +33,7 @@ struct Login {
   std::vector<std::string> names{};           // the first that fits counts
   std::vector<std::string> unproven_names{};  // these can only disable
   WallTime stated{};                          // of its claims; only later removals bind it
+  bool heeds_earlier_removals = false;        // from groups that are still there
 };
 
 struct Match {
@@ -52,6 +53,7 @@ struct Inheritance {
 // Those whose status may depend on one user of the provider.
 struct Namesakes {
   std::vector<std::string> names{}, external_ids{};
+  std::vector<std::string> addresses{};  // of a guest
   std::vector<std::string> subjects{};
   bool were_disabled = false;  // one of them is, or once was
 };
@@ -129,7 +131,7 @@ class Directory {
   static std::string key_of(By by, std::string_view text);
   static std::vector<const Resource*> all_with(const Index& index, const std::string& key);
   // match.cpp
-  static bool is_barred(const Resources& users, By by, std::string_view name);
+  static bool is_barred(const Resources& users, By by, std::string_view name, bool with_guests);
   static bool has_left(const Tenant& tenant, const Login& login, const Resource* user);
   static const Resource* unlinked_user(const Resources& users, const Login& login);
   Inheritance inheritance_of(std::string_view connector, const Resource& user,

@@ -149,6 +149,15 @@ void pass_over_mistake(Edit& edit, Result<void> changed) {
   if (!changed && !edit.passed_over) edit.passed_over = std::move(changed).error();
 }
 
+const json::string* id_of_member(const json::value& member) {
+  const json::value* id = member.is_object() ? find_member(member.get_object(), "value") : &member;
+  return id != nullptr ? id->if_string() : nullptr;
+}
+
+Error unreadable_member() {
+  return mistake("invalidValue", "a member must be an object whose value is the id of a user");
+}
+
 // `remove` with a list of values is Entra ID's way to take some members out. Without one it takes out all.
 Result<void> change_members(Edit& edit, const Path& path, Op op, const json::value& given) {
   edit.names_members = true;
@@ -159,17 +168,17 @@ Result<void> change_members(Edit& edit, const Path& path, Op op, const json::val
     edit.members[*id] = false;
     return {};
   }
+  // An entry that cannot be read may be any member, who would be removed for it.
+  if (op == Op::replace && !std::ranges::all_of(as_list(given), id_of_member)) return unreadable_member();
   if (op == Op::replace || (op == Op::remove && given.is_null())) {
     edit.removes_other_members = true;
     edit.members.clear();
   }
   for (const json::value& member : as_list(given)) {
-    const json::value* id = member.is_object() ? find_member(member.get_object(), "value") : &member;
-    if (id != nullptr && id->is_string()) {
-      edit.members[std::string(id->get_string())] = op != Op::remove;
+    if (const json::string* id = id_of_member(member)) {
+      edit.members[std::string(*id)] = op != Op::remove;
     } else {
-      pass_over_mistake(
-          edit, mistake("invalidValue", "a member must be an object whose value is the id of a user"));
+      pass_over_mistake(edit, unreadable_member());
     }
     if (edit.members.size() > kMaxMemberChanges) break;
   }

@@ -68,6 +68,7 @@ bool is_only_a_name(const UserRecord& record, std::string_view name) {
 Login login_of(const identity::ScimSettings& settings, const identity::Identity& user) {
   Login login{user.subject, matched_by(settings)};
   login.stated = identity::stated_at(user);
+  login.heeds_earlier_removals = settings.removals_bind_later_logins;
   for (const std::string& claim : settings.match_claims) {
     if (claim == "sub") {
       login.names.push_back(identity::provider_subject(user));
@@ -160,6 +161,16 @@ runtime::Task<Result<void>> settle_statuses(Directory& directory, UserControl& c
       settle(record.subject, is_disabled(login_of_record(record, by)), is_only_a_name(record, names[i]));
     const bool is_barred = is_disabled({"", by, {names[i]}});
     if (!is_barred || records.empty()) settle(identity::ldap::fold_case(names[i]), is_barred, true);
+  }
+
+  // A guest's address gets no status of its own, since a member may have it too.
+  for (size_t i = 0;
+       i < namesakes.addresses.size() && by == By::name && settling.settings->match_claims.empty(); ++i) {
+    runtime::Task<std::vector<UserRecord>> finding =
+        control.find_named(settling.connector, namesakes.addresses[i]);
+    const std::vector<UserRecord> records = co_await std::move(finding);
+    for (const UserRecord& record : records)
+      if (control.has_record(record)) settle(record.subject, is_disabled(login_of_record(record, by)), false);
   }
 
   // What was set before there was matchClaims can still be lifted.

@@ -8,9 +8,9 @@ namespace kith::users::scim {
 
 // Whoever has the name now decides. Entra ID renames a user as it deletes it, so a former name counts too,
 // but only where no link says whom that user stands for.
-bool Directory::is_barred(const Resources& users, By by, std::string_view name) {
+bool Directory::is_barred(const Resources& users, By by, std::string_view name, bool with_guests) {
   std::vector<const Resource*> named = all_with(users.by_key, key_of(by, name));
-  if (named.empty() && by == By::name) named = all_with(users.by_key, key_of(By::guest_address, name));
+  if (named.empty() && with_guests) named = all_with(users.by_key, key_of(By::guest_address, name));
   if (std::ranges::any_of(named, &Resource::exists))
     return std::ranges::any_of(named,
                                [](const Resource* user) { return user->exists() && !user->is_active(); });
@@ -64,7 +64,15 @@ Match Directory::match(std::string_view connector, const Login& login, bool with
   }
   Match found{.is_linked = user != nullptr};
   if (user == nullptr) {
-    const auto bars = [&](const std::string& name) { return is_barred(tenant.users, login.by, name); };
+    // A guest who has become a member keeps the address.
+    const bool may_be_guest =
+        login.by == By::name && std::ranges::none_of(login.names, [&](const std::string& name) {
+          return std::ranges::any_of(all_with(tenant.users.by_key, key_of(By::name, name)),
+                                     &Resource::is_active);
+        });
+    const auto bars = [&](const std::string& name) {
+      return is_barred(tenant.users, login.by, name, may_be_guest);
+    };
     if (std::ranges::any_of(login.names, bars) || std::ranges::any_of(login.unproven_names, bars))
       return {.is_disabled = true};
     user = unlinked_user(tenant.users, login);
@@ -87,7 +95,7 @@ void Directory::find_groups(std::string_view connector, const Resource& user, co
                             Match& found) const {
   // A removal holds when its group is renamed or deleted, since a login may have brought any of its names.
   const auto leave = [&](const Resource& group, WallTime when) {
-    if (when < login.stated) return;
+    if (when < login.stated && !(login.heeds_earlier_removals && group.exists())) return;
     found.left_groups.push_back(group.name);
     found.left_groups.insert(found.left_groups.end(), group.former_names.begin(), group.former_names.end());
   };
@@ -133,8 +141,7 @@ Namesakes Directory::namesakes(std::string_view connector, std::string_view user
   Stored stored = decode_stored(*resource->row);
   found.names = std::move(stored.former_names);
   found.names.insert(found.names.begin(), resource->name);
-  if (is_guest(stored.attributes))
-    for (std::string& address : addresses_of(stored.attributes)) found.names.push_back(std::move(address));
+  if (is_guest(stored.attributes)) found.addresses = addresses_of(stored.attributes);
   if (resource->handover) found.subjects.push_back(handover_of(*resource->handover).subject);
   if (const std::string_view id = find_string(stored.attributes, "externalId"); !id.empty())
     found.external_ids.emplace_back(id);

@@ -257,7 +257,8 @@ runtime::Task<bool> ScimService::matches_a_login(const Call& call, std::string u
   if (!namesakes.subjects.empty()) co_return true;
   UserControl* control = plane_.routes()->stores->service<UserControl>();
   const bool is_by_name = call.settings->match_attribute == identity::ScimSettings::Attribute::user_name;
-  const std::vector<std::string>& names = is_by_name ? namesakes.names : namesakes.external_ids;
+  std::vector<std::string> names = is_by_name ? namesakes.names : namesakes.external_ids;
+  if (is_by_name) names.insert(names.end(), namesakes.addresses.begin(), namesakes.addresses.end());
   for (const std::string& name : names) {
     runtime::Task<std::vector<UserRecord>> finding = control->find_named(call.request.connector, name);
     const std::vector<UserRecord> records = co_await std::move(finding);

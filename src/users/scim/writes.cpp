@@ -17,6 +17,7 @@ namespace {
 constexpr size_t kMaxBodyDepth = 8;       // a manager in an extension in an operation is at 6
 constexpr size_t kMaxFormerNames = 4;     // of a user
 constexpr size_t kMaxAuditedMembers = 8;  // more are only counted
+constexpr std::chrono::milliseconds kRenameRepeatedFor = 1h;  // Entra ID tries again in its next cycle
 
 Result<json::object> parse_body(const Request& request) {
   Result<json::object> body = identity::jose::parse_strict_object(
@@ -135,8 +136,11 @@ class WritePlanner {
   // RFC 7644 section 3.5.1 allows both readings. Keycloak's plugin sends this when the last member goes. With
   // a new name it is a rename, from a provider that sends members apart.
   void put_without_members(Edit& edit) {
-    edit.removes_other_members = request_.put_clears_members;
-    if (!request_.put_clears_members && !directory_.related(request_.connector, type_, plan_.id).empty())
+    // It may also be that rename again, whose response was lost.
+    const bool may_repeat =
+        !stored_.former_names.empty() && now_ < former_->row->updated() + kRenameRepeatedFor;
+    edit.removes_other_members = request_.put_clears_members && !may_repeat;
+    if (!edit.removes_other_members && !directory_.related(request_.connector, type_, plan_.id).empty())
       plan_.passed_over = "a PUT without members has left the group as it was: see scim.putClearsMembers";
   }
 

@@ -27,6 +27,7 @@ class ScimNode {
   Reply send(std::string method, std::string_view path, std::string body = "", std::string_view query = "") {
     Request request = parse_request(std::move(method), "corp", "https://h/v2", path, query).value();
     request.body = std::move(body);
+    request.put_clears_members = put_clears_members;
     const Response response = respond(request);
     return {response.status, response.body.empty() ? json::object() : parse_json(response.body)->as_object()};
   }
@@ -76,6 +77,7 @@ class ScimNode {
   Directory directory{table};
   WallTime now = from_unix_ms(1'700'000'000'000);
   Plan last;
+  bool put_clears_members = false;
 
  private:
   static std::string created(const Reply& reply) {
@@ -290,6 +292,20 @@ TEST_F(Scim, a_removal_and_a_deleted_group_bind_only_earlier_logins) {
   EXPECT_EQ(left_by_login_at(early), (Texts{"deleted", "left"}));
   EXPECT_EQ(left_by_login_at(between), Texts{"deleted"});
   EXPECT_EQ(left_by_login_at(a.now + 1ms), Texts{});
+  const Login as_released{"s", By::name, {"ada"}, {}, a.now + 1ms, true};
+  EXPECT_EQ(a.directory.match("corp", as_released, true).left_groups, Texts{"left"});
+}
+
+TEST_F(Scim, neither_a_repeated_rename_nor_an_unreadable_list_empties_a_group) {
+  const std::string group = a.add_group("staff"), path = "/Groups/" + group;
+  a.change_member(group, "add", a.add_user("ada"));
+  a.put_clears_members = true;
+  for (int round = 0; round < 2; ++round) a.send("PUT", path, R"({"displayName":"crew"})");
+  EXPECT_EQ(a.send("PUT", path, R"({"displayName":"crew","members":[{"id":"x"}]})").status, 400);
+  EXPECT_EQ(a.match("", "ada").groups, Texts{"crew"});
+  a.now += 2h;
+  a.send("PUT", path, R"({"displayName":"crew"})");
+  EXPECT_EQ(a.match("", "ada").groups, Texts{});
 }
 
 TEST_F(Scim, a_mistake_beside_a_removal_or_a_deactivation_is_passed_over) {
@@ -322,6 +338,9 @@ TEST_F(Scim, only_a_guest_is_matched_by_an_address_and_that_has_to_be_verified) 
   EXPECT_EQ(a.directory.match("corp", unverified, true).id, "");
   a.send("DELETE", "/Users/" + guest);
   EXPECT_TRUE(a.match("s", "m@home").is_disabled);
+  const std::string employee = a.add_user("m@t");
+  const Login with_both{"s", By::name, {"m@t", "m@home"}};
+  EXPECT_EQ(a.directory.match("corp", with_both, true).id, employee);
   const std::string member = a.add_user("m@home");
   EXPECT_EQ(a.match("s", "m@home").id, member);
 }
