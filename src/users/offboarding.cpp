@@ -23,7 +23,8 @@ bool is_reason(std::string_view text) {
 // Anybody can claim an address that is not verified, and two accounts at one connector are two people's as
 // often as not.
 bool is_same_person(const UserRecord& one, const UserRecord& other) {
-  return !one.is_email_unverified && !other.is_email_unverified && one.connector != other.connector;
+  return one.is_detailed && other.is_detailed && !one.is_email_unverified && !other.is_email_unverified &&
+         one.connector != other.connector;
 }
 
 void add_confirmation(admin::Confirmation& all, const admin::Confirmation& one) {
@@ -91,7 +92,9 @@ bool UserAdmin::is_beyond(const admin::Caller& caller, const UserRecord& user) c
   const admin::AdminAccess& access = parts_.plane->config().admin;
   if (access.operators_disable_admins.value_or(parts_.routes()->config.compatibility < Compatibility::v0_4))
     return false;
-  return std::ranges::count(parts_.ways_to(user.connector), access.connector) > 0 &&
+  if (std::ranges::count(parts_.ways_to(user.connector), access.connector) == 0) return false;
+  // A name without a record may be another name of an admin.
+  return !has_record(user) ||
          admin::role_of_user(*parts_.plane, user.connector, user.subject) == admin::Role::admin;
 }
 
@@ -159,7 +162,8 @@ runtime::Task<admin::ControlReply> UserAdmin::change(admin::ControlRequest reque
   const Result<Target> target = co_await std::move(finding);
   if (!target) co_return admin::failure_of(target.error());
   if (disables && is_beyond(request.caller, target->user))
-    co_return admin::control_failure(403, "this user is an admin, and only an admin can disable one");
+    co_return admin::control_failure(403,
+                                     "this user is or may be an admin, and only an admin can disable one");
   UserStatus status;
   status.connector = target->user.connector;
   status.subject = target->user.subject;

@@ -47,7 +47,8 @@ bool is_same_claim(const identity::ClaimMap::value_type& one, const identity::Cl
 }  // namespace
 
 void UserRecords::consult(gateway::Provisioning* provisioning,
-                          std::vector<identity::ConnectorConfig> connectors) {
+                          std::vector<identity::ConnectorConfig> connectors, Compatibility level) {
+  level_ = level;
   const std::lock_guard lock(connectors_mutex_);
   // The sum in revision() must not fall when SCIM's part leaves it.
   const uint64_t before = revision();
@@ -175,6 +176,8 @@ std::optional<UserRecords::Maker> UserRecords::maker(std::string_view connector,
   std::optional<UserRecord> user = record(connector, subject, true);
   if (!user) return std::nullopt;
   Maker found{user->is_gone, identity_of(*user), std::move(user->lost_roles)};
+  // A role that a hook gives is in no record, and release 0.3.0 let a token keep it.
+  found.has_all_roles = user->is_detailed && level_.load() >= Compatibility::v0_4;
   if (!user->roles.empty()) found.identity.claims[role_claim_] = {std::move(user->roles), true};
   return found;
 }

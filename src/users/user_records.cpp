@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "config/typing.h"
+#include "gateway/policy/claim_paths.h"
 #include "identity/group_mapping.h"
 #include "identity/ldap/names.h"
 #include "identity/user_names.h"
@@ -24,6 +25,11 @@ constexpr size_t kSuffixBytes = 6;  // of the subject of a name's later holder
 std::string first_value(const Identity& identity, std::string_view claim) {
   const auto found = identity.claims.find(claim);
   return found == identity.claims.end() || found->second.values.empty() ? "" : found->second.values.front();
+}
+
+std::optional<identity::Claim> claim_named(const identity::ClaimMap& claims, std::string_view name) {
+  const auto found = claims.find(name);
+  return found != claims.end() ? found->second : gateway::find_by_path(claims, name);
 }
 
 std::string shown_text(const std::string& text) { return config::as_utf8(utf8_prefix(text, kMaxShownText)); }
@@ -243,9 +249,12 @@ void UserRecords::note_seen(const UserRecord& user, WallTime when) {
 UserRecord UserRecords::continued(UserRecord user, const Identity& identity) const {
   const std::string verified = first_value(identity, "email_verified");
   user.is_email_unverified = !verified.empty() && !iequals(verified, "true");
-  const auto claim = role_claim_ == "groups" ? identity.claims.end() : identity.claims.find(role_claim_);
-  if (claim != identity.claims.end()) {
-    for (const std::string& value : claim->second.values) user.roles.push_back(shown_text(value));
+  user.is_detailed = true;
+  const std::optional<identity::Claim> claim = role_claim_.empty() || role_claim_ == "groups"
+                                                   ? std::nullopt
+                                                   : claim_named(identity.claims, role_claim_);
+  if (claim) {
+    for (const std::string& value : claim->values) user.roles.push_back(shown_text(value));
     std::ranges::sort(user.roles);
     user.roles.resize(std::min(user.roles.size(), kMaxKeptRoles));
   }
@@ -254,9 +263,8 @@ UserRecord UserRecords::continued(UserRecord user, const Identity& identity) con
   user.password = former->password;
   for (const std::vector<std::string>* values : {&former->roles, &former->lost_roles}) {
     for (const std::string& value : *values) {
-      const bool is_held =
-          std::ranges::binary_search(user.roles, value) ||
-          (claim != identity.claims.end() && std::ranges::count(claim->second.values, value) > 0);
+      const bool is_held = std::ranges::binary_search(user.roles, value) ||
+                           (claim && std::ranges::count(claim->values, value) > 0);
       if (!is_held && user.lost_roles.size() < kMaxKeptRoles) user.lost_roles.push_back(value);
     }
   }

@@ -5,6 +5,7 @@
 #include <unordered_map>
 
 #include "admin/access/known_users.h"
+#include "base/compatibility.h"
 #include "gateway/provisioning.h"
 #include "identity/directory_ids.h"
 #include "users/disabled_users.h"
@@ -32,7 +33,8 @@ class UserRecords final : public admin::KnownUsers, private identity::DirectoryI
   identity::DirectoryIds* directory_ids() override { return this; }
 
   // From now on admit() also refuses whom SCIM has disabled. provisioning: outlives this, or is null.
-  void consult(gateway::Provisioning* provisioning, std::vector<identity::ConnectorConfig> connectors);
+  void consult(gateway::Provisioning* provisioning, std::vector<identity::ConnectorConfig> connectors,
+               Compatibility level);
   // Before the first login. Records then have the values of this claim.
   void keep_role_claim(std::string name) { role_claim_ = std::move(name); }
   // Also true while damage has taken what would tell.
@@ -86,6 +88,7 @@ class UserRecords final : public admin::KnownUsers, private identity::DirectoryI
   mutable std::mutex mutex_;                                   // held from reading a row to writing it
   std::atomic<gateway::Provisioning*> provisioning_{nullptr};  // null also when no connector has `scim`
   std::atomic<uint64_t> consulted_{1};
+  std::atomic<Compatibility> level_{Compatibility::v0_3};
   mutable std::mutex connectors_mutex_;  // so that no decision waits for a login
   std::vector<identity::ConnectorConfig> connectors_;
   std::string role_claim_;

@@ -78,6 +78,7 @@ std::string encode_user(const UserRecord& user) {
   add("name", user.name);
   add("email", user.email);
   if (user.is_gone) fields["gone"] = true;
+  if (user.is_detailed) fields["detailed"] = true;
   if (user.is_email_unverified) fields["unverified"] = true;
   add("password", user.password);
   if (!user.roles.empty()) fields["roles"] = json::array(user.roles.begin(), user.roles.end());
@@ -106,6 +107,7 @@ std::optional<UserRecord> decode_user(std::string_view body, bool with_groups) {
                   .name = text("name"),
                   .email = text("email"),
                   .is_gone = flag_of(*fields, "gone"),
+                  .is_detailed = flag_of(*fields, "detailed"),
                   .is_email_unverified = flag_of(*fields, "unverified"),
                   .password = text("password"),
                   .roles = find_strings(*fields, "roles"),

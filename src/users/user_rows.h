@@ -33,7 +33,8 @@ struct UserRecord {
   std::string immutable_id{};               // as in identity::kIdClaim; "": the subject is that id
   std::string username{}, name{}, email{};  // as last seen; may be ""
   std::vector<std::string> groups{};
-  bool is_gone = false;  // the last check did not find the user
+  bool is_gone = false;      // the last check did not find the user
+  bool is_detailed = false;  // release 0.3.0 writes none of the following
   bool is_email_unverified = false;
   std::string password{};  // as in identity::kPasswordClaim; "": it was never read
   // The values of admin.roleClaim, unless that is `groups`, and those that it has had and has no more.

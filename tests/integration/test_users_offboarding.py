@@ -60,6 +60,7 @@ class AtLevel4(ScimTest):
         self.enter("chief", "partner", roles=["admin"])
         asked = [self.post(operator, f"/users/chief/disable?connector={name}").status for name in ("corp", "partner")]
         self.assertEqual(asked, [403, 200])
+        self.assertEqual(self.post(operator, "/users/chief@upn.test/disable?connector=corp").status, 403)
 
     def test_a_token_loses_a_role_that_a_later_login_lacks(self):
         made = self.post(self.enter("mover", roles=["admin"]), "/tokens", {"name": "t", "role": "admin"}).json()
@@ -124,3 +125,20 @@ class AtLevel4(ScimTest):
         self.assertEqual(self.groups(self.enter("s-new", email="anew@corp.test")), "")
         self.nodes[0].wait_log("scim_user.linked", "s-new")
         self.assertEqual(self.members(group), set())
+
+
+class NestedRoles(ScimTest):
+    connectors = {"corp": {}}
+
+    @classmethod
+    def customize(cls, config, node):
+        super().customize(config, node)
+        config |= {"server": {"master_key": MASTER_KEY}, "admin": {"connector": "corp", "roleClaim": "realm.roles"}}
+
+    def test_a_token_loses_a_role_within_another_claim(self):
+        browser = self.enter("mover", realm={"roles": ["admin"]})
+        made = browser.request("POST", f"{API}/tokens", json.dumps({"name": "t", "role": "admin"}), SCRIPT).json()
+        script = Api(self.nodes[0].http_port, made["value"])
+        self.assertEqual(script.send("GET", "/auth/me").status, 200)
+        self.enter("mover", realm={"roles": ["other"]})
+        self.assertEqual(script.send("GET", "/auth/me").status, 401)

@@ -12,6 +12,7 @@ class KnownUsers : public identity::Users {
     // As much of the last login or check as a directory and SCIM need, with `groups` and admin.roleClaim.
     identity::Identity identity;
     std::vector<std::string> lost_roles;  // the values that admin.roleClaim has had, and has no more
+    bool has_all_roles = false;           // a value that the identity lacks is lost too
   };
   // None: the user has no record.
   virtual std::optional<Maker> maker(std::string_view connector, std::string_view subject) const = 0;

@@ -6,6 +6,7 @@
 #include "admin/access/roles.h"
 #include "base/text.h"
 #include "gateway/config.h"
+#include "gateway/policy/claim_paths.h"
 #include "gateway/recheck/user_checks.h"
 
 namespace kith::admin {
@@ -29,7 +30,8 @@ KnownUsers::Maker maker_of(const ControlPlane& plane, const Person& person, cons
   who.authenticated = from_unix_ms(token.created_ms);
   if (person.provider != person.connector)
     who.claims[std::string(identity::kProviderClaim)].values.assign(1, person.provider);
-  if (const std::string& name = plane.config().admin.role_claim; !known || name != "groups") {
+  if (const std::string& name = plane.config().admin.role_claim;
+      !known || (name != "groups" && !maker.has_all_roles)) {
     std::vector<std::string> values = person.role_values;
     std::erase_if(values, [&maker](const std::string& value) {
       return std::ranges::count(maker.lost_roles, value) > 0;
@@ -39,9 +41,10 @@ KnownUsers::Maker maker_of(const ControlPlane& plane, const Person& person, cons
   return maker;
 }
 
-std::span<const std::string> role_values_in(const ControlPlane& plane, const identity::ClaimMap& claims) {
-  const auto found = claims.find(plane.config().admin.role_claim);
-  return found == claims.end() ? std::span<const std::string>() : found->second.values;
+std::vector<std::string> role_values_in(const ControlPlane& plane, const identity::ClaimMap& claims) {
+  const std::string& name = plane.config().admin.role_claim;
+  if (const auto found = claims.find(name); found != claims.end()) return found->second.values;
+  return gateway::find_by_path(claims, name).value_or(identity::Claim()).values;
 }
 
 std::string_view words_of(identity::Refusal refusal) {
@@ -120,7 +123,7 @@ std::string_view maker_refusal(const ControlPlane& plane, const Person& person, 
   const auto present = role_values_in(plane, decision.claims ? *decision.claims : maker.identity.claims);
   std::vector<std::string> values = person.role_values;
   std::erase_if(values,
-                [present](const std::string& value) { return std::ranges::count(present, value) == 0; });
+                [&present](const std::string& value) { return std::ranges::count(present, value) == 0; });
   const json::object fields = state::fields_of(token);
   const bool has_role =
       role_of(plane, values, find_string(fields, "team")) >= role_named(find_string(fields, "role"));

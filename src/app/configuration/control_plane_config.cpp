@@ -136,6 +136,12 @@ void choose_cluster_of_rows(Config& config, config::Reader& reader) {
 void check_admin_connector(const Config& config, config::Reader& reader) {
   const admin::ControlPlaneConfig& plane = config.control_plane;
   if (plane.admin.connector.empty() || reader.failed("connectors")) return;
+  if (plane.admin.role_claim != "groups") {
+    reader.note_change(
+        {Compatibility::v0_4, true, "admin.roleClaim",
+         "A person's admin token needs a role that the provider or SCIM gives, and not only a hook.",
+         "Make the tokens of such a person with the master key."});
+  }
   if (!plane.admin.operators_disable_admins) {
     reader.note_change({Compatibility::v0_4, true, "admin.operatorsDisableAdmins",
                         "An operator cannot disable a user who has the role admin.",

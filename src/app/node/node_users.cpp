@@ -61,7 +61,8 @@ runtime::Task<admin::ControlReply> accept_lost_users(users::UserStore& store, st
 }  // namespace
 
 void NodeUsers::reload(const gateway::Routes& routes) {
-  records.consult(routes.stores->service<gateway::Provisioning>(), routes.config.connectors);
+  records.consult(routes.stores->service<gateway::Provisioning>(), routes.config.connectors,
+                  routes.config.compatibility);
 }
 
 void NodeUsers::add_backup_parts(part::BackupParts& out) { users::add_user_parts(out, store); }
