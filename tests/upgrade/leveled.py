@@ -22,6 +22,7 @@ class LevelTest(ProcessTest):
             config.update(getattr(node, "extra", {}))
 
         web = oidc.client_app("web", idToken={"signingAlgorithm": "ES256"})
+        web["credentials"] = {"secrets": ["<client-secret>"]}  # a version holds no secret
         return oidc.Provider(self.run_, program(), layout, [web], customize, False, {"master-key": MASTER_KEY})
 
     def give_data_of_0_2_0(self, node):

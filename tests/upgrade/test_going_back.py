@@ -40,7 +40,7 @@ class Release020(LevelTest):
     def test_the_check_reads_the_rows_of_the_running_release(self):
         [node] = self.provider("node").nodes
         self.install(node, self.old).start()
-        self.does(node, "admin", "budgets", "put", "/team/daily", "amount=5", using=self.old)
+        self.does(node, "admin", "budgets", "put", "/team/daily", "-d", '{"amount": 5}', using=self.old)
         checked = self.kith(node, "upgrade", "check")
         self.assertEqual((checked.returncode, "/team/daily" in checked.stdout), (3, True), checked)
         self.assertIn("Compatibility level 0.2", checked.stdout)
