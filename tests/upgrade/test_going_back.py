@@ -105,6 +105,7 @@ class Release020(LevelTest):
         [node] = provider.nodes
         self.install(node, program()).start()
         self.grant(provider, "alice")
+        wait_until(lambda: self.kith(node, "users", "show", "alice").returncode == 0, 60, "her record is written")
         self.does(node, "users", "disable", "alice")
         warning = "warning: release 0.2.0 lets disabled users log in again"
         refused = self.kith(self.install(node, self.old), "restart", using=self.old)
