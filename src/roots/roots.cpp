@@ -111,7 +111,10 @@ void Roots::take_rows(storage::RowStore& rows, Holding& holding) {
   rows_ = &rows;
   holding_of_rows_ = &holding;
   take(snapshot());
-  if (const auto latest = holding.seals.latest_replacement()) saved_seal_ = latest->secret;
+  if (const auto latest = holding.seals.latest_replacement()) {
+    saved_seal_ = latest->secret;
+    holding.seal_replacement = latest->id;
+  }
   publish_sealing_keys();
 }
 
@@ -227,6 +230,10 @@ void Roots::tend_cluster(const std::string& name, Holding& holding) {
     // Before anybody can fetch the new root: whoever has only a former key must not get it.
     cluster.retire_unlisted_keys();
   }
+  // The kinds are pulled one after the other, so a new sealing root may be here first.
+  const std::optional<Root> seal = holding.seals.latest_replacement();
+  if (seal && &holding == holding_of_rows_ && std::exchange(holding.seal_replacement, seal->id) != seal->id)
+    cluster.retire_unlisted_keys();
   if (const std::vector<Root>& all = holding.cookies.roots(); !latest && !holding.has_outlived_key) {
     const std::vector<crypto::Secret>& derived = cluster.keys().derived_cookie_keys();
     holding.has_outlived_key = std::ranges::any_of(

@@ -105,6 +105,7 @@ class Roots {
     cluster::Cluster* cluster = nullptr;             // null: the node's own, or of a cluster that it has left
     std::unique_ptr<RootHolders> holders;
     std::string replacement;        // the id of the latest that was acted on
+    std::string seal_replacement;   // likewise, of the sealing roots
     std::string followed;           // the id of the offered key's root, while that one signs
     bool has_company = false;       // there were other members when this node was last ready
     bool has_outlived_key = false;  // and the log has said so

@@ -254,10 +254,7 @@ runtime::Task<Result<void>> Replicator::compare_and_pull(NodeId id) {
   if (stop.stop_requested()) co_return Error(Code::cancelled, "the node is stopping");
   is_pulling_ = store_ != nullptr;
   const uint64_t before = repaired_rows_;
-  std::vector<rows::Kind> kinds = rows::differing_kinds(table_.digests(), offered);
-  // A pull begins with the last. A guard decides by the lowest kind who gets the others, so that comes first.
-  if (store_ == nullptr) std::ranges::reverse(kinds);
-  rows::Pull pull(table_, std::move(kinds));
+  rows::Pull pull(table_, rows::differing_kinds(table_.digests(), offered));
   const Result<void> pulled = co_await run_pull(id, pull, true);
   if (pulled && store_ != nullptr) store_->note_pulled(info, theirs.digests);
   on_summary_(info, false);
