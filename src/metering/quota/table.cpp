@@ -31,6 +31,17 @@ Amount most_spent(const Share& share, uint64_t age) {
   return std::min(share.taken, plus(risk_of(share, share.taken), grown));
 }
 
+// No call has taken from the account, and no life has claimed of it.
+bool is_blank(const auto& account) { return account.slots.empty() && !account.is_active; }
+
+// A caller may choose a window, as by the name of an end user. So a call that gets nothing leaves nothing.
+void drop_blank_accounts(auto& accounts, const Hold& hold) {
+  for (const Share& share : hold.shares) {
+    const auto found = accounts.find(share.window);
+    if (found != accounts.end() && is_blank(found->second)) accounts.erase(found);
+  }
+}
+
 }  // namespace
 
 LimitId limit_id(std::string_view name) {
@@ -86,24 +97,28 @@ void QuotaTable::activate(const Window& window, Account& account) {
 Verdict QuotaTable::take(Hold& hold, bool is_strict) {
   using Kind = Verdict::Kind;
   const std::lock_guard lock(mutex_);
+  const auto refuse = [&](Verdict refusal) {
+    drop_blank_accounts(accounts_, hold);
+    return refusal;
+  };
   Verdict verdict{Kind::taken, 0};
   for (size_t i = 0; i < hold.shares.size(); ++i) {
     Share& share = hold.shares[i];
     const Account* account = open(share);
-    if (account == nullptr) return {Kind::unavailable, i};
+    if (account == nullptr) return refuse({Kind::unavailable, i});
     if (!share.margin) {
       share.margin = seconds_ - account->excess_second < kMarginSeconds ? account->excess : 0;
       for (Amount* amount : {&share.most, &share.usual, &share.least}) *amount = plus(*amount, *share.margin);
     }
     share.left = minus(share.limit, plus(account->others_used, account->used));
-    if (share.left < share.least) return {Kind::spent, i};
+    if (share.left < share.least) return refuse({Kind::spent, i});
     share.taken = account->amount_for(share, account->room());
     if (share.taken == 0 && !is_strict) verdict = {Kind::reserved, i};
     const bool is_confirmed =
         share.taken <= account->spare() && risk_of(share, share.taken) <= account->spare_cover();
     if (is_strict && (share.taken == 0 || !is_confirmed)) verdict = {Kind::unclaimed, i};
   }
-  if (verdict.kind != Kind::taken) return verdict;
+  if (verdict.kind != Kind::taken) return refuse(verdict);
   for (Share& share : hold.shares) {
     Account& account = accounts_.at(share.window);
     Amount& counted = share.unit == Unit::requests ? account.used : account.reserved;
@@ -188,12 +203,23 @@ QuotaTable::Plan QuotaTable::plan(std::span<const Hold* const> waiting, const st
   };
   std::map<Window, Need> needs;
   std::set<Window> reclaims;
+  // Requests are not given back, so those that earlier calls wait for are no room.
+  const auto has_room = [&](const Share& share) {
+    const Account* account = open(share);
+    if (account == nullptr) return false;
+    const auto earlier = share.unit == Unit::requests ? needs.find(share.window) : needs.end();
+    const Amount promised = earlier != needs.end() ? earlier->second.claim : 0;
+    return account->amount_for(share, minus(room_if_yielding(*account, live, life_), promised)) > 0;
+  };
   for (const Hold* hold : waiting) {
+    const bool fits = std::ranges::all_of(hold->shares, has_room);
     for (const Share& share : hold->shares) {
       const Account* account = open(share);
       if (account == nullptr) continue;
       const Amount room = room_if_yielding(*account, live, life_);
       const Amount amount = account->amount_for(share, room);
+      // A slot stays until its window ends, so none is begun for a call that does not fit.
+      if (!fits && amount > 0 && is_blank(*account)) continue;
       Need& need = needs[share.window];
       need.claim = std::min(room, plus(need.claim, amount));
       need.cover = std::min(need.claim, plus(need.cover, risk_of(share, amount)));
@@ -221,6 +247,7 @@ QuotaTable::Plan QuotaTable::plan(std::span<const Hold* const> waiting, const st
     activate(window, account);
   }
   for (const Window& window : touched) publish(window, accounts_.at(window));
+  for (const Hold* hold : waiting) drop_blank_accounts(accounts_, *hold);
   return plan;
 }
 

@@ -1,5 +1,7 @@
 #include <gtest/gtest.h>
 
+#include <array>
+
 #include "metering/quota/roster.h"
 #include "metering/quota/table.h"
 
@@ -129,6 +131,29 @@ TEST(QuotaTable, AClaimWithoutACoverStaysUntilItIsForgiven) {
   EXPECT_EQ(table.forgive(entry.window, {entry.life}), 0U);
   EXPECT_EQ(table.forgive(entry.window, {}), 55U);
   EXPECT_EQ(table.totals(entry.window).claimed, 5U);
+}
+
+TEST(QuotaTable, ACallThatDoesNotFitBeginsNoCount) {
+  QuotaTable table(1);
+  const Share all{.window = {1000, {}}, .limit = 3};
+  const SlotEntry lost{all.window, 1ULL << 60, {4, 1, 1, 2}};
+  ASSERT_TRUE(table.merge({&lost, 1}, 0));
+  std::array<Hold, 10> holds;
+  std::vector<const Hold*> waiting;
+  for (Hold& hold : holds) {
+    hold.shares = {{.window = {1000, limit_id(std::to_string(waiting.size()))}, .limit = 1}, all};
+    waiting.push_back(&hold);
+  }
+  table.confirm(table.plan(waiting, {}));
+  ASSERT_EQ(table.take(holds[0], true).kind, Verdict::Kind::taken);
+
+  // The lost life holds the rest, although less than the limit is used.
+  waiting.erase(waiting.begin());
+  EXPECT_TRUE(table.plan(waiting, {}).claims.empty());
+  EXPECT_EQ(table.size(), 3U);
+  EXPECT_EQ(table.take(holds[1], true).kind, Verdict::Kind::unclaimed);
+  EXPECT_FALSE(table.could_fit(all, {}));
+  EXPECT_FALSE(table.could_fit(holds[1].shares[0], {}));  // it has no account
 }
 
 TEST(Expiry, WindowsThatAJumpSkipsStayUntilTheClockHasBeenSteadyAndUndisputedForADay) {
