@@ -188,6 +188,20 @@ class OneNode(SpendingTest):
         costs = [(one["provider_name"], round(one["output_cost"], 6)) for one in self.records(2)]
         self.assertEqual(costs, [("east", 1000 * 32 / 1e6), (slow, 408 * 32 / 1e6)])
 
+    def test_an_image_that_times_out_is_charged_to_the_budget_of_its_own_provider(self):
+        slow = self.provider(self.west, timeout="2s")
+        self.put("combos", "painter", {"models": [f"{slow}/gpt-image-1.5", "east/gpt-image-1.5"]})
+        for name in (slow, "east"):
+            self.put("budgets", f"{self.path}/name:{name}/monthly", {"amount": 5, "providers": [name]})
+        event = {"type": "image_generation.completed", "usage": {"input_tokens": 0, "output_tokens": 1000}}
+        self.west.queue(Answer(is_held=True, events=[event]))
+        self.east.queue(Answer(events=[event]))
+        body = {"model": "painter", "prompt": "A pear", "quality": "low", "stream": True}
+        self.assertEqual(self.send("POST", "//v1/images/generations", body, self.caller).status, 200)
+        costs = {one["provider_name"]: round(one["total_cost"], 6) for one in self.records(2)}
+        budgets = self.admin.get(f"/budgets/status?search={self.path}/")
+        self.assertEqual({one["name"]: round(one["spent"], 6) for one in budgets}, costs)
+
     def test_a_pattern_in_a_list_of_models_matches(self):
         key = self.key(allowed_models=["east/gpt-*"], denied_models=["*-MINI"])
         models = ("east/gpt-5", "east/gpt-4o-mini", "west/gpt-5")

@@ -285,7 +285,7 @@ runtime::Task<std::optional<Refusal>> Ledger::reserve_for(Model model, bool can_
                              std::ranges::any_of(parts.budgets_of(reservation.call), &Budget::is_selective);
   metering::Amount owed = reservation.surcharge;
   for (const Ticket::Timeout& timeout : ticket.timeouts) {
-    const Bill bill = parts.biller.bill(timeout.model, timeout.usage, parts.loop.wall_now());
+    const Bill bill = parts.biller.bill(timeout.model, billed_usage(ticket, timeout), parts.loop.wall_now());
     if (bill.cost && owes_timeouts) owed = metering::plus(owed, to_amount(bill.cost->total()));
   }
   ticket.hold.release_money(metering::minus(owed, reservation.charged));

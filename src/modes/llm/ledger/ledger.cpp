@@ -36,6 +36,13 @@ std::optional<Usage> with_presumed(const Outcome& outcome, const Usage& presumed
 
 }  // namespace
 
+Usage billed_usage(const Ticket& ticket, const Ticket::Timeout& timeout) {
+  if (!ticket.presumed) return timeout.usage;
+  Outcome unanswered;
+  unanswered.usage = timeout.usage;
+  return with_presumed(unanswered, *ticket.presumed).value_or(timeout.usage);
+}
+
 Ledger::Parts::Parts(const Config& config_in, const gateway::Services& node, Compatibility level)
     : config(config_in),
       loop(node.ports.loop),
@@ -174,8 +181,7 @@ void Ledger::settle(const Call& call, Ticket& ticket, const Outcome& outcome) {
     attempt.records_audit = false;
     const Outcome unanswered{
         .status = 504, .error_type = "provider_error", .model = timeout.model, .usage = timeout.usage};
-    const Usage asked =
-        ticket.presumed ? with_presumed(unanswered, *ticket.presumed).value_or(timeout.usage) : timeout.usage;
+    const Usage asked = billed_usage(ticket, timeout);
     parts_->book(attempt, unanswered, &asked, spent);
   }
   parts_->book(call, outcome, usage, spent);

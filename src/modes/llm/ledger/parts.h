@@ -16,6 +16,9 @@ class BudgetAlerts;
 
 namespace kith::modes::llm::ledger {
 
+// What an attempt that timed out is billed for (ledger.cpp).
+Usage billed_usage(const Ticket& ticket, const Ticket::Timeout& timeout);
+
 class Ledger::Parts {
  public:
   Parts(const Config& config_in, const gateway::Services& node, Compatibility level);
