@@ -416,3 +416,19 @@ class Compaction(ObjectsTest):
         body["input"][0]["encrypted_content"] = f"sealed-{maker.account}-0"  # which the gateway has never seen
         for _ in range(6):
             self.assert_served(self.send("POST", RESPONSES, body, self.owner), maker.account)
+
+    def test_a_spent_budget_sends_the_next_turn_to_no_provider_that_cannot_read_it(self):
+        self.east.account, self.west.account = "east", "west"
+        self.addCleanup(lambda: [setattr(mock, "account", "") for mock in (self.east, self.west)])
+        reply = self.compact("east/gpt-5")
+        settle(*self.nodes)
+        body = {"model": "both/gpt-5", "input": [*reply.json()["output"], {"role": "user", "content": "Go on"}]}
+        budget = f"{self.path}/name:east/monthly"
+        for rules in ({}, {"fallback_model": "west/gpt-4o-mini"}):
+            self.put("budgets", budget, {"amount": 0, "providers": ["east"], **rules})
+            self.assert_refused(self.send("POST", RESPONSES, body, self.owner), 429, "budget_exceeded")
+        self.assertEqual(self.west.requests, [])
+        self.assert_served(self.send("POST", RESPONSES, body | {"input": "Hi"}, self.owner), "west")
+        self.put("budgets", budget, {"amount": 0, "providers": ["east"], "fallback_model": "both/gpt-4o-mini"})
+        for _ in range(2):
+            self.assert_served(self.send("POST", RESPONSES, body, self.owner), "east", "gpt-4o-mini")

@@ -157,6 +157,7 @@ class Inference {
   runtime::Task<Refusal> add_earlier_turns();
   runtime::Task<Refusal> follow_references(bool replaces);
   runtime::Task<void> read_history();
+  runtime::Task<void> fit_plan_to_history();
   runtime::Task<Refusal> admit(bool consumes_tokens);
   bool plan_fallback_model(std::string_view model, Plan& plan);
   runtime::Task<void> serve_cached(CachedResponse cached);
@@ -225,6 +226,13 @@ runtime::Task<void> Inference::read_history() {
   if (history_ || !has_history_) co_return;
   history_ = std::make_unique<History>(visit_.dialect, body(), std::exchange(whole_, {}));
   if (visit_.has_other_providers()) co_await services_.signers.identify(history_->reasoning());
+}
+
+runtime::Task<void> Inference::fit_plan_to_history() {
+  co_await read_history();
+  if (!history_) co_return;
+  rename_signers(*history_, *visit_.catalog, plan_);
+  keep_reader_of_compaction(*history_, plan_);
 }
 
 runtime::Task<Refusal> Inference::prepare() {
@@ -342,6 +350,8 @@ runtime::Task<Refusal> Inference::follow_references(bool replaces) {
 
 runtime::Task<Refusal> Inference::admit(bool consumes_tokens) {
   is_admitted_ = true;
+  // A budget may only choose among the providers that can read the conversation.
+  if (consumes_tokens && has_history_) co_await fit_plan_to_history();
   ledger::Demand demand{.body = body(), .max_tokens = request_.max_tokens, .choices = request_.choices};
   demand.can_be_closed = request_.stream && !needs_whole_response();
   demand.takes_limits = !compacts_;
@@ -378,9 +388,12 @@ bool Inference::plan_fallback_model(std::string_view model, Plan& plan) {
         {{"request_id", visit_.context.request_id}, {"fallback", model}, {"error", refusal->message}});
     return false;
   }
-  // Only the provider that has stored earlier turns or items can read them.
+  // Only the provider that has stored or compacted earlier turns or items can read them.
   const Provider* holder = plan_.candidates.front().provider;
-  if ((!previous_id_.empty() && !to_replay_) || referred_tokens_ > 0)
+  const SignedReasoning* compaction = history_ ? history_->compaction() : nullptr;
+  const bool has_compacted =
+      compaction != nullptr && (compaction->signer.empty() || compaction->signer == holder->name);
+  if ((!previous_id_.empty() && !to_replay_) || referred_tokens_ > 0 || has_compacted)
     std::erase_if(plan.candidates, [holder](const Candidate& one) { return one.provider != holder; });
   return !plan.candidates.empty();
 }
@@ -407,9 +420,7 @@ runtime::Task<void> Inference::call_providers() {
     services_.ports.entropy.fill(random);
     response_id = std::string(kOwnResponsePrefix) + hex(random);
   }
-  co_await read_history();
-  if (history_) rename_signers(*history_, *visit_.catalog, plan_);
-  if (history_) keep_reader_of_compaction(*history_, plan_);
+  if (has_history_) co_await fit_plan_to_history();  // again, since a budget or a guardrail may change either
   const Order order{.request = request_,
                     .body = body(),
                     .plan = plan_,
