@@ -130,7 +130,7 @@ class BudgetRules(GatewayTest):
         self.assertIn(whole, self.assert_refused(self.call(user="eve@x"), 429).json()["error"]["message"])
 
         boss = self.status(each, "BOSS@x")
-        self.assertEqual((boss["spent"], boss["end_user_amount"], boss["end_users"]), (0.03, 0.03, 3))
+        self.assertEqual((boss["spent"], boss["end_user_amount"], boss["end_users"]), (0.03, 0.03, 2))
         own = self.send("GET", "//v1/kith/limits", key=self.caller, headers={HEADER: "ann@x"}).json()["budgets"]
         self.assertEqual([(one.get("end_user"), one["spent"]) for one in own if one["id"] == each], [("ann@x", 0.01)])
         report = self.admin.get(f"/usage/end-users?user_path={self.path}")
@@ -145,6 +145,37 @@ class BudgetRules(GatewayTest):
         self.assert_refused(self.call(), 429, "budget_exceeded")
         self.assertEqual(self.statuses(3, user="cy") + self.statuses(1, user="boss"), [200] * 4)
         self.assertEqual(self.status(each)["end_users"], 3)
+
+    def test_a_call_that_a_limit_or_a_budget_refuses_takes_no_seat(self):
+        each = self.budget(1, "users", per_end_user=True, max_end_users=3)
+        honest = self.caller
+        self.put("budgets", f"{self.path}/shut/{TEN_YEARS}", {"amount": 0})
+        self.caller = self.key(user_path=f"{self.path}/shut")
+        for number in range(4):
+            self.assert_refused(self.call(user=f"shut{number}"), 429, "budget_exceeded")
+        self.caller = self.key(user_path=self.path, rate_limits={"tokens_per_day": 1})
+        for number in range(4):
+            self.assert_refused(self.call(user=f"limited{number}"), 429, "auth_key_rate_limit_exceeded")
+        self.caller = honest
+        self.budget(0, "users", per_end_user=True, max_end_users=3)
+        self.assert_refused(self.call(user="poor"), 429, "budget_exceeded")
+        self.assertEqual(self.status(each)["end_users"], 0)
+
+        self.budget(1, "users", per_end_user=True, max_end_users=3)
+        whole = self.budget(1)
+        self.assertEqual([self.call(user=user).status for user in ("ann", "bob", "cy", "di")], [200, 200, 200, 429])
+        counts = [self.status(whole), self.status(each, "ann")]
+        self.assertEqual([(one["spent"], one["reserved"]) for one in counts], [(0.03, 0), (0.01, 0)])
+
+    def test_more_end_users_than_the_nodes_may_count_draw_a_warning(self):
+        self.budget(1)
+        many = {"amount": 1, "per_end_user": True, "max_end_users": 10_000}
+        self.put("budgets", self.id_of("a"), many)
+        self.put("budgets", self.id_of("b"), many)
+        path = f"/budgets/{quoted(self.id_of('b'))}"
+        self.assertNotIn("warnings", self.write("PUT", path, many))
+        self.assertIn("20001 end users", self.write("PUT", path, many | {"end_user_amounts": {"a": 2}})["warnings"][0])
+        self.assertEqual(self.admin.send("PUT", path, many | {"max_end_users": 10_001}).status, 400)
 
     def test_what_cannot_work_is_refused_and_what_covers_nothing_draws_a_warning(self):
         for name, rules, field in (

@@ -1305,7 +1305,7 @@ components:
           items: {type: string, minLength: 1, maxLength: 128}
         fallback_model: {type: string, maxLength: 512, description: "Serves the calls that this budget has no room for. Other budgets still apply."}
         per_end_user: {type: boolean, description: "Each end user has the amount. Needs a name."}
-        max_end_users: {type: integer, minimum: 0, maximum: 50000, description: "In a period, beside those with an amount of their own. 1000 by default."}
+        max_end_users: {type: integer, minimum: 0, maximum: 10000, description: "In a period, beside those with an amount of their own. 1000 by default."}
         end_user_amounts:
           type: object
           description: Dollars by end user, in place of the amount.

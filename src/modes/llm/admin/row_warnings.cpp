@@ -19,6 +19,9 @@
 namespace kith::modes::llm {
 namespace {
 
+// So many take half of the quota table on three nodes that are restarted three times in a period.
+constexpr uint64_t kManyEndUsers = 20'000;
+
 void add_warning(admin::Draft& draft, std::string_view text) {
   json::value& warnings = draft.secrets["warnings"];
   (warnings.is_array() ? warnings.get_array() : warnings.emplace_array()).emplace_back(text);
@@ -96,8 +99,21 @@ void warn_of_budget_models(admin::Draft& draft, const BudgetRules& rules) {
     add_warning(draft, "fallback_model: " + refusal->message);
 }
 
+void warn_of_many_end_users(admin::Draft& draft, const BudgetRules& rules) {
+  uint64_t count = rules.max_end_users + rules.end_user_amounts.size();
+  for (const rows::RowPtr& row : draft.rows.list(kBudgetKind)) {
+    if (row->id == draft.id || row->body.find("per_end_user") == std::string::npos) continue;
+    const auto other = BudgetRules::of(state::fields_of(*row));
+    if (other && other->is_per_end_user) count += other->max_end_users + other->end_user_amounts.size();
+  }
+  if (count > kManyEndUsers)
+    add_warning(draft, "all budgets together allow " + std::to_string(count) +
+                           " end users, which may be more than the nodes can count in one period");
+}
+
 void warn_of_budget_rules(admin::Draft& draft, const BudgetRules& rules) {
   warn_of_budget_models(draft, rules);
+  if (rules.is_per_end_user) warn_of_many_end_users(draft, rules);
   if (!rules.is_per_end_user && rules.fallback_model.empty()) return;
   BudgetIndex index(draft.rows);
   const std::string_view tenant = find_string(draft.fields, "tenant_id");

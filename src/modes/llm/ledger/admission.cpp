@@ -30,6 +30,16 @@ bool may_state_cost(Biller& biller, const Model& model, WallTime now) {
   return biller.bill(model, stated, now).cost.value_or(Cost()).total() > 0;
 }
 
+// As the table's take() would find it, but nothing is taken.
+std::optional<metering::Verdict> find_spent(const metering::QuotaTable& table, const metering::Hold& hold) {
+  for (size_t i = 0; i < hold.shares.size(); ++i) {
+    const metering::Share& share = hold.shares[i];
+    if (metering::minus(share.limit, table.totals(share.window).used) < share.least)
+      return metering::Verdict{VerdictKind::spent, i};
+  }
+  return std::nullopt;
+}
+
 std::string whose_amount(const Budget& budget) {
   if (!budget.is_per_end_user()) return "";
   return budget.end_user.empty() ? ". The calls that name no end user in a header share that amount"
@@ -145,8 +155,9 @@ std::optional<Refusal> Ledger::Parts::list_budget_shares(const Reservation& rese
 Refusal Ledger::Parts::refuse(const Call& call, VerdictKind kind, metering::Share share) {
   std::shared_ptr<const Budget> with_rules;
   if (share.unit == metering::Unit::money && kind != VerdictKind::unavailable) {
-    if (kind == VerdictKind::spent) alerts->note_refusal(share.window, share.limit);
     const Budget* budget = budget_of(call, share);
+    const bool has_alerts = budget == nullptr || !budget->is_per_end_user();
+    if (kind == VerdictKind::spent && has_alerts) alerts->note_refusal(share.window, share.limit);
     if (budget != nullptr) share.limit = budget->amount;  // without refunds
     if (budget != nullptr && budget->rules) with_rules = std::make_shared<const Budget>(*budget);
   }
@@ -182,15 +193,52 @@ const metering::Share* Ledger::Parts::find_awaited(const std::vector<metering::S
   return found != shares.end() ? &*found : nullptr;
 }
 
+// A seat and an end user's count last for the period. So a new name gets them only after the key's limits and
+// all other budgets have admitted its call.
 runtime::Task<std::optional<Refusal>> Ledger::Parts::take(const Model* model, Ticket& ticket,
                                                           metering::Hold& hold) {
   const Reservation& reservation = *ticket.reservation;
-  if (std::vector<Budget> unseated = budgets_without_seat(model, reservation); !unseated.empty()) {
-    auto seating = take_seats(std::move(unseated));
-    std::optional<Refusal> refusal = co_await std::move(seating);
-    if (refusal) co_return refusal;
+  std::vector<Budget> unseated = budgets_without_seat(model, reservation);
+  std::optional<Refusal> refusal = refuse_if_table_is_full(model, reservation);
+  if (!refusal) refusal = refuse_if_crowded(unseated);
+  if (refusal) co_return refusal;
+  std::vector<metering::LimitId> own_limits;
+  own_limits.reserve(unseated.size());
+  for (const Budget& budget : unseated) own_limits.push_back(budget.limit);
+  auto taking = take_shares(model, ticket, hold, {}, std::move(own_limits));
+  refusal = co_await std::move(taking);
+  if (refusal || unseated.empty()) co_return refusal;
+
+  auto seating = take_seats(std::move(unseated));
+  refusal = co_await std::move(seating);
+  metering::Hold rest;
+  if (!refusal) {
+    std::vector<metering::LimitId> held;
+    held.reserve(hold.shares.size());
+    for (const metering::Share& share : hold.shares) held.push_back(share.window.limit);
+    auto completing = take_shares(model, ticket, rest, std::move(held), {});
+    refusal = co_await std::move(completing);
   }
-  std::vector<metering::LimitId> waived;
+  if (refusal) {
+    hold.settle(0, 0);
+    co_return refusal;
+  }
+  // The table keeps only sums, so a reservation changes its holder without it.
+  for (const metering::Share& share : hold.shares)
+    if (share.unit == metering::Unit::money) rest.shares.push_back(share);
+  hold.replace_money(std::move(rest));
+  co_return std::nullopt;
+}
+
+// waived: budgets that are left out. postponed: those too, but they refuse a call that they can never fit.
+runtime::Task<std::optional<Refusal>> Ledger::Parts::take_shares(const Model* model, Ticket& ticket,
+                                                                 metering::Hold& hold,
+                                                                 std::vector<metering::LimitId> waived,
+                                                                 std::vector<metering::LimitId> postponed) {
+  const Reservation& reservation = *ticket.reservation;
+  const auto is_postponed = [&postponed](const metering::Share& share) {
+    return std::ranges::count(postponed, share.window.limit) > 0;
+  };
   const MonoTime deadline = loop.now() + config.max_wait.value_or(is_sliced() ? kUsualWait : Duration());
   for (bool may_wait = is_strict() && ticket.has_left && !reservation.is_free, has_waited = false;;) {
     if (has_waited && ticket.has_left()) co_return Refusal{{499, "", "", ""}, {}};
@@ -213,7 +261,10 @@ runtime::Task<std::optional<Refusal>> Ledger::Parts::take(const Model* model, Ti
       (void)co_await wait_for_room(awaited->window.limit, deadline);
       continue;
     }
-    metering::Verdict verdict = meter->quotas().try_take(hold, is_strict());
+    const auto spent = postponed.empty() ? std::nullopt : find_spent(meter->quotas().table(), hold);
+    if (!spent) std::erase_if(hold.shares, is_postponed);
+    if (hold.shares.empty()) co_return std::nullopt;
+    metering::Verdict verdict = spent ? *spent : meter->quotas().try_take(hold, is_strict());
     if (verdict.kind == VerdictKind::unclaimed) verdict = co_await meter->quotas().take(loop, hold);
     if (verdict.kind == VerdictKind::taken) co_return std::nullopt;
     const metering::Share& at_fault = hold.shares.at(verdict.share);

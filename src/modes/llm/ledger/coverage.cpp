@@ -10,6 +10,16 @@
 namespace kith::modes::llm::ledger {
 namespace {
 
+// End users leave the rest of the quota table to all other limits. Those who have a seat go on for longer,
+// although each life of a node adds two slots for each of them.
+constexpr size_t kSlotsForNewEndUsers = metering::QuotaTable::kMaxSlots / 2;
+constexpr size_t kSlotsForEndUsers = metering::QuotaTable::kMaxSlots / 10 * 9;
+
+bool names_end_user(const Model* model, const Reservation& reservation) {
+  const CallLabels* labels = reservation.call.labels;
+  return labels != nullptr && !labels->budgeted_user.empty() && reservation.takes_money(model);
+}
+
 // Whether the test holds for a model that the request names beside its own, as for an advisor.
 template <class Test>
 bool any_further_model(const Exposure& exposure, Test test) {
@@ -61,10 +71,18 @@ const std::vector<const Budget*>& Ledger::Parts::budgets_for(const Model* model,
   return charged_;
 }
 
+std::optional<Refusal> Ledger::Parts::refuse_if_table_is_full(const Model* model,
+                                                              const Reservation& reservation) {
+  if (!names_end_user(model, reservation) || meter->quotas().table().size() < kSlotsForEndUsers)
+    return std::nullopt;
+  for (const Budget* budget : budgets_for(model, reservation))
+    if (budget->needs_seat()) return full_table_refusal(budget->id);
+  return std::nullopt;
+}
+
 std::vector<Budget> Ledger::Parts::budgets_without_seat(const Model* model, const Reservation& reservation) {
   std::vector<Budget> found;
-  const CallLabels* labels = reservation.call.labels;
-  if (labels == nullptr || labels->budgeted_user.empty() || !reservation.takes_money(model)) return found;
+  if (!names_end_user(model, reservation)) return found;
   for (const Budget* budget : budgets_for(model, reservation)) {
     if (!budget->needs_seat()) continue;
     const int64_t ends_ms = budget->period_at(loop.wall_now(), budgets_->anchors()).end_ms;
@@ -73,8 +91,21 @@ std::vector<Budget> Ledger::Parts::budgets_without_seat(const Model* model, cons
   return found;
 }
 
+// Of budgets in which the end user has no seat.
+std::optional<Refusal> Ledger::Parts::refuse_if_crowded(const std::vector<Budget>& budgets) {
+  const metering::QuotaTable& table = meter->quotas().table();
+  for (const Budget& budget : budgets) {
+    const WallTime now = loop.wall_now();
+    const metering::Share all{.window = budget.seats(budget.period_at(now, budgets_->anchors()).end_ms),
+                              .limit = budget.rules->max_end_users};
+    if (table.totals(all.window).used >= all.limit) return crowded_refusal(budget.id, all, now);
+    if (table.size() >= kSlotsForNewEndUsers) return full_table_refusal(budget.id);
+  }
+  return std::nullopt;
+}
+
 // Two limits on requests, taken together: the end user's own, of one, and that of all seats. So a name counts
-// once in the cluster, and the table holds nothing for the names that are refused.
+// once in the cluster.
 runtime::Task<std::optional<Refusal>> Ledger::Parts::take_seats(std::vector<Budget> budgets) {
   using Kind = metering::Verdict::Kind;
   metering::Quotas& quotas = meter->quotas();
@@ -83,14 +114,11 @@ runtime::Task<std::optional<Refusal>> Ledger::Parts::take_seats(std::vector<Budg
     const int64_t ends_ms = budget.period_at(now, budgets_->anchors()).end_ms;
     const metering::Share own{.window = budget.own_seat(ends_ms), .limit = 1};
     const metering::Share all{.window = budget.seats(ends_ms), .limit = budget.rules->max_end_users};
-    metering::Verdict verdict{Kind::spent, 1};
-    if (quotas.table().totals(all.window).used < all.limit) {
-      metering::Hold hold;
-      hold.shares.push_back(own);
-      hold.shares.push_back(all);
-      verdict = quotas.try_take(hold, is_strict());
-      if (verdict.kind == Kind::unclaimed) verdict = co_await quotas.take(loop, hold);
-    }
+    metering::Hold hold;
+    hold.shares.push_back(own);
+    hold.shares.push_back(all);
+    metering::Verdict verdict = quotas.try_take(hold, is_strict());
+    if (verdict.kind == Kind::unclaimed) verdict = co_await quotas.take(loop, hold);
     if (verdict.kind == Kind::unavailable) co_return refusal_of(verdict.kind, all, budget.id, now);
     // Another call of the same end user may have come first.
     if (verdict.kind != Kind::taken && verdict.share != 0 && quotas.table().totals(own.window).used == 0)

@@ -71,7 +71,12 @@ class Ledger::Parts {
   std::optional<Refusal> list_budget_shares(const Reservation& reservation, const Model* model,
                                             bool is_patient, std::span<const metering::LimitId> waived,
                                             std::vector<metering::Share>& shares);
+  runtime::Task<std::optional<Refusal>> take_shares(const Model* model, Ticket& ticket, metering::Hold& hold,
+                                                    std::vector<metering::LimitId> waived,
+                                                    std::vector<metering::LimitId> postponed);
+  std::optional<Refusal> refuse_if_table_is_full(const Model* model, const Reservation& reservation);
   std::vector<Budget> budgets_without_seat(const Model* model, const Reservation& reservation);
+  std::optional<Refusal> refuse_if_crowded(const std::vector<Budget>& budgets);
   runtime::Task<std::optional<Refusal>> take_seats(std::vector<Budget> budgets);
   runtime::Task<bool> wait_for_room(metering::LimitId budget, MonoTime deadline);
   const metering::Share* find_awaited(const std::vector<metering::Share>& shares) const;

@@ -80,6 +80,14 @@ Refusal crowded_refusal(std::string_view budget_id, const metering::Share& seats
       {{"Retry-After", std::to_string(seconds_until_end(seats.window, now))}, {"x-should-retry", "false"}}};
 }
 
+Refusal full_table_refusal(std::string_view budget_id) {
+  return {{429,
+           "the budget " + std::string(budget_id) +
+               " cannot count this end user, since the gateway holds too many counts until a period ends",
+           "too_many_end_users", ""},
+          {{"Retry-After", "3600"}, {"x-should-retry", "false"}}};
+}
+
 Refusal shut_refusal(std::string_view lost) {
   std::string message = "a file of this gateway was damaged, and ";
   message.append(lost).append(" may be incomplete; an operator can restore a backup, or run `");

@@ -11,9 +11,11 @@ Refusal refusal_of(metering::Verdict::Kind kind, const metering::Share& share, s
                    WallTime now);
 // For a stream that gets no further slice.
 dialects::ApiError ended_error(std::string_view budget_id);
-// lost: what a damaged file has lost, such as "the count of the budget /daily".
 // seats: the share of the budget's end users.
 Refusal crowded_refusal(std::string_view budget_id, const metering::Share& seats, WallTime now);
+// The quota table has no more slots for end users.
+Refusal full_table_refusal(std::string_view budget_id);
+// lost: what a damaged file has lost, such as "the count of the budget /daily".
 Refusal shut_refusal(std::string_view lost);
 inline constexpr std::string_view kShutCode = "storage_damaged";
 Refusal unpriced_refusal(const Model& model, bool is_unbounded, std::string_view budget_id);
