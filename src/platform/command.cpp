@@ -87,7 +87,12 @@ runtime::Task<Result<CommandResult>> run_command(runtime::Loop& loop, std::vecto
   }
   ::kill(-pid, SIGKILL);
   ::kill(pid, SIGKILL);  // it may have left its group
-  while (::waitpid(pid, nullptr, 0) < 0 && errno == EINTR) {
+  // One that has become another user's, or hangs in the kernel, is left behind: the loop must not wait for
+  // it.
+  const MonoTime latest = loop.now() + 1s;
+  while (::waitpid(pid, nullptr, WNOHANG) == 0 && loop.now() < latest) {
+    auto sleeping = runtime::sleep(loop, kCommandPoll);
+    (void)co_await std::move(sleeping);
   }
   co_return Error(stop.stop_requested() ? Code::cancelled : Code::timeout,
                   words.front() + " did not end in time, and was killed");
