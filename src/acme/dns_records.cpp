@@ -73,7 +73,7 @@ runtime::Task<Result<DnsResponse>> ask_server(runtime::Ports& ports, const http:
   const Bytes mac = sign_request(request, server, ports.loop.wall_now());
   auto exchanging = exchange_messages(ports, server, std::move(request), stop);
   const Result<Bytes> message = co_await std::move(exchanging);
-  if (!message) co_return server_error(Code::unavailable, "cannot be reached: " + message.error().message());
+  if (!message) co_return server_error(Code::unreachable, "cannot be reached: " + message.error().message());
   const Result<DnsResponse> response = decode_response(*message);
   if (!response || response->id != id) co_return server_error(Code::protocol, "gave no response of DNS");
   if (response->code != 0 && (is_update || response->code != kNoSuchName))

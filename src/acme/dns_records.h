@@ -11,7 +11,8 @@ namespace kith::acme {
 TxtRecord record_for(const http::AcmeDnsConfig& config, const Challenge& challenge);
 
 // Either change may be repeated. Fails with denied where the server or the command has refused; any other
-// failure may pass by itself. The references outlive the task.
+// failure may pass by itself. Of those, unavailable and timeout may concern this record alone. The references
+// outlive the task.
 runtime::Task<Result<void>> change_record(runtime::Ports& ports, const http::AcmeDnsConfig& config,
                                           RecordChange change, TxtRecord record, std::stop_token stop);
 

@@ -161,11 +161,13 @@ runtime::Task<Result<void>> Ordering::write_records(Names names) {
       continue;
     }
     Error failure = std::move(written).error().within(record.name + " was not written");
-    if (failure.code() != Code::denied) {
+    const Code code = failure.code();
+    if (code != Code::denied && code != Code::unavailable && code != Code::timeout) {
       failed_.clear();
       co_return failure;
     }
     failed_.push_back(names[i]);
+    if (code == Code::timeout) co_return failure;  // the turn has no time for another
     if (outcome) outcome = std::move(failure);
   }
   auto sharing = share_();
