@@ -12,6 +12,11 @@ namespace {
 constexpr Duration kFirstWaitAfterRefusal = 2min, kFirstWaitAfterFault = 5s;
 constexpr Duration kLongestWait = 24h, kLongestWaitNearTheEnd = 1h;
 
+// After that the name may be gone for good.
+constexpr Duration kUrgentAfterTheEnd = 24h * 3;
+// An authority ends its orders itself, Let's Encrypt after a week. These are for one that is stuck before.
+constexpr WallTime::duration kShortestOrder = 1h, kLongestFirstOrder = 24h, kLongestOrder = 24h * 7;
+
 WallTime last_tenth(const Issued& issued) { return issued.validity.until - issued.lifetime() / 10; }
 
 }  // namespace
@@ -89,12 +94,20 @@ std::optional<WallTime> Standing::time_to_omit(const Names& failing, WallTime no
   return renew_at();
 }
 
+WallTime Standing::time_to_give_up() const {
+  const WallTime from = std::max(order.begun, order.answer_at);
+  if (!issued) return from + kLongestFirstOrder;
+  return from + std::clamp((issued->validity.until - from) / 4, kShortestOrder, kLongestOrder);
+}
+
 Duration Standing::back_off(bool is_refusal, WallTime now) const {
   constexpr uint32_t kMostDoublings = 15;  // the shorter first wait is then beyond a day
   const uint32_t doublings = std::min(std::max(order.failures, 1U) - 1, kMostDoublings);
-  Duration longest = kLongestWait;
+  // While clients are turned away, a fault is tried hourly. The authority counts only refusals against a
+  // name.
+  Duration longest = is_refusal ? kLongestWait : kLongestWaitNearTheEnd;
   // A certificate of a few days must not run out within one wait.
-  if (issued && now < issued->validity.until)
+  if (issued && now < later_by(issued->validity.until, kUrgentAfterTheEnd))
     longest = std::clamp<WallTime::duration>((issued->validity.until - now) / 4,
                                              WallTime::duration(kLongestWaitNearTheEnd / 1ms),
                                              WallTime::duration(kLongestWait / 1ms));

@@ -49,6 +49,8 @@ struct Standing {
 
   // From when a certificate without these names is better than the one there is. nullopt: never.
   std::optional<WallTime> time_to_omit(const Names& failing, WallTime now) const;
+  // When the open order gives way to a new one.
+  WallTime time_to_give_up() const;
   // Until the next try, when order.failures counts the last failure.
   Duration back_off(bool is_refusal, WallTime now) const;
   // What needs attention, as a clause; "" when all is well. cause: of the last failure, or "".

@@ -11,8 +11,6 @@ namespace {
 
 // From then on an open order is an alarm, and is looked at ever less often.
 constexpr Duration kSlowOrder = 10min;
-// An authority ends its orders itself, Let's Encrypt after a week. This is for one that does not say so.
-constexpr Duration kOldestOrder = 24h * 7;
 constexpr Duration kLongestRest = 1h;
 // RFC 9773 section 4.3
 constexpr Duration kSoonestCheck = 1min, kUsualCheck = 6h, kLatestCheck = 24h;
@@ -62,8 +60,8 @@ runtime::Task<void> Turn::run(MonoTime deadline) {
 void Turn::prepare_order() {
   const bool is_exposed = standing_.leaks.exposes(order_.account);
   const bool is_asked = standing_.has_new_request();
-  const Duration longest = is_asked ? kSlowOrder : kOldestOrder;
-  if (is_exposed || (!order_.url.empty() && now() >= later_by(order_.begun, longest))) order_.close();
+  const WallTime latest = is_asked ? later_by(order_.begun, kSlowOrder) : standing_.time_to_give_up();
+  if (is_exposed || (!order_.url.empty() && now() >= latest)) order_.close();
   if (is_exposed || is_asked) {
     order_.failures = 0;
     order_.error.clear();
@@ -223,6 +221,9 @@ void Turn::note_failure(const Error& failure, const Names& failed) {
   } else {
     if (from && *from > at) order_.next_try = std::min(order_.next_try, *from);
     order_.next_try = std::max(order_.next_try, allowed);
+    // A wait that the authority asks for while it processes is about this order alone.
+    const WallTime latest = standing_.time_to_give_up();
+    if (!order_.url.empty() && may_go_on && latest > at) order_.next_try = std::min(order_.next_try, latest);
   }
   wiring_.log.error(
       "no certificate was issued",

@@ -54,7 +54,21 @@ TEST(Standing, BacksOffToOnceADayButNotPastTheEndOfTheCertificate) {
   EXPECT_EQ(standing.back_off(false, day(60)), 24h);
   EXPECT_EQ(standing.back_off(true, day(89)), 6h);
   EXPECT_EQ(standing.back_off(true, day(90) - 1min), 1h);
-  EXPECT_EQ(standing.back_off(true, day(91)), 24h);
+  EXPECT_EQ(standing.back_off(true, day(91)), 1h);
+  EXPECT_EQ(standing.back_off(true, day(93)), 24h);
+  EXPECT_EQ(standing.back_off(false, day(93)), 1h);
+}
+
+TEST(Standing, AStuckOrderGivesWayWhileTheCertificateLasts) {
+  Standing standing = certified_standing();
+  standing.order.begun = day(60);
+  EXPECT_EQ(standing.time_to_give_up(), day(67));
+  standing.order.begun = day(88);
+  EXPECT_EQ(standing.time_to_give_up(), day(88) + 12h);
+  standing.order.begun = day(91);
+  EXPECT_EQ(standing.time_to_give_up(), day(91) + 1h);
+  standing.issued.reset();
+  EXPECT_EQ(standing.time_to_give_up(), day(92));
 }
 
 TEST(Standing, ARequestEndsTheWaitOnceAndCountsForOneCertificate) {
