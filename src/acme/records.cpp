@@ -181,6 +181,8 @@ crypto::Secret encode(const Issued& issued) {
   fields["account_key"] = issued.account.key.reveal_text();
   put_list(fields, "leaks", issued.account.leaks);
   put_list(fields, "replaced", issued.replaced);
+  if (!issued.leaked_account_key.empty())
+    fields["leaked_account_key"] = issued.leaked_account_key.reveal_text();
   return text_of_record(fields);
 }
 
@@ -231,6 +233,7 @@ std::optional<Issued> decode_issued(std::string_view text) {
                   account_of(*fields));
   if (!issued) return std::nullopt;
   issued->replaced = find_strings(*fields, "replaced");
+  issued->leaked_account_key = crypto::Secret(find_string(*fields, "leaked_account_key"));
   return std::move(*issued);
 }
 

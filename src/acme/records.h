@@ -34,6 +34,7 @@ struct Issued {
   crypto::Validity validity{};
   crypto::Leaf leaf{};
   std::vector<std::string> replaced{};  // the fingerprints of its predecessors, the latest last
+  crypto::Secret leaked_account_key{};  // of its predecessor, in case the order's entry is lost
 
   WallTime::duration lifetime() const { return validity.until - validity.from; }
   // After two thirds of its time, as authorities recommend.
@@ -86,6 +87,8 @@ struct Order {
   crypto::Secret leaked_account_key{};  // still to be deactivated
   Advice advice{};
 
+  // The account from before a leak orders once more, since the new one is refused.
+  bool is_last_resort() const { return !account.key.empty() && account.key == leaked_account_key; }
   // Forgets the open order. Its records stay, to be removed.
   void close();
 };

@@ -68,7 +68,7 @@ bool Standing::wants_order(WallTime now) const {
 
 bool Standing::is_order_due(WallTime now) const {
   if (!wants_order(now)) return false;
-  if (now >= order.next_try || has_new_request() || leaks.exposes(order.account)) return true;
+  if (now >= order.next_try || has_new_request() || is_order_exposed()) return true;
   // The rest after a success is for renewals by the clock, which a wrong clock would repeat without end.
   const bool is_resting = order.failures == 0 && order.url.empty();
   return is_resting && (!has_current() || has_leaked() || is_requested());
@@ -92,6 +92,13 @@ std::optional<WallTime> Standing::time_to_omit(const Names& failing, WallTime no
     return last_tenth(*issued);
   if (has_leaked() || is_requested() || !std::ranges::all_of(lacking(), is_failing)) return now;
   return renew_at();
+}
+
+std::optional<WallTime> Standing::time_for_last_resort() const {
+  if (!issued || order.leaked_account_key.empty() || order.leaked_account_key != issued->account.key ||
+      order.is_last_resort())
+    return std::nullopt;
+  return last_tenth(*issued);
 }
 
 WallTime Standing::time_to_give_up() const {
@@ -124,14 +131,16 @@ std::string Standing::problem(const std::string& cause, WallTime now) const {
                 (*from > now ? " from " + format_rfc3339(*from) : "");
   }
   const std::string end = format_rfc3339(issued->validity.until);
-  if (has_leaked()) return "still serves a certificate whose key may have leaked" + because + outlook;
+  if (has_leaked())
+    return "still has a certificate or an account whose key may have leaked" + because + outlook;
   if (!has_current())
     return "has no certificate for its domains yet" + because + "; the former one ends at " + end + outlook;
   if (const Names names = lacking(); !names.empty())
     return "has a certificate that lacks " + listed(names) + " and ends at " + end + because + outlook;
   // A window may lie far in the past, which is no sign of delay.
   const bool is_overdue = now > std::max(renew_at(), issued->renew_at()) + issued->lifetime() / 10;
-  if (!is_overdue && (cause.empty() || !wants_order(now))) return "";
+  if (!is_overdue && (cause.empty() || !wants_order(now)))
+    return order.leaked_account_key.empty() ? "" : "has not yet deactivated its account from before the leak";
   return "has a certificate that ends at " + end + " and is not renewed" + because + outlook;
 }
 

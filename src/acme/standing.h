@@ -36,6 +36,7 @@ struct Standing {
   std::string fingerprint() const { return issued ? issued->leaf.fingerprint : ""; }
   Names lacking() const;  // the domains that the certificate does not cover
   bool has_leaked() const;
+  bool is_order_exposed() const { return leaks.exposes(order.account) && !order.is_last_resort(); }
   bool is_requested() const { return !request.id.empty() && request.of == fingerprint(); }
   bool has_new_request() const { return is_requested() && request.id != order.request; }
   bool has_window() const;
@@ -49,6 +50,8 @@ struct Standing {
 
   // From when a certificate without these names is better than the one there is. nullopt: never.
   std::optional<WallTime> time_to_omit(const Names& failing, WallTime now) const;
+  // From when the leaked account is better than no renewal. nullopt: it is not at hand, or has just failed.
+  std::optional<WallTime> time_for_last_resort() const;
   // When the open order gives way to a new one.
   WallTime time_to_give_up() const;
   // Until the next try, when order.failures counts the last failure.

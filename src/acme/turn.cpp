@@ -11,7 +11,7 @@ namespace {
 
 // From then on an open order is an alarm, and is looked at ever less often.
 constexpr Duration kSlowOrder = 10min;
-constexpr Duration kLongestRest = 1h;
+constexpr Duration kLongestRest = 1h, kDeactivateAgainAfter = 1h;
 // RFC 9773 section 4.3
 constexpr Duration kSoonestCheck = 1min, kUsualCheck = 6h, kLatestCheck = 24h;
 
@@ -50,15 +50,19 @@ runtime::Task<void> Turn::run(MonoTime deadline) {
     is_due = order_.url.empty() && !order_.omitted.empty();
   }
   if (standing_.is_check_due(now()) && !cut_.stop_requested()) {
+    if (order_.advice.of != standing_.fingerprint() && order_.leaked_account_key.empty())
+      order_.leaked_account_key = standing_.issued->leaked_account_key;
     co_await deactivate_leaked_account();
     co_await check_window();
+    if (!order_.leaked_account_key.empty() && !standing_.has_leaked())
+      order_.advice.next_check = std::min(order_.advice.next_check, later_by(now(), kDeactivateAgainAfter));
   }
   if (!wiring_.stop.stop_requested()) (void)co_await share();
 }
 
 // A leak and an operator's request each begin afresh.
 void Turn::prepare_order() {
-  const bool is_exposed = standing_.leaks.exposes(order_.account);
+  const bool is_exposed = standing_.is_order_exposed();
   const bool is_asked = standing_.has_new_request();
   const WallTime latest = is_asked ? later_by(order_.begun, kSlowOrder) : standing_.time_to_give_up();
   if (is_exposed || (!order_.url.empty() && now() >= latest)) order_.close();
@@ -69,7 +73,7 @@ void Turn::prepare_order() {
   }
   if (is_asked) order_.request = standing_.request.id;
   order_.next_try = {};
-  choose_account();
+  if (!order_.is_last_resort()) choose_account();
 }
 
 void Turn::choose_account() {
@@ -81,13 +85,11 @@ void Turn::choose_account() {
   } else if (leaks.exposes(former)) {
     order_.leaked_account_key = former.key;
   }
-  if (!former.key.empty() && !leaks.exposes(former)) {
-    order_.account = former;
-  } else if (!certified.key.empty() && !standing_.has_leaked()) {
-    order_.account = certified;
-  } else {
-    order_.account = leaks.account_after(
-        former, leaks.marks.empty() ? derived_account_key(wiring_.first_root) : leaks.account_key);
+  if (order_.account.key.empty() || leaks.exposes(order_.account)) {
+    const crypto::Secret key =
+        leaks.marks.empty() ? derived_account_key(wiring_.first_root) : leaks.account_key;
+    const bool is_sound = !certified.key.empty() && !standing_.has_leaked();
+    order_.account = is_sound ? certified : leaks.account_after(former, key);
   }
   // Another node has seen that this key is from after the leak.
   if (order_.leaked_account_key == order_.account.key) order_.leaked_account_key = {};
@@ -166,6 +168,7 @@ Result<Issued> Turn::check_chain(std::string chain, const Names& names) const {
   if (standing_.issued->has_replaced(issued) || standing_.fingerprint() == issued.leaf.fingerprint)
     return Error(Code::invalid, "the order gave no new certificate");
   issued.succeed(*standing_.issued);
+  if (!order_.is_last_resort()) issued.leaked_account_key = order_.leaked_account_key;
   return issued;
 }
 
@@ -176,9 +179,11 @@ void Turn::note_success() {
                    {{"profile", wiring_.profile}, {"until", format_rfc3339(issued.validity.until)}});
   order_.close();
   order_.failing = lacking;
-  if (!lacking.empty()) {
+  if (!lacking.empty())
     wiring_.log.warn("the certificate lacks names that fail",
                      {{"profile", wiring_.profile}, {"names", listed(lacking)}});
+  if (!lacking.empty() || order_.is_last_resort()) {
+    if (order_.is_last_resort()) order_.account = {};
     order_.next_try = later_by(now(), standing_.back_off(true, now()));
     return;
   }
@@ -224,10 +229,21 @@ void Turn::note_failure(const Error& failure, const Names& failed) {
     // A wait that the authority asks for while it processes is about this order alone.
     const WallTime latest = standing_.time_to_give_up();
     if (!order_.url.empty() && may_go_on && latest > at) order_.next_try = std::min(order_.next_try, latest);
+    if (order_.url.empty()) consider_last_resort(allowed);
   }
   wiring_.log.error(
       "no certificate was issued",
       {{"profile", wiring_.profile}, {"error", order_.error}, {"next_try", format_rfc3339(order_.next_try)}});
+}
+
+// An authority may refuse every new account: it takes a binding once, or a CAA record names the old one. The
+// certificate must not expire for that. The two accounts then take turns, with one wait for each pair.
+void Turn::consider_last_resort(WallTime allowed) {
+  const std::optional<WallTime> from = standing_.time_for_last_resort();
+  if (order_.is_last_resort()) order_.account = {};
+  if (!from) return;
+  order_.next_try = std::max(allowed, std::min(order_.next_try, *from));
+  if (*from <= now()) order_.account = standing_.issued->account;
 }
 
 // A record that stays does little harm, so each is tried once.

@@ -40,6 +40,7 @@ class Turn {
   void note_success();
   void note_wait(const Error& reason);
   void note_failure(const Error& failure, const Names& failed);
+  void consider_last_resort(WallTime allowed);
   runtime::Task<void> remove_records();
   runtime::Task<void> deactivate_leaked_account();
   runtime::Task<void> check_window();

@@ -98,7 +98,7 @@ TEST(Standing, ALeakExposesTheAccountsFromBeforeIt) {
   standing.leaks = {{7}, key_named("derived")};
   EXPECT_TRUE(standing.has_leaked());
   EXPECT_TRUE(standing.is_order_due(day(1))) << "whatever the wait";
-  EXPECT_EQ(standing.problem("", day(1)), "still serves a certificate whose key may have leaked");
+  EXPECT_EQ(standing.problem("", day(1)), "still has a certificate or an account whose key may have leaked");
   EXPECT_FALSE(standing.leaks.exposes({key_named("derived")}));
 
   const Account fresh = standing.leaks.account_after({key_named("old"), {5}}, key_named("random"));
@@ -109,6 +109,20 @@ TEST(Standing, ALeakExposesTheAccountsFromBeforeIt) {
   standing.leaks = {};
   standing.order.leaked_account_key = key_named("old");
   EXPECT_TRUE(standing.has_leaked()) << "the mark has gone with its root";
+}
+
+TEST(Standing, TheLeakedAccountIsTheLastResortAndAWarningUntilItIsDeactivated) {
+  Standing standing = certified_standing();
+  standing.leaks = {{7}, key_named("derived")};
+  standing.order = {.account = {key_named("derived")}, .failures = 1, .next_try = day(82)};
+  standing.order.leaked_account_key = key_named("old");
+  EXPECT_EQ(standing.time_for_last_resort(), day(81));
+  standing.order.account = standing.issued->account;
+  EXPECT_FALSE(standing.is_order_due(day(81))) << "its order is not void, and keeps its wait";
+  EXPECT_EQ(standing.time_for_last_resort(), std::nullopt);
+
+  standing.issued->account = {key_named("derived")};
+  EXPECT_EQ(standing.problem("", day(1)), "has not yet deactivated its account from before the leak");
 }
 
 TEST(Standing, AFailingNameIsLeftOutWhenTheOthersNeedACertificate) {
