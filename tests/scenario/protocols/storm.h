@@ -12,6 +12,7 @@
 //   An empty node believes that it is the cluster   This file: see find_misled()
 //   A version has no parent                         version_scenarios.cpp
 //   One wrong clock ends a root for everybody       root_scenarios.cpp
+//   A write beside a loss keeps the node shut       user_scenarios.cpp
 //
 // KITH_SIM_LOG=1 prints the steps and the nodes' logs.
 #pragma once
