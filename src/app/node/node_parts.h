@@ -128,9 +128,9 @@ class Node final : public gateway::HealthSource {
   const std::string name_;
   const bool is_successor_;
   const bool follows_run_without_folder_;  // as every run of release 0.2.0 is
-  crypto::Secret memory_;                 // until it is read
-  Bytes left_counts_;                     // likewise
-  const std::vector<std::string> check_;  // arguments; empty: there can be no restart
+  crypto::Secret memory_;                  // until it is read
+  Bytes left_counts_;                      // likewise
+  const std::vector<std::string> check_;   // arguments; empty: there can be no restart
   StateFolder folder_;
   platform::Runtime runtime_;
   const std::unique_ptr<runtime::Dns> dns_ = runtime_.control().dns();
