@@ -90,6 +90,7 @@ def whole_config(key, idp_file, sp_file):
             "include": ["b.*"],
             "rename": [{"from": "c", "to": "d"}, {"match": "(e)", "to": "\\1"}],
         },
+        "passwordChangeEndsLogins": True,
         "samlIDPInitiatedLogin": {"enabled": True, "defaultRedirectURL": f"{ORIGIN}/home"},
         "errorPage": "https://help.test/",
     }
