@@ -77,6 +77,7 @@ class KeptFolder:
     """For a TestCase with a `scene_class` of folders_0_3_0."""
 
     maxDiff = None
+    warnings = []  # of what the release itself has left undone
 
     @classmethod
     def setUpClass(cls):
@@ -84,9 +85,11 @@ class KeptFolder:
         cls.run_, (cls.node, cls.left) = scene.run, scene.resume(program())
         cls.web, cls.tokens = cls.node.client(), cls.left["tokens"]
 
-    def test_nothing_needs_attention(self):
+    def test_nothing_else_needs_attention(self):
         status = json.loads(self.node.ask("status", "-o", "json"))
-        self.assertEqual((status["status"], status["warnings"]), ("up", []))
+        self.assertEqual((status["status"], len(status["warnings"])), ("up", len(self.warnings)), status["warnings"])
+        for said, beginning in zip(status["warnings"], self.warnings):
+            self.assertTrue(said.startswith(beginning), said)
 
     def test_the_replaced_roots_sign_and_unseal(self):
         self.assertEqual(as_far_as(self.left["roots"], self.node.admin.get("/roots")), self.left["roots"])
@@ -119,6 +122,8 @@ class KeptFolder:
 
 
 class ANodeOfRelease030WithoutACluster(KeptFolder, unittest.TestCase):
+    # The release answered a leak with `roots replace --now`, and kept the account. The authority is not there any more.
+    warnings = ["the TLS profile front still has a certificate or an account whose key may have leaked"]
     scene_class = folders_0_3_0.Alone
 
     def test_it_serves_its_certificate_without_the_authority(self):
