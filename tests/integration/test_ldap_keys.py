@@ -46,6 +46,7 @@ def whole_config(run):
             "rename": [{"from": "c", "to": "d"}, {"match": "(e)", "to": "\\1"}],
         },
         "acr": "urn:two-factors",
+        "passwordChangeEndsLogins": True,
         "loginURL": "https://id.example.test/sign-in",
         "errorPage": "https://id.example.test/sorry",
     }
