@@ -237,9 +237,10 @@ runtime::Task<void> UserChecks::follow(OpenStreams& streams, std::shared_ptr<Ope
     stream->cut();
     co_return;
   }
+  if (!has_own_terms) co_return;
   // Until the next check is due, only the terms are looked at.
   const std::stop_token stop = scope_.stop_token();
-  while (has_own_terms) {
+  while (true) {
     const bool has_slept = co_await runtime::sleep(loop_, kOwnTermsLook, stop);
     if (!has_slept || !stream->is_open || !streams.is_with(this) || revision() != judged ||
         loop_.wall_now() >= outcome.until)

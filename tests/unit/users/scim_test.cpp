@@ -314,8 +314,8 @@ TEST_F(Scim, a_mistake_beside_a_removal_or_a_deactivation_is_passed_over) {
   for (const std::string& odd :
        Texts{R"({"value":")" + a.add_group("child") + "\"}", R"({"value":"x"})", "7"}) {
     a.change_member(group, "add", ada);
-    const std::string operations = R"({"op":"add","path":"members","value":[)" + odd +
-                                   R"(]},{"op":"remove","path":"members","value":[")" + ada + "\"]}";
+    std::string operations = R"({"op":"add","path":"members","value":[)" + odd;
+    operations.append(R"(]},{"op":"remove","path":"members","value":[")").append(ada).append("\"]}");
     EXPECT_EQ(a.patch("/Groups/" + group, operations).status, 204) << odd;
     EXPECT_NE(a.last.passed_over, "");
     EXPECT_TRUE(a.directory.related("corp", group_type(), group).empty());
