@@ -4,6 +4,7 @@
 
 #include "admin/config.h"
 #include "admin/extension.h"
+#include "metrics/incidents.h"
 #include "state/stores.h"
 #include "storage/replicator.h"
 
@@ -47,6 +48,8 @@ class ControlPlane final : public part::Group {
   WallTime now() const { return ports_.loop.wall_now(); }
   const Log& log() const { return log_; }
   runtime::Ports& ports() const { return ports_; }
+  const metrics::Incidents& incidents() const { return incidents_; }
+  void report_to(metrics::Incidents incidents) { incidents_ = std::move(incidents); }  // before attach()
 
   cluster::Cluster* cluster() const { return cluster_; }
   storage::Replicator* replicator() const { return replicator_.get(); }    // null without a cluster
@@ -89,6 +92,7 @@ class ControlPlane final : public part::Group {
   const std::string node_name_;
   runtime::Ports& ports_;
   Log log_;
+  metrics::Incidents incidents_;
   const Extensions extensions_;
   const RowKinds kinds_{extensions_};
   const ApiSpec spec_{extensions_};

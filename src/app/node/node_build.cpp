@@ -250,6 +250,7 @@ Result<void> Node::build() {
   if (config_.control_plane.enabled) {  // first: the socket and the node key may be in the database's folder
     KITH_TRY(plane_, admin::ControlPlane::open(config_.control_plane, name_, admin_extensions(),
                                                runtime_.control_ports(), log_.named("admin")));
+    plane_->report_to(incidents_);
   }
   begin_with_version();
   KITH_TRY_VOID(build_control());

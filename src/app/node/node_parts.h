@@ -23,6 +23,7 @@
 #include "http/server/redirect.h"
 #include "identity/login_log.h"
 #include "identity/password_pool.h"
+#include "metrics/incidents.h"
 #include "platform/runtime.h"
 #include "redis/server/endpoint.h"
 #include "roots/roots.h"
@@ -125,6 +126,7 @@ class Node final : public gateway::HealthSource {
   Config config_;  // what runs; of the control loop
   const std::shared_ptr<platform::LineLog> sink_;
   Log log_;
+  const metrics::Incidents incidents_{};
   const std::string name_;
   const bool is_successor_;
   const bool follows_run_without_folder_;  // as every run of release 0.2.0 is
