@@ -30,6 +30,24 @@ void Group::add_warnings(metrics::Warnings& out) const {
   for (const Part* part : parts_) part->add_warnings(out);
 }
 
+runtime::Task<Result<void>> Group::erase(PersonsPtr erased) {
+  Result<void> outcome;
+  for (Part* part : parts_) {
+    runtime::Task<Result<void>> erasing = part->erase(erased);
+    Result<void> done = co_await std::move(erasing);
+    if (!done) outcome = std::move(done);
+  }
+  co_return outcome;
+}
+
+runtime::Task<Result<void>> Group::export_data(PersonsPtr person, json::object& out) {
+  for (Part* part : parts_) {
+    runtime::Task<Result<void>> exporting = part->export_data(person, out);
+    KITH_CO_TRY_VOID(co_await std::move(exporting));
+  }
+  co_return Result<void>();
+}
+
 runtime::Task<void> Group::drain() {
   runtime::Scope all;
   for (Part* part : parts_) all.spawn(part->drain());

@@ -35,6 +35,8 @@ class Group : public Part {
   Readiness readiness() const override;  // of the first part that is not ready
   void collect(metrics::Samples& out) const override;
   void add_warnings(metrics::Warnings& out) const override;
+  runtime::Task<Result<void>> erase(PersonsPtr erased) override;  // a part that fails holds up no other
+  runtime::Task<Result<void>> export_data(PersonsPtr person, json::object& out) override;
   runtime::Task<void> drain() override;
   runtime::Task<void> leave(MonoTime deadline) override;
   runtime::Task<void> disconnect() override;

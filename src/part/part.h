@@ -9,6 +9,7 @@
 #include "metrics/warning.h"
 #include "part/backup.h"
 #include "part/health.h"
+#include "part/persons.h"
 
 namespace kith::gateway {
 struct Routes;
@@ -37,6 +38,16 @@ class Part {
   virtual Readiness readiness() const { return {}; }
   virtual void collect(metrics::Samples& /*out*/) const {}
   virtual void add_warnings(metrics::Warnings& /*out*/) const {}
+
+  // Removes or redacts what this node holds of these people, also from its files. Each node calls it with all
+  // who were ever erased: after an erasure, a restore and its start, and again after a failure. So it must
+  // write nothing when it finds nothing.
+  virtual runtime::Task<Result<void>> erase(PersonsPtr /*erased*/) { co_return Result<void>(); }
+  // Appends what this node holds of one person, without secrets, to lists in `out`, which outlives the task.
+  // The nodes' lists are joined, and equal items count once.
+  virtual runtime::Task<Result<void>> export_data(PersonsPtr /*person*/, json::object& /*out*/) {
+    co_return Result<void>();
+  }
 
   // A node ends in these four steps. First all parts at once, while the last requests are served.
   virtual runtime::Task<void> drain() { co_return; }
