@@ -186,6 +186,7 @@ Cluster::Cluster(ClusterConfig config, ClusterOptions options, runtime::Ports& p
       view_changed_(ports.loop.now()) {
   names_[self_.node] = options_.node_name;
   for (const NodeId& node : former_.take_news()) show_member(node);
+  note_roster();
   calls_.hear(Service::members, [this](NodeId from, ByteView words) { hear_members_gone(from, words); });
   calls_.hear(Service::forget, [this](NodeId by, ByteView words) {
     const auto node = NodeId::from(words);

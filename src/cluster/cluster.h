@@ -65,6 +65,7 @@ struct ClusterOptions {
   std::shared_ptr<Doorkeeper> doorkeeper;
   Duration founding_grace = 500ms;  // how long a quiet start waits for somebody older
   uint16_t max_version = kProtocolVersion;  // that this node tells the members it speaks
+  std::string node_label{};                 // what the admin API calls this node; "": its name
 };
 
 enum class Phase : uint8_t { syncing, ready, draining, left };
@@ -93,6 +94,9 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   mesh::Refusal refusal() const { return refusal_.load(); }
   // By the clocks of most members; what ends by time would be judged wrongly here.
   bool has_wrong_clock() const { return has_wrong_clock_.load(); }
+  // Whether every node on the roster (roster.h) runs release 0.4.0 or later, so that its wire forms may be
+  // used. False until this node has caught up, and again when an older node comes.
+  bool is_upgraded() const { return phase() != Phase::syncing && is_upgraded_.load(); }
   Standing standing(MonoTime now) const { return leadership_.standing(now); }
   bool fresh(MonoTime now) const { return !lacks_former_majority_ && leadership_.fresh(now); }
   state::SessionStore& sessions() { return *sessions_; }
@@ -171,6 +175,9 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   const Log& log() const { return log_; }
   const Replica& self() const { return self_; }
   const std::string& node_name() const { return options_.node_name; }
+  const std::string& node_label() const {
+    return options_.node_label.empty() ? options_.node_name : options_.node_label;
+  }
   const std::vector<NodeId>& homes() const { return homes_; }
   bool is_member(const Replica& peer) override;
   bool is_silent(const NodeId& node) const { return silent_.contains(node); }
@@ -243,6 +250,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   std::vector<FormerMembers::Known> read_members();
   FormerMembers recover_members();
   void note_members();
+  void note_roster();
   void tend_members();
   void record_members();
   void show_member(const NodeId& node);
@@ -346,6 +354,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   std::atomic<bool> lacks_former_majority_{false};
   std::atomic<mesh::Refusal> refusal_{mesh::Refusal::none};
   std::atomic<bool> has_wrong_clock_{false};
+  std::atomic<bool> is_upgraded_{false};
   mutable std::mutex names_mutex_;
   std::map<NodeId, std::string> names_;  // of members, also past ones (bounded)
 };

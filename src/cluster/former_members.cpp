@@ -55,7 +55,9 @@ std::optional<Known> known_from(const json::value& value) {
                .incarnation = *incarnation,
                .fate = static_cast<Fate>(fate - kFateWords.begin()),
                .since = from_unix_ms(*since),
-               .is_listed = listed != nullptr && *listed == true};
+               .is_listed = listed != nullptr && *listed == true,
+               .version = static_cast<uint16_t>(
+                   std::clamp<int64_t>(find_int(*node, "protocol").value_or(0), 0, UINT16_MAX))};
 }
 
 }  // namespace
@@ -79,6 +81,7 @@ Bytes FormerMembers::encode(const std::vector<Known>& nodes) {
                                 {"fate", to_string(one.fate)},
                                 {"since_ms", std::clamp<int64_t>(unix_ms(one.since), 0, store::kMaxTimeMs)},
                                 {"listed", one.is_listed}});
+    if (one.version > 1) list.back().as_object()["protocol"] = one.version;
   }
   json::object whole;
   whole["nodes"] = std::move(list);
@@ -240,6 +243,7 @@ void FormerMembers::member_up(const membership::NodeRecord& record, WallTime wal
   Known& one = at->second;
   one.member = {record.id, record.name, record.membership};
   one.incarnation = record.incarnation;
+  one.version = record.max_version;
   one.fate = Fate::member;
   one.since = wall;
   list(record.id, kNever);
@@ -303,7 +307,10 @@ void FormerMembers::merge(const Known& told) {
   Known& one = at->second;
   if (!is_new && (one.fate == Fate::member || !is_later_news(told, one))) return;
   const std::string label = told.label.empty() ? one.label : told.label;
+  // Earlier releases pass an entry on without its version.
+  const uint16_t version = told.incarnation == one.incarnation ? one.version : uint16_t{0};
   one = told;
+  one.version = std::max(told.version, version);
   one.label = label;
   news_.insert(id);
   if (one.fate == Fate::forgotten) stop_awaiting(id);
@@ -347,6 +354,13 @@ std::vector<Known> FormerMembers::gone() const {
   for (const auto& [id, one] : known_)
     if (one.fate != Fate::member && id != unknown) nodes.push_back(one);
   return nodes;
+}
+
+bool FormerMembers::all_speak(uint16_t version) const {
+  return std::ranges::all_of(known_, [version](const auto& each) {
+    const Known& one = each.second;
+    return one.version >= version || (one.fate != Fate::member && !one.is_absent());
+  });
 }
 
 std::vector<Known> FormerMembers::absent() const {

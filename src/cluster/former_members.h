@@ -48,7 +48,9 @@ class FormerMembers {
     Fate fate = Fate::member;
     WallTime since{};
     bool is_listed = false;  // a start waits for it
+    uint16_t version = 0;    // the highest of the protocol that this life speaks; 0: unknown
 
+    const std::string& label_or_name() const { return label.empty() ? member.name : label; }
     bool is_absent() const { return fate == Fate::former || fate == Fate::crashed || fate == Fate::hung; }
   };
   // Stands for whom a damaged list has named. It is awaited until this node has caught up with any member.
@@ -94,6 +96,7 @@ class FormerMembers {
   std::vector<Known> all() const;
   std::vector<Known> gone() const;    // all but the members, and unknown_members()
   std::vector<Known> absent() const;  // who may be serving, or may start again, without the latest writes
+  bool all_speak(uint16_t version) const;  // the members and the absent nodes
   // Of whom something has changed since the last call.
   std::set<NodeId> take_news() { return std::exchange(news_, {}); }
 

@@ -20,7 +20,8 @@ namespace kith::cluster {
 
 // What a node tells the members it speaks. The links' own version (mesh::kMaxVersion) is another number.
 inline constexpr uint16_t kLargeValuesVersion = 2;  // cache values above 60 KiB, and the messages for them
-inline constexpr uint16_t kProtocolVersion = kLargeValuesVersion;
+inline constexpr uint16_t kRelease04Version = 3;    // all that release 0.4.0 has added
+inline constexpr uint16_t kProtocolVersion = kRelease04Version;
 
 class Journal;
 class LinkTable;

@@ -56,6 +56,7 @@ Result<void> Node::build_clusters() {
         .cache_limits = cache_mib > 0 ? store::CacheLimits{cache_mib << 20} : store::CacheLimits{},
         .cookie_memory = config_.gateway.session.max_timeout,
         .doorkeeper = doorkeeper_,
+        .node_label = plane_ ? plane_->node_id() : std::string(),
     };
     Log log = log_.named(several ? "cluster " + entry.name : "cluster");
     KITH_TRY(auto opened, cluster::Cluster::open(journals_.with_node_key(entry), std::move(options), ports,

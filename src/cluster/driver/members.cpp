@@ -68,11 +68,17 @@ FormerMembers Cluster::recover_members() {
 
 // In a large cluster the list is long and changes often, and tend_members() is soon enough.
 void Cluster::note_members() {
-  for (const NodeId& node : former_.take_news()) {
+  const std::set<NodeId> news = former_.take_news();
+  if (!news.empty()) note_roster();
+  for (const NodeId& node : news) {
     show_member(node);
     members_file_.is_stale = true;
   }
   if (former_.size() <= kSmallCluster) record_members();
+}
+
+void Cluster::note_roster() {
+  is_upgraded_ = options_.max_version >= kRelease04Version && former_.all_speak(kRelease04Version);
 }
 
 void Cluster::tend_members() {
