@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 
+#include "cluster/agreed_clock.h"
 #include "cluster/calls.h"
 #include "cluster/clock_watch.h"
 #include "cluster/config.h"
@@ -97,6 +98,8 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   // Whether every node on the roster (roster.h) runs release 0.4.0 or later, so that its wire forms may be
   // used. False until this node has caught up, and again when an older node comes.
   bool is_upgraded() const { return phase() != Phase::syncing && is_upgraded_.load(); }
+  // This node's time, or the members' while its own is wrong.
+  WallTime agreed_now() const { return agreed_clock_.time(ports_.loop.wall_now(), ports_.loop.now()); }
   Standing standing(MonoTime now) const { return leadership_.standing(now); }
   bool fresh(MonoTime now) const { return !lacks_former_majority_ && leadership_.fresh(now); }
   state::SessionStore& sessions() { return *sessions_; }
@@ -312,7 +315,9 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   bool found_running_ = false;  // a member was ready when this node first saw it
   bool said_waiting_ = false;
   ClockWatch clocks_;
+  AgreedClock agreed_clock_{ports_.loop.wall_now(), ports_.loop.now()};
   MonoTime tell_time_at_{};
+  WallTime swept_at_ = ports_.loop.wall_now();
   std::vector<NodeId> homes_;  // ready members that can be asked, this node among them: ReplicatedCache
   bool pumping_ = false;
   bool pump_again_ = false;

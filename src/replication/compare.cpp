@@ -70,10 +70,17 @@ std::optional<Parts> Core::touched_since(const Vector& vector) const {
   return touched;
 }
 
+void Core::fetch_again(MonoTime now) {
+  fetches_again_ = true;
+  plan(now);
+}
+
 // The peer has what we lack, or we have what it lacks; it does the same with us. What a member makes up here,
 // it could have written as well.
 void Core::mend(MonoTime now) {
   for (auto& [node, peer] : peers_) {
+    if (peer.introduced && peer.caught_up && std::exchange(fetches_again_, false))
+      return begin_snapshot(peer, now, begin_of(0), end_of(kParts - 1));
     const auto parts = peer.comparison.diverged(config_.looks);
     if (!parts) continue;
     ++counters_.divergences;

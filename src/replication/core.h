@@ -182,6 +182,8 @@ class Core {
   // There is no ready member to learn from (this node is alone, or all start together): what the
   // present peers have is enough to be caught up. Has no effect later.
   void allow_founding(MonoTime now);
+  // The stores may have dropped marks and sessions that still count: takes a peer's, once there is one.
+  void fetch_again(MonoTime now);
 
   // Fails with protocol or limit: the sender is broken, drop the link. Without effect then, but for
   // ops that preceded the bad one. Messages of a peer that is not up are ignored.
@@ -462,6 +464,7 @@ class Core {
   bool partial_ = false;
   bool owing_ = false;  // states came since Settled
   bool had_input_ = false;
+  bool fetches_again_ = false;
   bool sums_wait_ = false;  // of some peer
   Counters counters_;
 };

@@ -106,8 +106,8 @@ KNOWN = [
         circumstances=["clock-ahead"],
         earlier=["replace-roots"],
     ),
-    Known("a-wrong-clock-drops-a-login", ["given"], ["session"], circumstances=["misread"]),
-    Known("a-wrong-clock-drops-a-logout", ["taken"], ["session"], ["log-out"], circumstances=["misread"]),
+    Known("a-wrong-clock-drops-a-login", ["given"], ["session"], circumstances=["previous-release", "misread"]),
+    Known("a-wrong-clock-drops-a-logout", ["taken"], ["session"], ["log-out"], circumstances=["previous-release", "misread"]),
     Known(
         "a-change-dated-in-the-future-is-hidden",
         ["given"],

@@ -57,6 +57,7 @@ void Cluster::on_event(const membership::Event& event) {
     silent_.erase(down->node);
     unconfirmed_.erase(down->node);
     clocks_.member_gone(down->node);
+    agreed_clock_.member_gone(down->node);
     judge_clock();
     admission_.member_gone(down->node);
     links_.forget(down->node);
@@ -93,7 +94,7 @@ void Cluster::note_merge(const store::Key& key, store::Merged merged) {
 }
 
 void Cluster::on_event(replication::Event event) {
-  WallTime now = ports_.loop.wall_now();
+  WallTime now = agreed_now();
   if (auto* apply = std::get_if<replication::Apply>(&event)) {
     const store::Merged merged = tables_.apply(apply->op, now);
     if (state_journal_ && is_news(apply->op.store, merged)) state_journal_->note(apply->op);

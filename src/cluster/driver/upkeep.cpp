@@ -24,7 +24,12 @@ constexpr Duration kRenewSpread = 200ms;
 }  // namespace
 
 void Cluster::housekeeping() {
-  const WallTime wall = ports_.loop.wall_now();
+  const WallTime wall = agreed_now();
+  // The clock was ahead while no member could outvote it, as when the journal was read.
+  if (wall + ClockWatch::kMost < std::exchange(swept_at_, wall)) {
+    replication_.fetch_again(ports_.loop.now());
+    pump();
+  }
   table_.sweep(wall);
   tables_.caches().sweep(wall);
   tables_.unread().sweep(wall);
@@ -89,6 +94,7 @@ void Cluster::hear_time(NodeId from, ByteView words) {
   if (!in.ok() || theirs > static_cast<uint64_t>(store::kMaxTimeMs)) return;
   const auto ahead =
       std::chrono::milliseconds(static_cast<int64_t>(theirs) - unix_ms(ports_.loop.wall_now()));
+  agreed_clock_.note(from, from_unix_ms(static_cast<int64_t>(theirs)), ports_.loop.now());
   if (clocks_.note(from, ahead)) {
     const char* what = ClockWatch::is_far(ahead)
                            ? "a member has another time than this node: one of the clocks is wrong"

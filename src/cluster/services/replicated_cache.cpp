@@ -34,23 +34,25 @@ Result<void> ReplicatedCache::check(std::string_view key, ByteView data) const {
                "the value is larger than 60 KiB, the limit until every member has been upgraded");
 }
 
+WallTime ReplicatedCache::agreed_now() const { return cluster_.agreed_now(); }
+
 Result<Dot> ReplicatedCache::set(store::CacheName name, Bytes data, std::optional<WallTime> expires) {
   KITH_TRY_VOID(check(name.key, data));
   if (cluster_.phase() == Phase::left) return Error(Code::unavailable, "this node has left the cluster");
   KITH_TRY(auto op, cluster_.tables().caches().set(std::move(name), std::move(data), expires,
-                                                   cluster_.loop().wall_now()));
+                                                   cluster_.agreed_now()));
   return cluster_.writes().append(std::move(op));
 }
 
 Result<Dot> ReplicatedCache::remove(const store::Key& key) {
   if (cluster_.phase() == Phase::left) return Error(Code::unavailable, "this node has left the cluster");
-  KITH_TRY(auto op, cluster_.tables().caches().remove(key, cluster_.loop().wall_now()));
+  KITH_TRY(auto op, cluster_.tables().caches().remove(key, cluster_.agreed_now()));
   return cluster_.writes().append(std::move(op));
 }
 
 Result<Dot> ReplicatedCache::clear(std::string_view space) {
   if (cluster_.phase() == Phase::left) return Error(Code::unavailable, "this node has left the cluster");
-  KITH_TRY(auto op, cluster_.tables().caches().clear(space, cluster_.loop().wall_now()));
+  KITH_TRY(auto op, cluster_.tables().caches().clear(space, cluster_.agreed_now()));
   return cluster_.writes().append(std::move(op));
 }
 

@@ -29,6 +29,7 @@ class ReplicatedCache {
   const store::CacheTable& table() const;
   bool covers(const Dot& position) const;
   runtime::Loop& loop() const;  // the control loop
+  WallTime agreed_now() const;  // as of the cluster
   // Whether this node has what the others had when it came: until then much is missing.
   bool ready() const;
   // Whether every member takes values above store::kMaxCacheDataV1.

@@ -107,7 +107,7 @@ runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::revoke(
     runtime::Loop& here, state::SessionKey key, state::EndReason reason, WallTime expires_hint,
     state::AckLevel level, MonoTime deadline) {
   auto make = [this, key, reason, expires_hint, level, deadline] {
-    const WallTime now = cluster_.loop().wall_now();
+    const WallTime now = cluster_.agreed_now();
     const state::SessionLookup before = cluster_.tables().sessions().get(key, now);
     // A record ends without a reason, which is how a state journal tells its tombstone from a session's.
     const bool is_record = before.record && state::is_mode_record(*before.record);

@@ -57,7 +57,7 @@ runtime::Task<Result<Bytes>> SeenIds::decide(Bytes request) {
     co_return Error(Code::protocol, "malformed claim");
   if (!homes_.ready()) co_return Error(Code::unavailable, "the node that decides has yet to catch up");
   runtime::Loop& loop = homes_.loop();
-  const WallTime now = loop.wall_now(), until = from_unix_ms(static_cast<int64_t>(until_ms));
+  const WallTime now = homes_.agreed_now(), until = from_unix_ms(static_cast<int64_t>(until_ms));
   if (until > now + kLongest) co_return Error(Code::invalid, "nothing is remembered for so long");
   // What is over may have been forgotten.
   const bool over = until + store::kTombstoneGrace <= now;

@@ -93,12 +93,12 @@ SingleFlight::SingleFlight(Cluster& cluster) : cluster_(cluster) {
 }
 
 std::optional<Flight> SingleFlight::find(const std::string& name) const {
-  const auto view = cluster_.cache().table().get(key_of(name), cluster_.loop().wall_now());
+  const auto view = cluster_.cache().table().get(key_of(name), cluster_.agreed_now());
   return view ? Flight::decode(view.value->data) : std::nullopt;
 }
 
 bool SingleFlight::is_running(const Flight& flight) const {
-  return flight.state == State::running && cluster_.loop().wall_now() < flight.until &&
+  return flight.state == State::running && cluster_.agreed_now() < flight.until &&
          cluster_.is_member(flight.holder);
 }
 
@@ -126,7 +126,7 @@ runtime::Task<Result<Bytes>> SingleFlight::decide(NodeId from, Bytes bytes) {
   }
   if (news) {
     runtime::Loop& loop = cluster_.loop();
-    const WallTime keep_until = std::max(flight->until, loop.wall_now()) + kRemembered;
+    const WallTime keep_until = std::max(flight->until, cluster_.agreed_now()) + kRemembered;
     auto written = cluster_.cache().set({std::string(kSpace), question->name}, flight->encode(), keep_until);
     if (!written) co_return std::move(written).error();
     // So that it is known to whoever decides next, should this node go. Late it counts all the same.
@@ -140,7 +140,7 @@ runtime::Task<Result<Bytes>> SingleFlight::decide(NodeId from, Bytes bytes) {
 bool SingleFlight::give_turn(const FlightQuestion& question, const Replica& to,
                              std::optional<Flight>& flight) {
   if (flight && (is_running(*flight) || answers(*flight, question.number))) return false;
-  const WallTime now = cluster_.loop().wall_now();
+  const WallTime now = cluster_.agreed_now();
   const uint64_t fresh = (static_cast<uint64_t>(unix_ms(now)) << 20 | random() >> 44) % kMaxNumber;
   const uint64_t above = std::max(question.number, flight ? flight->number : 0);
   flight = Flight{State::running, std::max(fresh, above + 1), question.token, to, now + question.hold, {}};

@@ -103,7 +103,7 @@ bool writes(const Item& item) { return place_of(*item.command, item.args) != Pla
 // The most that a command which changes something replies is the value that was there.
 bool has_room_for_reply(ReplicatedCache& cache, const Terms& terms, const Item& item, size_t room) {
   if (room >= store::kMaxCacheData + kAroundValue) return true;
-  const Keyspace keys(cache.table(), terms.name, item.database, cache.loop().wall_now());
+  const Keyspace keys(cache.table(), terms.name, item.database, cache.agreed_now());
   const auto held = keys.get(item.args.size() > 1 ? item.args[1] : "");
   return room >= std::max(store::kMaxCacheDataV1, held ? held.value->data.size() : 0) + kAroundValue;
 }
@@ -114,7 +114,7 @@ bool has_room_for_reply(ReplicatedCache& cache, const Terms& terms, const Item& 
 Outcome carry_out(ReplicatedCache& cache, const Terms& terms, Items items, size_t max_bytes) {
   Outcome out;
   for (const Batch::Watched& each : terms.watched) {
-    const Keyspace keys(cache.table(), terms.name, each.database, cache.loop().wall_now());
+    const Keyspace keys(cache.table(), terms.name, each.database, cache.agreed_now());
     if (keys.last_written(each.key) == each.seen) continue;
     out.failure = kChanged;
     return out;
@@ -129,7 +129,7 @@ Outcome carry_out(ReplicatedCache& cache, const Terms& terms, Items items, size_
                      : full) {
       reply.error(kTooMuch);
     } else {
-      Keyspace keys(cache, terms.name, item.database, cache.loop().wall_now());
+      Keyspace keys(cache, terms.name, item.database, cache.agreed_now());
       keys.steps() = steps;
       item.command->run(keys, item.args, reply);
       steps = keys.steps();

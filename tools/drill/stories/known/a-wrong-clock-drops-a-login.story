@@ -1,4 +1,5 @@
 topology init
+parts releases
 set-clock c ahead
 log-in ann b
 correct-clock

@@ -1,0 +1,8 @@
+topology init
+log-in ann a
+log-in bob a
+set-clock c ahead
+stop c
+start c
+log-out bob b
+correct-clock

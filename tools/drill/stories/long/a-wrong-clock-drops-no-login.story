@@ -1,0 +1,4 @@
+topology init
+set-clock c ahead
+log-in ann b
+correct-clock
