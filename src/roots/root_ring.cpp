@@ -124,6 +124,19 @@ void RootRing::drop_ended(WallTime now) {
   for (const std::string& id : ended) drop(id, now);
 }
 
+void RootRing::drop_unwanted(WallTime now) {
+  drop_ended(WallTime());
+  while (roots().size() > kMaxKeptRoots && roots().front().epoch > 0) drop(roots().back().id, now);
+}
+
+std::vector<crypto::Secret> RootRing::keys_beside(const std::vector<crypto::Secret>& accepted) const {
+  std::vector<crypto::Secret> keys;
+  for (const Root& root : roots())
+    if (end_of(root) != WallTime() && std::ranges::find(accepted, root.secret) == accepted.end())
+      keys.push_back(root.secret);
+  return keys;
+}
+
 void RootRing::drop(const std::string& id, WallTime now) {
   const rows::RowPtr former = table_.find(kind_, id).row;
   table_.merge(std::make_shared<const rows::Row>(

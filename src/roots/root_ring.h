@@ -18,6 +18,8 @@ inline constexpr rows::Kind kCookieRoots{13};   // cookies, codes, client ids an
 inline constexpr rows::Kind kSealingRoots{14};  // the credentials in rows
 // Each accepted root costs a trial for a bad cookie, and the OpenID provider some RSA keys.
 inline constexpr size_t kMaxCookieRoots = 16;
+// With those that have ended and still open stored values: five years of monthly replacements.
+inline constexpr size_t kMaxKeptRoots = 64;
 
 struct Root {
   crypto::Secret secret;
@@ -53,6 +55,11 @@ class RootRing {
   void replace(Root times);
   // Deletes the rows of those that have ended, and their secrets with them.
   void drop_ended(WallTime now);
+  // Deletes those that were ended at once, and the oldest beyond kMaxKeptRoots. A deletion reaches every
+  // member, so no clock has a say in it.
+  void drop_unwanted(WallTime now);
+  // Those that are not among `accepted`, and were not ended at once.
+  std::vector<crypto::Secret> keys_beside(const std::vector<crypto::Secret>& accepted) const;
 
  private:
   void drop(const std::string& id, WallTime now);

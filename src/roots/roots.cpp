@@ -207,7 +207,7 @@ void Roots::tend() {
     if (holding.cluster != nullptr) tend_cluster(name, holding);
   bool is_busy = false;
   for (auto& [name, holding] : holdings_) {
-    holding.cookies.drop_ended(ports_.loop.wall_now());
+    holding.cookies.drop_unwanted(ports_.loop.wall_now());
     if (holding.cookie_keys) publish_cookie_keys(holding);
     is_busy = is_busy || (holding.holders && holding.holders->is_due_within(kTendRoots));
   }
@@ -249,14 +249,14 @@ void Roots::tend_cluster(const std::string& name, Holding& holding) {
     same_times.secret = random_secret(ports_.entropy);
     own.replace(std::move(same_times));
   }
-  holding.cookies.drop_ended(ports_.loop.wall_now());
+  holding.cookies.drop_unwanted(ports_.loop.wall_now());
   holding.holders->tend();
 }
 
 // Until the cluster has a root, and where the roots would not last or not be known to all, the configured
 // keys decide as they do in earlier releases. What they give then is remembered.
 void Roots::publish_cookie_keys(Holding& holding) {
-  const WallTime now = ports_.loop.wall_now();
+  const WallTime now = holding.cluster != nullptr ? holding.cluster->agreed_now() : ports_.loop.wall_now();
   state::CookieKeys::List derived;
   bool follows = false;
   if (holding.cluster != nullptr) derived = holding.cluster->keys().derived_cookie_keys();
@@ -274,6 +274,7 @@ void Roots::publish_cookie_keys(Holding& holding) {
   state::CookieKeys::List keys =
       holding.cookies.keys_at(now, kMaxCookieRoots, follows ? derived.front() : crypto::Secret());
   if (keys.empty()) keys = std::move(derived);
+  holding.cookie_keys->set_ended(holding.cookies.keys_beside(keys));
   if (!keys.empty() && keys != *holding.cookie_keys->current()) holding.cookie_keys->set(std::move(keys));
 }
 
@@ -374,7 +375,7 @@ Result<std::vector<std::string>> Roots::replace(Replacement how) {
                    "upgrade these members first, whose release has no root secrets: " + in_words(outdated));
     left_behind.insert(left_behind.end(), outdated.begin(), outdated.end());
   }
-  const WallTime now = ports_.loop.wall_now();
+  const WallTime now = exchanges_.empty() ? ports_.loop.wall_now() : exchanges_.begin()->first->agreed_now();
   const auto later = [](WallTime from, Duration by) { return from_unix_ms(unix_ms(from) + (by / 1ms)); };
   // "At once" is no time of day, so that it holds on a node whose clock is behind.
   const WallTime signs_from = how.publish > 0s ? later(now, how.publish) : WallTime();

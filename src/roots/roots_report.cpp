@@ -30,7 +30,8 @@ json::array Roots::describe() const {
     if (holding.cookie_keys) {
       const auto keys = holding.cookie_keys->current();
       for (const Root& root : holding.cookies.roots())
-        add(name, "signing", root, root.secret == keys->front(), holding.cookies.end_of(root));
+        if (const auto ends = holding.cookies.end_of(root); !ends || *ends > ports_.loop.wall_now())
+          add(name, "signing", root, root.secret == keys->front(), ends);
     }
     if (&holding != holding_of_rows_) continue;
     const auto keys = rows_->sealing_keys();

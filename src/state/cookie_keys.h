@@ -40,9 +40,20 @@ class CookieKeys {
     generation_.fetch_add(1, std::memory_order_release);
   }
 
+  // Keys that a routine replacement has ended. They verify nothing, and open only what is stored for long.
+  List ended() const {
+    std::lock_guard lock(mutex_);
+    return ended_;
+  }
+  void set_ended(List keys) {
+    std::lock_guard lock(mutex_);
+    ended_ = std::move(keys);
+  }
+
  private:
   mutable std::mutex mutex_;
   std::shared_ptr<const List> keys_;
+  List ended_;
   size_t retired_count_ = 0;
   std::atomic<uint64_t> generation_{0};
 };

@@ -167,6 +167,17 @@ class SigningKeys(RootsTest):
         self.replace(provider.nodes[0], "--now")
         self.assertFalse(self.is_client(provider, client, provider.nodes[2]))
 
+    def test_a_registered_client_outlives_the_end_of_its_root_but_not_a_leak(self):
+        provider = self.provider("node")
+        (node,) = provider.nodes
+        before, client = self.published(node), self.register()
+        self.replace(node, "--publish", "0s", "--keep", "1ms")
+        wait_until(lambda: not self.published(node) & before, 20, "the old root ends")
+        node.kill()
+        self.assertTrue(self.is_client(provider, client, node.start()))
+        self.replace(node, "--now")
+        self.assertFalse(self.is_client(provider, client, node))
+
     def test_a_replacement_is_published_then_signs_and_then_ends_the_old_tokens(self):
         provider = self.provider("cluster")
         a, _, c = provider.nodes

@@ -103,7 +103,7 @@ KNOWN = [
         ["given"],
         ["session", "MCP account"],
         steps=["jump-clock", "set-clock", "replace-roots"],
-        circumstances=["clock-ahead"],
+        circumstances=["previous-release", "clock-ahead"],
         earlier=["replace-roots"],
     ),
     Known("a-wrong-clock-drops-a-login", ["given"], ["session"], circumstances=["previous-release", "misread"]),

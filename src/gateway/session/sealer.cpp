@@ -4,6 +4,21 @@
 #include "crypto/hash.h"
 
 namespace kith::gateway {
+namespace {
+
+std::optional<Bytes> open_with_any(const std::vector<crypto::Secret>& keys, std::string_view text,
+                                   std::string_view bound, size_t max_text) {
+  if (text.size() > max_text) return std::nullopt;
+  auto sealed = unbase64url(text);
+  if (!sealed) return std::nullopt;
+  for (const crypto::Secret& key : keys) {
+    auto plain = crypto::aead_open(key, *sealed, as_bytes(bound));
+    if (plain) return std::move(*plain);
+  }
+  return std::nullopt;
+}
+
+}  // namespace
 
 const std::vector<crypto::Secret>& PurposeKeys::get() const {
   const uint64_t generation = source_->generation();
@@ -17,6 +32,12 @@ const std::vector<crypto::Secret>& PurposeKeys::get() const {
   return keys_;
 }
 
+std::vector<crypto::Secret> PurposeKeys::ended() const {
+  std::vector<crypto::Secret> keys = source_->ended();
+  for (crypto::Secret& key : keys) key = crypto::hkdf(key.reveal(), {}, purpose_, crypto::kAeadKeySize);
+  return keys;
+}
+
 std::string Sealer::seal(ByteView plain, std::string_view bound) {
   crypto::AeadNonce nonce;
   entropy_.fill(nonce);
@@ -24,14 +45,13 @@ std::string Sealer::seal(ByteView plain, std::string_view bound) {
 }
 
 std::optional<Bytes> Sealer::open(std::string_view text, std::string_view bound, size_t max_text) const {
-  if (text.size() > max_text) return std::nullopt;
-  auto sealed = unbase64url(text);
-  if (!sealed) return std::nullopt;
-  for (const crypto::Secret& key : keys_.get()) {
-    auto plain = crypto::aead_open(key, *sealed, as_bytes(bound));
-    if (plain) return std::move(*plain);
-  }
-  return std::nullopt;
+  return open_with_any(keys_.get(), text, bound, max_text);
+}
+
+std::optional<Bytes> Sealer::open_stored(std::string_view text, std::string_view bound,
+                                         size_t max_text) const {
+  if (auto plain = open(text, bound, max_text)) return plain;
+  return open_with_any(keys_.ended(), text, bound, max_text);
 }
 
 }  // namespace kith::gateway

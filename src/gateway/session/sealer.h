@@ -25,6 +25,7 @@ class PurposeKeys {
   // The first signs and seals, all verify and open. Valid until the next call.
   const std::vector<crypto::Secret>& get() const;
   uint64_t generation() const { return generation_; }  // of what get() gave last; never 0 after it
+  std::vector<crypto::Secret> ended() const;           // of state::CookieKeys::ended
 
  private:
   std::shared_ptr<const state::CookieKeys> source_;
@@ -45,6 +46,10 @@ class Sealer {
   std::string seal(ByteView plain, std::string_view bound);
   // nullopt for anything that we did not seal for this purpose and name.
   std::optional<Bytes> open(std::string_view text, std::string_view bound, size_t max_text = kMaxText) const;
+  // Also with keys that a routine replacement has ended. For a value that has to outlast them, and with which
+  // a thief of such a key gains nothing by forging it.
+  std::optional<Bytes> open_stored(std::string_view text, std::string_view bound,
+                                   size_t max_text = kMaxText) const;
 
  private:
   PurposeKeys keys_;

@@ -108,8 +108,6 @@ class RootWorld final : public Storm<RootNode> {
     crash_all();
   }
 
-  // KNOWN FAULT: the clocks of a storm are right to 200 ms, since any node deletes a root that has ended by
-  // its own clock. True while that is so.
   bool a_wrong_clock_ends_a_root() {
     begin();
     nodes_[2].host().wall_offset = 48h;
@@ -223,8 +221,8 @@ TEST(ProtocolScenarios, ANewRootNeverReachesAMemberWithOnlyAFormerKey) {
   sim::for_each_seed([](uint64_t seed) { RootWorld(seed).run_with_thief(); });
 }
 
-TEST(KnownFaults, OneWrongClockEndsARootForEverybody) {
-  EXPECT_TRUE(RootWorld(1).a_wrong_clock_ends_a_root());
+TEST(ProtocolScenarios, OneWrongClockEndsNoRootForTheOthers) {
+  EXPECT_FALSE(RootWorld(1).a_wrong_clock_ends_a_root());
 }
 
 }  // namespace

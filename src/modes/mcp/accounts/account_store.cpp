@@ -142,7 +142,7 @@ runtime::Task<bool> AccountStore::catch_up(const AccountRecord& record, Dot posi
 std::optional<Account> open_account(const AccountRecord& record, const gateway::Sealer& sealer) {
   if (!record.has_account()) return std::nullopt;
   const std::optional<Bytes> plain =
-      sealer.open(record.sealed, seal_binding(record.key), store::kMaxSessionBody);
+      sealer.open_stored(record.sealed, seal_binding(record.key), store::kMaxSessionBody);
   if (!plain) return std::nullopt;
   const Result<json::value> parsed = parse_json(as_text(*plain));
   if (!parsed || !parsed->is_object()) return std::nullopt;

@@ -77,7 +77,7 @@ std::shared_ptr<Client> derive_client(const Client& terms, std::string id, Clien
 std::shared_ptr<const Client> open_registered_client(const Services& services, const Client& terms,
                                                      const std::string& id) {
   const std::optional<Bytes> plain =
-      services.sealer.open(std::string_view(id).substr(kRegisteredPrefix.size()), kRegistrationBinding);
+      services.sealer.open_stored(std::string_view(id).substr(kRegisteredPrefix.size()), kRegistrationBinding);
   if (!plain) return nullptr;
   Reader in(*plain);
   ClientMetadata metadata;

@@ -1,4 +1,5 @@
 topology init
+parts releases
 log-in ann a
 replace-roots a
 jump-clock c

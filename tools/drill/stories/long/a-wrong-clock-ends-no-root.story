@@ -1,0 +1,4 @@
+topology init
+log-in ann a
+replace-roots a
+jump-clock c
