@@ -96,6 +96,7 @@ Result<void> Pull::take_piece(ByteView response) {
 }
 
 void Pull::take(Entry entry) {
+  if (on_offer_) on_offer_(entry.row);
   if (entry.is_whole()) return merge(std::move(entry.row));
   const Table::Slot held = table_.find(entry.row.kind, entry.row.id);
   auto version = [](const Row& row) { return std::tie(row.generation, row.state, row.stamp); };

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -18,6 +19,9 @@ class Pull {
   Pull(Table& table, std::vector<Kind> kinds) : table_(table), kinds_(std::move(kinds)) {}
   // Merges a push, and fetches the long bodies that it only announces.
   Pull(Table& table, Push push);
+
+  // Sees each version that the peer offers from now on, also one that loses. Its body may be missing.
+  void on_offer(std::function<void(const Row&)> see) { on_offer_ = std::move(see); }
 
   // nullopt when nothing is left to do.
   std::optional<Bytes> next_request();
@@ -45,6 +49,7 @@ class Pull {
   std::string after_;          // the last id that came of the first of them
   std::deque<Entry> partial_;  // rows whose bodies are still to come
   std::vector<RowPtr> merged_;
+  std::function<void(const Row&)> on_offer_;
   bool is_complete_ = true;
 };
 

@@ -255,6 +255,7 @@ runtime::Task<Result<void>> Replicator::compare_and_pull(NodeId id) {
   is_pulling_ = store_ != nullptr;
   const uint64_t before = repaired_rows_;
   rows::Pull pull(table_, rows::differing_kinds(table_.digests(), offered));
+  if (store_ != nullptr) pull.on_offer([this](const rows::Row& row) { store_->note_offered(row); });
   const Result<void> pulled = co_await run_pull(id, pull, true);
   if (pulled && store_ != nullptr) store_->note_pulled(info, theirs.digests);
   on_summary_(info, false);
@@ -287,6 +288,14 @@ runtime::Task<Result<void>> Replicator::run_pull(NodeId id, rows::Pull& pull, bo
   co_return Result<void>();
 }
 
+// Only the member's version of a rewritten row tells what that row has replaced, and ours would overwrite it.
+// Two nodes that have both lost rows must not wait for each other.
+bool Replicator::has_to_pull_first(const NodeId& id) const {
+  if (store_ == nullptr || store_->loss().rewritten.empty()) return false;
+  const auto found = peers_.find(id);
+  return found != peers_.end() && !found->second.was_pulled && !found->second.info.contains("lost_kinds");
+}
+
 runtime::Task<Result<Bytes>> Replicator::respond(NodeId from, Bytes message) {
   KITH_CO_TRY(rows::Request request, rows::decode_request(message));
   if (const auto* theirs = std::get_if<rows::Summary>(&request)) {
@@ -300,7 +309,8 @@ runtime::Task<Result<Bytes>> Replicator::respond(NodeId from, Bytes message) {
     }
     co_return rows::encode(summary(true));
   }
-  if (!guard_.may_hand_out()) co_return Error(Code::unavailable, "the rows are changing");
+  const bool is_push = std::holds_alternative<rows::Push>(request);
+  if (!guard_.may_hand_out() || (!is_push && has_to_pull_first(from))) co_return Error(Code::unavailable, "the rows are changing");
   if (const auto* leaves = std::get_if<rows::LeavesRequest>(&request))
     co_return rows::respond(table_, *leaves);
   if (const auto* fetch = std::get_if<rows::FetchRequest>(&request)) co_return rows::respond(table_, *fetch);
@@ -329,7 +339,7 @@ runtime::Task<Result<Bytes>> Replicator::take_push(NodeId from, rows::Push pushe
 }
 
 runtime::Task<void> Replicator::push(NodeId id, std::shared_ptr<Spreading> spreading) {
-  bool is_confirmed = true;
+  bool is_confirmed = !has_to_pull_first(id);
   for (size_t i = 0; i < spreading->messages.size() && is_confirmed; ++i) {
     if (i > 0) spreading->progress.notify_all();
     runtime::Task<Result<Bytes>> asking = ask(id, spreading->messages[i]);

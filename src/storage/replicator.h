@@ -92,6 +92,7 @@ class Replicator {
   void start_exchanges();
   void check_readiness();
   bool lacks_rows() const;
+  bool has_to_pull_first(const NodeId& id) const;
   rows::Summary summary(bool is_reaction) const;
   rows::Digests shared_with(const Peer& peer, rows::Digests digests) const;
   Duration recheck_delay(const Peer& peer) const;

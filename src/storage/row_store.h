@@ -87,6 +87,7 @@ class RowStore final : public state::Rows {
   bool take_told_loss(const json::object& info, std::string cause);  // true: it has shut a kind
   // Of a backup, for each kind of which this store has no rows. is_database: its rows are the backup's.
   void take_backup_loss(RowLoss loss, bool is_database);
+  void note_offered(const rows::Row& row);  // by a member, whether or not it wins
   // After all of a member's rows were pulled: reopens the kinds that it makes up for.
   void note_pulled(const json::object& info, const rows::Digests& digests);
   // After a backup's rows were written: reopens the kinds of which it has exactly what the database had.
@@ -115,6 +116,7 @@ class RowStore final : public state::Rows {
   void reopen(const std::function<bool(rows::Kind kind, const Tally& expected)>& is_made_up,
               std::string_view why);
   void expect_also(const rows::Row& row);
+  void record_expected(rows::Kind kind);
   void reopen_complete_kinds();
   runtime::Task<void> expire_audit();
 

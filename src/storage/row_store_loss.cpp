@@ -12,14 +12,21 @@ void RowStore::shut(const RowLoss& loss) {
   needs_checkpoint_ = true;
 }
 
-// Of a row that is about to be merged. A change since the loss must not pass for one that was lost.
+// Of a row that is about to be merged.
 void RowStore::expect_also(const rows::Row& row) {
   const rows::RowPtr former = table_.find(row.kind, row.id).row;
   if (unix_ms(row.updated()) < loss_.since_ms || (former && !rows::wins(row, *former))) return;
-  Tally& expected = loss_.kinds.at(row.kind);
-  if (former) expected.remove(*former, 0);
-  expected.add(row, 0);
-  recorded_loss_.kinds[row.kind] = expected;
+  loss_.expect_also(row, former.get());
+  record_expected(row.kind);
+}
+
+void RowStore::note_offered(const rows::Row& row) {
+  if (loss_.note_offered(row)) record_expected(row.kind);
+}
+
+void RowStore::record_expected(rows::Kind kind) {
+  recorded_loss_.kinds[kind] = loss_.kinds.at(kind);
+  recorded_loss_.rewritten = loss_.rewritten;
   needs_checkpoint_ = true;
 }
 
@@ -27,6 +34,7 @@ void RowStore::reopen(const std::function<bool(rows::Kind, const Tally&)>& is_ma
   const size_t count =
       std::erase_if(loss_.kinds, [&](const auto& each) { return is_made_up(each.first, each.second); });
   if (count == 0) return;
+  std::erase_if(loss_.rewritten, [this](const RewrittenRow& row) { return !loss_.kinds.contains(row.kind); });
   shut_kinds_ = loss_.mask();
   needs_checkpoint_ = true;
   log_.info("kinds of rows that were shut are open again",

@@ -36,6 +36,30 @@ Tallies tallies_in(const json::value* list) {
   return tallies;
 }
 
+json::array rewritten_to_json(const std::vector<RewrittenRow>& rewritten) {
+  json::array list;
+  for (const auto& [kind, position, replaced, first_stamp, last_stamp] : rewritten)
+    list.push_back(json::array{static_cast<uint64_t>(kind), position, replaced[0], replaced[1], replaced[2],
+                               replaced[3], first_stamp, last_stamp});
+  return list;
+}
+
+std::vector<RewrittenRow> rewritten_in(const json::array& list) {
+  std::vector<RewrittenRow> rewritten;
+  for (const json::value& entry : list) {
+    if (!entry.is_array() || rewritten.size() == RewrittenRow::kMost) continue;
+    const auto at = [&entry](size_t i) { return to_uint(entry.get_array().if_contains(i)).value_or(0); };
+    rewritten.push_back({static_cast<rows::Kind>(at(0)), at(1), {at(2), at(3), at(4), at(5)}, at(6), at(7)});
+  }
+  return rewritten;
+}
+
+RewrittenRow* find_rewritten(std::vector<RewrittenRow>& rewritten, const rows::Row& row) {
+  for (RewrittenRow& one : rewritten)
+    if (one.kind == row.kind && one.position == rows::position_of(row.id)) return &one;
+  return nullptr;
+}
+
 }  // namespace
 
 void Tally::add(const rows::Row& row, uint64_t fingerprint) {
@@ -60,11 +84,37 @@ void RowLoss::add(const RowLoss& more) {
   if (more.kinds.empty()) return;
   since_ms = more.since_ms;
   cause = more.cause;
+  if (kinds.empty()) rewritten = more.rewritten;
   for (const auto& [kind, tally] : more.kinds) {
     const auto [known, is_new] = kinds.try_emplace(kind, tally);
     if (!is_new && known->second != tally)
       known->second = {0, std::max(known->second.progress, tally.progress)};
   }
+}
+
+void RowLoss::expect_also(const rows::Row& row, const rows::Row* former) {
+  Tally& expected = kinds.at(row.kind);
+  if (former != nullptr) expected.remove(*former, 0);
+  expected.add(row, 0);
+  if (RewrittenRow* known = find_rewritten(rewritten, row)) {
+    known->last_stamp = row.stamp;
+  } else if (rewritten.size() < RewrittenRow::kMost) {
+    const auto replaced = former != nullptr ? version_of(*former) : Tally().progress;
+    rewritten.push_back({row.kind, rows::position_of(row.id), replaced, row.stamp, row.stamp});
+  }
+}
+
+bool RowLoss::note_offered(const rows::Row& row) {
+  RewrittenRow* known = find_rewritten(rewritten, row);
+  if (known == nullptr || !kinds.contains(row.kind)) return false;
+  const std::array<uint64_t, 4> version = version_of(row);
+  const bool is_own = row.stamp >= known->first_stamp && row.stamp <= known->last_stamp;
+  if (is_own || row.created_ms > since_ms || version <= known->replaced) return false;
+  std::array<uint64_t, 4>& expected = kinds[row.kind].progress;
+  for (size_t i = 0; i < expected.size(); ++i)
+    expected[i] = std::max(expected[i] + known->replaced[i], version[i]) - version[i];
+  known->replaced = version;
+  return true;
 }
 
 uint64_t RowLoss::mask() const {
@@ -78,7 +128,8 @@ RowWitness RowWitness::of(const json::object& statement) {
           .checkpoint = static_cast<int64_t>(find_uint(statement, "checkpoint").value_or(0)),
           .loss = {.since_ms = static_cast<int64_t>(find_uint(statement, "lost_ms").value_or(0)),
                    .cause = std::string(find_string(statement, "cause")),
-                   .kinds = tallies_in(find(statement, "lost"))}};
+                   .kinds = tallies_in(find(statement, "lost")),
+                   .rewritten = rewritten_in(array_at(statement, "rewritten"))}};
 }
 
 json::object RowWitness::to_json() const {
@@ -89,6 +140,7 @@ json::object RowWitness::to_json() const {
   statement["lost"] = tallies_to_json(loss.kinds);
   statement["lost_ms"] = loss.since_ms;
   statement["cause"] = loss.cause;
+  if (!loss.rewritten.empty()) statement["rewritten"] = rewritten_to_json(loss.rewritten);
   return statement;
 }
 

@@ -7,6 +7,7 @@
 
 #include <array>
 #include <map>
+#include <vector>
 
 #include "base/json.h"
 #include "rows/table.h"
@@ -25,13 +26,30 @@ using Tallies = std::map<rows::Kind, Tally>;
 
 Tally tally_of(const rows::Table& table, rows::Kind kind);
 
+// A row that this node has written while its kind was shut. The write may have replaced a lost version, which
+// the expected tally then counts as well.
+struct RewrittenRow {
+  static constexpr size_t kMost = 32;  // that the witness has room for
+
+  rows::Kind kind{};
+  uint64_t position = 0;
+  std::array<uint64_t, 4> replaced{};  // the latest earlier version that is known, as a tally's progress
+  uint64_t first_stamp = 0, last_stamp = 0;  // of this node's writes
+  bool operator==(const RewrittenRow&) const = default;
+};
+
 struct RowLoss {
   int64_t since_ms = 0;  // when it was found
   std::string cause;
   Tallies kinds;  // what each should have; empty: nothing is lost
+  std::vector<RewrittenRow> rewritten{};
 
   // A kind that loses rows a second time has no known digest any more.
   void add(const RowLoss& more);
+  // A change since the loss must not pass for one that was lost. former: null if the table has none.
+  void expect_also(const rows::Row& row, const rows::Row* former);
+  // A member has this version. True if that shows which version such a change has replaced.
+  bool note_offered(const rows::Row& row);
   uint64_t mask() const;  // a bit for each kind
   bool operator==(const RowLoss&) const = default;
 };

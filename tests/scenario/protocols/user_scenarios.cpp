@@ -91,7 +91,6 @@ class UserWorld final : public Storm<UserNode> {
     UserNode& node = nodes_[at];
     const std::string subject = "user-" + std::to_string(pick(4)), key = users::user_key("idp", subject);
     const std::string number = std::to_string(++writes_);
-    has_written_while_shut_ |= refuses_all(node);
     if (!is_plain && pick(4) == 0) {
       note(subject + " logs in at " + node.name());
       const users::UserRecord record{.connector = "idp", .subject = subject, .name = number};
@@ -154,8 +153,7 @@ class UserWorld final : public Storm<UserNode> {
     if (run_until([&] { return std::ranges::none_of(nodes_, has_loss); }, 10s)) return;
     const bool is_lost_for_good = !std::ranges::all_of(
         before_damage_, [this](const rows::RowPtr& row) { return has_row(nodes_[0], *row); });
-    // KNOWN FAULT: a node that writes a row which it has lost expects both versions, so no member has enough.
-    ASSERT_TRUE(is_lost_for_good || has_written_while_shut_ || std::ranges::all_of(nodes_, has_loss))
+    ASSERT_TRUE(is_lost_for_good || std::ranges::all_of(nodes_, has_loss))
         << "a member does not make up for the loss\n"
         << story_;
     note("the loss is accepted");
@@ -166,7 +164,7 @@ class UserWorld final : public Storm<UserNode> {
   }
 
   int writes_ = 0;
-  bool has_damage_ = false, has_written_while_shut_ = false;
+  bool has_damage_ = false;
   std::vector<rows::RowPtr> before_damage_;
 };
 
@@ -174,8 +172,8 @@ TEST(ProtocolScenarios, AUsersStatusHoldsUnderCrashesPartitionsAndOldOrDamagedDi
   sim::for_each_seed([](uint64_t seed) { UserWorld(seed).run(); });
 }
 
-TEST(KnownFaults, AWriteBesideALossKeepsTheNodeShut) {
-  EXPECT_TRUE(UserWorld(1).a_write_beside_a_loss_keeps_the_node_shut());
+TEST(ProtocolScenarios, AMemberMakesUpForALossAlsoAfterALostRowWasWrittenAgain) {
+  EXPECT_FALSE(UserWorld(1).a_write_beside_a_loss_keeps_the_node_shut());
 }
 
 TEST(ProtocolScenarios, ASeedOfUsersReplays) {
