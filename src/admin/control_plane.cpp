@@ -5,6 +5,7 @@
 #include "admin/backup/backups.h"
 #include "admin/configuration_kind.h"
 #include "admin/losses.h"
+#include "admin/row_changes.h"
 #include "base/text.h"
 #include "identity/connectors/continuity/failover_row.h"
 
@@ -159,13 +160,16 @@ void ControlPlane::announce(const storage::AuditEntry& entry) {
 runtime::Task<Result<json::object>> ControlPlane::write(std::vector<rows::RowPtr> rows, Caller caller,
                                                         std::string action, std::string target) {
   const storage::AuditEntry entry = store_->audit_entry(caller.name, caller.client_ip, action, target);
-  runtime::Task<Result<void>> writing = store_->write(rows, entry);
-  KITH_CO_TRY_VOID(co_await std::move(writing));
+  const bool stands = takes_access_away(*this, rows, action);
+  runtime::Task<Result<void>> writing = stands ? store_->take_away(rows, entry) : store_->write(rows, entry);
+  const Result<void> saved = co_await std::move(writing);
+  if (!saved && !stands) co_return saved.error();
   std::vector<std::string> waiting_for;
   if (replicator_ && !rows.empty()) {
     runtime::Task<std::vector<std::string>> spreading = replicator_->spread(std::move(rows));
     waiting_for = co_await std::move(spreading);
   }
+  if (!saved) waiting_for.push_back(node_id());
   announce(entry);
   json::object confirmation;
   confirmation["confirmed"] = waiting_for.empty();
@@ -176,9 +180,9 @@ runtime::Task<Result<json::object>> ControlPlane::write(std::vector<rows::RowPtr
 runtime::Task<void> ControlPlane::audit(Caller caller, std::string action, std::string target) {
   const storage::AuditEntry entry = store_->audit_entry(caller.name, caller.client_ip, action, target);
   announce(entry);
-  // The store logs a failure, and the log has the entry then.
   runtime::Task<Result<void>> writing = store_->write({}, entry);
-  (void)co_await std::move(writing);
+  const Result<void> saved = co_await std::move(writing);
+  if (!saved) store_->audit_later(entry);
 }
 
 }  // namespace kith::admin

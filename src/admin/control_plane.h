@@ -67,7 +67,7 @@ class ControlPlane final : public part::Group {
   const KnownUsers* users() const { return users_; }
 
   // Saves the rows together with an audit entry, and spreads them. Returns the fields `confirmed` and
-  // `waiting_for` of the response. Fails as RowStore::write.
+  // `waiting_for` of the response. Fails as RowStore::write, unless it takes access away.
   runtime::Task<Result<json::object>> write(std::vector<rows::RowPtr> rows, Caller caller, std::string action,
                                             std::string target);
   // Records a change that is no row's and has happened already.

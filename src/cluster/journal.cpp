@@ -127,6 +127,7 @@ Result<void> Journal::load(journal::Recovery::Stores stores) {
     rewrite_ = holds_snapshots_ = true;
     if (note) note();
   };
+  const auto note_gap = stores.note_gap;
   journal::Recovery recovery(std::move(stores));
   uint64_t first = 1;
   if (!snapshots.empty()) {
@@ -145,6 +146,11 @@ Result<void> Journal::load(journal::Recovery::Stores stores) {
   }
   for (const auto* files : {&snapshots, &journals})
     for (const auto& [generation, name] : *files) older_.push_back(config_.directory + "/" + name);
+  if (std::ranges::count(*names, kGapName) > 0) {
+    log_.error("the journal lacks revocations", {{"directory", config_.directory}});
+    older_.push_back(config_.directory + "/" + std::string(kGapName));
+    note_gap();
+  }
   summary_ = recovery.summary();
   members_ = summary_.members;
   if (summary_.refused + summary_.claims_refused > 0) rewrite_ = true;
@@ -269,6 +275,18 @@ void Journal::clipped(const Replica& origin, uint64_t last) {
   note([&](Bytes& out) { journal::put(out, journal::ClippedRecord{origin, last}); });
 }
 
+void Journal::revoked(uint64_t own_seq) {
+  last_revocation_ = own_seq;
+  if (!failing_.empty()) flag_gap();
+}
+
+// At once, so that a crash right after the response finds the file. The next snapshot removes it.
+void Journal::flag_gap() {
+  const std::string flag = config_.directory + "/" + std::string(kGapName);
+  if (!listed_ || last_revocation_ <= synced_own_seq_ || std::ranges::count(older_, flag) > 0) return;
+  if (disk_.create(flag)) older_.insert(older_.begin(), flag);
+}
+
 void Journal::settled() {
   note([](Bytes& out) { journal::put(out, journal::SettledRecord{}); });
 }
@@ -385,6 +403,7 @@ void Journal::fail(const std::string& why) {
   if (cause_of(why) != cause_of(failing_))
     log_.error("the journal cannot be written", {{"directory", config_.directory}, {"reason", why}});
   failing_ = why;
+  flag_gap();
   batches_.clear();
   lossy_ = true;
   lane_ = std::make_shared<Lane>();

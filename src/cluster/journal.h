@@ -29,6 +29,9 @@ namespace kith::cluster {
 // On the control loop, but for open().
 class Journal {
  public:
+  // An empty file of this name says that the files lack a revocation. It counts as damage at their end.
+  static constexpr std::string_view kGapName = "gap";
+
   // Reads what is there into the stores; blocks. Fails when another process uses the folder, and when a file
   // that may be whole cannot be opened, is of a later version or sealed with none of the keys; a disk that
   // cannot be used is told in the log and by failing(), and tried again.
@@ -62,6 +65,7 @@ class Journal {
   void state(const replication::StateEntry& entry, bool pulled);
   void adopted(const Replica& origin, const replication::Coverage& coverage);
   void clipped(const Replica& origin, uint64_t last);
+  void revoked(uint64_t own_seq);  // if the disk refuses this write, it gets the file kGapName
   void settled();
   void members(journal::MembersRecord record);
   // After each round of these: hands on what has gathered.
@@ -109,6 +113,7 @@ class Journal {
   void written_up_to(const Mark& mark, bool synced, const Result<void>& result);
   void fail(const std::string& why);
   void leave_out();
+  void flag_gap();
   void begin_snapshot(journal::HeadRecord head);
   void run_step(std::function<Result<void>()> step);
   void step_done(const Result<void>& result);
@@ -136,6 +141,7 @@ class Journal {
   Mark written_;               // ... and is in the file
   uint64_t synced_records_ = 0, synced_own_seq_ = 0;
   bool busy_ = false;  // a job is on its way
+  uint64_t last_revocation_ = 0;
   bool sync_wanted_ = false;
   MonoTime next_sync_{};
   bool lossy_ = false;  // something in our stores is in no file, until a snapshot of this generation is whole

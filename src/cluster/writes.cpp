@@ -122,7 +122,9 @@ Dot Writes::append(replication::Op op) {
     return {};
   }
   if (state_journal_ != nullptr) state_journal_->note(op);
+  const bool is_mark = op.store == replication::StoreId::mark;
   const Dot dot = replication_.append(std::move(op), loop_.now());
+  if (is_mark && journal_ != nullptr) journal_->revoked(dot.seq);
   note_written(dot);
   return dot;
 }

@@ -39,6 +39,18 @@ Result<void> read_whole(const std::string& path, bool with_log, const RowVisit& 
   return check_integrity(connection.get());
 }
 
+// Only a member that has more than the file can make up for it.
+RowLoss loss_of_unsaved(uint64_t kinds, Tallies stored, WallTime now) {
+  RowLoss loss{unix_ms(now), "the disk was full when access was taken away", {}};
+  for (size_t number = 1; number < rows::kKindCount; ++number) {
+    if ((kinds >> number & 1) == 0) continue;
+    const auto kind = static_cast<rows::Kind>(number);
+    loss.kinds[kind].progress = stored[kind].progress;
+    ++loss.kinds[kind].progress.back();
+  }
+  return loss;
+}
+
 Result<void> copy_audit(const std::string& damaged, sqlite3* connection) {
   std::vector<AuditEntry> entries;
   Result<void> copied;
@@ -120,6 +132,7 @@ Result<void> Database::load(WallTime now) {
                                           : "it is an earlier copy, or its write-ahead log is missing";
   if (!damage_.empty() && !statement)  // nothing says what the file held
     for (size_t kind = 1; kind < rows::kKindCount; ++kind) loss.kinds[static_cast<rows::Kind>(kind)] = {};
+  witness_.loss.add(loss_of_unsaved(unsaved_flags_.found(), stored_, now));
   witness_.loss.add(loss);
   return {};
 }
@@ -157,6 +170,7 @@ Result<void> Database::prepare(WallTime now) {
   }
   if (is_witness_outdated_) KITH_TRY_VOID(witness_file_.replace(witness_.to_json()));
   is_witness_outdated_ = false;
+  unsaved_flags_.lower_found();
   return {};
 }
 
@@ -254,6 +268,16 @@ Result<void> Database::with_sound_file(const std::function<Result<void>()>& work
 Result<void> Database::write(std::span<const rows::RowPtr> rows, std::span<const AuditEntry> entries,
                              WallTime now) {
   return with_sound_file([&] { return transact(rows, entries); }, now);
+}
+
+Result<void> Database::write_urgently(std::span<const rows::RowPtr> rows, std::span<const AuditEntry> entries,
+                                      WallTime now) {
+  Result<void> written = write(rows, entries, now);
+  if (written) return written;
+  while (!written && reserve_.release_some()) written = write(rows, entries, now);
+  if (written)
+    log_.warn("the disk is full: a write that takes access away has used the reserve", {{"path", path_}});
+  return written;
 }
 
 Result<bool> Database::checkpoint(WallTime now) {

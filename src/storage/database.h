@@ -13,6 +13,7 @@
 #include "crypto/secret.h"
 #include "platform/fd.h"
 #include "rows/table.h"
+#include "storage/full_disk.h"
 #include "storage/tally.h"
 #include "storage/witness.h"
 
@@ -51,6 +52,11 @@ class Database {
   // synced and survives a power failure too. A row that loses against the stored version is skipped.
   // Fails with io; nothing is written then.
   Result<void> write(std::span<const rows::RowPtr> rows, std::span<const AuditEntry> entries, WallTime now);
+  // Likewise, and on a full disk with the room of the reserve.
+  Result<void> write_urgently(std::span<const rows::RowPtr> rows, std::span<const AuditEntry> entries,
+                              WallTime now);
+  DiskReserve& reserve() { return reserve_; }
+  UnsavedFlags& unsaved_flags() { return unsaved_flags_; }  // those that open() finds are a loss
   // Syncs all writes and moves them from the write-ahead log into the file, so that damage to the log takes
   // nothing, and a copy that replaces the file is recognized. False: a reader is in the way. Fails with io.
   Result<bool> checkpoint(WallTime now);
@@ -86,6 +92,8 @@ class Database {
   platform::Fd lock_;
   Connection connection_;  // null until the file has been written
   WitnessFile witness_file_{path_};
+  DiskReserve reserve_{path_};
+  UnsavedFlags unsaved_flags_{path_};
   RowWitness witness_;  // has only what was synced
   Tallies stored_;
   int64_t last_checkpoint_ = 0;

@@ -7,6 +7,7 @@
 #include "config/typing.h"
 #include "crypto/aead.h"
 #include "crypto/hash.h"
+#include "platform/system.h"
 
 namespace kith::storage {
 namespace {
@@ -19,6 +20,13 @@ constexpr Duration kRetryWriteAfter = 1s;  // while the disk refuses the backlog
 constexpr Duration kCheckpointEvery = 1s, kRetryCheckpointAfter = 5s;
 constexpr Duration kExpireAuditEvery = 1h;
 constexpr int64_t kAuditClockSlackMs = 1000;
+constexpr size_t kMaxUnsavedEntries = 10'000;  // beyond, only the node's log has them
+
+uint64_t kinds_of(const std::vector<rows::RowPtr>& rows) {
+  uint64_t kinds = 0;
+  for (const rows::RowPtr& row : rows) kinds |= bit_of(row->kind);
+  return kinds;
+}
 
 // Names come from identity providers and paths from clients: cut at a character, control characters blanked.
 // Nodes report their entries in JSON, so one that is not UTF-8 would make all the others unreadable.
@@ -69,6 +77,13 @@ Result<std::unique_ptr<RowStore>> RowStore::open(Options options, runtime::Ports
   KITH_TRY(store->database_, Database::open(store->path(), store->table_, ports.loop.wall_now(), log,
                                             store->options_.file_key));
   store->shut(store->database_->loss());
+  store->has_marker_ = platform::SystemFiles().exists(store->options_.marker);
+  if (store->has_marker_ && store->is_new()) {
+    store->shut_all(store->options_.guarding_kinds, unix_ms(ports.loop.wall_now()), "it was deleted");
+    store->database_->set_loss(store->loss_);
+  }
+  store->make_marker();
+  store->database_->reserve().fill();
   store->reopen_complete_kinds();
   const Result<bool> written = store->database_->checkpoint(ports.loop.wall_now());
   store->was_written_ = written.has_value();
@@ -136,6 +151,10 @@ Result<crypto::Secret> RowStore::unseal(const rows::Row& row, std::string_view f
 }
 
 runtime::Task<Result<void>> RowStore::write(std::vector<rows::RowPtr> rows, AuditEntry entry) {
+  if ((kinds_of(rows) & options_.guarding_kinds) != 0) {
+    runtime::Task<Result<void>> taking = take_away(std::move(rows), std::move(entry));
+    co_return co_await std::move(taking);
+  }
   runtime::Task<Result<void>> committing = commit(rows, std::move(entry));
   KITH_CO_TRY_VOID(co_await std::move(committing));
   for (size_t i = 0; i < rows.size(); ++i) {
@@ -145,6 +164,33 @@ runtime::Task<Result<void>> RowStore::write(std::vector<rows::RowPtr> rows, Audi
   }
   reopen_complete_kinds();
   co_return Result<void>();
+}
+
+runtime::Task<Result<void>> RowStore::take_away(std::vector<rows::RowPtr> rows, AuditEntry entry) {
+  uint64_t changed = kinds_of(rows) & options_.guarding_kinds;  // their owner may have merged them
+  for (const rows::RowPtr& row : rows) {
+    if (is_shut(row->kind)) expect_also(*row);
+    if (table_.merge(row)) changed |= bit_of(row->kind);
+  }
+  runtime::Task<Result<void>> committing = commit(rows, entry, changed);
+  Result<void> saved = co_await std::move(committing);
+  if (!saved) {
+    note_merged(rows);
+    audit_later(std::move(entry));
+  }
+  reopen_complete_kinds();
+  co_return saved;
+}
+
+void RowStore::audit_later(AuditEntry entry) {
+  if (database_ && unsaved_entries_.size() < kMaxUnsavedEntries) unsaved_entries_.push_back(std::move(entry));
+}
+
+void RowStore::make_marker() {
+  if (has_marker_ || options_.marker.empty()) return;
+  for (const auto& [kind, digest] : table_.digests())
+    if ((bit_of(kind) & options_.guarding_kinds) != 0)
+      has_marker_ = platform::SystemFiles().write(options_.marker, "", 0600).has_value();
 }
 
 void RowStore::note_merged(const std::vector<rows::RowPtr>& merged) {
@@ -166,12 +212,18 @@ runtime::Task<Result<void>> RowStore::flush() {
   return commit(std::vector<rows::RowPtr>(unsaved_.begin(), unsaved_.end()), std::nullopt);
 }
 
-runtime::Task<Result<void>> RowStore::commit(std::vector<rows::RowPtr> rows,
-                                             std::optional<AuditEntry> entry) {
+runtime::Task<Result<void>> RowStore::commit(std::vector<rows::RowPtr> rows, std::optional<AuditEntry> entry,
+                                             uint64_t taken_kinds) {
   if (scope_.stopping()) co_return Error(Code::unavailable, "the node is stopping");
   if (!database_) co_return Result<void>();
   runtime::OneShot<Result<void>> done;
   next_.rows.insert(next_.rows.end(), rows.begin(), rows.end());
+  // A member that pushes such a row waits for this disk too.
+  const auto restricts = [this](const rows::RowPtr& row) {
+    return row->state != rows::State::live || (bit_of(row->kind) & options_.guarding_kinds) != 0;
+  };
+  next_.taken_kinds |= taken_kinds;
+  if (taken_kinds != 0 || (!rows.empty() && std::ranges::all_of(rows, restricts))) next_.is_urgent = true;
   if (entry) next_.entries.push_back(std::move(*entry));
   next_.waiters.push_back(&done);
   has_work_.notify_all();
@@ -181,13 +233,22 @@ runtime::Task<Result<void>> RowStore::commit(std::vector<rows::RowPtr> rows,
 runtime::Task<void> RowStore::write_loop() {
   const std::stop_token stop = scope_.stop_token();
   for (bool succeeded = true;;) {
-    if (next_.waiters.empty() && (unsaved_.empty() || !succeeded)) {
+    if (next_.waiters.empty() && (!has_backlog() || !succeeded)) {
       if (stop.stop_requested()) co_return;
-      const MonoTime until = unsaved_.empty() ? kNever : ports_.loop.now() + kRetryWriteAfter;
+      const MonoTime until = has_backlog() ? ports_.loop.now() + kRetryWriteAfter : kNever;
       (void)co_await has_work_.wait_until(ports_.loop, until, stop);
     }
-    if (!next_.waiters.empty() || !unsaved_.empty()) succeeded = co_await write_next();
+    if (!next_.waiters.empty() || has_backlog()) succeeded = co_await write_next();
   }
+}
+
+Result<void> RowStore::write_on_thread(const Transaction& transaction, WallTime now) {
+  make_marker();
+  if (!transaction.is_urgent) return database_->write(transaction.rows, transaction.entries, now);
+  Result<void> written = database_->write_urgently(transaction.rows, transaction.entries, now);
+  if (!written && !database_->unsaved_flags().raise(transaction.taken_kinds))
+    log_.error("access was taken away in memory only, and the next start cannot know it", {{"path", path()}});
+  return written;
 }
 
 // What somebody waits for goes first, and alone: the backlog must not make it slow or too large for the disk.
@@ -196,15 +257,21 @@ runtime::Task<bool> RowStore::write_next() {
   const auto backlog =
       static_cast<ptrdiff_t>(transaction->waiters.empty() ? std::min(unsaved_.size(), kBacklogRows) : 0);
   transaction->rows.insert(transaction->rows.end(), unsaved_.begin(), unsaved_.begin() + backlog);
-  std::function<Result<void>()> job = [this, transaction, loss = recorded_loss_,
-                                       now = ports_.loop.wall_now()] {
+  const ptrdiff_t late_entries = transaction->waiters.empty() ? std::ssize(unsaved_entries_) : 0;
+  transaction->entries.insert(transaction->entries.end(), unsaved_entries_.begin(),
+                              unsaved_entries_.begin() + late_entries);
+  std::function<Result<void>()> job = [this, transaction, loss = recorded_loss_, now = ports_.loop.wall_now(),
+                                       is_all = backlog == std::ssize(unsaved_)] {
     database_->set_loss(loss);
-    return database_->write(transaction->rows, transaction->entries, now);
+    Result<void> done = write_on_thread(*transaction, now);
+    if (done && is_all) database_->unsaved_flags().lower_own();
+    return done;
   };
   std::optional<Result<void>> written =
       co_await runtime::run_in_pool<Result<void>>(ports_.loop, thread_, job);
   if (!written) written.emplace(Error(Code::unavailable, "the database is busy"));
   if (*written) unsaved_.erase(unsaved_.begin(), unsaved_.begin() + backlog);
+  if (*written) unsaved_entries_.erase(unsaved_entries_.begin(), unsaved_entries_.begin() + late_entries);
   if (*written) was_written_ = needs_checkpoint_ = true;
   const std::string former = std::exchange(failure_, *written ? "" : written->error().message());
   if (former.empty() && !failure_.empty()) log_.error("a write was refused", {{"error", failure_}});
@@ -239,6 +306,13 @@ runtime::Task<void> RowStore::checkpoint_loop() {
   Duration pause = kCheckpointEvery;
   for (bool goes_on = true; goes_on;) {
     goes_on = co_await runtime::sleep(ports_.loop, pause, stop);
+    if (!database_->reserve().is_whole()) {
+      const std::function<bool()> fill = [this] {
+        database_->reserve().fill();
+        return true;
+      };
+      (void)co_await runtime::run_in_pool<bool>(ports_.loop, thread_, fill);
+    }
     if (!needs_checkpoint_) continue;
     const Result<void> done = co_await checkpoint();
     pause = done ? kCheckpointEvery : kRetryCheckpointAfter;

@@ -1,8 +1,8 @@
 // The rows of one node: in memory for readers, in SQLite for the next start.
 //
 // A write of this node reaches the disk first and the memory afterwards, so one that the disk refuses never
-// happened. A row from a peer takes effect at once and is saved afterwards, so a full disk cannot hold up a
-// revocation. One thread does all the writing, and writes that arrive meanwhile share the next transaction.
+// happened. A row from a peer, and one that takes access away, takes effect at once and is saved afterwards.
+// One thread does all the writing, and writes that arrive meanwhile share the next transaction.
 //
 // The methods of state::Rows, table() and seal() are for any thread; the others for the control loop.
 #pragma once
@@ -37,6 +37,10 @@ class RowStore final : public state::Rows {
     // These two have a bit for each kind.
     uint64_t kinds = ~uint64_t{1};       // that it may hold, and so may lose
     uint64_t main_kinds = ~uint64_t{0};  // a store without rows of these counts as empty
+    uint64_t guarding_kinds = 0;         // every write() of these counts as take_away()
+    // An empty file outside of the database's folder, made once there are rows of those kinds. It shows
+    // their loss when the witness is gone too. May be "".
+    std::string marker{};
   };
   // Blocks until all rows are loaded. Errors as of Database::open.
   static Result<std::unique_ptr<RowStore>> open(Options options, runtime::Ports& ports, Log log);
@@ -64,6 +68,10 @@ class RowStore final : public state::Rows {
 
   // Saves the rows and the entry in one transaction, then merges the rows. Fails with io, changing nothing.
   runtime::Task<Result<void>> write(std::vector<rows::RowPtr> rows, AuditEntry entry);
+  // Merges the rows at once, and saves them with the reserve if need be. They stand also when that fails:
+  // the store keeps trying, and a start that lacks them shuts their kinds.
+  runtime::Task<Result<void>> take_away(std::vector<rows::RowPtr> rows, AuditEntry entry);
+  void audit_later(AuditEntry entry);  // of a change that has happened, and that write() has failed for
   // Of rows that were merged into the table: saves them soon.
   void note_merged(const std::vector<rows::RowPtr>& merged);
   // Saves rows of the table now, ahead of what note_merged has queued.
@@ -104,10 +112,16 @@ class RowStore final : public state::Rows {
     std::vector<rows::RowPtr> rows;
     std::vector<AuditEntry> entries;
     std::vector<runtime::OneShot<Result<void>>*> waiters;
+    uint64_t taken_kinds = 0;  // of the rows that take access away
+    bool is_urgent = false;
   };
 
   RowStore(Options options, runtime::Ports& ports, Log log);
-  runtime::Task<Result<void>> commit(std::vector<rows::RowPtr> rows, std::optional<AuditEntry> entry);
+  runtime::Task<Result<void>> commit(std::vector<rows::RowPtr> rows, std::optional<AuditEntry> entry,
+                                     uint64_t taken_kinds = 0);
+  bool has_backlog() const { return !unsaved_.empty() || !unsaved_entries_.empty(); }
+  Result<void> write_on_thread(const Transaction& transaction, WallTime now);
+  void make_marker();
   runtime::Task<void> write_loop();
   runtime::Task<bool> write_next();
   runtime::Task<void> checkpoint_loop();
@@ -130,6 +144,8 @@ class RowStore final : public state::Rows {
   runtime::Pool& thread_;
   Transaction next_;
   std::deque<rows::RowPtr> unsaved_;
+  std::deque<AuditEntry> unsaved_entries_;
+  bool has_marker_ = false;  // on the database's thread
   runtime::Event has_work_;
   runtime::Scope scope_;
   std::string failure_;

@@ -18,6 +18,8 @@ std::unique_ptr<storage::RowStore> open_users(const UserStore::Options& options,
   file.file_key = options.key.value_or(crypto::Secret());
   file.pool = options.pool;
   file.is_quiet = true;
+  file.guarding_kinds = storage::bit_of(kUserStatuses);
+  file.marker = options.marker;
   file.kinds = kUserKinds;
   Opened opened =
       options.key ? storage::RowStore::open(std::move(file), ports, log) : Opened(options.key.error());

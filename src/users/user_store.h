@@ -26,6 +26,7 @@ class UserStore {
     std::vector<cluster::Cluster*> clusters;  // they outlive this, and have not started
     Duration audit_retention{};
     runtime::Pool* pool = nullptr;  // as in RowStore::Options
+    std::string marker{};           // likewise
   };
   // Blocks until all rows are loaded. A database that cannot be opened counts as lost.
   UserStore(Options options, runtime::Ports& ports, Log log);

@@ -197,6 +197,7 @@ FieldCheck check_imported_token(const ApiSpec& /*spec*/, const std::string& id, 
 
 const Extension& token_extension() {
   static constexpr RowKind kKinds[] = {{.kind = kTokenKind,
+                                        .gives_access = true,
                                         .name = "token",
                                         .path = "tokens",
                                         .schema = "Token",

@@ -46,6 +46,7 @@ enum class TeamUse : uint8_t { none, read, write };
 // Every function may be null.
 struct RowKind {    // NOLINT(clang-analyzer-optin.performance.Padding): in the order that kinds are written
   rows::Kind kind;  // docs/formats/rows.md lists the numbers that are taken
+  bool gives_access = false;      // so ending such a row, or switching it off, stands also on a full disk
   std::string_view name;          // "auth_key": in exports, metrics and the audit log
   std::string_view path;          // "auth-keys"
   std::string_view schema;        // "AuthKey"

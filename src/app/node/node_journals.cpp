@@ -191,7 +191,10 @@ std::string NodeJournals::why_not_durable() const {
   for (const cluster::StateJournal* journal : journals)
     if (!journal->failing().empty()) return journal->failing();
   if (!state_problem_.empty()) return state_problem_;
-  return journals.empty() ? folder_.problem() : "";
+  if (!folder_.is_held()) return journals.empty() ? folder_.problem() : "";
+  const Result<void> writable = StateFolder::check(config_.state_path);
+  if (!writable) return writable.error().message();
+  return journals.empty() && !folder_.is_usable() && !folder_.takes_writes() ? folder_.problem() : "";
 }
 
 void NodeJournals::collect(metrics::Samples& out) const {

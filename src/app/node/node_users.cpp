@@ -100,6 +100,7 @@ state::SessionStore& Node::build_users(state::SessionStore& sessions) {
   options.is_out_of_reach = folder_.is_unreadable();
   if (folder_.is_held() || options.is_out_of_reach) {
     options.path = folder_.path("users.db");
+    options.marker = config_.state_path + ".has-disabled-users";
     options.key = folder_.is_held() ? journals_.folder_key("users-key")
                                     : Result<crypto::Secret>(Error(Code::io, folder_.problem()));
   }

@@ -59,6 +59,8 @@ StateFolder StateFolder::open(std::string state_path, platform::Fd handed) {
   return folder;
 }
 
+bool StateFolder::takes_writes() const { return try_writing(path("probe")).has_value(); }
+
 Result<void> StateFolder::check(const std::string& state_path) {
   std::error_code failed;
   std::filesystem::path nearest = std::filesystem::absolute(StateFolder(state_path).directory(), failed);

@@ -27,6 +27,7 @@ class StateFolder {
   bool is_held() const { return lock_.get() >= 0; }
   // Held, and a write succeeded at the start.
   bool is_usable() const { return problem_.empty(); }
+  bool takes_writes() const;  // tries one now
   // Why it is not usable, as a clause for a message; "" when it is.
   const std::string& problem() const { return problem_; }
   // It is there and no other node is known to hold it, but it cannot be opened: what it kept is unknown.

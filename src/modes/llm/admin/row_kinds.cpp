@@ -224,6 +224,7 @@ FieldCheck check_imported_key(const ApiSpec& /*spec*/, const std::string& id, js
 std::span<const admin::RowKind> row_kinds() {
   static constexpr std::array<admin::RowKind, 12> kKinds = {{
       {.kind = kAuthKeyKind,
+       .gives_access = true,
        .name = "auth_key",
        .path = "auth-keys",
        .schema = "AuthKey",
@@ -314,6 +315,7 @@ std::span<const admin::RowKind> row_kinds() {
        .prepare = prepare_price,
        .describe = describe_price},
       {.kind = kProviderKind,
+       .gives_access = true,
        .name = "provider",
        .path = "providers",
        .schema = "Provider",

@@ -121,6 +121,7 @@ admin::FieldCheck check_imported_agent_key(const admin::ApiSpec& /*spec*/, const
 std::span<const admin::RowKind> agent_key_kinds() {
   // Its writer chooses the key's groups, and so what policies allow it.
   static constexpr admin::RowKind kKinds[] = {{.kind = kAgentKeyKind,
+                                               .gives_access = true,
                                                .name = "mcp_key",
                                                .path = "mcp-keys",
                                                .schema = "McpKey",

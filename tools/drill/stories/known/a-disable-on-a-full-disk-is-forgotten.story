@@ -1,4 +1,5 @@
 topology one-node
+parts releases
 fill-disk a
 disable ann a
 stop a

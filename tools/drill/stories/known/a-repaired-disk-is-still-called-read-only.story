@@ -1,3 +1,4 @@
 topology init
+parts releases
 make-read-only b
 repair-disk b

@@ -1,0 +1,17 @@
+// What a write does to the rows that are there. On the control loop, before the write.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "rows/row.h"
+
+namespace kith::admin {
+
+class ControlPlane;
+
+// Whether it ends or switches off what gives access, and so has to stand whatever the disk does.
+bool takes_access_away(const ControlPlane& plane, const std::vector<rows::RowPtr>& written,
+                       std::string_view action);
+
+}  // namespace kith::admin

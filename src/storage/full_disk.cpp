@@ -1,0 +1,63 @@
+#include "storage/full_disk.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <utility>
+
+#include "platform/fd.h"
+#include "platform/system.h"
+#include "rows/row.h"
+#include "storage/sqlite.h"
+
+namespace kith::storage {
+namespace {
+
+constexpr off_t kReserveBytes = 512 << 10;
+constexpr off_t kReservePiece = 16 << 10;    // about the pages that one row and its audit entry change
+constexpr uintmax_t kRoomToSpare = 4 << 20;  // the reserve must not be what fills a disk
+
+}  // namespace
+
+void DiskReserve::fill() {
+  is_whole_ = std::cmp_greater_equal(size_of_file(path_), kReserveBytes);
+  if (is_whole_) return;
+  const platform::Fd file(::open(path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
+  std::error_code unknown;  // then the room counts as endless
+  if (file.get() < 0 || std::filesystem::space(path_, unknown).available < kRoomToSpare) return;
+  is_whole_ = ::posix_fallocate(file.get(), 0, kReserveBytes) == 0;
+}
+
+bool DiskReserve::release_some() {
+  const auto size = static_cast<off_t>(size_of_file(path_));
+  const platform::Fd file(::open(path_.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW));
+  if (size == 0 || file.get() < 0 || ::ftruncate(file.get(), size - std::min(size, kReservePiece)) != 0)
+    return false;
+  (void)::fsync(file.get());  // a journaling file system reuses the blocks only after its commit
+  is_whole_ = false;
+  return true;
+}
+
+UnsavedFlags::UnsavedFlags(const std::string& database) : prefix_(database + ".unsaved-") {
+  for (size_t kind = 1; kind < rows::kKindCount; ++kind)
+    if (::access(path_of(kind).c_str(), F_OK) == 0) found_ |= uint64_t{1} << kind;
+}
+
+bool UnsavedFlags::raise(uint64_t kinds) {
+  for (size_t kind = 1; kind < rows::kKindCount; ++kind)
+    if (((kinds & ~own_) >> kind & 1) != 0 && platform::SystemFiles().write(path_of(kind), "", 0600))
+      own_ |= uint64_t{1} << kind;
+  return (kinds & ~own_) == 0;
+}
+
+void UnsavedFlags::lower_own() { remove(std::exchange(own_, 0) & ~found_); }
+
+void UnsavedFlags::lower_found() { remove(std::exchange(found_, 0) & ~own_); }
+
+void UnsavedFlags::remove(uint64_t kinds) const {
+  for (size_t kind = 1; kind < rows::kKindCount; ++kind)
+    if ((kinds >> kind & 1) != 0) ::unlink(path_of(kind).c_str());
+}
+
+}  // namespace kith::storage

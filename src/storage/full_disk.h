@@ -1,0 +1,44 @@
+// What lets a write that takes access away outlive a full disk (docs/decisions/0088-taking-access-away.md).
+// Every call blocks, and one thread at a time makes them.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <string>
+
+namespace kith::storage {
+
+// DATABASE.reserve holds disk space back. Other writers take whatever is free, so it is released in pieces.
+class DiskReserve {
+ public:
+  explicit DiskReserve(const std::string& database) : path_(database + ".reserve") {}
+
+  void fill();                                 // if the disk has room to spare
+  bool release_some();                         // false: nothing is left
+  bool is_whole() const { return is_whole_; }  // from any thread
+
+ private:
+  const std::string path_;
+  std::atomic<bool> is_whole_{false};
+};
+
+// DATABASE.unsaved-KIND says that the database lacks such a write. A full disk still takes an empty file.
+// Each set of kinds has a bit for each.
+class UnsavedFlags {
+ public:
+  explicit UnsavedFlags(const std::string& database);
+
+  uint64_t found() const { return found_; }  // from an earlier run
+  bool raise(uint64_t kinds);                // false: the disk has not taken even that
+  void lower_own();                          // the rows are saved
+  void lower_found();                        // the witness has the loss
+
+ private:
+  std::string path_of(size_t kind) const { return prefix_ + std::to_string(kind); }
+  void remove(uint64_t kinds) const;
+
+  const std::string prefix_;
+  uint64_t found_ = 0, own_ = 0;
+};
+
+}  // namespace kith::storage

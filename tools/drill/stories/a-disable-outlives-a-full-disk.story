@@ -1,0 +1,5 @@
+topology one-node
+fill-disk a
+disable ann a
+stop a
+start a

@@ -1,0 +1,4 @@
+topology init
+make-team a
+make-read-only b
+repair-disk b
