@@ -376,7 +376,9 @@ class Sessions {
     if (!others.empty()) done = co_await mark(filter, others, 0, keep_until, marked);
     if (!done) co_return control_failure(503, done.error().message());
     people.merge(others);
-    confirmation.is_at_level = !marked.own.empty() && marked.is_on_disk;
+    const bool has_no_users = control_.cluster == nullptr && control_.confirmer.events() == nullptr &&
+                              control_.connectors().empty();
+    confirmation.is_at_level = (has_no_users || !marked.own.empty()) && marked.is_on_disk;
     runtime::Task<void> confirming = control_.confirmer.await(marked.own, deadline, confirmation);
     co_await std::move(confirming);
     if (cluster::Cluster* events = control_.confirmer.events()) {
