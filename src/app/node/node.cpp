@@ -7,6 +7,7 @@
 #include <cstdlib>
 
 #include "app/node/node_parts.h"
+#include "app/node/state_access.h"
 #include "app/upgrade/earlier_run.h"
 #include "app/version.h"
 #include "cluster/node_name.h"
@@ -51,6 +52,15 @@ bool are_signals_to_end_held() {
   sigset_t held;
   ::pthread_sigmask(SIG_BLOCK, nullptr, &held);
   return sigismember(&held, SIGTERM) == 1 && sigismember(&held, SIGINT) == 1;
+}
+
+// A node that restarts has written there already, and a refusal would only stop it.
+Result<void> check_state_access(const Config& config, bool is_restart, const Log& log) {
+  KITH_TRY_VOID(check_state_is_readable(config.state_path));
+  Result<void> own = check_state_is_own(config.state_path);
+  if (own || (config.gateway.compatibility >= Compatibility::v0_4 && !is_restart)) return own;
+  log.warn("root writes into another user's state", {{"detail", own.error().message()}});
+  return {};
 }
 
 }  // namespace
@@ -222,6 +232,10 @@ int run_node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSourc
   bool has_folder = false, goes_back = false;
   {
     const bool is_restart = were_signals_held && !before.sockets.empty();
+    if (const Result<void> allowed = check_state_access(config, is_restart, log); !allowed) {
+      log.error("cannot start", {{"error", allowed.error().message()}});
+      return 1;
+    }
     Node node(std::move(config), std::move(sink), std::move(source), workers, std::move(before), is_restart);
     auto built = node.build();
     if (!built) log.error("cannot start", {{"error", built.error().message()}});
