@@ -14,7 +14,6 @@ constexpr Duration kShortestMark = 24h;  // for sessions that members hold, and 
 // told to try again. After that it is told that there is no such grant, so that it asks its user anew.
 constexpr Duration kWithheldWait = 1s, kWithheldLook = 20ms, kWithheldAsUnavailable = 5min;
 constexpr size_t kWalkBytes = 256 << 10;
-constexpr std::string_view kFlagName = "incomplete";
 
 enum class Worth : uint8_t {
   none,     // a session, or its end by a later login
@@ -60,6 +59,8 @@ bool is_journal_file(const std::string& name) {
 }
 
 }  // namespace
+
+bool is_lasting(const replication::StateEntry& state) { return worth_of(state) != Worth::none; }
 
 // ---------------------------------------------------------------- reading
 

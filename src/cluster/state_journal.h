@@ -23,6 +23,9 @@ struct StateJournalOptions {
   Duration token_age{0};
 };
 
+// Whether such a journal keeps this state.
+bool is_lasting(const replication::StateEntry& state);
+
 // On the control loop, but for open() and where it says otherwise.
 class StateJournal final : public state::RecordsKeeper, replication::Source {
  public:
@@ -31,6 +34,7 @@ class StateJournal final : public state::RecordsKeeper, replication::Source {
   // An empty file of this name says that a release without this journal has run since, and may have revoked
   // any grant in it. open() then drops the grants, and that counts as damage.
   static constexpr std::string_view kOutdatedName = "outdated";
+  static constexpr std::string_view kFlagName = "incomplete";  // the disk has refused a revocation
 
   // Reads what is there into the table; blocks. It never fails: what cannot be read counts as damage. The
   // disk and the table outlive it.
@@ -75,6 +79,8 @@ class StateJournal final : public state::RecordsKeeper, replication::Source {
     return journal_ && journal_->whole() && !journal_->has_damaged_files() && !has_flag_;
   }
   bool has_ended_all() const { return has_ended_all_; }  // by settle()
+  Journal* files() const { return journal_.get(); }      // null: they cannot be used
+  uint64_t noted() const { return noted_; }              // as Journal::synced() counts
 
  private:
   StateJournal(StateJournalOptions options, runtime::Disk& disk, runtime::Ports& ports,

@@ -54,7 +54,7 @@ class Keys(BackupTest):
 
 class Users(UsersTest):
     def test_a_disable_that_is_not_saved_or_whose_folder_is_deleted_shuts_the_next_start(self):
-        made = self.make_cluster(names=("a",)).start()
+        made = self.make_cluster(names=("a",), customize=lambda config, _: config.update(compatibility="0.4")).start()
         for is_full in (True, False):
             self.login(made)
             if is_full:
@@ -66,3 +66,13 @@ class Users(UsersTest):
             made.start()
             self.assertEqual(self.attempt(made, made.a).status, 503)
             self.assertEqual(kith(made.a, "admin", "storage", "accept-loss").returncode, 0)
+
+    def test_below_level_0_4_a_deleted_folder_only_draws_a_warning(self):
+        made = self.make_cluster(names=("a",)).start()
+        self.login(made)
+        users(made.a, "disable", "alice")
+        made.kill()
+        shutil.rmtree(self.run_.dir / "data" / "a.db.state")
+        made.start()
+        self.login(made, user="bob")
+        self.assertIn("users_deleted", kith(made.a, "status").stdout)

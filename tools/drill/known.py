@@ -92,12 +92,12 @@ KNOWN = [
         circumstances=["previous-release"],
         words="kith.db.state/probe.",
     ),
-    Known("adding-a-journal-forgets-revocations", ["taken"], ["bearer token"], steps=["add-journal-at-once"]),
+    Known("adding-a-journal-forgets-revocations", ["taken"], ["bearer token"], steps=["add-journal-at-once"], circumstances=["previous-release"]),
     Known(
         "adding-a-journal-forgets-grants",
         ["given"],
         ["grant", "MCP account", "certificate", "ID token"],
-        steps=["add-journal-at-once"],
+        steps=["add-journal-at-once"], circumstances=["previous-release"],
     ),
     Known(
         "a-wrong-clock-ends-a-root",

@@ -255,6 +255,7 @@ Result<void> Node::build() {
   }
   begin_with_version();
   KITH_TRY_VOID(build_control());
+  journals_.find_former_stores();
   KITH_TRY_VOID(build_clusters());
   for (const auto& cluster : clusters_.all) level_->attach(*cluster);
   build_roots();

@@ -12,7 +12,6 @@
 namespace kith::app {
 namespace {
 
-constexpr std::string_view kLocalJournal = "local";
 // How long `kith status` tells of damage, which needs no repair but explains why users had to log in again.
 constexpr auto kDamageShown = std::chrono::hours(24);
 
@@ -79,7 +78,7 @@ cluster::StateJournalOptions NodeJournals::state_journal(std::string_view name) 
 
 cluster::StateJournalOptions NodeJournals::state_journal(const cluster::ClusterConfig& entry) {
   if (!entry.journal.directory.empty()) return {.token_age = longest_token(config_.gateway)};
-  return state_journal("cluster-" + http::encode_component(entry.name));
+  return state_journal(store_of_cluster(entry.name));
 }
 
 // A node key that the disk does not take costs the node its name among the members, and nothing else. Any
@@ -100,7 +99,7 @@ cluster::ClusterConfig NodeJournals::with_node_key(cluster::ClusterConfig entry)
 void NodeJournals::keep_records(const Bytes& handed_over, admin::ControlPlane* plane) {
   plane_ = plane;
   cluster::StateJournalOptions options;
-  if (uses_local_records()) options = state_journal(kLocalJournal);
+  if (uses_local_records()) options = state_journal(kLocalStore);
   if (!options.files.directory.empty()) {
     local_journal_ =
         cluster::StateJournal::open(std::move(options), runtime_.disk(), runtime_.control_ports(),
@@ -124,6 +123,17 @@ bool NodeJournals::uses_local_records() const {
   if (config_.gateway.session.store == gateway::SessionConfig::Store::local) return true;
   if (clusters_.sessions == nullptr && clusters_.events == nullptr) return true;
   return folder_.is_held() && runtime_.control_ports().files.exists(folder_.path("local"));
+}
+
+void NodeJournals::find_former_stores() {
+  if (folder_.is_held())
+    moves_.emplace(config_, folder_, runtime_, clusters_, *state::local_table(local_records_),
+                   log_.named("journal"));
+}
+
+void NodeJournals::carry_state() {
+  if (moves_) moves_->start(local_journal_.get());
+  carry_marks_into_cluster();
 }
 
 // What a node revoked while it had no cluster. Only until it has met a member: later the marks of its own
@@ -175,6 +185,7 @@ void NodeJournals::start() {
 
 runtime::Task<void> NodeJournals::stop() {
   if (local_journal_) co_await local_journal_->close();
+  if (moves_) co_await moves_->stop();
 }
 
 std::vector<const cluster::StateJournal*> NodeJournals::state_journals() const {

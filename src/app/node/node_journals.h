@@ -5,6 +5,7 @@
 #include "admin/control_plane.h"
 #include "app/node/node_clusters.h"
 #include "app/node/state_folder.h"
+#include "app/node/store_moves.h"
 #include "platform/runtime.h"
 
 namespace kith::app {
@@ -25,12 +26,13 @@ class NodeJournals final : public part::Part {
         log_(std::move(log)) {}
 
   Result<crypto::Secret> folder_key(std::string_view name);  // made if it is missing or damaged
+  void find_former_stores();                                 // before any journal is opened
   // These two for a cluster that is about to be opened.
   cluster::StateJournalOptions state_journal(const cluster::ClusterConfig& entry);
   cluster::ClusterConfig with_node_key(cluster::ClusterConfig entry);
   // Once the clusters have their roles. handed_over: the records from before a restart. plane: may be null.
   void keep_records(const Bytes& handed_over, admin::ControlPlane* plane);
-  void carry_marks_into_cluster();  // once the clusters have started
+  void carry_state();  // from former stores, once the clusters have started
 
   void add_backup_parts(part::BackupParts& out) override;
   void start() override;
@@ -40,6 +42,7 @@ class NodeJournals final : public part::Part {
 
  private:
   cluster::StateJournalOptions state_journal(std::string_view name);
+  void carry_marks_into_cluster();
   bool uses_local_records() const;
   std::vector<const cluster::StateJournal*> state_journals() const;
   std::string why_not_durable() const;
@@ -55,6 +58,7 @@ class NodeJournals final : public part::Part {
   std::unique_ptr<cluster::StateJournal> local_journal_;  // of the local records; may be null
   bool has_own_memory_ = false;                           // records were handed over
   std::string state_problem_;                             // why the journals have no key
+  std::optional<StoreMoves> moves_;                       // none without a state folder
   std::vector<std::string> node_key_problems_;
 };
 

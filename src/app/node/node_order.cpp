@@ -42,7 +42,7 @@ void Node::list_parts() {
   if (redis_.sessions) step(nullptr, [this] { return redis_.sessions->stop(); });
   parts_.add(&journals_);
   parts_.add(&clusters_);
-  step([this] { journals_.carry_marks_into_cluster(); });
+  step([this] { journals_.carry_state(); });
   parts_.add(roots_part_.get());
   parts_.add(users_.get());
   parts_.add(plane_.get());

@@ -1,3 +1,4 @@
 topology active-active
+parts releases
 authorize ann a
 add-journal-at-once

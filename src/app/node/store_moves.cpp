@@ -1,0 +1,271 @@
+#include "app/node/store_moves.h"
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <filesystem>
+
+#include "app/configuration/config.h"
+#include "http/message.h"
+#include "platform/system.h"
+#include "roots/disk_key.h"
+
+namespace kith::app {
+namespace {
+
+constexpr std::string_view kStoresNote = "stores";
+constexpr size_t kMaxStoresNote = 1 << 20, kCarriedAtOnce = 256 << 10;
+constexpr Duration kTendMoves = 250ms;
+
+StoreLayout store_layout_of(const Config& config) {
+  using Store = gateway::SessionConfig::Store;
+  StoreLayout layout;
+  for (const cluster::ClusterConfig& entry : config.clusters)
+    if (config.clusters_enabled && !entry.disabled)
+      layout.journals[store_of_cluster(entry.name)] = entry.journal.directory;
+  const gateway::SessionConfig& session = config.gateway.session;
+  if (session.store == Store::local) layout.grants = kLocalStore;
+  if (session.store == Store::cluster) layout.grants = store_of_cluster(session.cluster);
+  layout.marks = store_of_cluster(events_cluster_name(config));
+  if (!layout.journals.contains(layout.marks))
+    layout.marks = layout.grants.empty() ? std::string(kLocalStore) : layout.grants;
+  if (layout.grants == kLocalStore || layout.marks == kLocalStore) layout.journals.emplace(kLocalStore, "");
+  return layout;
+}
+
+// None if the directory has no journal.
+std::optional<std::filesystem::file_time_type> journal_written(const std::string& directory) {
+  std::optional<std::filesystem::file_time_type> latest;
+  std::error_code failed;
+  for (std::filesystem::directory_iterator at(directory, failed), end; !failed && at != end;
+       at.increment(failed))
+    if (at->path().filename().string().starts_with("journal-"))
+      latest = std::max(latest, std::optional(at->last_write_time(failed)));
+  return latest;
+}
+
+bool is_same_folder(const std::string& one, const std::string& other) {
+  std::error_code missing;
+  return one == other || std::filesystem::equivalent(one, other, missing);
+}
+
+}  // namespace
+
+std::string store_of_cluster(std::string_view cluster_name) {
+  return "cluster-" + http::encode_component(cluster_name);
+}
+
+StoreMoves::StoreMoves(const Config& running, const StateFolder& folder, platform::Runtime& machine,
+                       const NodeClusters& clusters, store::SessionTable& local_table, Log log)
+    : config_(running),
+      folder_(folder),
+      runtime_(machine),
+      clusters_(clusters),
+      local_table_(local_table),
+      log_(std::move(log)),
+      layout_(store_layout_of(running)),
+      marker_(running.state_path + ".has-revocations"),
+      has_marker_(platform::SystemFiles().exists(marker_)),
+      noted_(read_note()) {
+  const StoreLayout former = noted_ ? *noted_ : guess_former_layout();
+  if (!noted_) write_note(former);  // the files that this run makes would mislead the next guess
+  plan(former);
+}
+
+// ---------------------------------------------------------------- the note
+
+std::string StoreMoves::directory_of(const StoreLayout& layout, const std::string& store) const {
+  const auto found = layout.journals.find(store);
+  return found == layout.journals.end() || found->second.empty() ? folder_.path(store) : found->second;
+}
+
+std::optional<StoreLayout> StoreMoves::read_note() const {
+  const auto parsed =
+      parse_json(platform::SystemFiles().read(folder_.path(kStoresNote), kMaxStoresNote).value_or(""));
+  if (!parsed || !parsed->is_object()) return std::nullopt;
+  const json::object& note = parsed->get_object();
+  StoreLayout layout{std::string(find_string(note, "grants")), std::string(find_string(note, "marks")), {}};
+  for (const auto& entry : object_at(note, "journals"))
+    if (entry.value().is_string())
+      layout.journals.emplace(entry.key(), std::string_view(entry.value().get_string()));
+  return layout;
+}
+
+// A disk that refuses is reported for the whole folder, and tend() tries again.
+void StoreMoves::write_note(const StoreLayout& layout) {
+  json::object note{{"grants", layout.grants}, {"marks", layout.marks}};
+  json::object& journals = note["journals"].emplace_object();
+  for (const auto& [store, directory] : layout.journals) journals[store] = directory;
+  if (platform::SystemFiles().write(folder_.path(kStoresNote), json::serialize(note), 0600)) noted_ = layout;
+}
+
+// Release 0.3.0 keeps no note. A place that has files was in use, and other files are from before that.
+StoreLayout StoreMoves::guess_former_layout() const {
+  StoreLayout former = layout_;
+  for (auto& [store, directory] : former.journals)
+    if (!journal_written(directory) && journal_written(folder_.path(store))) directory.clear();
+  std::string latest;
+  for (const std::string& name :
+       runtime_.disk().list(folder_.directory()).value_or(std::vector<std::string>())) {
+    if (name != kLocalStore && !name.starts_with("cluster-")) continue;
+    const auto written = journal_written(folder_.path(name));
+    if (written && (latest.empty() || written > journal_written(folder_.path(latest)))) latest = name;
+  }
+  for (std::string* store : {&former.grants, &former.marks})
+    if (!latest.empty() && !store->empty() && !journal_written(directory_of(former, *store))) *store = latest;
+  return former;
+}
+
+// ---------------------------------------------------------------- reading
+
+void StoreMoves::plan(const StoreLayout& former) {
+  std::vector<Move> wanted;
+  for (const auto& [store, directory] : layout_.journals)
+    if (former.journals.contains(store)) wanted.push_back({store, store, true});
+  if (!former.grants.empty() && !layout_.grants.empty() && former.grants != layout_.grants)
+    wanted.push_back({former.grants, layout_.grants, true});
+  if (former.marks != layout_.marks) wanted.push_back({former.marks, layout_.marks, false});
+  for (Move& move : wanted) {
+    const std::string source = directory_of(former, move.from), target = directory_of(layout_, move.to);
+    const bool is_in_use =
+        layout_.journals.contains(move.from) && is_same_folder(source, directory_of(layout_, move.from));
+    if (!journal_written(source)) {
+      // A configured directory with files is where the operator has put the former one's.
+      const bool is_there = target != folder_.path(move.to) && journal_written(target);
+      const bool had_marks = move.from == former.marks && has_marker_;
+      if (!had_marks || is_there) continue;
+      // Release 0.3.0 lets an operator delete these files.
+      if (config_.gateway.compatibility < Compatibility::v0_4 && !journal_written(target)) {
+        log_.warn("the journal is gone: unless a member has it, run kith sessions revoke --everybody",
+                  {{"directory", source}});
+      } else {
+        flag_gap(move.to, source + " is empty or gone");
+      }
+    } else if (!is_same_folder(source, target)) {
+      if (!is_in_use && !read_former(move.from, source)) flag_gap(move.to, source + " cannot be read whole");
+      moves_.push_back(std::move(move));
+    }
+  }
+}
+
+// False if something may be missing.
+bool StoreMoves::read_former(const std::string& store, const std::string& directory) {
+  runtime::Ports& ports = runtime_.control_ports();
+  store::Tables& tables =
+      former_tables_.try_emplace(store, store::SessionLimits(), store::CacheLimits(), NodeId()).first->second;
+  const admin::StorageBlock& storage = config_.control_plane.storage;
+  std::vector<crypto::Secret> keys = storage.old_keys;
+  keys.push_back(storage.key);
+  keys.push_back(roots::load_disk_key(folder_.path("journal-key"), ports.files, ports.entropy)
+                     .value_or(crypto::Secret()));
+  for (const cluster::ClusterConfig& entry : config_.clusters) {
+    keys.push_back(entry.journal.key);
+    keys.insert(keys.end(), entry.journal.old_keys.begin(), entry.journal.old_keys.end());
+  }
+  std::erase_if(keys, [](const crypto::Secret& key) { return key.empty(); });
+  if (keys.empty() || ports.files.exists(directory + "/" + std::string(cluster::StateJournal::kOutdatedName)))
+    return false;
+  bool is_whole = !ports.files.exists(directory + "/" + std::string(cluster::StateJournal::kFlagName));
+  const auto apply = [&tables, now = ports.loop.wall_now()](const auto& change) {
+    if (change.store != replication::StoreId::cache) tables.apply(change, now);
+  };
+  const auto opened = cluster::Journal::open({.directory = directory, .key = keys.front(), .old_keys = keys},
+                                             runtime_.disk(), ports.loop, ports.entropy,
+                                             {apply, apply, [&is_whole] { is_whole = false; }}, log_);
+  return opened && (*opened)->failing().empty() && is_whole;
+}
+
+void StoreMoves::flag_gap(const std::string& store, std::string_view why) const {
+  const std::string directory = directory_of(layout_, store);
+  const auto lock = runtime_.disk().lock(directory);
+  const bool is_flagged =
+      lock && runtime_.disk().create(directory + "/" + std::string(cluster::Journal::kGapName));
+  log_.error(
+      is_flagged
+          ? "the former journal is missing, which counts as damage"
+          : "the former journal is missing: unless a member has it, run kith sessions revoke --everybody",
+      {{"reason", why}});
+}
+
+// ---------------------------------------------------------------- carrying
+
+cluster::Cluster* StoreMoves::cluster_of(const std::string& store) const {
+  for (const auto& cluster : clusters_.all)
+    if (store_of_cluster(cluster->name()) == store) return cluster.get();
+  return nullptr;
+}
+
+store::SessionTable& StoreMoves::table_of(const std::string& store) const {
+  cluster::Cluster* cluster = cluster_of(store);
+  return cluster != nullptr ? cluster->tables().sessions() : local_table_;
+}
+
+void StoreMoves::carry(const Move& move) {
+  const auto former = former_tables_.find(move.from);
+  store::SessionTable& from =
+      former != former_tables_.end() ? former->second.sessions() : table_of(move.from);
+  store::SessionTable& to = table_of(move.to);
+  cluster::Cluster* cluster = cluster_of(move.to);
+  const cluster::StateJournal* kept = cluster != nullptr ? cluster->state_journal() : local_journal_;
+  const WallTime now = runtime_.control().wall_now();
+  // If each node took a cluster's grant into its local store, a revocation would end only one of the copies.
+  const auto follows = [&](const replication::StateEntry& state) {
+    if (state.store == replication::StoreId::mark) return true;
+    return move.has_grants &&
+           (to.state_of(state.store, state.key) || (cluster != nullptr && cluster::is_lasting(state)));
+  };
+  size_t count = 0;
+  replication::SnapshotCursor cursor;
+  for (bool has_more = true; has_more;) {
+    std::vector<replication::StateEntry> states;
+    has_more = from.next(cursor, kCarriedAtOnce, states);
+    for (replication::StateEntry& state : states) {
+      if (!follows(state) || to.apply(state, now) == store::Merged::nothing) continue;
+      ++count;
+      if (cluster != nullptr) {
+        cluster->writes().append({.store = state.store,
+                                  .kind = replication::kStateKind,
+                                  .key = state.key,
+                                  .payload = std::move(state.state)});
+      } else if (local_journal_ != nullptr) {
+        local_journal_->note(state.store, state.key, false);
+      }
+    }
+  }
+  if (cluster != nullptr && cluster->journal() != nullptr) {
+    awaited_[cluster->journal()] = cluster->replication().own_seq();
+  } else {
+    awaited_[kept != nullptr ? kept->files() : nullptr] = kept != nullptr ? kept->noted() : 0;
+  }
+  log_.info("revocations and grants follow a change of the store or journal",
+            {{"from", move.from}, {"to", directory_of(layout_, move.to)}, {"entries", count}});
+}
+
+void StoreMoves::start(cluster::StateJournal* local) {
+  local_journal_ = local;
+  for (const Move& move : std::exchange(moves_, {})) carry(move);
+  former_tables_.clear();
+  scope_.spawn(watch());
+}
+
+bool StoreMoves::is_saved() const {
+  return std::ranges::all_of(awaited_, [](const auto& entry) {
+    return entry.first != nullptr && entry.first->whole() && entry.first->synced() >= entry.second;
+  });
+}
+
+void StoreMoves::tend() {
+  if (noted_ != layout_ && is_saved()) write_note(layout_);
+  if (!has_marker_ && table_of(layout_.marks).marks() > 0)
+    has_marker_ = platform::SystemFiles().write(marker_, "", 0600).has_value();
+}
+
+runtime::Task<void> StoreMoves::watch() {
+  for (bool goes_on = true; goes_on && (!has_marker_ || noted_ != layout_);) {
+    goes_on = co_await runtime::sleep(runtime_.control(), kTendMoves, scope_.stop_token());
+    tend();
+  }
+}
+
+runtime::Task<void> StoreMoves::stop() { return scope_.close(); }
+
+}  // namespace kith::app

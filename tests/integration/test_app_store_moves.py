@@ -1,0 +1,87 @@
+"""Revocations and grants follow a change of the store, the journal or the cluster's name."""
+
+import json
+import resource
+import shutil
+
+from harness.cluster import new_psk
+from harness.oidc import succeeded
+from harness.process import wait_until
+from test_state_folder import StateFolderTest
+
+
+class Moves(StateFolderTest):
+    def setUp(self):
+        super().setUp()
+        self.running = self.provider("cluster", self.configure, **{"journal-key": new_psk()})
+        self.node = self.running.nodes[0]
+
+    def configure(self, config, node):
+        name, journal = self.shape
+        (cluster,) = config["clusters"]
+        cluster["discovery"]["static"]["nodes"] = [{"endpoints": {"membership": node.membership}}]
+        config["storage"] = {"keys": {"current": "<journal-key>"}}
+        for named in (cluster, config["session"]["store"]["cluster"], config["http"]["routing"]["cluster"]):
+            named["name"] = name
+        if journal:
+            cluster["journal"] = {"directory": journal, "keys": {"current": "<journal-key>"}}
+        if not name:
+            del config["features"], config["clusters"], config["http"]["routing"], config["session"]["store"]
+
+    def start(self, name=None, journal=None):
+        if self.node.process.alive():
+            self.node.stop()
+        self.shape = name, journal
+        self.node.start()
+
+    def revoked_grant(self, user="bob"):
+        tokens = self.grant(self.running, user)
+        self.kith(self.node, "sessions", "revoke", "--user", user)
+        return tokens
+
+    def assert_damaged(self, is_damaged):
+        self.assertEqual(bool(self.node.find_log("no member makes up for it")), is_damaged, self.node.process.tail())
+
+    def test_through_a_cluster_its_journals_a_new_name_and_back(self):
+        self.start()
+        kept, later_revoked, revoked = self.grant(self.running), self.grant(self.running, "carol"), self.revoked_grant()
+        for shape in [("main",), ("main", "one"), ("main", "two"), ("main",), ("other",), ()]:
+            with self.subTest(shape):
+                self.start(*shape)
+                kept = succeeded(self.refresh(self.running, kept))
+                self.assert_refused(self.running, revoked)
+            if shape == ("main", "one"):
+                self.client(self.running).post("/oauth2/revoke", token=later_revoked["refresh_token"])
+                revoked = later_revoked
+        self.assert_damaged(False)
+
+    def test_also_from_a_folder_without_a_note_as_release_0_3_0_leaves_it(self):
+        self.start("main")
+        kept, revoked = self.grant(self.running), self.revoked_grant()
+        self.node.stop()
+        (self.folder(self.node) / "stores").unlink()
+        self.start("other", "one")
+        succeeded(self.refresh(self.running, kept))
+        self.assert_refused(self.running, revoked)
+
+    def test_a_former_journal_that_is_gone_revives_nothing(self):
+        self.start("main")
+        tokens = self.grant(self.running, "bob")
+        self.start("main", "one")
+        self.running.command("sessions", "revoke", "--user", "bob")
+        note = self.folder(self.node) / "stores"
+        wait_until(lambda: json.loads(note.read_text())["journals"]["cluster-main"], 20, "the move is done")
+        self.node.stop()
+        shutil.rmtree(self.run_.dir / "one")
+        self.start("main")
+        self.assert_refused(self.running, tokens)
+        self.assert_damaged(True)
+
+    def test_nor_does_a_journal_whose_disk_has_refused_a_revocation(self):
+        self.start("main", "one")
+        tokens = self.grant(self.running, "bob")
+        self.start("main", "one")
+        resource.prlimit(self.node.process.pid, resource.RLIMIT_FSIZE, (0, resource.RLIM_INFINITY))
+        self.kith(self.node, "sessions", "revoke", "--user", "bob")
+        self.start("main", "one")
+        self.assert_refused(self.running, tokens)

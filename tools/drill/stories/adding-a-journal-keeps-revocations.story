@@ -1,0 +1,4 @@
+topology active-active
+get-bearer-token ann a
+revoke-user ann a
+add-journal-at-once

@@ -1,0 +1,3 @@
+topology active-active
+authorize ann a
+add-journal-at-once
