@@ -129,6 +129,11 @@ json::object ControlPlane::node_info() const {
           {"requests", requests_()}};
 }
 
+bool ControlPlane::shares_records_with(const storage::Replicator::Peer& peer) const {
+  const membership::NodeRecord* own = cluster_->membership().member(cluster_->id());
+  return peer.is_linked && peer.keeps_rows && own != nullptr && own->region == peer.record.region;
+}
+
 void ControlPlane::collect(metrics::Samples& out) const {
   for (const RowKind* kind : kinds_.all())
     out.gauge("rows", "Administrative rows, without tombstones.", {{"kind", std::string(kind->name)}},
@@ -151,7 +156,8 @@ void ControlPlane::announce(const storage::AuditEntry& entry) {
   log_.info("audit", {{"actor", entry.actor},
                       {"client_ip", entry.client_ip},
                       {"action", entry.action},
-                      {"target", entry.target}});
+                      {"target", entry.target},
+                      {"changes", entry.changes}});
   if (cluster_ == nullptr || cluster_->phase() == cluster::Phase::left) return;
   cluster_->events().tell(Level::info, "admin.changed",
                           {{"actor", entry.actor}, {"action", entry.action}, {"target", entry.target}});
@@ -159,7 +165,8 @@ void ControlPlane::announce(const storage::AuditEntry& entry) {
 
 runtime::Task<Result<json::object>> ControlPlane::write(std::vector<rows::RowPtr> rows, Caller caller,
                                                         std::string action, std::string target) {
-  const storage::AuditEntry entry = store_->audit_entry(caller.name, caller.client_ip, action, target);
+  storage::AuditEntry entry = store_->audit_entry(caller.name, caller.client_ip, action, target);
+  entry.changes = describe_changes(*this, rows, target);
   const bool stands = takes_access_away(*this, rows, action);
   runtime::Task<Result<void>> writing = stands ? store_->take_away(rows, entry) : store_->write(rows, entry);
   const Result<void> saved = co_await std::move(writing);

@@ -59,6 +59,11 @@ class ControlPlane final : public part::Group {
   std::shared_ptr<const gateway::Routes> routes() const { return routes_(); }
   const std::string& node_id() const;
   json::object node_info() const;
+  // Logs name people, so their copies stay in the region.
+  bool shares_records_with(const storage::Replicator::Peer& peer) const;
+  // Before leave(): the node is back at once with its disk, and requests wait meanwhile.
+  void note_restarting() { is_restarting_ = true; }
+  bool is_restarting() const { return is_restarting_; }
   // For what the node knows about its members and the rows do not: a sentence, or nothing.
   void watch_members(std::function<std::string()> concern) { members_concern_ = std::move(concern); }
   std::string members_concern() const { return members_concern_ ? members_concern_() : ""; }
@@ -104,6 +109,7 @@ class ControlPlane final : public part::Group {
   Backups* backups_ = nullptr;  // likewise
   std::atomic<bool> is_restoring_{false};
   const KnownUsers* users_ = nullptr;
+  bool is_restarting_ = false;
   PresentRoutes routes_;
   std::function<uint64_t()> requests_;
   std::function<std::string()> members_concern_;

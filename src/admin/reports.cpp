@@ -22,6 +22,8 @@ json::object change_entry(const storage::AuditEntry& change) {
   entry["client_ip"] = change.client_ip;
   entry["action"] = change.action;
   entry["target"] = change.target;
+  if (!change.node_id.empty()) entry["node_id"] = change.node_id;
+  if (auto changes = parse_json(change.changes)) entry["changes"] = std::move(*changes);
   return entry;
 }
 
@@ -99,10 +101,14 @@ runtime::Task<Report> ControlPlane::report_changes(const json::object& query) {
                             std::string(find_string(query, "search")), limit + 1};
   if (const std::string_view before = find_string(query, "before"); !before.empty() && before < asked.before)
     asked.before = before;
+  // An earlier release takes each entry for one of the node that reports it.
+  if (!query.contains("with_copies")) asked.own_node_id = node_id();
   runtime::Task<Result<std::vector<storage::AuditEntry>>> reading = store_->read_audit(std::move(asked));
   KITH_CO_TRY(std::vector<storage::AuditEntry> changes, co_await std::move(reading));
   const int64_t from_ms = integer_at(query, "from_ms");
   std::erase_if(changes, [from_ms](const storage::AuditEntry& change) { return change.time_ms < from_ms; });
+  for (storage::AuditEntry& change : changes)
+    if (change.node_id.empty()) change.node_id = node_id();
   json::array entries;
   for (size_t i = 0; i < std::min(limit, changes.size()); ++i) entries.push_back(change_entry(changes[i]));
   json::object& list = made["changes"].emplace_object();

@@ -14,4 +14,9 @@ class ControlPlane;
 bool takes_access_away(const ControlPlane& plane, const std::vector<rows::RowPtr>& written,
                        std::string_view action);
 
+// For the audit log: {"FIELD": {"from": 1, "to": 2}} of the row that is the target, or "". A value that is
+// long or may hold a secret is left out, and so are the texts of a new row.
+std::string describe_changes(const ControlPlane& plane, const std::vector<rows::RowPtr>& written,
+                             std::string_view target);
+
 }  // namespace kith::admin

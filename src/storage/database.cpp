@@ -7,6 +7,7 @@
 
 #include <filesystem>
 
+#include "storage/audit_tables.h"
 #include "storage/row_tables.h"
 #include "storage/sweeps.h"
 
@@ -51,16 +52,17 @@ RowLoss loss_of_unsaved(uint64_t kinds, Tallies stored, WallTime now) {
   return loss;
 }
 
-Result<void> copy_audit(const std::string& damaged, sqlite3* connection) {
+Result<void> copy_audit(const std::string& damaged, sqlite3* connection, WallTime now) {
   std::vector<AuditEntry> entries;
   Result<void> copied;
   salvage_audit(damaged, [&](const AuditEntry& entry) {
     entries.push_back(entry);
     if (entries.size() < kSalvagedEntriesAtOnce) return;
-    if (copied) copied = insert_audit(connection, entries);
+    if (copied) copied = insert_audit(connection, entries, now);
     entries.clear();
   });
-  return copied ? insert_audit(connection, entries) : copied;
+  if (copied) copied = insert_audit(connection, entries, now);
+  return copied ? rescue_audit_details(connection, damaged) : copied;
 }
 
 }  // namespace
@@ -161,6 +163,7 @@ Result<void> Database::prepare(WallTime now) {
   if (!connection_) {
     Connection opened;
     KITH_TRY_VOID(open_and_migrate(path_, rows_schema(), opened));
+    KITH_TRY_VOID(add_audit_tables(opened.get()));
     // What was loaded may have been in the system's cache alone, until this is synced.
     KITH_TRY_VOID(write_checkpoint(opened.get(), next_checkpoint(now)));
     connection_ = std::move(opened);
@@ -184,10 +187,11 @@ Result<void> Database::rebuild(WallTime now) {
   const auto fill = [&]() -> Result<void> {
     Connection fresh;
     KITH_TRY_VOID(open_and_migrate(partial, rows_schema(), fresh));
+    KITH_TRY_VOID(add_audit_tables(fresh.get()));
     KITH_TRY_VOID(execute(fresh.get(), "PRAGMA journal_mode = DELETE; BEGIN"));
     for (const auto& [kind, digest] : table_.digests())
       KITH_TRY_VOID(insert_rows(fresh.get(), table_.all(kind), tallies, key_));
-    KITH_TRY_VOID(copy_audit(path_, fresh.get()));
+    KITH_TRY_VOID(copy_audit(path_, fresh.get(), now));
     return execute(fresh.get(), "COMMIT");
   };
   close_as_it_is(connection_);
@@ -219,7 +223,8 @@ int64_t Database::next_checkpoint(WallTime now) {
   return last_checkpoint_;
 }
 
-Result<void> Database::transact(std::span<const rows::RowPtr> rows, std::span<const AuditEntry> entries) {
+Result<void> Database::transact(std::span<const rows::RowPtr> rows, std::span<const AuditEntry> entries,
+                                WallTime now) {
   sqlite3* connection = connection_.get();
   // A row from a peer has been synced there, and comes again if a power failure takes it from here.
   const bool is_synced = !entries.empty();
@@ -227,7 +232,7 @@ Result<void> Database::transact(std::span<const rows::RowPtr> rows, std::span<co
   KITH_TRY_VOID(execute(connection, "BEGIN IMMEDIATE"));
   Tallies tallies = stored_;
   Result<void> written = insert_rows(connection, rows, tallies, key_);
-  if (written) written = insert_audit(connection, entries);
+  if (written) written = insert_audit(connection, entries, now);
   if (written) written = execute(connection, "COMMIT");
   if (!written && sqlite3_get_autocommit(connection) == 0) (void)execute(connection, "ROLLBACK");
   if (!written) return written;
@@ -267,7 +272,7 @@ Result<void> Database::with_sound_file(const std::function<Result<void>()>& work
 
 Result<void> Database::write(std::span<const rows::RowPtr> rows, std::span<const AuditEntry> entries,
                              WallTime now) {
-  return with_sound_file([&] { return transact(rows, entries); }, now);
+  return with_sound_file([&] { return transact(rows, entries, now); }, now);
 }
 
 Result<void> Database::write_urgently(std::span<const rows::RowPtr> rows, std::span<const AuditEntry> entries,
@@ -295,21 +300,23 @@ Result<std::vector<AuditEntry>> Database::read_audit(const AuditQuery& query) {
   if (!connection_) {
     KITH_TRY(reader, connect_to_read(path_, !has_foreign_log_));
   }
-  KITH_TRY(
-      Statement select,
-      Statement::prepare(reader ? reader.get() : connection_.get(),
-                         "SELECT id, time_ms, actor, client_ip, action, target FROM audit_log "
-                         "WHERE id < ? AND instr(lower(actor || ' ' || action || ' ' || target), lower(?)) "
-                         "ORDER BY id DESC LIMIT ?"));
-  const std::string before = query.before.empty() ? "~" : query.before;  // sorts behind every id
-  select.bind(before, query.search, static_cast<int64_t>(query.limit));
-  std::vector<AuditEntry> entries;
-  for (;;) {
-    KITH_TRY(const bool has_row, select.step());
-    if (!has_row) return entries;
-    entries.push_back(
-        {select.text(0), select.number(1), select.text(2), select.text(3), select.text(4), select.text(5)});
-  }
+  return select_audit(reader ? reader.get() : connection_.get(), query);
+}
+
+Result<bool> Database::with_audit(const AuditWork& work, WallTime now) {
+  bool has_written = false;
+  const auto transaction = [&]() -> Result<void> {
+    sqlite3* connection = connection_.get();
+    const int64_t before = sqlite3_total_changes64(connection);
+    KITH_TRY_VOID(execute(connection, "PRAGMA synchronous = NORMAL; BEGIN"));
+    Result<void> done = work(connection);
+    if (done) done = execute(connection, "COMMIT");
+    if (!done && sqlite3_get_autocommit(connection) == 0) (void)execute(connection, "ROLLBACK");
+    has_written = sqlite3_total_changes64(connection) != before;
+    return done;
+  };
+  KITH_TRY_VOID(with_sound_file(transaction, now));
+  return has_written;
 }
 
 Result<void> Database::drop_audit_before(std::string_view id, WallTime now, Duration since_last) {

@@ -1,4 +1,4 @@
-// The durable copy of the rows, and this node's audit log, in SQLite (docs/formats/rows.md).
+// The durable copy of the rows, and the audit log of changes, in SQLite (docs/formats/rows.md).
 // Every call blocks; one thread at a time uses a Database.
 #pragma once
 
@@ -25,12 +25,15 @@ struct AuditEntry {
   std::string id;  // sorts by time, and is unique in the cluster
   int64_t time_ms = 0;
   std::string actor, client_ip, action, target;
+  std::string node_id{};  // where the change was made; "": at this node
+  std::string changes{};  // a JSON object by field, or ""
 };
 
 struct AuditQuery {
   std::string before;  // an id; empty: from the newest
   std::string search;
   size_t limit = 0;
+  std::string own_node_id{};  // not empty: leaves out the entries of other nodes
 };
 
 class Database {
@@ -60,7 +63,10 @@ class Database {
   // Syncs all writes and moves them from the write-ahead log into the file, so that damage to the log takes
   // nothing, and a copy that replaces the file is recognized. False: a reader is in the way. Fails with io.
   Result<bool> checkpoint(WallTime now);
-  Result<std::vector<AuditEntry>> read_audit(const AuditQuery& query);                     // newest first
+  Result<std::vector<AuditEntry>> read_audit(const AuditQuery& query);  // newest first
+  // One transaction on the tables of audit_tables.h, not synced. Says whether it wrote. Fails with io.
+  using AuditWork = std::function<Result<void>(sqlite3* connection)>;
+  Result<bool> with_audit(const AuditWork& work, WallTime now);
   Result<void> drop_audit_before(std::string_view id, WallTime now, Duration since_last);  // see sweeps.h
 
   // These two have connections of their own, so any thread may call them beside the others.
@@ -81,7 +87,8 @@ class Database {
   Result<void> prepare(WallTime now);
   Result<void> rebuild(WallTime now);
   int64_t next_checkpoint(WallTime now);
-  Result<void> transact(std::span<const rows::RowPtr> rows, std::span<const AuditEntry> entries);
+  Result<void> transact(std::span<const rows::RowPtr> rows, std::span<const AuditEntry> entries,
+                        WallTime now);
   Result<bool> fold_log(WallTime now);
   Result<void> with_sound_file(const std::function<Result<void>()>& work, WallTime now);
 

@@ -8,6 +8,7 @@
 #include "crypto/aead.h"
 #include "crypto/hash.h"
 #include "platform/system.h"
+#include "storage/audit_tables.h"
 
 namespace kith::storage {
 namespace {
@@ -276,6 +277,7 @@ runtime::Task<bool> RowStore::write_next() {
   const std::string former = std::exchange(failure_, *written ? "" : written->error().message());
   if (former.empty() && !failure_.empty()) log_.error("a write was refused", {{"error", failure_}});
   if (!former.empty() && failure_.empty()) log_.info("the database can be written again");
+  if (*written && !transaction->entries.empty() && on_audited_) on_audited_();
   for (runtime::OneShot<Result<void>>* waiter : transaction->waiters) waiter->set(*written);
   co_return written->has_value();
 }
@@ -340,6 +342,30 @@ runtime::Task<Result<std::vector<AuditEntry>>> RowStore::read_audit(AuditQuery q
   std::optional<Entries> entries = co_await runtime::run_in_pool<Entries>(ports_.loop, thread_, job);
   if (!entries) co_return Error(Code::unavailable, "the database is busy");
   co_return std::move(*entries);
+}
+
+runtime::Task<Result<void>> RowStore::with_audit(Database::AuditWork work) {
+  if (!database_) co_return Result<void>();
+  const std::function<Result<bool>()> job = [this, &work, now = ports_.loop.wall_now()] {
+    return database_->with_audit(work, now);
+  };
+  const auto has_written = co_await runtime::run_in_pool<Result<bool>>(ports_.loop, thread_, job);
+  if (!has_written) co_return Error(Code::unavailable, "the database is busy");
+  if (!*has_written) co_return has_written->error();
+  if (**has_written) needs_checkpoint_ = true;
+  co_return Result<void>();
+}
+
+runtime::Task<Result<void>> RowStore::rewrite_audit(std::function<bool(AuditEntry&)> rewrite) {
+  for (AuditEntry& entry : unsaved_entries_) rewrite(entry);
+  runtime::Task<Result<void>> rewriting = with_audit([&rewrite](sqlite3* connection) -> Result<void> {
+    KITH_TRY_VOID(update_audit(connection, rewrite));
+    return {};
+  });
+  KITH_CO_TRY_VOID(co_await std::move(rewriting));
+  if (!unsaved_.empty()) KITH_CO_TRY_VOID(co_await flush());
+  if (!needs_checkpoint_) co_return Result<void>();
+  co_return co_await checkpoint();
 }
 
 runtime::Task<void> RowStore::expire_audit() {

@@ -80,6 +80,11 @@ class RowStore final : public state::Rows {
 
   AuditEntry audit_entry(std::string actor, std::string client_ip, std::string action, std::string target);
   runtime::Task<Result<std::vector<AuditEntry>>> read_audit(AuditQuery query);
+  runtime::Task<Result<void>> with_audit(Database::AuditWork work);  // on the database's thread
+  // Changes this node's copy of each entry for which `rewrite`, on another thread, returns true. No file has
+  // the former text afterwards, and no member brings it back.
+  runtime::Task<Result<void>> rewrite_audit(std::function<bool(AuditEntry&)> rewrite);
+  void on_audited(std::function<void()> listener) { on_audited_ = std::move(listener); }  // entries are saved
 
   // Kinds of which rows were lost, so that those that are left cannot be trusted. From any thread.
   uint64_t shut_kinds() const { return shut_kinds_.load(std::memory_order_relaxed); }  // a bit for each
@@ -155,6 +160,7 @@ class RowStore final : public state::Rows {
   std::atomic<uint64_t> shut_kinds_{0};
   bool needs_checkpoint_ = false;
   bool was_written_ = false;  // since the start
+  std::function<void()> on_audited_;
   uint64_t audit_clock_ = 0;
   std::string audit_suffix_;  // tells this process's entries from those of other nodes
 };

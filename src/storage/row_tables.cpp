@@ -149,17 +149,6 @@ Result<void> insert_rows(sqlite3* connection, std::span<const rows::RowPtr> rows
   return {};
 }
 
-Result<void> insert_audit(sqlite3* connection, std::span<const AuditEntry> entries) {
-  if (entries.empty()) return {};
-  KITH_TRY(Statement append,
-           Statement::prepare(connection, "REPLACE INTO audit_log VALUES (?, ?, ?, ?, ?, ?)"));
-  for (const AuditEntry& entry : entries) {
-    append.bind(entry.id, entry.time_ms, entry.actor, entry.client_ip, entry.action, entry.target);
-    KITH_TRY_VOID(append.step());
-  }
-  return {};
-}
-
 Result<int64_t> read_checkpoint(sqlite3* connection) {
   KITH_TRY(const bool is_there, has_table(connection, "checkpoints"));
   if (!is_there) return int64_t{0};

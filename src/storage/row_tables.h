@@ -21,7 +21,6 @@ void salvage_audit(const std::string& path, const std::function<void(const Audit
 // others.
 Result<void> insert_rows(sqlite3* connection, std::span<const rows::RowPtr> rows, Tallies& tallies,
                          const crypto::Secret& key = {});
-Result<void> insert_audit(sqlite3* connection, std::span<const AuditEntry> entries);
 
 // The number of the last checkpoint, which tells a file from its earlier copies. 0: there was none.
 Result<int64_t> read_checkpoint(sqlite3* connection);

@@ -75,7 +75,12 @@ KNOWN = [
     Known(
         "the-schedule-deletes-the-last-good-backup", ["given"], ["backup of a key"], circumstances=["all-disks-lost"]
     ),
-    Known("the-audit-log-is-lost-with-a-node", ["given"], ["audit entry"], circumstances=["origin-replaced"]),
+    Known(
+        "the-audit-log-is-lost-with-a-node",
+        ["given"],
+        ["audit entry"],
+        circumstances=["previous-release", "origin-replaced"],
+    ),
     # What is forgotten
     Known(
         "a-disable-on-a-full-disk-is-forgotten",
@@ -92,12 +97,19 @@ KNOWN = [
         circumstances=["previous-release"],
         words="kith.db.state/probe.",
     ),
-    Known("adding-a-journal-forgets-revocations", ["taken"], ["bearer token"], steps=["add-journal-at-once"], circumstances=["previous-release"]),
+    Known(
+        "adding-a-journal-forgets-revocations",
+        ["taken"],
+        ["bearer token"],
+        steps=["add-journal-at-once"],
+        circumstances=["previous-release"],
+    ),
     Known(
         "adding-a-journal-forgets-grants",
         ["given"],
         ["grant", "MCP account", "certificate", "ID token"],
-        steps=["add-journal-at-once"], circumstances=["previous-release"],
+        steps=["add-journal-at-once"],
+        circumstances=["previous-release"],
     ),
     Known(
         "a-wrong-clock-ends-a-root",
@@ -108,7 +120,13 @@ KNOWN = [
         earlier=["replace-roots"],
     ),
     Known("a-wrong-clock-drops-a-login", ["given"], ["session"], circumstances=["previous-release", "misread"]),
-    Known("a-wrong-clock-drops-a-logout", ["taken"], ["session"], ["log-out"], circumstances=["previous-release", "misread"]),
+    Known(
+        "a-wrong-clock-drops-a-logout",
+        ["taken"],
+        ["session"],
+        ["log-out"],
+        circumstances=["previous-release", "misread"],
+    ),
     Known(
         "a-change-dated-in-the-future-is-hidden",
         ["given"],

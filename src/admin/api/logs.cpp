@@ -138,6 +138,7 @@ const LogKind kChangeLog{"audit", 25, 100, "timestamp,id,node_id,kind,client_ip,
 runtime::Task<LogPage> read_log_page(ControlPlane& plane, json::object query, int64_t limit) {
   query["op"] = "log";
   query["limit"] = limit;
+  query["with_copies"] = true;
   runtime::Task<Reports> gathering = plane.gather(std::move(query));
   Reports reports = co_await std::move(gathering);
   LogPage page;
@@ -153,8 +154,8 @@ runtime::Task<LogPage> read_log_page(ControlPlane& plane, json::object query, in
       for (json::value& entry : list->at("entries").get_array()) {
         if (!entry.is_object()) continue;
         last = find_string(entry.get_object(), "id");
-        entry.get_object()["node_id"] = node_id;
-        merged.emplace(last, std::move(entry.get_object()));
+        const bool names_its_node = !entry.get_object().emplace("node_id", node_id).second;
+        if (names_its_node || !merged.contains(last)) merged[last] = std::move(entry.get_object());
       }
       if ((*list)["has_more"] == json::value(true)) floor = std::max(floor, last);
     }

@@ -1041,6 +1041,7 @@ components:
         actor: {type: string}
         target: {type: string}
         action: {type: string, description: "Such as auth_key.created or DELETE /sessions."}
+        changes: {type: object, description: "For each changed field of a row, `from` and `to`. A field that is long or may hold a secret has neither."}
     AuditPage:
       type: object
       required: [entries, next, missing_nodes]

@@ -3,11 +3,12 @@
 #include <algorithm>
 
 #include "admin/api/parameters.h"
+#include "storage/audit_tables.h"
 
 namespace kith::admin {
 namespace {
 
-constexpr size_t kAuditEntriesPerPage = 200;  // each of two texts of at most 600 bytes, and short ones
+constexpr size_t kAuditEntriesPerPage = 200;  // each of at most 3 KB
 
 runtime::Task<void> write_audit_entry(storage::RowStore& store, storage::AuditEntry entry,
                                       Result<void>& outcome) {
@@ -19,7 +20,8 @@ runtime::Task<void> write_audit_entry(storage::RowStore& store, storage::AuditEn
 // An entry's id is unique in the cluster, and the log shows each id once, however many nodes have it.
 class AuditPart final : public BackupPart {
  public:
-  explicit AuditPart(storage::RowStore& store) : BackupPart({.name = "audit"}), store_(store) {}
+  explicit AuditPart(ControlPlane& plane)
+      : BackupPart({.name = "audit"}), plane_(plane), store_(plane.store()) {}
 
   runtime::Task<Result<BackupPage>> read(std::string cursor) override {
     storage::AuditQuery query;
@@ -28,7 +30,11 @@ class AuditPart final : public BackupPart {
     runtime::Task<Result<std::vector<storage::AuditEntry>>> reading = store_.read_audit(std::move(query));
     KITH_CO_TRY(const std::vector<storage::AuditEntry> entries, co_await std::move(reading));
     BackupPage page;
-    for (const storage::AuditEntry& entry : entries) page.items.push_back(item_of(entry));
+    for (storage::AuditEntry entry : entries) {
+      if (is_of_a_member(entry)) continue;
+      if (entry.node_id.empty()) entry.node_id = plane_.node_id();
+      page.items.push_back(storage::audit_to_json(entry));
+    }
     if (entries.size() == kAuditEntriesPerPage) page.next = entries.back().id;
     co_return page;
   }
@@ -36,7 +42,7 @@ class AuditPart final : public BackupPart {
   runtime::Task<Result<size_t>> merge(json::array items) override {
     std::vector<storage::AuditEntry> entries;
     for (const json::value& item : items) {
-      KITH_CO_TRY(storage::AuditEntry entry, entry_of(item));
+      KITH_CO_TRY(storage::AuditEntry entry, storage::audit_from_json(item));
       entries.push_back(std::move(entry));
     }
     if (entries.empty()) co_return size_t{0};
@@ -58,30 +64,22 @@ class AuditPart final : public BackupPart {
   }
 
  private:
-  static json::value item_of(const storage::AuditEntry& entry) {
-    return json::object{{"id", entry.id},         {"time_ms", entry.time_ms},
-                        {"actor", entry.actor},   {"client_ip", entry.client_ip},
-                        {"action", entry.action}, {"target", entry.target}};
+  // Each member puts its own entries into the backup.
+  bool is_of_a_member(const storage::AuditEntry& entry) const {
+    return plane_.replicator() != nullptr && entry.node_id != plane_.node_id() &&
+           std::ranges::any_of(plane_.replicator()->peers(), [&](const auto& each) {
+             return each.second.is_member && each.second.node_id() == entry.node_id;
+           });
   }
 
-  static Result<storage::AuditEntry> entry_of(const json::value& item) {
-    const json::object* fields = item.if_object();
-    if (fields == nullptr || find_string(*fields, "id").empty())
-      return Error(Code::invalid, "an audit entry is malformed");
-    const auto text = [fields](std::string_view key) { return std::string(find_string(*fields, key)); };
-    return storage::AuditEntry{
-        text("id"),     std::clamp<int64_t>(integer_at(*fields, "time_ms"), 0, kLatestMs),
-        text("actor"),  text("client_ip"),
-        text("action"), text("target")};
-  }
-
+  const ControlPlane& plane_;
   storage::RowStore& store_;
 };
 
 }  // namespace
 
 std::unique_ptr<BackupPart> make_audit_part(ControlPlane& plane) {
-  return std::make_unique<AuditPart>(plane.store());
+  return std::make_unique<AuditPart>(plane);
 }
 
 }  // namespace kith::admin

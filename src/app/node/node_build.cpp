@@ -1,6 +1,7 @@
 // Wires the parts of a node from its configuration.
 #include <algorithm>
 
+#include "admin/audit_copies.h"
 #include "admin/cache_control.h"
 #include "admin/dashboard.h"
 #include "admin/event_control.h"
@@ -136,6 +137,7 @@ Result<void> Node::attach_control_plane() {
     for (const auto& worker : workers_) requests += worker->counters().requests.value();
     return requests;
   }));
+  if (plane_->cluster() != nullptr) plane_->keep(std::make_unique<admin::AuditCopies>(*plane_));
   plane_->watch_members([this] { return clusters_.other_configurations(); });
   admin::serve_traffic(*control_, {.loop = runtime_.control(),
                                    .node_id = plane_->node_id(),

@@ -105,6 +105,7 @@ runtime::Task<void> Node::shut_down() {
   drains.spawn(parts_.drain());
   drains.spawn(tls_.close());
   co_await drains.close();
+  if (plane_ && aim_ == Aim::restart) plane_->note_restarting();
   for (part::Part* each : parts_.parts()) co_await each->leave(loop.now() + kLeaveTimeout);
   co_await parts_.disconnect();
   if (aim_ == Aim::restart && local_sessions_) {

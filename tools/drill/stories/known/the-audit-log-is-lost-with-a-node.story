@@ -1,3 +1,4 @@
 topology init
+parts releases
 make-team a
 replace-node a drained

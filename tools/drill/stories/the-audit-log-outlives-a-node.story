@@ -1,0 +1,3 @@
+topology init
+make-team a
+replace-node a drained
