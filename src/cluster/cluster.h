@@ -140,6 +140,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   void await_former_members_without_end() { former_.await_without_end(); }
   void label_member(const NodeId& node, std::string_view label) { former_.set_label(node, label); }
   const Journal* journal() const { return journal_.get(); }  // null: none is configured
+  Journal* journal() { return journal_.get(); }
   // In its place, if the node has a state folder. From any thread.
   const StateJournal* state_journal() const { return state_journal_.get(); }
   uint64_t unacknowledged_writes() const { return writes_.unacknowledged(); }

@@ -390,6 +390,7 @@ void Journal::go_on() {
     journal::HeadRecord head{life_, true, false, {}};
     if (core_ != nullptr) head = {life_, core_->owes(), core_->partial(), core_->applied()};
     if (!bare_) {
+      is_snapshot_wanted_ = false;
       head_ = std::move(head);
       return begin_generation();
     }
@@ -461,7 +462,7 @@ Result<void> Journal::find_folder() {
 
 bool Journal::due_for_snapshot() const {
   if (holds_snapshots_ || snapshot_ || busy_ || !failing_.empty() || loop_.now() < snapshot_at_) return false;
-  return lossy_ || left_out_in_ != 0 || rewrite_ || older_.size() > kMaxFiles ||
+  return is_snapshot_wanted_ || lossy_ || left_out_in_ != 0 || rewrite_ || older_.size() > kMaxFiles ||
          journal_bytes_ > std::max(kSnapshotAfter, snapshot_bytes_);
 }
 

@@ -74,6 +74,8 @@ class Journal {
   void tend();
   // Everything so far is to be on the disk before a waiter goes on.
   void want_sync() { sync_wanted_ = true; }
+  // Soon no file has more than the stores have now.
+  void want_snapshot() { is_snapshot_wanted_ = true; }
   // Writes and syncs what has gathered. False when that failed or took too long. Nothing may follow.
   runtime::Task<bool> close(MonoTime deadline);
 
@@ -151,6 +153,7 @@ class Journal {
   MonoTime snapshot_at_{};  // none before
 
   bool rewrite_ = false;  // the files are damaged, or sealed with a former key
+  bool is_snapshot_wanted_ = false;
   bool holds_snapshots_ = false;
   std::optional<journal::MembersRecord> members_;  // the latest, with which each journal begins
   bool listed_ = false;   // what the folder had when it was first seen was read

@@ -33,6 +33,15 @@ runtime::Task<bool> sync_journal(cluster::StateJournal* journal) {
   co_return co_await journal->wait(true);
 }
 
+// A session that a mark has ended keeps its body until it is swept.
+runtime::Task<void> sweep_whole(store::SessionTable& table, runtime::Loop& loop, WallTime now) {
+  constexpr size_t kShardsPerTurn = 8;
+  for (size_t done = 0; done < store::SessionTable::kShards; done += kShardsPerTurn) {
+    table.sweep(now, kShardsPerTurn);
+    (void)co_await runtime::sleep(loop, 1us);
+  }
+}
+
 // What a damaged key has sealed is lost either way.
 Result<crypto::Secret> load_or_replace_key(const std::string& path, platform::Runtime& machine) {
   runtime::Ports& ports = machine.control_ports();
@@ -181,6 +190,19 @@ void NodeJournals::start() {
   if (!local_journal_) return;
   local_journal_->start();
   (void)local_journal_->settle(has_own_memory_);
+}
+
+// Their sessions and grants have been ended, and earlier records of the files still have the bodies.
+runtime::Task<Result<void>> NodeJournals::erase(part::PersonsPtr /*erased*/) {
+  runtime::Loop& loop = runtime_.control();
+  co_await sweep_whole(*state::local_table(local_records_), loop, loop.wall_now());
+  for (const auto& cluster : clusters_.all) {
+    co_await sweep_whole(cluster->tables().sessions(), loop, cluster->agreed_now());
+    if (cluster->journal() != nullptr) cluster->journal()->want_snapshot();
+  }
+  for (const cluster::StateJournal* journal : state_journals())
+    if (journal->files() != nullptr) journal->files()->want_snapshot();
+  co_return Result<void>();
 }
 
 runtime::Task<void> NodeJournals::stop() {
