@@ -29,6 +29,7 @@ kith_fuzzer(http_trailers ROOMS http)
 kith_fuzzer(event_stream ROOMS http)
 kith_mode_fuzzer(llm_request llm)
 kith_mode_fuzzer(llm_response llm)
+kith_mode_fuzzer(usage_page llm)
 kith_mode_fuzzer(bedrock_stream llm)
 # Beside the parser of Node.js, whose C sources Debian has as a package.
 find_path(llhttp_include llhttp/llhttp.h PATHS /usr/share/include)

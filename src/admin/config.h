@@ -49,6 +49,7 @@ struct StorageBlock {
   crypto::Secret key;   // keys.current
   std::vector<crypto::Secret> old_keys;
   Duration audit_retention = 8760h;
+  size_t usage_copies = 2;
   BackupsBlock backups;
 };
 

@@ -18,6 +18,7 @@ using Report = Result<json::object>;
 struct Reports {
   std::vector<std::pair<std::string, json::object>> by_node;
   json::array missing_nodes;
+  json::array gaps;  // {"node_id", "since"}: a copy stands in for that node, and lacks what came later
 };
 
 class ControlPlane final : public part::Group {
@@ -81,6 +82,10 @@ class ControlPlane final : public part::Group {
   // Adds members to this node's report for each query with this `op`. The query outlives the task.
   using Reporter = std::function<runtime::Task<Report>(const json::object& query)>;
   void on_report(const std::string& op, Reporter reporter) { reporters_[op].push_back(std::move(reporter)); }
+  // Adds to what gather() has found for this `op`. The references outlive the task.
+  using Completer =
+      std::function<runtime::Task<void>(const json::object& query, Duration patience, Reports&)>;
+  void on_gathered(const std::string& op, Completer completer) { completers_[op] = std::move(completer); }
   // Asks this node and every member. One that does not know query.op is among the missing.
   runtime::Task<Reports> gather(json::object query, Duration patience = 10s);
   // Asks one member, or with none this node.
@@ -106,6 +111,7 @@ class ControlPlane final : public part::Group {
   std::unique_ptr<storage::Replicator> replicator_;
   Losses* losses_ = nullptr;  // one of the parts
   std::map<std::string, std::vector<Reporter>, std::less<>> reporters_;
+  std::map<std::string, Completer, std::less<>> completers_;
   Backups* backups_ = nullptr;  // likewise
   std::atomic<bool> is_restoring_{false};
   const KnownUsers* users_ = nullptr;

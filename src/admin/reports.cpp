@@ -58,6 +58,8 @@ runtime::Task<Reports> ControlPlane::gather(json::object query, Duration patienc
   }
   readers.spawn(collect_report(report(message), node_id(), reports));
   co_await readers.close();
+  if (const auto found = completers_.find(find_string(query, "op")); found != completers_.end())
+    co_await found->second(query, patience, reports);
   co_return reports;
 }
 

@@ -34,6 +34,7 @@ runtime::Task<ControlReply> list_log(ControlPlane& plane, const LogKind& log, Co
     LogPage page = co_await std::move(reading);
     if (counts && seen == 0) reply.body["total"] = page.total;
     if (seen == 0 || !page.missing_nodes.empty()) reply.body["missing_nodes"] = std::move(page.missing_nodes);
+    if (!page.gaps.empty()) reply.body["gaps"] = std::move(page.gaps);
     for (json::value& entry : page.entries)
       if (seen++ >= offset) entries.push_back(std::move(entry));
     reply.body["next"] = page.next.empty() ? json::value() : json::value(page.next);
@@ -94,6 +95,7 @@ class CsvExport {
       }
       text.replace(text.size() - 1, 1, "\r\n");
     }
+    gaps_ = page.gaps;
     if (!missing_) missing_ = page.missing_nodes;
     const bool is_cut =
         page.missing_nodes.size() > missing_->size() || (stop.stop_requested() && !page.next.empty());
@@ -103,12 +105,14 @@ class CsvExport {
     co_return text;
   }
   const json::array& missing_nodes() const { return *missing_; }  // after the first rows
+  const json::array& gaps() const { return gaps_; }
 
  private:
   ControlPlane& plane_;
   const std::vector<std::string_view> columns_;
   json::object query_;
   std::optional<json::array> missing_;
+  json::array gaps_;
   bool is_done_ = false;
 };
 
@@ -127,6 +131,7 @@ runtime::Task<ControlReply> export_log(ControlPlane& plane, const LogKind& log, 
   reply.headers.emplace_back("Content-Disposition",
                              "attachment; filename=\"" + std::string(log.name) + ".csv\"");
   add_missing_header(reply, csv->missing_nodes());
+  add_gaps_header(reply, csv->gaps());
   co_return reply;
 }
 
@@ -143,6 +148,7 @@ runtime::Task<LogPage> read_log_page(ControlPlane& plane, json::object query, in
   Reports reports = co_await std::move(gathering);
   LogPage page;
   page.missing_nodes = std::move(reports.missing_nodes);
+  page.gaps = std::move(reports.gaps);
   std::map<std::string, json::object, std::greater<>> merged;
   std::string floor;  // below it, a list that was cut short may lack entries
   for (auto& [node_id, report] : reports.by_node) {

@@ -28,7 +28,7 @@ struct LogPage {
   json::array entries;
   std::string next;  // empty: there are no more
   int64_t total = 0;
-  json::array missing_nodes;
+  json::array missing_nodes, gaps;
 };
 runtime::Task<LogPage> read_log_page(ControlPlane& plane, json::object query, int64_t limit);
 

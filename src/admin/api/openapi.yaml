@@ -1030,6 +1030,10 @@ components:
         confirmed: {$ref: "#/components/schemas/Confirmed"}
         waiting_for: {$ref: "#/components/schemas/WaitingFor"}
     MissingNodes: {type: array, description: Nodes whose data could not be read., items: {type: string}}
+    Gaps:
+      type: array
+      description: Nodes for which a copy stands in that may lack their last calls. Left out if there are none.
+      items: {type: object, properties: {node_id: {type: string}, since: {type: string, format: date-time}}}
     AuditEntry:
       type: object
       properties:
@@ -1052,3 +1056,4 @@ components:
         offset: {type: integer}
         total: {type: integer, description: "Only of requests. Each node counts up to 100,000."}
         missing_nodes: {$ref: "#/components/schemas/MissingNodes"}
+        gaps: {$ref: "#/components/schemas/Gaps"}

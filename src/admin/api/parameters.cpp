@@ -85,4 +85,14 @@ void add_missing_header(ControlReply& reply, const json::array& missing_nodes) {
   if (!names.empty()) reply.headers.emplace_back("X-Missing-Nodes", std::move(names));
 }
 
+void add_gaps_header(ControlReply& reply, const json::array& gaps) {
+  std::string list;
+  for (size_t i = 0; i < std::min<size_t>(gaps.size(), 32); ++i) {
+    const json::object& gap = gaps[i].as_object();
+    list.append(i == 0 ? "" : ",").append(http::encode_component(find_string(gap, "node_id")));
+    list.append("=").append(find_string(gap, "since"));
+  }
+  if (!list.empty()) reply.headers.emplace_back("X-Gaps", std::move(list));
+}
+
 }  // namespace kith::admin

@@ -22,5 +22,6 @@ FieldCheck read_checked_body(const ControlRequest& request, const ApiSpec& spec,
 int64_t integer_at(const json::object& object, std::string_view key, int64_t fallback = 0);
 // For responses that are no JSON object.
 void add_missing_header(ControlReply& reply, const json::array& missing_nodes);
+void add_gaps_header(ControlReply& reply, const json::array& gaps);  // as Reports::gaps
 
 }  // namespace kith::admin

@@ -1359,6 +1359,7 @@ components:
         offset: {type: integer}
         total: {type: integer, description: "Only of requests. Each node counts up to 100,000."}
         missing_nodes: {$ref: "#/components/schemas/MissingNodes"}
+        gaps: {$ref: "#/components/schemas/Gaps"}
     UsageSummary:
       type: object
       properties:
@@ -1374,6 +1375,7 @@ components:
         unpriced_requests: {type: integer, description: "Calls that the costs leave out, since their model has no price."}
         failed_requests: {type: integer, description: "Requests that were refused or failed."}
         missing_nodes: {$ref: "#/components/schemas/MissingNodes"}
+        gaps: {$ref: "#/components/schemas/Gaps"}
     UsageGroup:
       type: object
       description: Has the fields that it is grouped by, and the sums of `UsageSummary`.
@@ -1417,6 +1419,7 @@ components:
         with_pricing: {type: integer}
         without_pricing: {type: integer}
         missing_nodes: {$ref: "#/components/schemas/MissingNodes"}
+        gaps: {$ref: "#/components/schemas/Gaps"}
     AuthKeyStats:
       type: object
       properties:
@@ -1433,6 +1436,7 @@ components:
         rate_limit_status: {type: object, description: "By limit: `limit`, `used`, `reserved`, `remaining` and `reset_at`."}
         last_used_at: {type: [string, "null"]}
         missing_nodes: {$ref: "#/components/schemas/MissingNodes"}
+        gaps: {$ref: "#/components/schemas/Gaps"}
     BudgetStatus:
       type: object
       properties:

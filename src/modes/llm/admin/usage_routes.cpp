@@ -29,6 +29,7 @@ FieldCheck read_sums_query(const Metering& metering, ControlRequest& request, js
 ControlReply reply_with_list(const json::array& items, const UsageTotals& totals) {
   ControlReply reply = list_reply(items);
   add_missing_header(reply, totals.missing_nodes);
+  add_gaps_header(reply, totals.gaps);
   if (totals.is_truncated) reply.headers.emplace_back("X-Truncated", "true");
   return reply;
 }
@@ -70,6 +71,7 @@ runtime::Task<ControlReply> usage_summary(Metering& metering, ControlRequest req
   ControlReply reply;
   totals.overall().describe(reply.body, "total_");
   reply.body["missing_nodes"] = totals.missing_nodes;
+  if (!totals.gaps.empty()) reply.body["gaps"] = totals.gaps;
   co_return reply;
 }
 
@@ -141,6 +143,7 @@ runtime::Task<ControlReply> cache_overview(Metering& metering, ControlRequest re
   reply.body["summary"] = describe(totals.overall(), "total_");
   reply.body["daily"] = std::move(daily);
   reply.body["missing_nodes"] = totals.missing_nodes;
+  if (!totals.gaps.empty()) reply.body["gaps"] = totals.gaps;
   co_return reply;
 }
 
@@ -206,6 +209,7 @@ void describe_key_usage(const UsageTotals& totals, json::object& out) {
   out["last_used_at"] = nullptr;
   if (total > 0) out["last_used_at"] = format_rfc3339(from_unix_ms(all.count(Sum::last_ms)));
   out["missing_nodes"] = totals.missing_nodes;
+  if (!totals.gaps.empty()) out["gaps"] = totals.gaps;
 }
 
 runtime::Task<ControlReply> key_stats(Metering& metering, ControlRequest request) {

@@ -81,14 +81,6 @@ constexpr size_t kIdColumn = 0, kDurationColumn = 1, kInUsageColumn = 3, kHasTok
 constexpr Duration kHeldPatience = 10s;
 constexpr Duration kMergeTurnPoll = 10ms;
 
-bool is_request_record(const json::value& item) {
-  const json::array* values = item.if_array();
-  if (values == nullptr || values->size() != kRequestColumns || !(*values)[kIdColumn].is_int64())
-    return false;
-  const int64_t id = (*values)[kIdColumn].get_int64();
-  return id > 0 && (id >> kRequestIdShift) < admin::kLatestMs;
-}
-
 // The cursor is the last id that was read and the last that is to be, so traffic cannot keep the reading
 // going.
 Result<json::object> read_records(const std::string& path, const std::string& cursor) {
@@ -161,17 +153,30 @@ Result<json::object> sum_records_since(const std::string& path, const json::obje
 // it has it; then it does not matter how often, through which node or from which backups it is restored.
 class UsagePart final : public BackupPart {
  public:
-  UsagePart(admin::ControlPlane& plane, UsageStore& usage)
+  UsagePart(admin::ControlPlane& plane, UsageStore& usage, UsageCopies& copies)
       : BackupPart({.name = "usage", .stage = Stage::sealed, .may_be_clear = true}),
         plane_(plane),
-        usage_(usage) {}
+        usage_(usage),
+        copies_(copies) {}
 
   runtime::Task<Result<BackupPage>> read(std::string cursor) override {
+    // After this node's records come those of former nodes, with the book and a slash before the cursor.
+    std::string book;
+    json::object query;
+    if (const size_t slash = cursor.find('/'); slash != std::string::npos) {
+      query["book"] = book = cursor.substr(0, slash);
+      cursor.erase(0, slash + 1);
+    }
     runtime::Task<admin::Report> reading =
-        usage_.read([&cursor](const std::string& path) { return read_records(path, cursor); });
+        copies_.read(query, [&cursor](const std::string& path) { return read_records(path, cursor); });
     KITH_CO_TRY(json::object found, co_await std::move(reading));
     BackupPage page;
     page.next = find_string(found, "next");
+    if (page.next.empty()) {
+      runtime::Task<std::string> finding = copies_.next_orphan(book);
+      book = co_await std::move(finding);
+    }
+    if (!book.empty()) page.next = book + "/" + page.next;
     if (json::array* items = found["items"].if_array()) page.items = std::move(*items);
     co_return page;
   }
@@ -232,22 +237,26 @@ class UsagePart final : public BackupPart {
     if (!reports.missing_nodes.empty())
       co_return Error(Code::unavailable, std::string(reports.missing_nodes.front().as_string()) +
                                              " may still have it, and does not answer");
+    // A record whose own file is gone counts as restored, also where a copy spares writing it.
     std::set<int64_t> held;
-    for (auto& [node_id, report] : reports.by_node)
-      if (const json::array* indexes = report["held"].if_array())
-        for (const json::value& index : *indexes) held.insert(index.is_int64() ? index.get_int64() : -1);
+    size_t in_copies = 0;
+    for (const auto& [node_id, report] : reports.by_node)
+      for (const json::value& index : array_at(report, "held"))
+        if (held.insert(index.is_int64() ? index.get_int64() : -1).second && report.contains("is_copy"))
+          ++in_copies;
     json::array lacking;
     for (size_t i = 0; i < items.size(); ++i)
       if (!held.contains(static_cast<int64_t>(i)) && !has_expired(items[i].get_array()))
         lacking.push_back(std::move(items[i]));
-    if (lacking.empty()) co_return size_t{0};
+    if (lacking.empty()) co_return in_copies;
     runtime::Task<Result<bool>> writing = usage_.restore(lacking);
     KITH_CO_TRY_VOID(co_await std::move(writing));
-    co_return lacking.size();
+    co_return lacking.size() + in_copies;
   }
 
   admin::ControlPlane& plane_;
   UsageStore& usage_;
+  UsageCopies& copies_;
   bool is_merging_ = false;
 };
 
@@ -255,12 +264,12 @@ class UsagePart final : public BackupPart {
 
 void Metering::add_backup_parts(part::BackupParts& out) {
   out.push_back(std::make_unique<SpendingPart>(*this));
-  out.push_back(std::make_unique<UsagePart>(plane_, usage_));
+  out.push_back(std::make_unique<UsagePart>(plane_, usage_, copies_));
   plane_.on_report("usage.held", [this](const json::object& query) {
-    return usage_.read([&query](const std::string& path) { return find_held_records(path, query); });
+    return copies_.read(query, [&query](const std::string& path) { return find_held_records(path, query); });
   });
   plane_.on_report("usage.since", [this](const json::object& query) {
-    return usage_.read([&query](const std::string& path) { return sum_records_since(path, query); });
+    return copies_.read(query, [&query](const std::string& path) { return sum_records_since(path, query); });
   });
 }
 

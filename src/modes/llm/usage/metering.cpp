@@ -36,7 +36,7 @@ Result<std::unique_ptr<Metering>> Metering::open(admin::ControlPlane& plane) {
       saved);
   Bytes suffix;
   Writer(suffix).u32(static_cast<uint32_t>(saved.voter >> 32));
-  made->id_suffix_ = hex(suffix);
+  made->copies_.attach(hex(suffix), {"log", "totals", "reprice", "usage.held", "usage.since"});
   made->attach();
   return made;
 }
@@ -51,8 +51,9 @@ void Metering::attach() {
   plane_.on_report("log", [this](const json::object& query) { return report_log(query); });
   plane_.on_report("reprice", [this](const json::object& query) { return report_repricing(query); });
   plane_.on_report("totals", [this](const json::object& query) {
-    return usage_.read([&query](const std::string& path) { return read_usage_totals(path, query); },
-                       UsageStore::Reading::sums);
+    return copies_.read(
+        query, [&query](const std::string& path) { return read_usage_totals(path, query); },
+        UsageStore::Reading::sums);
   });
   if (plane_.cluster() == nullptr) return;
   plane_.cluster()->calls().answer(
@@ -62,16 +63,19 @@ void Metering::attach() {
 void Metering::start() {
   quotas_->start();
   usage_.start();
+  copies_.start();
   if (loss_.since_ms != 0) loss_scope_.spawn(wait_for_lost_counts());
 }
 
 runtime::Task<void> Metering::leave(MonoTime deadline) {
-  return quotas_->leave(std::min(deadline, loop_.now() + kLongestLeave));
+  co_await quotas_->leave(std::min(deadline, loop_.now() + kLongestLeave));
+  co_await copies_.leave();
 }
 
 runtime::Task<void> Metering::stop() {
   co_await loss_scope_.close();
   co_await quotas_->stop();
+  co_await copies_.stop();
   co_await usage_.stop();
 }
 
@@ -83,6 +87,7 @@ void Metering::add_warnings(metrics::Warnings& out) const {
   static constexpr metrics::WarningKind kCopied{
       "limits_file_copied", metrics::Severity::critical,
       "Give each node its own files, and never start a new node on a copy of a running one."};
+  copies_.add_warnings(out);
   if (quotas_->sync().has_twin())
     out.push_back({kCopied, "a member has a copy of " + quota_file_.path() +
                                 ", so calls under strict limits get 503. Stop the node with the copy, delete "
@@ -133,8 +138,10 @@ runtime::Task<Result<void>> Metering::save(metering::SavedQuotas changes) {
 runtime::Task<admin::Report> Metering::report_log(const json::object& query) {
   json::object made;
   if (find_string(query, "kind") == "change") co_return made;
-  runtime::Task<admin::Report> reading = usage_.read(
-      [this, &query](const std::string& path) { return read_request_log(path, query, id_suffix_); });
+  runtime::Task<admin::Report> reading =
+      copies_.read(query, [&query, suffix = copies_.suffix_for(query)](const std::string& path) {
+        return read_request_log(path, query, suffix);
+      });
   KITH_CO_TRY(json::object requests, co_await std::move(reading));
   made["requests"] = std::move(requests);
   co_return made;
@@ -153,7 +160,13 @@ runtime::Task<admin::Report> Metering::report_repricing(const json::object& quer
                            .biller = Biller(&plane_.store(), false)};
   if (const std::shared_ptr<const Catalog> catalog = served_catalog(plane_))
     for (const auto& [name, provider] : *catalog->providers.items) job.rules[name] = provider.model_traits;
-  KITH_CO_TRY_VOID(co_await usage_.reprice(job));
+  const std::string book(find_string(query, "book"));
+  const Shelf::Work of_copy = [&job, now = loop_.wall_now()](UsageFile& file) {
+    return file.reprice(job, now);
+  };
+  runtime::Task<Result<void>> repricing =
+      book.empty() ? usage_.reprice(job) : copies_.shelf().change(book, of_copy);
+  KITH_CO_TRY_VOID(co_await std::move(repricing));
   json::object made;
   made["with_pricing"] = job.with_price;
   made["without_pricing"] = job.without_price;

@@ -5,6 +5,7 @@
 #include "admin/losses.h"
 #include "metering/quota/quotas.h"
 #include "modes/llm/usage/quota_file.h"
+#include "modes/llm/usage/usage_copies.h"
 #include "modes/llm/usage/usage_store.h"
 
 namespace kith::modes::llm {
@@ -66,7 +67,7 @@ class Metering final : public part::Part, private metering::QuotaPorts {
   std::atomic<bool> expects_lost_counts_{false};
   runtime::Scope loss_scope_;
   UsageStore usage_;
-  std::string id_suffix_;  // tells this node's entries from those of others
+  UsageCopies copies_{plane_, usage_, log_};
 };
 
 }  // namespace kith::modes::llm

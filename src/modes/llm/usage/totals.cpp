@@ -59,6 +59,7 @@ runtime::Task<UsageTotals> sum_usage(admin::ControlPlane& plane, json::object qu
   admin::Reports reports = co_await std::move(gathering);
   UsageTotals totals;
   totals.missing_nodes = std::move(reports.missing_nodes);
+  totals.gaps = std::move(reports.gaps);
   for (auto& [node_id, report] : reports.by_node) {
     totals.is_truncated = totals.is_truncated || report["truncated"] == json::value(true);
     const json::array* groups = report["groups"].if_array();

@@ -24,7 +24,7 @@ class Sums {
 
 struct UsageTotals {
   std::map<std::vector<std::string>, Sums> groups;  // by the values of the columns, numbers in decimal
-  json::array missing_nodes;
+  json::array missing_nodes, gaps;
   bool is_truncated = false;  // a node left out its smallest groups
 
   Sums overall() const;

@@ -4,9 +4,11 @@
 #include <bit>
 #include <span>
 
+#include "admin/api/parameters.h"
 #include "base/codec.h"
 #include "modes/llm/dialects/json_writer.h"
 #include "modes/llm/prices/biller.h"
+#include "modes/llm/usage/books.h"
 #include "modes/llm/usage/rollups.h"
 #include "storage/salvage.h"
 #include "storage/sweeps.h"
@@ -64,18 +66,6 @@ constexpr const char* kRollUp = R"(
     max_us = max(max_us, excluded.max_us), last_ms = max(last_ms, excluded.last_ms)
 )";
 
-Result<void> add_to_sums(sqlite3* connection, int64_t sign, int64_t after, int64_t last) {
-  KITH_TRY_VOID(storage::execute_with(connection, kRollUp, sign, after, last));
-  return storage::execute_with(connection, roll_up_labels_sql(), sign, after, last);
-}
-
-Result<storage::Statement> prepare_request_insert(sqlite3* connection, std::string sql) {
-  sql += " INTO requests VALUES (?";
-  for (int i = 0; i < kRecordNumbers + 2 + kRecordTexts; ++i) sql += ",?";
-  sql += ")";
-  return storage::Statement::prepare(connection, sql.c_str());
-}
-
 // Records have no checksum. One with a number that no call reaches would make the sums overflow.
 bool looks_like_request(const storage::SalvagedRecord& record) {
   constexpr int64_t kMaxNumber = int64_t{1} << 40;
@@ -110,6 +100,7 @@ Result<void> rescue_records(sqlite3* connection, const std::string& damaged) {
   });
   if (!inserted) return inserted.error();
   KITH_TRY_VOID(storage::execute(connection, "UPDATE expiry SET usage_id = 0, audit_id = 0"));
+  KITH_TRY_VOID(revise_stretches(connection, 0, last_id));
   return add_to_sums(connection, 1, int64_t{0}, last_id);
 }
 
@@ -144,6 +135,7 @@ Result<void> insert_records(sqlite3* connection, ByteView packed) {
   IdRun run;
   const auto roll_up = [&]() -> Result<void> {
     if (run.last == run.former) return {};
+    KITH_TRY_VOID(revise_stretches(connection, run.former, run.last));
     return add_to_sums(connection, 1, run.former, run.last);
   };
   for (Reader in(packed); in.remaining() > 0;) {
@@ -180,17 +172,8 @@ Result<void> restore_records(sqlite3* connection, const json::array& records) {
     KITH_TRY_VOID(next_id.step());
     const int64_t id = next_id.number(0);
     next_id.bind();
-    insert.bind(id);
-    for (const json::value& value : std::span(values.data(), values.size()).subspan(1)) {
-      if (value.is_string()) {
-        insert.add(std::string_view(value.get_string()));
-      } else if (value.is_int64()) {
-        insert.add(value.get_int64());
-      } else {
-        insert.add(value.is_double() ? std::optional(value.get_double()) : std::nullopt);
-      }
-    }
-    KITH_TRY_VOID(insert.step());
+    KITH_TRY_VOID(insert_values(insert, id, values));
+    KITH_TRY_VOID(revise_stretches(connection, id - 1, id));
     for (storage::Statement* sums : {&roll_up, &roll_up_labels}) {
       sums->bind(int64_t{1}, id - 1, id);
       KITH_TRY_VOID(sums->step());
@@ -199,18 +182,6 @@ Result<void> restore_records(sqlite3* connection, const json::array& records) {
   }
   return storage::execute_with(
       connection, "UPDATE expiry SET usage_id = min(usage_id, ?1), audit_id = min(audit_id, ?1)", lowest);
-}
-
-// The id of the last of the next few thousand rows between these two; `after` when there is none.
-Result<int64_t> end_of_chunk(sqlite3* connection, int64_t after, int64_t before) {
-  KITH_TRY(storage::Statement select,
-           storage::Statement::prepare(
-               connection,
-               "SELECT coalesce(max(id), ?1) FROM "
-               "(SELECT id FROM requests WHERE id > ?1 AND id < ?2 ORDER BY id LIMIT 4000)"));
-  select.bind(after, before);
-  KITH_TRY_VOID(select.step());
-  return select.number(0);
 }
 
 // A row stays until both its uses have expired; the audit log's part of it goes at that one's time.
@@ -300,6 +271,51 @@ Result<void> reprice_rows(sqlite3* connection, UsageFile::Repricing& job, int64_
 
 }  // namespace
 
+Result<void> add_to_sums(sqlite3* connection, int64_t sign, int64_t after, int64_t last) {
+  KITH_TRY_VOID(storage::execute_with(connection, kRollUp, sign, after, last));
+  return storage::execute_with(connection, roll_up_labels_sql(), sign, after, last);
+}
+
+Result<storage::Statement> prepare_request_insert(sqlite3* connection, std::string sql) {
+  sql += " INTO requests VALUES (?";
+  for (int i = 0; i < kRecordNumbers + 2 + kRecordTexts; ++i) sql += ",?";
+  sql += ")";
+  return storage::Statement::prepare(connection, sql.c_str());
+}
+
+Result<int64_t> end_of_chunk(sqlite3* connection, int64_t after, int64_t before) {
+  KITH_TRY(storage::Statement select,
+           storage::Statement::prepare(
+               connection,
+               "SELECT coalesce(max(id), ?1) FROM "
+               "(SELECT id FROM requests WHERE id > ?1 AND id < ?2 ORDER BY id LIMIT 4000)"));
+  select.bind(after, before);
+  KITH_TRY_VOID(select.step());
+  return select.number(0);
+}
+
+bool is_request_record(const json::value& item) {
+  const json::array* values = item.if_array();
+  if (values == nullptr || values->size() != kRequestColumns || !values->front().is_int64()) return false;
+  const int64_t id = values->front().get_int64();
+  return id > 0 && (id >> kRequestIdShift) < admin::kLatestMs;
+}
+
+Result<void> insert_values(storage::Statement& insert, int64_t id, const json::array& values) {
+  insert.bind(id);
+  for (const json::value& value : std::span(values.data(), values.size()).subspan(1)) {
+    if (value.is_string()) {
+      insert.add(std::string_view(value.get_string()));
+    } else if (value.is_int64()) {
+      insert.add(value.get_int64());
+    } else {
+      insert.add(value.is_double() ? std::optional(value.get_double()) : std::nullopt);
+    }
+  }
+  KITH_TRY_VOID(insert.step());
+  return {};
+}
+
 // In the order of the table's columns.
 void pack_record(const RequestRecord& record, Bytes& out) {
   Writer writer(out);
@@ -329,10 +345,12 @@ void pack_record(const RequestRecord& record, Bytes& out) {
 }
 
 // A power failure may take the last moments of usage; it cannot damage the file.
-UsageFile::UsageFile(const std::string& database, Log log)
+UsageFile::UsageFile(const std::string& database, Log log, bool is_copy)
     : file_(database + ".usage", kUsageSchema,
-            "PRAGMA synchronous = NORMAL; PRAGMA secure_delete = ON; " + rollup_schema(), std::move(log)) {
-  file_.rescue_with(rescue_records);
+            "PRAGMA synchronous = NORMAL; PRAGMA secure_delete = ON; " + book_schema() + rollup_schema(),
+            std::move(log)),
+      is_copy_(is_copy) {
+  if (!is_copy) file_.rescue_with(rescue_records);
 }
 
 // A disk that takes no writes is reported by the first record. A rescue may take long, so it waits for that
@@ -372,7 +390,7 @@ Result<bool> UsageFile::expire(Retention retention, WallTime now, Duration since
     KITH_TRY(const bool has_audit, expire_chunk(connection, kAuditExpiry, cutoff_ms(retention.audit_days)));
     KITH_TRY(const bool has_sums, expire_sums(connection, cutoff_ms(retention.usage_days) / kHourMs));
     has_more = has_usage || has_audit || has_sums;
-    return {};
+    return expire_stretches(connection);
   };
   KITH_TRY_VOID(file_.load(work, now));
   return has_more;
@@ -382,6 +400,8 @@ Result<bool> UsageFile::roll_up(WallTime now) {
   bool has_more = false;
   const auto work = [&has_more](sqlite3* connection) -> Result<void> {
     KITH_TRY(has_more, roll_up_earlier_hours(connection));
+    if (has_more) return {};
+    KITH_TRY(has_more, list_earlier_stretches(connection));
     return {};
   };
   KITH_TRY_VOID(file_.load(work, now));
@@ -396,6 +416,7 @@ Result<bool> UsageFile::reprice(Repricing& job, WallTime now) {
     KITH_TRY_VOID(add_to_sums(connection, -1, job.after_id, end));
     KITH_TRY_VOID(reprice_rows(connection, job, end));
     KITH_TRY_VOID(add_to_sums(connection, 1, job.after_id, end));
+    if (!is_copy_) KITH_TRY_VOID(revise_stretches(connection, job.after_id, end));
     job.after_id = end;
     return {};
   };

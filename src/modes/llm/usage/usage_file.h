@@ -20,9 +20,18 @@ int64_t expiry_cutoff_ms(uint32_t days, WallTime now);
 // Appends the record in the form that UsageFile::insert takes.
 void pack_record(const RequestRecord& record, Bytes& out);
 
+// Whether it is a list of kRequestColumns values, as in a backup or from a member.
+bool is_request_record(const json::value& item);
+Result<storage::Statement> prepare_request_insert(sqlite3* connection, std::string sql);  // "INSERT"
+Result<void> insert_values(storage::Statement& insert, int64_t id, const json::array& values);
+// Adds the records with ids above `after` and up to `last` to the sums, or with the sign -1 takes them out.
+Result<void> add_to_sums(sqlite3* connection, int64_t sign, int64_t after, int64_t last);
+// The id of the last of the next few thousand rows between these two; `after` when there is none.
+Result<int64_t> end_of_chunk(sqlite3* connection, int64_t after, int64_t before);
+
 class UsageFile {
  public:
-  UsageFile(const std::string& database, Log log);
+  UsageFile(const std::string& database, Log log, bool is_copy = false);  // of another node's (books.h)
 
   Result<void> migrate(WallTime now);  // a file that exists
   Result<void> repair(WallTime now);   // if it is damaged, replaces it by one with the readable records
@@ -43,9 +52,11 @@ class UsageFile {
   Result<bool> reprice(Repricing& job, WallTime now);
 
   const storage::SideFile& file() const { return file_; }
+  storage::SideFile& file() { return file_; }
 
  private:
   storage::SideFile file_;
+  const bool is_copy_;
 };
 
 }  // namespace kith::modes::llm

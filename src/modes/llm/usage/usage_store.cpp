@@ -63,6 +63,8 @@ runtime::Task<Result<bool>> UsageStore::on_writer(std::function<Result<bool>()> 
 
 // On the writer's thread.
 Result<bool> UsageStore::write_buffer(WallTime now) {
+  // Background work may have met damage, and a report must not find the place empty.
+  if (file_.file().awaits_rescue()) KITH_TRY_VOID(file_.repair(now));
   // A second time when the first was for what the disk had refused.
   for (bool is_backlog = !unwritten_.empty();; is_backlog = false) {
     if (!is_backlog) {
@@ -153,6 +155,15 @@ runtime::Task<Result<bool>> UsageStore::restore(const json::array& records) {
     KITH_TRY_VOID(file_.restore(records, now));
     return true;
   });
+}
+
+runtime::Task<Result<bool>> UsageStore::transact(storage::SideFile::Work work) {
+  co_await flush();
+  runtime::Task<Result<bool>> working = on_writer([this, &work, now = loop_.wall_now()]() -> Result<bool> {
+    KITH_TRY_VOID(file_.file().transact(work, now));
+    return true;
+  });
+  co_return co_await std::move(working);
 }
 
 void UsageStore::collect(metrics::Samples& out) const {

@@ -34,6 +34,10 @@ class UsageStore {
   // Prices the recorded calls again. One at a time; fails with conflict.
   runtime::Task<Result<void>> reprice(UsageFile::Repricing& job);
   runtime::Task<Result<bool>> restore(const json::array& records);  // as UsageFile::restore
+  // In a transaction on the writer's thread, once all that was recorded has been written.
+  runtime::Task<Result<bool>> transact(storage::SideFile::Work work);
+  const storage::SideFile& file() const { return file_.file(); }
+  bool is_failing() const { return is_failing_; }
   std::optional<Retention> retention() const { return retention_; }
 
   void collect(metrics::Samples& out) const;

@@ -1,0 +1,206 @@
+#include "modes/llm/usage/books.h"
+
+#include <sqlite3.h>
+#include <algorithm>
+
+#include <boost/json/serialize.hpp>
+
+#include "admin/api/parameters.h"
+#include "modes/llm/usage/usage_file.h"
+
+namespace kith::modes::llm {
+namespace {
+
+constexpr int kStretchShift = 26;  // as in the SQL below
+constexpr size_t kBookPageBytes = 256 << 10, kMaxBookPage = 2 << 20;
+constexpr size_t kPieceOverhead = 96;
+
+int64_t end_of_stretch(int64_t stretch) { return ((stretch + 1) << kStretchShift) - 1; }
+
+// A stretch, or a part of a long one: all records with ids above `after` and up to `last`.
+struct StretchPiece {
+  int64_t revision, after, last;
+  const json::array* records;
+};
+
+Result<StretchPiece> stretch_piece_of(const json::value& value) {
+  const Error malformed(Code::invalid, "a page of usage is malformed", Side::peer);
+  if (!value.is_object()) return malformed;
+  const json::object& fields = value.get_object();
+  const StretchPiece piece{find_int(fields, "revision").value_or(0), find_int(fields, "after").value_or(0),
+                           find_int(fields, "last").value_or(0), &array_at(fields, "records")};
+  if (piece.revision <= 0 || piece.last <= std::max<int64_t>(piece.after, 0) ||
+      (piece.last >> kRequestIdShift) > admin::kLatestMs)
+    return malformed;
+  for (const json::value& record : *piece.records) {
+    if (!is_request_record(record)) return malformed;
+    const int64_t id = record.get_array().front().get_int64();
+    if (id <= piece.after || id > piece.last) return malformed;
+  }
+  return piece;
+}
+
+// What lies beyond `tail` is new to the file, and the caller adds it to the sums in one step.
+Result<void> replace_piece(sqlite3* connection, storage::Statement& insert, const StretchPiece& piece,
+                           int64_t tail) {
+  const int64_t last = std::min(piece.last, tail);
+  if (piece.after < tail) {
+    KITH_TRY_VOID(add_to_sums(connection, -1, piece.after, last));
+    KITH_TRY_VOID(storage::execute_with(connection, "DELETE FROM requests WHERE id > ? AND id <= ?",
+                                        piece.after, last));
+    KITH_TRY_VOID(storage::execute_with(
+        connection, "UPDATE expiry SET usage_id = min(usage_id, ?1), audit_id = min(audit_id, ?1)",
+        piece.after));
+  }
+  for (const json::value& record : *piece.records)
+    KITH_TRY_VOID(insert_values(insert, record.get_array().front().get_int64(), record.get_array()));
+  return piece.after < tail ? add_to_sums(connection, 1, piece.after, last) : Result<void>();
+}
+
+}  // namespace
+
+bool is_book_id(std::string_view text) { return text.size() == 16 && unhex(text); }
+
+std::optional<Book> Book::of(const json::value& value) {
+  if (!value.is_object() || !is_book_id(find_string(value.get_object(), "id"))) return std::nullopt;
+  const json::object& fields = value.get_object();
+  const auto text = [&fields](std::string_view key) { return std::string(find_string(fields, key)); };
+  const auto time = [&fields](std::string_view key) {
+    return std::clamp<int64_t>(find_int(fields, key).value_or(0), 0, admin::kLatestMs);
+  };
+  return Book{.id = text("id"),
+              .node_id = text("node_id"),
+              .suffix = text("suffix"),
+              .revision = find_int(fields, "revision").value_or(0),
+              .as_of_ms = time("as_of_ms"),
+              .is_closed = find_bool(fields, "closed").value_or(false),
+              .first_ms = time("first_ms"),
+              .last_ms = time("last_ms")};
+}
+
+json::object Book::to_json() const {
+  return {{"id", id},
+          {"node_id", node_id},
+          {"suffix", suffix},
+          {"revision", revision},
+          {"as_of_ms", as_of_ms},
+          {"closed", is_closed},
+          {"first_ms", first_ms},
+          {"last_ms", last_ms}};
+}
+
+// Revisions follow the time, so that a file which has lost its last writes gives out none a second time.
+std::string book_schema() {
+  return R"(
+    BEGIN;
+    CREATE TABLE IF NOT EXISTS book AS SELECT '' AS label, 0 AS listed_id;
+    CREATE TABLE IF NOT EXISTS stretches (revision INTEGER PRIMARY KEY AUTOINCREMENT, stretch INTEGER NOT NULL UNIQUE);
+    INSERT INTO sqlite_sequence SELECT 'stretches', 0 WHERE 'stretches' NOT IN (SELECT name FROM sqlite_sequence);
+    UPDATE sqlite_sequence SET seq = max(seq, CAST((julianday() - 2440587.5) * 86400e6 AS INTEGER))
+      WHERE name = 'stretches';
+    COMMIT;)";
+}
+
+Result<Book> read_book(sqlite3* connection) {
+  KITH_TRY(storage::Statement select, storage::Statement::prepare(connection, R"(
+    SELECT label, (SELECT max(revision) FROM stretches), (SELECT min(id) FROM requests),
+      (SELECT max(id) FROM requests) FROM book)"));
+  KITH_TRY_VOID(select.step());
+  Book book = Book::of(parse_json(select.text(0)).value_or(json::value())).value_or(Book());
+  book.revision = select.number(1);
+  book.first_ms = select.number(2) >> kRequestIdShift;
+  book.last_ms = select.number(3) >> kRequestIdShift;
+  return book;
+}
+
+Result<void> write_book(sqlite3* connection, const Book& book) {
+  return storage::execute_with(connection, "UPDATE book SET label = ?", json::serialize(book.to_json()));
+}
+
+Result<void> revise_stretches(sqlite3* connection, int64_t after, int64_t last) {
+  return storage::execute_with(
+      connection,
+      "REPLACE INTO stretches (stretch) SELECT DISTINCT id >> 26 FROM requests WHERE id > ? AND id <= ?",
+      after, last);
+}
+
+Result<bool> list_earlier_stretches(sqlite3* connection) {
+  KITH_TRY(const int64_t listed, storage::query_number(connection, "SELECT listed_id FROM book"));
+  KITH_TRY(const int64_t end, end_of_chunk(connection, listed, INT64_MAX));
+  if (end == listed) return false;
+  KITH_TRY_VOID(storage::execute_with(connection,
+                                      "INSERT OR IGNORE INTO stretches (stretch) SELECT DISTINCT id >> 26 "
+                                      "FROM requests WHERE id > ? AND id <= ?",
+                                      listed, end));
+  KITH_TRY_VOID(storage::execute_with(connection, "UPDATE book SET listed_id = ?", end));
+  return true;
+}
+
+// The latest stays, since it has the book's revision.
+Result<void> expire_stretches(sqlite3* connection) {
+  return storage::execute(connection,
+                          "DELETE FROM stretches WHERE stretch < (SELECT min(id) >> 26 FROM requests) "
+                          "AND +revision < (SELECT max(revision) FROM stretches)");
+}
+
+Result<std::string> read_book_page(const std::string& path, BookCursor cursor) {
+  KITH_TRY(const auto connection, storage::connect_to(path, SQLITE_OPEN_READONLY));
+  KITH_TRY(
+      storage::Statement stretches,
+      storage::Statement::prepare(
+          connection.get(), "SELECT revision, stretch FROM stretches WHERE revision > ? ORDER BY revision"));
+  KITH_TRY(storage::Statement select,
+           storage::Statement::prepare(connection.get(),
+                                       "SELECT * FROM requests WHERE id > ? AND id <= ? ORDER BY id"));
+  stretches.bind(cursor.revision);
+  json::array pieces;
+  for (size_t bytes = 0; bytes < kBookPageBytes; bytes += kPieceOverhead) {
+    KITH_TRY(const bool has_stretch, stretches.step());
+    if (!has_stretch) break;
+    const int64_t revision = stretches.number(0), stretch = stretches.number(1);
+    const int64_t after =
+        revision == cursor.partial_revision ? cursor.partial_id : end_of_stretch(stretch - 1);
+    int64_t last = end_of_stretch(stretch);
+    select.bind(after, last);
+    json::array records;
+    while (bytes < kBookPageBytes) {
+      KITH_TRY(const bool has_record, select.step());
+      if (!has_record) break;
+      json::array& values = records.emplace_back(nullptr).emplace_array();
+      for (int column = 0; column < select.columns(); ++column) values.push_back(select.value(column));
+      bytes += json::serialize(values).size();
+      if (bytes >= kBookPageBytes) last = select.number(0);
+    }
+    pieces.push_back(json::object{
+        {"revision", revision}, {"after", after}, {"last", last}, {"records", std::move(records)}});
+  }
+  return json::serialize(pieces);
+}
+
+Result<BookCursor> merge_book_page(sqlite3* connection, BookCursor cursor, std::string_view page) {
+  KITH_TRY(const Book held, read_book(connection));
+  if (held.revision != cursor.revision)
+    return BookCursor{.revision = held.revision};  // the file was replaced
+  const Result<json::value> pieces = parse_json(page, {.max_bytes = kMaxBookPage});
+  if (!pieces || !pieces->is_array()) return Error(Code::invalid, "a page of usage is no list", Side::peer);
+  KITH_TRY(const int64_t tail, storage::query_number(connection, "SELECT max(id) FROM requests"));
+  KITH_TRY(storage::Statement insert, prepare_request_insert(connection, "INSERT"));
+  for (const json::value& value : pieces->get_array()) {
+    KITH_TRY(const StretchPiece piece, stretch_piece_of(value));
+    if (piece.revision <= cursor.revision)
+      return Error(Code::invalid, "a page of usage is out of order", Side::peer);
+    KITH_TRY_VOID(replace_piece(connection, insert, piece, tail));
+    const int64_t stretch = piece.last >> kStretchShift;
+    if (piece.last != end_of_stretch(stretch)) {
+      cursor = {cursor.revision, piece.revision, piece.last};
+      break;
+    }
+    KITH_TRY_VOID(
+        storage::execute_with(connection, "REPLACE INTO stretches VALUES (?, ?)", piece.revision, stretch));
+    cursor = {.revision = piece.revision};
+  }
+  KITH_TRY_VOID(add_to_sums(connection, 1, tail, INT64_MAX));
+  return cursor;
+}
+
+}  // namespace kith::modes::llm

@@ -1,0 +1,307 @@
+#include "modes/llm/usage/usage_copies.h"
+
+#include <algorithm>
+
+#include "platform/system.h"
+
+namespace kith::modes::llm {
+namespace {
+
+constexpr cluster::Service kBookPageService{36};
+constexpr Duration kCopyUsageEvery = 10s, kLookForReadiness = 100ms, kExpireCopiesEvery = 1h;
+constexpr Duration kSurveyPatience = 2s, kBookPagePatience = 10s;
+constexpr Duration kFetchTurn = 1s;        // for one book, so that a long one does not hold up the others
+constexpr Duration kKeepSurplus = 10min;   // a rolling restart then moves each book once
+constexpr auto kKeepEmptyBooks = 7 * 24h;  // they tell reports that nothing of a former node is missing
+constexpr Duration kHandoverLook = 20ms, kHandoverStall = 3s, kLongestHandover = 15s;
+
+// Rendezvous hashing: the nodes that are to have a book. An owner that stays is one of them.
+std::vector<const Holdings*> keepers_of(const BookHolder& best, const std::vector<Holdings>& nodes,
+                                        size_t copies) {
+  std::vector<const Holdings*> keepers;
+  for (const Holdings& node : nodes)
+    if (node.takes_copies && !(best.is_owner() && &node == best.node)) keepers.push_back(&node);
+  std::ranges::sort(keepers, {}, [&best](const Holdings* node) {
+    return rows::position_of(best.book->id + node->mesh_id);
+  });
+  const bool has_owner = best.is_owner() && !best.book->is_closed;
+  keepers.resize(std::min(keepers.size(), has_owner ? copies : copies + 1));
+  return keepers;
+}
+
+bool has_records_of(const Holdings& node, const Book& book) {
+  const Book* held = node.find(book.id);
+  return held != nullptr && held->revision >= book.revision;
+}
+
+// The members' revisions of each book that the first node would take away. Empty: it may go.
+std::vector<int64_t> handover_backlog(const std::vector<Holdings>& nodes) {
+  std::vector<int64_t> revisions;
+  const Holdings& self = nodes.front();
+  for (const auto& [id, holders] : holders_of_books(nodes)) {
+    const Book* here = self.find(id);
+    if (here == nullptr || here->as_of_ms == 0) continue;
+    const bool is_own = holders.front().is_owner() && holders.front().node == &self;
+    const auto keeps_it = [&](const BookHolder& holder) {
+      if (holder.is_owner()) return !is_own;
+      return holder.node->takes_copies &&
+             (is_own ? !holder.book->is_behind(*here) : holder.book->revision >= here->revision);
+    };
+    if (std::ranges::any_of(holders, keeps_it)) continue;
+    for (const BookHolder& holder : holders) revisions.push_back(holder.book->revision);
+  }
+  return revisions;
+}
+
+runtime::Task<void> collect_holdings(runtime::Task<admin::Report> asking, NodeId member, std::string node_id,
+                                     std::vector<Holdings>& nodes) {
+  const admin::Report report = co_await std::move(asking);
+  if (report) nodes.push_back(Holdings::of(member, std::move(node_id), *report));
+}
+
+}  // namespace
+
+UsageCopies::UsageCopies(admin::ControlPlane& plane, UsageStore& usage, Log log)
+    : plane_(plane),
+      loop_(plane.ports().loop),
+      usage_(usage),
+      log_(std::move(log)),
+      shelf_(plane.store().path(), loop_, log_) {
+  own_.node_id = plane.node_id();
+  find_own_id();
+  plane.on_report("usage.books", [this](const json::object& query) { return report_holdings(query); });
+  if (plane.cluster() != nullptr)
+    plane.cluster()->calls().answer(kBookPageService,
+                                    [this](NodeId, Bytes request) { return serve_page(std::move(request)); });
+}
+
+// ---------------------------------------------------------------- this node's book
+
+// Records that are rescued from a damaged file keep their book, so its id is also beside the file.
+void UsageCopies::find_own_id() {
+  const storage::SideFile& file = usage_.file();
+  if (file.exists() || file.awaits_rescue()) {
+    if (const auto connection = storage::connect_to_read(file.path(), true))
+      own_.id = read_book(connection->get()).value_or(Book()).id;
+    if (own_.id.empty()) own_.id = platform::SystemFiles().read(file.path() + "-id", 64).value_or("");
+  } else {
+    (void)std::remove((file.path() + "-id").c_str());
+  }
+  if (is_book_id(own_.id)) return;
+  std::array<uint8_t, 8> random{};
+  plane_.ports().entropy.fill(random);
+  own_.id = hex(random);
+}
+
+// The store reports a disk that refuses, and the book then stays as it was.
+runtime::Task<void> UsageCopies::refresh_own() {
+  if (own_.is_closed) co_return;
+  Book fresh = own_;
+  fresh.as_of_ms = unix_ms(plane_.cluster() != nullptr ? plane_.cluster()->agreed_now() : plane_.now());
+  fresh.is_closed = is_leaving_;
+  runtime::Task<Result<bool>> looking = usage_.transact([this, &fresh](sqlite3* connection) -> Result<void> {
+    KITH_TRY(const Book stored, read_book(connection));
+    fresh.revision = stored.revision;
+    fresh.first_ms = stored.first_ms;
+    fresh.last_ms = stored.last_ms;
+    if (stored.id == fresh.id) return {};
+    KITH_TRY_VOID(platform::SystemFiles().write(usage_.file().path() + "-id", fresh.id, 0600));
+    return write_book(connection, fresh);
+  });
+  const Result<bool> looked = co_await std::move(looking);
+  if (looked && !usage_.is_failing() && !own_.is_closed) own_ = std::move(fresh);
+}
+
+json::object UsageCopies::holdings() const {
+  json::object report;
+  report["book"] = own_.to_json();
+  if (plane_.cluster() != nullptr) report["mesh_id"] = plane_.cluster()->id().hex();
+  report["takes_copies"] = plane_.cluster() != nullptr &&
+                           plane_.cluster()->phase() == cluster::Phase::ready && !is_leaving_ &&
+                           plane_.config().storage.usage_copies > 0 && shelf_.has_room();
+  json::array& copies = report["copies"].emplace_array();
+  for (const auto& [id, book] : shelf_.books()) copies.push_back(book.to_json());
+  return report;
+}
+
+runtime::Task<admin::Report> UsageCopies::report_holdings(const json::object& query) {
+  if (find_string(query, "op") == "usage.books") co_await refresh_own();
+  if (query.contains("wakes")) {
+    is_woken_ = true;
+    wake_.notify_all();
+  }
+  if (query.contains("book")) co_return json::object();
+  co_return holdings();
+}
+
+runtime::Task<Result<Bytes>> UsageCopies::serve_page(Bytes request) {
+  Reader in(request);
+  const std::string id = in.string(own_.id.size());
+  const auto number = [&in] { return static_cast<int64_t>(in.u64()); };
+  const BookCursor cursor{number(), number(), number()};
+  if (!in.ok()) co_return Error(Code::protocol, "malformed request for a page of usage", Side::peer);
+  std::string page = "[]";
+  const Shelf::Reading read_page = [&](const std::string& path) -> admin::Report {
+    KITH_TRY(page, read_book_page(path, cursor));
+    return json::object();
+  };
+  runtime::Task<admin::Report> reading =
+      id == own_.id ? usage_.read(read_page, UsageStore::Reading::sums) : shelf_.read(id, read_page);
+  KITH_CO_TRY_VOID(co_await std::move(reading));
+  co_return to_bytes(page);
+}
+
+// ---------------------------------------------------------------- copying
+
+// This node first, and then the members of its region that answer.
+runtime::Task<std::vector<Holdings>> UsageCopies::survey(bool wakes_members) {
+  std::vector<Holdings> nodes;
+  nodes.push_back(Holdings::of(std::nullopt, own_.node_id, holdings()));
+  if (plane_.replicator() == nullptr) co_return nodes;
+  json::object query;
+  query["op"] = "usage.books";
+  if (wakes_members) query["wakes"] = true;
+  runtime::Scope askers;
+  plane_.replicator()->refresh();
+  for (const auto& [id, peer] : plane_.replicator()->peers())
+    if (plane_.shares_records_with(peer))
+      askers.spawn(collect_holdings(plane_.ask(id, query, kSurveyPatience), id, peer.node_id(), nodes));
+  co_await askers.close();
+  co_return nodes;
+}
+
+void UsageCopies::start() { scope_.spawn(run()); }
+
+runtime::Task<void> UsageCopies::run() {
+  const std::stop_token stop = scope_.stop_token();
+  std::optional<MonoTime> expired_at;
+  while (!plane_.is_ready() && !stop.stop_requested())
+    (void)co_await runtime::sleep(loop_, kLookForReadiness, stop);
+  while (!stop.stop_requested() && !is_leaving_) {
+    is_woken_ = false;
+    if (plane_.cluster() != nullptr && plane_.config().storage.usage_copies > 0) co_await copy_books();
+    if (usage_.retention() && (!expired_at || loop_.now() - *expired_at >= kExpireCopiesEvery)) {
+      const Duration since_last = loop_.now() - expired_at.value_or(loop_.now());
+      expired_at = loop_.now();
+      co_await expire(since_last);
+    }
+    if (!is_woken_) (void)co_await wake_.wait_until(loop_, loop_.now() + kCopyUsageEvery, stop);
+  }
+}
+
+runtime::Task<void> UsageCopies::copy_books() {
+  const std::vector<Holdings> nodes = co_await survey(false);
+  const Holdings& self = nodes.front();
+  const auto books = holders_of_books(nodes);
+  std::string failure = nodes.size() == 1 || shelf_.has_room() ? "" : "its disk is nearly full";
+  std::map<std::string, MonoTime> surplus;
+  for (const auto& entry : books) {
+    const BookHolder& best = entry.second.front();
+    const Book& book = *best.book;
+    if (scope_.stopping() || book.id == own_.id || book.as_of_ms == 0) continue;
+    const Book* held = self.find(book.id);
+    const size_t copies = plane_.config().storage.usage_copies;
+    const std::vector<const Holdings*> keepers = keepers_of(best, nodes, copies);
+    const bool is_obsolete =
+        book.last_ms == 0 && from_unix_ms(book.as_of_ms) + kKeepEmptyBooks < plane_.cluster()->agreed_now();
+    if (!is_obsolete && std::ranges::count(keepers, &self) > 0) {
+      if (!best.node->member || (held != nullptr && !held->is_behind(book))) continue;
+      runtime::Task<Result<void>> fetching = fetch(*best.node->member, book);
+      const Result<void> fetched = co_await std::move(fetching);
+      if (!fetched) failure = fetched.error().message();
+    } else if (held != nullptr) {
+      const auto has_it = [held](const Holdings* keeper) { return has_records_of(*keeper, *held); };
+      if (!is_obsolete && (keepers.size() < copies || !std::ranges::all_of(keepers, has_it))) continue;
+      surplus[book.id] = surplus_since_.try_emplace(book.id, loop_.now()).first->second;
+      if (loop_.now() - surplus[book.id] < kKeepSurplus) continue;
+      runtime::Task<void> removing = shelf_.remove(book.id);
+      co_await std::move(removing);
+    }
+  }
+  surplus_since_ = std::move(surplus);
+  failure_ = std::move(failure);
+}
+
+// Fails only for this node's disk. A member that does not answer is asked again in the next round.
+runtime::Task<Result<void>> UsageCopies::fetch(NodeId member, Book source) {
+  const MonoTime turn_ends = loop_.now() + kFetchTurn;
+  BookCursor cursor;
+  if (const auto held = shelf_.books().find(source.id); held != shelf_.books().end())
+    cursor.revision = held->second.revision;
+  for (const int64_t began = cursor.revision; !scope_.stopping();) {
+    std::string page = "[]";
+    if (cursor.revision < source.revision) {
+      Bytes request;
+      Writer out(request);
+      out.string(source.id);
+      out.u64(static_cast<uint64_t>(cursor.revision));
+      out.u64(static_cast<uint64_t>(cursor.partial_revision));
+      out.u64(static_cast<uint64_t>(cursor.partial_id));
+      runtime::Task<Result<Bytes>> asking = plane_.cluster()->calls().ask(
+          member, kBookPageService, std::move(request), loop_.now() + kBookPagePatience);
+      const Result<Bytes> response = co_await std::move(asking);
+      if (!response) break;
+      page = as_text(*response);
+    }
+    runtime::Task<Result<BookCursor>> merging = shelf_.merge(source, cursor, std::move(page));
+    KITH_CO_TRY(const BookCursor next, co_await std::move(merging));
+    if (std::exchange(cursor, next) == next || next.revision >= source.revision) break;
+    if (loop_.now() >= turn_ends && next.revision > began) {
+      is_woken_ = true;
+      break;
+    }
+  }
+  co_return Result<void>();
+}
+
+runtime::Task<void> UsageCopies::expire(Duration since_last) {
+  const std::vector<Book> books = shelf_.list();
+  const std::stop_token stop = scope_.stop_token();
+  const Shelf::Work work = [&, retention = usage_.retention().value_or(Retention()),
+                            now = plane_.now()](UsageFile& file) {
+    return stop.stop_requested() ? Result<bool>(false) : file.expire(retention, now, since_last);
+  };
+  for (const Book& book : books) {
+    if (book.last_ms == 0) continue;
+    runtime::Task<Result<void>> expiring = shelf_.change(book.id, work);
+    const Result<void> expired = co_await std::move(expiring);
+    if (!expired) log_.warn("old usage cannot be removed", {{"error", expired.error().message()}});
+  }
+}
+
+// ---------------------------------------------------------------- leaving
+
+runtime::Task<void> UsageCopies::leave() {
+  if (plane_.cluster() == nullptr || plane_.is_restarting() || plane_.config().storage.usage_copies == 0)
+    co_return;
+  is_leaving_ = true;
+  co_await refresh_own();
+  const MonoTime began = loop_.now();
+  std::vector<int64_t> backlog;
+  for (MonoTime progressed = began;
+       loop_.now() < std::min(progressed + kHandoverStall, began + kLongestHandover);) {
+    const std::vector<Holdings> nodes = co_await survey(true);
+    const std::vector<int64_t> former = std::exchange(backlog, handover_backlog(nodes));
+    if (backlog.empty()) co_return;
+    if (std::ranges::none_of(nodes, &Holdings::takes_copies)) {
+      if (own_.last_ms != 0 && plane_.cluster()->membership().live_members() > 1)
+        log_.warn("no member of this region takes this node's usage: keep its disk");
+      co_return;
+    }
+    if (backlog != former) progressed = loop_.now();
+    (void)co_await runtime::sleep(loop_, kHandoverLook + (loop_.now() - began) / 10);
+  }
+  log_.warn("leaving although no member has all of this node's usage: keep its disk, and start it again");
+}
+
+runtime::Task<void> UsageCopies::stop() { return scope_.close(); }
+
+void UsageCopies::add_warnings(metrics::Warnings& out) const {
+  static constexpr metrics::WarningKind kUncopied{
+      "usage_copies_failing", metrics::Severity::warning,
+      "Make room on the disk of storage.sqlite.path, or lower storage.usage_copies."};
+  if (!failure_.empty())
+    out.push_back({kUncopied, "this node keeps no current copy of the members' usage: " + failure_});
+}
+
+}  // namespace kith::modes::llm

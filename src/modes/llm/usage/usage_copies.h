@@ -1,0 +1,83 @@
+// Usage outlives the node that has recorded it (docs/decisions/0090-records.md). On the control loop.
+//
+// Problem: usage is the sum over all nodes. If a member took over a node's records, they would count twice
+// when that node returns. Idea: records never change their owner. Members keep copies of each node's book,
+// and a report reads each book once: at its node if that answers, and otherwise in the best copy.
+#pragma once
+
+#include "admin/control_plane.h"
+#include "modes/llm/usage/shelf.h"
+
+namespace kith::modes::llm {
+
+// What a node says of its books.
+struct Holdings {
+  std::optional<NodeId> member;  // none: this node
+  std::string node_id;
+  std::optional<Book> own;
+  std::vector<Book> copies;
+  bool takes_copies = false;
+  std::string mesh_id{};  // in hex. Nodes may share a node_id
+
+  static Holdings of(std::optional<NodeId> member, std::string node_id, const json::object& report);
+  const Book* find(const std::string& id) const;
+};
+
+// Who has a book. The references are into a list of holdings.
+struct BookHolder {
+  const Holdings* node;
+  const Book* book;
+  bool is_owner() const { return node->own && book == &*node->own; }
+};
+// By the book's id: its owner first, and then the best copy.
+std::map<std::string, std::vector<BookHolder>> holders_of_books(const std::vector<Holdings>& nodes);
+
+class UsageCopies {
+ public:
+  // Before the store is opened; blocks. Both outlive this.
+  UsageCopies(admin::ControlPlane& plane, UsageStore& usage, Log log);
+
+  // Before the start. Each report with one of these ops also covers the books of nodes that do not answer:
+  // a holder gets the same query with the member `book`. suffix: of the ids of this node's entries.
+  void attach(std::string suffix, std::initializer_list<const char*> ops);
+  // Reads the book that the query names, or else this node's own.
+  runtime::Task<admin::Report> read(const json::object& query, Shelf::Reading reading,
+                                    UsageStore::Reading kind = UsageStore::Reading::records);
+  const std::string& suffix_for(const json::object& query) const;
+  Shelf& shelf() { return shelf_; }
+  // For a backup: the next book after that id whose node is gone and whose best copy is here, or "".
+  runtime::Task<std::string> next_orphan(std::string after);
+
+  void start();
+  runtime::Task<void> leave();  // waits while a member is fetching what only this node has
+  runtime::Task<void> stop();
+  void add_warnings(metrics::Warnings& out) const;
+
+ private:
+  void find_own_id();
+  runtime::Task<void> refresh_own();
+  json::object holdings() const;
+  runtime::Task<admin::Report> report_holdings(const json::object& query);
+  runtime::Task<std::vector<Holdings>> survey(bool wakes_members);
+  runtime::Task<Result<Bytes>> serve_page(Bytes request);
+  runtime::Task<void> run();
+  runtime::Task<void> copy_books();
+  runtime::Task<Result<void>> fetch(NodeId member, Book source);
+  runtime::Task<void> expire(Duration since_last);
+  // In usage_copies_reports.cpp.
+  runtime::Task<void> add_orphans(const json::object& query, Duration patience, admin::Reports& reports);
+
+  admin::ControlPlane& plane_;
+  runtime::Loop& loop_;
+  UsageStore& usage_;
+  const Log log_;
+  Shelf shelf_;
+  Book own_;  // as_of_ms is 0 until the file has its id
+  bool is_leaving_ = false, is_woken_ = false;
+  std::string failure_;                            // of the disk, in the last round
+  std::map<std::string, MonoTime> surplus_since_;  // of copies that enough other nodes have
+  runtime::Event wake_;
+  runtime::Scope scope_;
+};
+
+}  // namespace kith::modes::llm

@@ -1,0 +1,97 @@
+"""Usage outlives the node that has recorded it, and never counts twice."""
+
+import shutil
+
+from harness.admin import wait_for_cluster
+from harness.process import wait_until
+from harness.tiers import slow
+from test_backups import BackupTest, edit
+
+
+class Copies(BackupTest):
+    def nodes(self, names):
+        made = super().nodes(names)
+        for node in made:
+            node.env["CLUSTER_SEED_NODES"] = ",".join(f"127.0.0.1:{peer.gossip_port}" for peer in made)
+        return made
+
+    def retire(self, node):
+        node.process.stop()
+        shutil.rmtree(self.run_.dir / node.name)
+
+    def summary(self, node):
+        found = node.api.get("/usage/summary")
+        return found["total_requests"], found["missing_nodes"], [gap["node_id"] for gap in found.get("gaps", [])]
+
+    def test_a_scale_down_keeps_reports_prices_and_backups_whole(self):
+        a, b, c = nodes = self.start(self.nodes("abc"))
+        key = self.fill(nodes)
+        c.process.stop()
+        self.assertEqual(self.summary(a), (3, [], []))
+        self.start([c])
+        wait_for_cluster(nodes)
+        self.assertEqual(self.call_model(c, key), 200)
+        self.assert_counts(nodes, 4)
+        entries = a.api.get("/audit/log?limit=100")["entries"]
+        self.retire(c)
+        self.retire(b)
+        a.process.stop()
+        self.assertEqual(self.summary(a.start()), (4, [], []))
+        self.assertEqual(a.api.get("/audit/log?limit=100")["entries"], entries)
+        self.assertEqual(a.api.get(f"/audit/log/{entries[0]['id']}")["node_id"], "c")
+        a.api.call("PUT", "/model-pricing/stand-in", {"per_request": 2})
+        a.api.call("POST", "/usage/recalculate-pricing", {"confirmation": "recalculate"})
+        self.kith(a, "backup", self.file)
+        self.restore(a)
+        self.assertEqual(a.api.get("/usage/summary")["total_cost"], 8)
+        self.lose(a)
+        (alone,) = self.start(self.nodes("x"))
+        self.restore(alone)
+        self.assertEqual(self.summary(alone), (4, [], []))
+
+    def test_a_long_history_is_copied_and_a_lost_disk_leaves_a_gap(self):
+        a, b = nodes = self.start(self.nodes("ab"))
+        self.fill(nodes)
+        a.process.stop()
+        b.process.stop()
+        # As an earlier release leaves it: 300 long records within one second, and 300 that are a minute apart.
+        file = self.run_.dir / "b" / "kith.db.usage"
+        others = ", ".join(column[1] for column in edit(file, "PRAGMA table_info(requests)")[1:-1])
+        for table in ("book", "stretches"):
+            edit(file, f"DROP TABLE {table}")
+        edit(
+            file,
+            "WITH RECURSIVE n(i) AS (SELECT 1 UNION SELECT i + 1 FROM n WHERE i < 600) INSERT INTO requests "
+            f"SELECT id - iif(i % 2, i, i * 30000 << 16), {others}, hex(zeroblob(1500)) FROM requests, n",
+        )
+        self.start(nodes)
+
+        def copied():
+            files = (self.run_.dir / "a").glob("*-copies/*.usage")
+            return [edit(each, "SELECT count(*) FROM requests")[0][0] for each in files]
+
+        wait_until(lambda: copied() == [601], 60, lambda: f"a has {copied()}", every=0.5)
+        self.lose(b)
+        wait_until(lambda: self.summary(a) == (602, ["b"], ["b"]), 20, lambda: str(self.summary(a)))
+        wait_until(lambda: a.command("forget", "b").returncode == 0, 20, "b is forgotten")
+        wait_until(lambda: self.summary(a) == (602, [], ["b"]), 20, lambda: str(self.summary(a)))
+        self.assertRegex(a.api.send("GET", "/usage/models").headers["X-Gaps"], r"^b=\d{4}-")
+        self.assertNotIn("gaps", a.api.get("/usage/summary?start_date=2020-01-01&end_date=2020-01-02"))
+
+    @slow("fifteen nodes come and go")
+    def test_five_nodes_are_replaced_twice_and_scaled_to_three(self):
+        spare = self.nodes("abcdefghijklmno")
+        running = self.start(spare[:5])
+        key, calls = self.fill(running), 5
+        running[0].api.call("PUT", "/budgets/monthly", {"amount": 10_000})
+        for fresh in [*spare[5:], None, None]:
+            self.assertEqual({self.call_model(node, key) for node in running}, {200})
+            calls += len(running)
+            running[0].api.call("PUT", f"/pools/of-{running[0].name}", {"members": ["p"]})
+            self.retire(running.pop(0))
+            if fresh:
+                running.append(fresh.start())
+        for node in running:
+            self.assertEqual(self.summary(node), (calls, [], []))
+            pools = [entry["node_id"] for entry in self.changes(node) if entry["action"] == "pool.created"]
+            self.assertEqual("".join(reversed(pools)), "abcdefghijkl")
