@@ -27,6 +27,7 @@ struct ClusterBlock {
   int64_t heartbeat_seconds = 30;
   cluster::FailoverConfig::Mode failover_mode = cluster::FailoverConfig::Mode::single_node;
   size_t quorum = 1;
+  std::optional<size_t> expected_nodes{};
   std::vector<crypto::Secret> psks;  // none: derived from the master key
   cluster::JournalConfig journal;
   bool goes_by_defaults = false;  // else the node's name takes the place of "local"
@@ -40,7 +41,8 @@ struct ServerBlock {
 struct BackupsBlock {
   Duration every{};  // 0: there is no schedule
   size_t keep = 7;
-  std::string directory;  // empty: PATH.backups
+  std::string directory;   // empty: PATH.backups
+  bool is_chosen = false;  // `every` is set, if only to 0s
 };
 
 struct StorageBlock {

@@ -6,6 +6,16 @@
 
 namespace kith::admin {
 
-inline constexpr rows::Kind kConfigurationVersions{27};
+inline constexpr rows::Kind kConfigurationVersions{27};  // by number, as release 0.3.0 runs them
+inline constexpr rows::Kind kVersionLineage{36};         // by hash, so that none takes another's place
+
+inline bool is_version(const rows::Row& row) {
+  return row.kind == kConfigurationVersions || row.kind == kVersionLineage;
+}
+
+// False for a version that release 0.3.0 has made. Within a JSON string the quotes would be escaped.
+inline bool has_lineage(const rows::Row& version) {
+  return version.body.find(R"("lineage":{)") != std::string::npos;
+}
 
 }  // namespace kith::admin

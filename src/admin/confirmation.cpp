@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 
+#include "cluster/roster.h"
 #include "runtime/scope.h"
 
 namespace kith::admin {
@@ -26,6 +27,7 @@ runtime::Task<void> collect_answer(runtime::Task<Result<Bytes>> asking, std::str
 void add_absent(const cluster::Cluster& cluster, Confirmation& confirmation) {
   for (const cluster::FormerMembers::Known& absent : cluster.former_members().absent())
     confirmation.waiting_for.insert(absent.member.name);
+  if (has_unmet_members(cluster)) confirmation.waiting_for.insert(cluster::kUnmetMembers);
 }
 
 }  // namespace

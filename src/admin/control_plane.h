@@ -2,6 +2,7 @@
 // On the control loop, unless a method says otherwise.
 #pragma once
 
+#include "admin/cluster_identity.h"
 #include "admin/config.h"
 #include "admin/extension.h"
 #include "metrics/incidents.h"
@@ -59,6 +60,10 @@ class ControlPlane final : public part::Group {
   void set_restoring(bool is_restoring) { is_restoring_ = is_restoring; }  // the node is not ready meanwhile
   std::shared_ptr<const gateway::Routes> routes() const { return routes_(); }
   const std::string& node_id() const;
+  ClusterIdentity& identity() const {
+    return *identity_;
+  }  // which the node saves, and shares with the members
+  void share_identity(std::shared_ptr<ClusterIdentity> identity) { identity_ = std::move(identity); }
   json::object node_info() const;
   // Logs name people, so their copies stay in the region.
   bool shares_records_with(const storage::Replicator::Peer& peer) const;
@@ -103,6 +108,7 @@ class ControlPlane final : public part::Group {
   runtime::Ports& ports_;
   Log log_;
   metrics::Incidents incidents_;
+  std::shared_ptr<ClusterIdentity> identity_ = std::make_shared<ClusterIdentity>();
   const Extensions extensions_;
   const RowKinds kinds_{extensions_};
   const ApiSpec spec_{extensions_};

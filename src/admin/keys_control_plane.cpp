@@ -126,6 +126,10 @@ Keys<ClusterBlock> cluster_block_keys() {
           "How many nodes must agree on a leader. Above 1, an active_passive node without a majority stands "
           "by. With more than half of the nodes, those that start apart "
           "cannot each elect their own."),
+      config::optional_key(
+          "expected_nodes", &ClusterBlock::expected_nodes, config::number<size_t>(1, 1024),
+          "How many nodes found the cluster together. A node with an empty disk is not ready "
+          "until it has caught up with a member, or that many nodes have met."),
       key("psk", &ClusterBlock::psks,
           config::list(config::random_key(), config::random_key().shape.expected + ", or a list of such keys",
                        true),
@@ -305,6 +309,7 @@ cluster::ClusterConfig cluster_of(const ControlPlaneConfig& config) {
     out.psks.push_back(crypto::hkdf(config.server.master_key.reveal(), {}, "kith mesh psk", 32));
   out.node_key_file = config.storage.path + ".node-key";
   out.journal = block.journal;
+  out.expected_nodes = block.expected_nodes;
   out.failover.mode = block.failover_mode;
   out.failover.quorum = block.quorum;
   // The survivor of a pair has no majority, and taking over is what a standby is for. Rows merge afterwards.

@@ -67,6 +67,7 @@ struct ClusterOptions {
   Duration founding_grace = 500ms;  // how long a quiet start waits for somebody older
   uint16_t max_version = kProtocolVersion;  // that this node tells the members it speaks
   std::string node_label{};                 // what the admin API calls this node; "": its name
+  size_t founders = 1;  // nodes, with this one, that have to meet before they begin without a ready member
 };
 
 enum class Phase : uint8_t { syncing, ready, draining, left };
@@ -89,6 +90,8 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   Phase phase() const { return phase_.load(); }
   // Ready because nobody who was ready is left, not because all that the others hold is here.
   bool degraded() const { return degraded_.load(); }
+  // It has tried its seeds, and found neither a ready member nor enough nodes to found the cluster.
+  bool awaits_founders() const { return awaits_founders_ && phase_ == Phase::syncing; }
   // Until it has caught up, and while former members are missing.
   bool may_lack_revocations() const { return may_lack_revocations_.load(); }
   // Why this node is alone although members answer it; none: it is not so. It must not serve then.
@@ -164,6 +167,8 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   // Gives up a node that is gone, here and on all members; a member is never forgotten.
   void forget(NodeId node);
   MonoTime started() const { return started_; }
+  size_t founders() const { return founders_; }
+  void found_with_those_present() { founders_ = 1; }
   const mesh::Keyring& keyring() const { return *keys_.keyring(); }
   std::set<KeyId> keys_in_use() const { return links_.keys_in_use(); }
 
@@ -246,6 +251,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   void watch_start();  // founding, sync deadline
   void sync_is_late(const Around& around, MonoTime now);
   bool waits_for_former(const Around& around, MonoTime now);
+  bool waits_for_founders(const Around& around, bool has_looked);
   void judge_refusals();
   void become_ready();
   void settle_journal(const Around& around);
@@ -315,6 +321,8 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   JournalGaps gaps_;            // until this node is ready
   bool found_running_ = false;  // a member was ready when this node first saw it
   bool said_waiting_ = false;
+  size_t founders_ = options_.founders;
+  std::atomic<bool> awaits_founders_{false};
   ClockWatch clocks_;
   AgreedClock agreed_clock_{ports_.loop.wall_now(), ports_.loop.now()};
   MonoTime tell_time_at_{};

@@ -71,6 +71,7 @@ struct ClusterConfig {
   AdmissionConfig admission;      // loaded anew by Cluster::reload_admission()
   std::string node_key_file;      // encryption.nodeKey.file; "" = a new key each start
   size_t max_members = 1024;      // replication talks with every member: what it costs grows with them
+  std::optional<size_t> expected_nodes{};  // that a node needs to found the cluster, itself included
   FailoverConfig failover;
   JournalConfig journal;
 };

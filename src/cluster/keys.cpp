@@ -270,6 +270,10 @@ Keys<ClusterConfig> cluster_keys() {
           .required(),
       key("disabled", &ClusterConfig::disabled, flag(),
           "Keeps the configuration but does not start the cluster."),
+      optional_key(
+          "expectedNodes", &ClusterConfig::expected_nodes, number<size_t>(1, 1024),
+          "How many nodes found the cluster together. A node with an empty disk is not ready until it "
+          "has caught up with a member, or that many nodes have met."),
       std::move(where),
       std::move(discovery),
       std::move(encryption),

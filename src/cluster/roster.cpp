@@ -29,6 +29,10 @@ std::vector<std::string> Roster::older_than(uint16_t version) const {
   return labels;
 }
 
+bool has_unmet_members(const Cluster& cluster) {
+  return cluster.phase() == Phase::syncing && cluster.founders() > 1;
+}
+
 Roster roster_of(const Cluster& cluster) {
   const std::vector<NodeId> present = cluster.replication().present();
   const std::set<NodeId> linked(present.begin(), present.end());

@@ -38,4 +38,8 @@ struct Roster {
 // On the control loop.
 Roster roster_of(const Cluster& cluster);
 
+// A new node that has not joined yet knows no roster, so its confirmations wait for kUnmetMembers.
+bool has_unmet_members(const Cluster& cluster);
+inline constexpr const char* kUnmetMembers = "the expected nodes";
+
 }  // namespace kith::cluster

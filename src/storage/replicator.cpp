@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 
+#include "cluster/roster.h"
+
 namespace kith::storage {
 namespace {
 
@@ -310,7 +312,8 @@ runtime::Task<Result<Bytes>> Replicator::respond(NodeId from, Bytes message) {
     co_return rows::encode(summary(true));
   }
   const bool is_push = std::holds_alternative<rows::Push>(request);
-  if (!guard_.may_hand_out() || (!is_push && has_to_pull_first(from))) co_return Error(Code::unavailable, "the rows are changing");
+  if (!guard_.may_hand_out() || (!is_push && has_to_pull_first(from)))
+    co_return Error(Code::unavailable, "the rows are changing");
   if (const auto* leaves = std::get_if<rows::LeavesRequest>(&request))
     co_return rows::respond(table_, *leaves);
   if (const auto* fetch = std::get_if<rows::FetchRequest>(&request)) co_return rows::respond(table_, *fetch);
@@ -376,6 +379,7 @@ runtime::Task<std::vector<std::string>> Replicator::spread(std::vector<rows::Row
     const bool is_absent = known != nullptr && known->is_absent();
     if (is_absent && !spreading->confirmed.contains(peer->record.id)) waiting_for.push_back(peer->node_id());
   }
+  if (has_unmet_members(cluster_)) waiting_for.emplace_back(cluster::kUnmetMembers);
   std::sort(waiting_for.begin(), waiting_for.end());
   co_return waiting_for;
 }

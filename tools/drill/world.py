@@ -138,8 +138,19 @@ class World:
     def write_config(self, node: Node) -> None:
         config = self.plain_config(node)
         self.topology.configure(self, node, config)
+        if not is_previous_release(node.program):
+            self._expect_members(node, config)
         self.call_hooks("configure", node, config)
         write_privately(node.file, json.dumps(config, indent=1))
+
+    def _expect_members(self, node: Node, config: Json) -> None:
+        if "cluster" in config:
+            config["cluster"]["expected_nodes"] = len(self.members(node)) + 1
+        for cluster, scope in zip(config.get("clusters", []), self._cluster_scopes()):
+            cluster["expectedNodes"] = len(self.members(node, scope)) + 1
+
+    def _cluster_scopes(self) -> list[Scope]:
+        return [Scope.SITE, Scope.ALL] if len(self.topology.sites) > 1 else [Scope.ALL]
 
     # ---- Writes
 
@@ -344,8 +355,7 @@ class World:
         self._demand_process(node)
         if node.state() not in (*SETTLED, *["wrong_clock"] * node.has_wrong_clock):
             return False
-        scopes = [Scope.SITE, Scope.ALL] if len(self.topology.sites) > 1 else [Scope.ALL]
-        for cluster, scope in zip(node.clusters(), scopes):
+        for cluster, scope in zip(node.clusters(), self._cluster_scopes()):
             # A member that went down several times lately is called unreachable for a while, although it has a link.
             linked = [each for each in cluster["members"] if each["reach"] == "alive" or each["rtt_us"] is not None]
             seen = {each["name"] for each in linked if each["state"] == "ready"}

@@ -276,6 +276,29 @@ paths:
           description: OK
           content: {application/json: {schema: {type: object}}}
         default: {$ref: "#/components/responses/Error"}
+  /incidents:
+    get:
+      operationId: listIncidents
+      summary: What was lost or overruled in the cluster, as `incidents`, acknowledged or not.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /incidents/acknowledge:
+    post:
+      operationId: acknowledgeIncidents
+      summary: Ends the warnings about incidents at every node, and returns their number as `acknowledged`.
+      x-role: admin
+      parameters:
+        - {name: code, in: query, description: "Those with this code.", schema: {type: string}}
+        - {name: all, in: query, description: "All of them.", schema: {type: boolean}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
   /apps:
     get:
       operationId: listApps
@@ -985,10 +1008,12 @@ components:
         updated_ms: {type: integer, minimum: 0, maximum: 32503680000000}
         counter: {type: integer, minimum: 0, maximum: 65535}
         created_ms: {type: integer, minimum: 0, maximum: 32503680000000}
+        cluster_id: {type: string, description: "Of the cluster that exported it, from compatibility level 0.4 on."}
         body: {type: object}
     Imported:
       type: object
       properties:
+        notes: {type: array, description: "What was set aside, and why.", items: {type: string}}
         written: {type: integer}
         unchanged: {type: integer}
         confirmed: {$ref: "#/components/schemas/Confirmed"}
@@ -1001,6 +1026,7 @@ components:
         bytes: {type: integer}
         node_id: {type: string, description: The node that has the file.}
         created_at: {type: string, format: date-time, description: Absent in a backup of rows alone.}
+        cluster_id: {type: string, description: Absent in a backup of an earlier release.}
         sealed: {type: boolean, description: "False: the node had no key, and left root secrets and grants out."}
         holds: {$ref: "#/components/schemas/BackupCounts"}
         missing_nodes: {$ref: "#/components/schemas/MissingNodes"}
@@ -1022,6 +1048,8 @@ components:
         holds: {$ref: "#/components/schemas/BackupCounts"}
         missing_nodes: {$ref: "#/components/schemas/MissingNodes"}
         since: {type: array, description: What was revoked or spent after the backup., items: {type: string}}
+        undone: {type: array, description: The later changes that overwriting takes back., items: {type: string}}
+        notes: {type: array, description: "What becomes of the configuration and the cluster's id.", items: {type: string}}
         written: {type: integer, description: Rows.}
         unchanged: {type: integer, description: Rows.}
         restored: {$ref: "#/components/schemas/BackupCounts"}

@@ -8,13 +8,25 @@
 #include "admin/backup/schedule.h"
 #include "admin/losses.h"
 #include "base/text.h"
+#include "gateway/config.h"
+#include "gateway/routes.h"
 
 namespace kith::admin {
 namespace {
 
 constexpr Duration kListPatience = 3s;
 constexpr Duration kPagePatience = 30s;  // a merge waits for a disk, and may ask all members
+constexpr Duration kLookAtFolderEvery = 10s;
+constexpr Duration kOwnBackupsEvery =
+    8 * 24h;  // of an operator who has a weekly job in place of the schedule
 
+constexpr metrics::WarningKind kNoSchedule{
+    "backup_not_scheduled", metrics::Severity::warning,
+    "Set storage.backups.every, such as 24h. Set it to 0s if you make backups in another way."};
+constexpr metrics::WarningKind kBackupFolderUnwritable{
+    "backup_folder_unwritable", metrics::Severity::warning,
+    "Let the node's user write to storage.backups.directory. Under systemd, also add the folder to "
+    "ReadWritePaths= with systemctl edit kith."};
 constexpr metrics::WarningKind kBackupFailing{
     "backup_failing", metrics::Severity::warning,
     "Mend the cause, such as a full disk. The warning ends with this node's next backup."};
@@ -54,7 +66,10 @@ Backups::Backups(ControlPlane& plane)
 
 Backups::~Backups() = default;
 
+void Backups::reload(const gateway::Routes& routes) { level_ = routes.config.compatibility; }
+
 void Backups::start() {
+  if (!plane_.config().storage.backups.directory.empty()) scope_.spawn(watch_folder());
   plane_.losses().take(own_backup_lost_, true);
   if (own_backup_ms_) scope_.spawn(restore_own_database());
   if (schedule_) scope_.spawn(schedule_->run(scope_.stop_token()));
@@ -73,7 +88,30 @@ void Backups::collect(metrics::Samples& out) const {
             schedule_ && !schedule_->trouble().empty() ? 1 : 0);
 }
 
+// The first scheduled backup may be a day away.
+runtime::Task<void> Backups::watch_folder() {
+  const std::function<Result<void>()> job = [this] { return folder_.check_writable(); };
+  for (bool goes_on = true; goes_on;) {
+    runtime::Task<Result<void>> checking = in_pool(plane_.ports(), job);
+    const Result<void> checked = co_await std::move(checking);
+    if (!checked && folder_problem_.empty())
+      log_.warn("the folder of the backups cannot be written", {{"error", checked.error().message()}});
+    folder_problem_ = checked ? "" : checked.error().message();
+    goes_on = co_await runtime::sleep(plane_.ports().loop, kLookAtFolderEvery, scope_.stop_token());
+  }
+}
+
+// Below level 0.4 the operator's own job gets its turn first, so that an upgrade sets off no alert.
+bool Backups::lacks_backups() const {
+  if (plane_.config().storage.backups.is_chosen || plane_.store().is_empty()) return false;
+  if (!last_made_ && level_ >= Compatibility::v0_4) return true;
+  return plane_.ports().loop.now() - last_made_.value_or(started_) > kOwnBackupsEvery;
+}
+
 void Backups::add_warnings(metrics::Warnings& out) const {
+  if (lacks_backups()) out.push_back({kNoSchedule, "this node keeps rows, and no backup is scheduled"});
+  if (!folder_problem_.empty())
+    out.push_back({kBackupFolderUnwritable, "no backup can be written: " + folder_problem_});
   if (schedule_ && !schedule_->trouble().empty()) out.push_back({kBackupFailing, schedule_->trouble()});
   if (!own_backup_lacks_.empty())
     out.push_back({kRestoreIncomplete,

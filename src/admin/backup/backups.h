@@ -8,6 +8,7 @@
 
 #include "admin/backup/folder.h"
 #include "admin/control_plane.h"
+#include "base/compatibility.h"
 
 namespace kith::admin {
 
@@ -66,6 +67,7 @@ class Backups final : public part::Part {
   void hold(part::BackupParts parts) { parts_ = std::move(parts); }
   void wrap_keys_with(KeyWrapping wrapping) { wrapping_ = std::move(wrapping); }
 
+  void reload(const gateway::Routes& routes) override;
   void start() override;
   runtime::Task<void> leave(MonoTime deadline) override;
   runtime::Task<void> stop() override;
@@ -93,6 +95,7 @@ class Backups final : public part::Part {
   ControlPlane& plane() const { return plane_; }
   const BackupFolder& folder() const { return folder_; }
   const KeyWrapping& wrapping() const { return wrapping_; }
+  Compatibility level() const { return level_; }
   const Log& log() const { return log_; }
   const part::BackupParts& parts() const { return parts_; }
   BackupPart* find_part(std::string_view name) const;
@@ -112,6 +115,8 @@ class Backups final : public part::Part {
   runtime::Task<Report> report_loss(const json::object& query);
   runtime::Task<void> restore_own_database();
   runtime::Task<void> drop_own_pages();
+  runtime::Task<void> watch_folder();
+  bool lacks_backups() const;
 
   ControlPlane& plane_;
   Log log_;
@@ -120,6 +125,10 @@ class Backups final : public part::Part {
   std::unique_ptr<BackupSchedule> schedule_;  // null: there is none
   KeyWrapping wrapping_;
   WallTime last_named_{};
+  Compatibility level_ = Compatibility::v0_3;
+  const MonoTime started_ = plane_.ports().loop.now();
+  std::optional<MonoTime> last_made_;
+  std::string folder_problem_;
   bool is_restoring_ = false;
   std::optional<int64_t> own_backup_ms_;  // when the backup was made whose pages the database still has
   std::string own_backup_lacks_;          // why they are not all restored

@@ -8,6 +8,7 @@
 
 #include "admin/api/parameters.h"
 #include "admin/backup/file.h"
+#include "admin/cluster_identity.h"
 #include "base/text.h"
 
 namespace kith::admin {
@@ -52,6 +53,8 @@ json::object BackupFolder::describe(const std::string& name) const {
   if (!file) described["error"] = file.error().message();
   if (!file || file->manifest().empty()) return described;
   described["created_at"] = format_rfc3339(from_unix_ms(integer_at(file->manifest(), "created_ms")));
+  const ClusterIdentity origin = ClusterIdentity::of(object_at(file->manifest(), "cluster"));
+  if (origin.is_known()) described["cluster_id"] = origin.id();
   described["sealed"] = file->manifest().contains("key");
   for (const char* key : {"holds", "missing_nodes"})
     if (const json::value* value = find(file->manifest(), key)) described[key] = *value;
@@ -83,6 +86,15 @@ Result<bool> BackupFolder::remove(const std::string& name) const {
   if (path.empty()) return had_partial;
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) return storage::errno_error(path);
   return true;
+}
+
+Result<void> BackupFolder::check_writable() const {
+  std::error_code failed;
+  std::filesystem::path nearest = std::filesystem::absolute(path_, failed);
+  while (nearest.has_relative_path() && !std::filesystem::exists(nearest, failed))
+    nearest = nearest.parent_path();
+  if (::access((nearest / ".").c_str(), W_OK | X_OK) != 0) return storage::errno_error(path_.string());
+  return {};
 }
 
 std::string BackupFolder::partial_path(const std::string& name) const {

@@ -27,6 +27,7 @@ class BackupFolder {
   Result<std::string> read(const std::string& name, uint64_t offset) const;
   // Also what there is of an unfinished one. Whether there was anything.
   Result<bool> remove(const std::string& name) const;
+  Result<void> check_writable() const;  // or that it could be made; makes nothing
 
   // These for a name that is_plain_name. begin() returns the path to write to, where nothing is yet.
   Result<std::string> begin(const std::string& name) const;

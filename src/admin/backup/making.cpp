@@ -1,11 +1,15 @@
 // Backups::make: a copy of the database, and then every member's pages, one at a time.
 
+#include <algorithm>
+
 #include "admin/api/parameters.h"
 #include "admin/api/pieces.h"
+#include "admin/await_identity.h"
 #include "admin/backup/backups.h"
 #include "admin/backup/file.h"
 #include "admin/backup/schedule.h"
 #include "admin/losses.h"
+#include "cluster/roster.h"
 
 namespace kith::admin {
 namespace {
@@ -16,8 +20,10 @@ class Making {
       : backups_(backups), plane_(backups.plane()), name_(std::move(name)) {}
 
   runtime::Task<Result<void>> run() {
+    KITH_CO_TRY_VOID(co_await await_identity(plane_));
     json::object manifest;
     manifest["created_ms"] = unix_ms(plane_.now());
+    manifest["cluster"] = plane_.identity().to_json();
     KITH_CO_TRY_VOID(make_key(manifest));
     // Before the copy, since a member may make up for the loss only after it.
     if (json::object lost = plane_.losses().pack(); !lost.empty()) manifest["lost"] = std::move(lost);
@@ -31,7 +37,8 @@ class Making {
     KITH_CO_TRY_VOID(co_await std::move(creating));
 
     const Backups::Members members = backups_.members();
-    json::array nodes, missing_nodes(members.absent.begin(), members.absent.end());
+    json::array nodes;
+    json::array missing_nodes = co_await missed_among(members.absent);
     missing_nodes.insert(missing_nodes.end(), members.without_rows.begin(), members.without_rows.end());
     for (const Backups::Member& member : members.present) {
       runtime::Task<Result<void>> taking = take_member(member);
@@ -64,6 +71,24 @@ class Making {
  private:
   runtime::Task<Result<void>> on_disk(std::function<Result<void>()> job) {
     return in_pool(plane_.ports(), std::move(job));
+  }
+
+  // A node that is off the roster is not missed, unless it has failed to hand its records over.
+  runtime::Task<json::array> missed_among(const std::vector<std::string>& gone) {
+    json::array missed;
+    if (gone.empty()) co_return missed;
+    json::object query;
+    query["op"] = "log";
+    query["kind"] = "change";
+    runtime::Task<Reports> gathering = plane_.gather(std::move(query));
+    const Reports reports = co_await std::move(gathering);
+    const std::vector<std::string> absent = cluster::roster_of(*plane_.cluster()).absent();
+    for (const std::string& node_id : gone) {
+      const json::value name(node_id);
+      if (std::ranges::count(absent, node_id) > 0 || std::ranges::count(reports.missing_nodes, name) > 0)
+        missed.push_back(name);
+    }
+    co_return missed;
   }
 
   Result<void> make_key(json::object& manifest) {
@@ -151,6 +176,8 @@ runtime::Task<Result<json::object>> Backups::make(std::string name) {
   json::object described = co_await std::move(describing);
   if (!made) co_return made.error();
   if (schedule_) schedule_->note_success();
+  last_made_ = plane_.ports().loop.now();
+  folder_problem_.clear();
   described["node_id"] = plane_.node_id();
   log_.info("a backup was made", {{"path", find_string(described, "path")}});
   co_return described;

@@ -7,8 +7,8 @@
 #include "admin/api/parameters.h"
 #include "admin/api/pieces.h"
 #include "admin/backup/backups.h"
+#include "admin/backup/brought_versions.h"
 #include "admin/backup/file.h"
-#include "admin/backup/row_plan.h"
 #include "admin/backup/since.h"
 #include "admin/losses.h"
 #include "base/text.h"
@@ -39,9 +39,13 @@ class Restoring {
     KITH_CO_TRY_VOID(co_await std::move(checking));
     describe_file();
     if (!options_.only && !options_.is_own_database) {
-      runtime::Task<json::array> asking = changes_since(backups_, made(), rows_);
+      runtime::Task<json::array> asking = changes_since(backups_, made(), rows_, options_.overwrites);
       json::array since = co_await std::move(asking);
       reply_["since"] = std::move(since);
+      if (options_.overwrites) {
+        json::array undone = co_await changes_undone(plane_, rows_);
+        reply_["undone"] = std::move(undone);
+      }
     }
     members_ = backups_.members();
     co_await hand_out_loss();
@@ -157,7 +161,11 @@ class Restoring {
   }
 
   runtime::Task<Result<void>> write_rows() {
-    if (options_.is_own_database) co_return Result<void>();
+    const ClusterIdentity origin = ClusterIdentity::of(object_at(file_->manifest(), "cluster"));
+    if (options_.is_own_database) {
+      plane_.identity().adopt(origin);
+      co_return Result<void>();
+    }
     const std::function<RowPlan()> job = [this, now = plane_.now()] {
       const ImportOptions options{options_.only, options_.overwrites, now};
       RowPlan plan;
@@ -167,6 +175,12 @@ class Restoring {
     runtime::Task<RowPlan> planning = in_pool(plane_.ports(), job);
     RowPlan plan = co_await std::move(planning);
     KITH_CO_TRY_VOID(co_await check_members(plane_, plan));
+    const bool is_continued = !options_.only && plan_restored_versions(plan, plane_);
+    if (origin.is_known() && !plane_.identity().is_related_to(origin))
+      plan.notes.push_back(
+          "The backup is of the cluster " + origin.id() +
+          (is_continued ? ", which this cluster continues." : ". This cluster keeps its own id."));
+    reply_["notes"] = json::array(plan.notes.begin(), plan.notes.end());
     const size_t count = plan.rows.size();
     reply_["written"] = count;
     reply_["unchanged"] = plan.unchanged;
@@ -175,6 +189,7 @@ class Restoring {
         plane_.write(std::move(plan.rows), caller_, "backup.restored", std::to_string(count) + " rows");
     KITH_CO_TRY(json::object confirmation, co_await std::move(writing));
     if (!options_.only) plane_.store().note_restored(rows_);
+    if (is_continued) plane_.identity().adopt(origin);
     for (const json::value& node : confirmation["waiting_for"].as_array())
       waiting_for_.emplace(node.as_string());
     co_return Result<void>();

@@ -174,6 +174,7 @@ runtime::Task<ControlReply> restore_backup(Backups& backups, std::optional<rows:
                                            ControlRequest request) {
   RestoreOptions options;
   options.only = only;
+  options.overwrites = only.has_value() || backups.level() < Compatibility::v0_4;
   if (auto error = read_flag(request, "overwrite", options.overwrites)) co_return error->reply();
   if (auto error = read_flag(request, "dry_run", options.is_dry_run)) co_return error->reply();
   if (auto error = read_flag(request, "skip_sealed", options.skips_sealed)) co_return error->reply();

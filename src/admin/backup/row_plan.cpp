@@ -1,11 +1,14 @@
 #include "admin/backup/row_plan.h"
 
+#include "admin/configuration_kind.h"
+
 namespace kith::admin {
 
 // Rows whose ids the node makes are never brought back: they were revoked. A kind that this node does not
 // know may be of that sort.
 void add_to_plan(RowPlan& plan, const ControlPlane& plane, rows::RowPtr row, const ImportOptions& options) {
   if (options.only && row->kind != *options.only) return;
+  if (is_version(*row)) return plan.versions.push_back(std::move(row));
   const rows::RowPtr held = plane.store().table().find(row->kind, row->id).row;
   const RowKind* kind = plane.kinds().find(row->kind);
   const bool has_ended = held && held->state != rows::State::live;

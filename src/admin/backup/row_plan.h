@@ -8,6 +8,8 @@ namespace kith::admin {
 struct RowPlan {
   std::vector<rows::RowPtr> rows;
   size_t unchanged = 0;
+  std::vector<rows::RowPtr> versions;  // of the configuration, which brought_versions.h decides on
+  std::vector<std::string> notes;      // sentences for the operator
 };
 
 struct ImportOptions {

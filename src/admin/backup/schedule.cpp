@@ -19,6 +19,10 @@ constexpr Millis kLongestRetry = 10min;
 // A cluster that has just started may be empty and about to be restored. Its backup would then be the newest.
 constexpr Millis kLongestWarmUp = 1h;
 
+constexpr metrics::WarningKind kBackupsOfAnother{"backups_of_another_cluster", metrics::Severity::warning,
+                                                 "If this cluster has lost its state, restore one. The "
+                                                 "schedule never deletes them. Then run kith acknowledge."};
+
 // The newest first. One from a wrong clock's future would stand for every period up to then.
 std::vector<const json::object*> scheduled_of(const Backups::Listing& listing, WallTime before) {
   const std::string latest = backup_name_at(before);
@@ -44,18 +48,26 @@ runtime::Task<void> BackupSchedule::run(std::stop_token stop) {
   for (;;) {
     const bool goes_on = co_await runtime::sleep(loop_, std::min(every_ / 20, kLongestLook), stop);
     if (!goes_on) co_return;
-    if (backups_.plane().is_ready()) co_await tend();
+    if (backups_.plane().is_ready() && backups_.plane().identity().is_known()) co_await tend();
   }
 }
 
 runtime::Task<void> BackupSchedule::tend() {
+  const cluster::Cluster* cluster = backups_.plane().cluster();
+  if (cluster != nullptr && cluster->has_wrong_clock()) co_return;  // it would misjudge which are the newest
   const WallTime now = loop_.wall_now();
   const WallTime period = from_unix_ms(unix_ms(now) - (unix_ms(now) % every_.count()));
   if (!ready_since_) ready_since_ = now;
   if (period == done_period_) co_return;
   runtime::Task<Backups::Listing> asking = backups_.list();
   const Backups::Listing listing = co_await std::move(asking);
-  const std::vector<const json::object*> scheduled = scheduled_of(listing, now + every_);
+  report_strangers(listing);
+  std::vector<const json::object*> scheduled = scheduled_of(listing, now + every_);
+  // One without an id may be the work of a member of an earlier release.
+  std::erase_if(scheduled, [this](const json::object* backup) {
+    return backup->contains("cluster_id") &&
+           !backups_.plane().identity().owns(find_string(*backup, "cluster_id"));
+  });
   const std::string_view newest = scheduled.empty() ? "" : find_string(*scheduled.front(), "name");
   const WallTime long_ago = now - 2 * every_;
   const bool is_overdue = *ready_since_ < long_ago && newest < backup_name_at(long_ago);
@@ -66,6 +78,23 @@ runtime::Task<void> BackupSchedule::tend() {
     co_await prune(listing);
   } else if (!listing.is_scheduled_running && is_our_turn(listing, period, now)) {
     co_await make();
+  }
+}
+
+// They are how a node that has come back with an empty disk shows.
+void BackupSchedule::report_strangers(const Backups::Listing& listing) const {
+  const ControlPlane& plane = backups_.plane();
+  if (plane.identity().is_provisional()) return;
+  std::set<std::string> strangers;
+  for (const json::object* backup : scheduled_of(listing, loop_.wall_now() + every_)) {
+    const std::string_view id = find_string(*backup, "cluster_id");
+    if (find_string(*backup, "node_id") == plane.node_id() && !plane.identity().owns(id))
+      strangers.emplace(id);
+  }
+  for (const std::string& id : strangers) {
+    std::string message = "this cluster may have replaced a lost one: its folder of backups has those of ";
+    message.append(id.empty() ? "an earlier release" : "the cluster ").append(id);
+    plane.incidents().report(id.empty() ? kBackupsWithoutId : kBackupsOfAnother, std::move(message));
   }
 }
 
@@ -93,10 +122,13 @@ runtime::Task<void> BackupSchedule::make() {
 // Each node deletes from its own folder. The newest backup that lacks no member stays, however old it is.
 runtime::Task<void> BackupSchedule::prune(const Backups::Listing& listing) {
   if (!backups_.plane().losses().report().empty()) co_return;  // an old one may have what was lost
+  const ClusterIdentity& identity = backups_.plane().identity();
+  if (identity.is_provisional()) co_return;
   std::vector<std::string> old;
   size_t seen = 0;
   bool has_whole = false;
   for (const json::object* backup : scheduled_of(listing, loop_.wall_now() + every_)) {
+    if (!identity.owns(find_string(*backup, "cluster_id"))) continue;
     const json::value* missing = find(*backup, "missing_nodes");
     const bool is_whole = missing != nullptr && missing->is_array() && missing->get_array().empty();
     if (++seen > keep_ && (has_whole || !is_whole)) old.emplace_back(find_string(*backup, "name"));

@@ -9,6 +9,11 @@
 
 namespace kith::admin {
 
+inline constexpr metrics::WarningKind kBackupsWithoutId{
+    "backups_without_cluster_id", metrics::Severity::warning,
+    "If this cluster has lost its state, restore one. After kith acknowledge the schedule deletes them in "
+    "turn."};
+
 class BackupSchedule {
  public:
   explicit BackupSchedule(Backups& backups);
@@ -22,6 +27,7 @@ class BackupSchedule {
   runtime::Task<void> tend();
   bool is_our_turn(const Backups::Listing& listing, WallTime period, WallTime now) const;
   runtime::Task<void> make();
+  void report_strangers(const Backups::Listing& listing) const;
   runtime::Task<void> prune(const Backups::Listing& listing);
 
   Backups& backups_;

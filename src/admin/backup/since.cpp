@@ -2,6 +2,8 @@
 
 #include "admin/api/logs.h"
 #include "admin/api/pieces.h"
+#include "admin/backup/row_plan.h"
+#include "admin/configuration_kind.h"
 #include "base/text.h"
 
 namespace kith::admin {
@@ -9,28 +11,47 @@ namespace {
 
 constexpr int64_t kMostNamed = 20;  // of each sort; the rest are counted
 
-std::vector<std::string> rows_revoked_since(const ControlPlane& plane,
-                                            const std::vector<rows::RowPtr>& saved) {
-  std::vector<std::string> sentences;
-  int64_t count = 0;
+std::string_view change_between(const json::object& saved, const rows::Row& held) {
+  if (held.state != rows::State::live)
+    return held.state == rows::State::deleted ? " was deleted" : " was deactivated";
+  const bool is_off = !find_bool(state::fields_of(held), "enabled").value_or(true);
+  return is_off && find_bool(saved, "enabled").value_or(true) ? " was turned off" : " was edited";
+}
+
+// Of the rows that have changed since the backup: those that the restore writes, or else those that it
+// leaves.
+json::array rows_changed_since(const ControlPlane& plane, const std::vector<rows::RowPtr>& saved,
+                               bool overwrites, bool wants_undone) {
+  json::array sentences;
+  int64_t named = 0, unlisted = 0;
   for (const rows::RowPtr& row : saved) {
-    const RowKind* kind = plane.kinds().find(row->kind);
-    if (row->state != rows::State::live || kind == nullptr || !kind->makes_ids()) continue;
+    if (row->state != rows::State::live || is_version(*row)) continue;
     const rows::RowPtr held = plane.store().table().find(row->kind, row->id).row;
-    if (!held || held->state == rows::State::live || ++count > kMostNamed) continue;
+    if (!held || !rows::wins(*held, *row) || (held->state == row->state && held->body == row->body)) continue;
+    RowPlan plan;
+    add_to_plan(plan, plane, row, {std::nullopt, overwrites, plane.now()});
+    if (plan.rows.empty() == wants_undone) continue;
+    const RowKind* kind = plane.kinds().find(row->kind);
+    if (kind == nullptr) ++unlisted;
+    if (kind == nullptr || ++named > kMostNamed) continue;
     const json::object fields = state::fields_of(*row);
-    const std::string name = printable(find_string(fields, "name"));
-    sentences.push_back(std::string(kind->name) + " " + printable(row->id) +
-                        (name.empty() ? "" : " (" + name + ")") +
-                        (held->state == rows::State::deleted ? " was deleted" : " was deactivated"));
+    std::string sentence = std::string(kind->name).append(" ").append(printable(row->id));
+    if (const std::string_view name = find_string(fields, "name"); !name.empty())
+      sentence.append(" (").append(printable(name)).append(")");
+    sentences.emplace_back(sentence.append(change_between(fields, *held)));
   }
-  if (count > kMostNamed)
-    sentences.push_back(counted(count - kMostNamed, "more row") + " deleted or deactivated");
+  if (named > kMostNamed)
+    sentences.emplace_back(counted(named - kMostNamed, "more row") + " edited, deleted or deactivated");
+  if (unlisted > 0)
+    sentences.emplace_back(
+        counted(unlisted, "row") +
+        " of SCIM's users and groups, or of other kinds without a name, edited or deleted");
   return sentences;
 }
 
 // Marks have hashed scopes, so only the audit log can say whom they are about.
-runtime::Task<void> add_audited(ControlPlane& plane, WallTime made, std::string action, json::array& out) {
+runtime::Task<void> add_audited(ControlPlane& plane, WallTime made, std::string action, std::string what,
+                                json::array& out) {
   json::object query;
   query["log"] = "audit";
   query["kind"] = "change";
@@ -38,7 +59,6 @@ runtime::Task<void> add_audited(ControlPlane& plane, WallTime made, std::string 
   query["search"] = action;
   runtime::Task<LogPage> reading = read_log_page(plane, std::move(query), kMostNamed);
   const LogPage page = co_await std::move(reading);
-  const std::string what = action.substr(action.find('/') + 1) + " were revoked";
   for (const json::value& each : page.entries) {
     const json::object& entry = each.as_object();
     if (!find_string(entry, "action").starts_with(action)) continue;
@@ -51,23 +71,34 @@ runtime::Task<void> add_audited(ControlPlane& plane, WallTime made, std::string 
 }  // namespace
 
 runtime::Task<json::array> changes_since(Backups& backups, std::optional<WallTime> made,
-                                         const std::vector<rows::RowPtr>& saved) {
+                                         const std::vector<rows::RowPtr>& saved, bool overwrites) {
   ControlPlane& plane = backups.plane();
-  const std::function<std::vector<std::string>()> job = [&] { return rows_revoked_since(plane, saved); };
-  runtime::Task<std::vector<std::string>> comparing = in_pool(plane.ports(), job);
-  const std::vector<std::string> revoked = co_await std::move(comparing);
-  json::array sentences(revoked.begin(), revoked.end());
+  const std::function<json::array()> job = [&] {
+    return rows_changed_since(plane, saved, overwrites, false);
+  };
+  runtime::Task<json::array> comparing = in_pool(plane.ports(), job);
+  json::array sentences = co_await std::move(comparing);
   if (!made) co_return sentences;
-  runtime::Task<void> of_sessions = add_audited(plane, *made, "DELETE /sessions", sentences);
+  runtime::Task<void> of_sessions =
+      add_audited(plane, *made, "DELETE /sessions", "sessions were revoked", sentences);
   co_await std::move(of_sessions);
-  runtime::Task<void> of_grants = add_audited(plane, *made, "DELETE /grants", sentences);
+  runtime::Task<void> of_grants =
+      add_audited(plane, *made, "DELETE /grants", "grants were revoked", sentences);
   co_await std::move(of_grants);
+  runtime::Task<void> of_users =
+      add_audited(plane, *made, "POST /users/{id}/disable", "users were disabled", sentences);
+  co_await std::move(of_users);
   for (const auto& part : backups.parts()) {
     runtime::Task<std::vector<std::string>> asking = part->since(*made);
     const std::vector<std::string> more = co_await std::move(asking);
     sentences.insert(sentences.end(), more.begin(), more.end());
   }
   co_return sentences;
+}
+
+runtime::Task<json::array> changes_undone(ControlPlane& plane, const std::vector<rows::RowPtr>& saved) {
+  return in_pool<json::array>(plane.ports(),
+                              [&plane, &saved] { return rows_changed_since(plane, saved, true, true); });
 }
 
 }  // namespace kith::admin

@@ -10,7 +10,8 @@
 #include "admin/api/pieces.h"
 #include "admin/api/routes.h"
 #include "admin/backup/backups.h"
-#include "admin/backup/row_plan.h"
+#include "admin/backup/brought_versions.h"
+#include "admin/configuration_kind.h"
 #include "base/text.h"
 
 namespace kith::admin {
@@ -23,14 +24,15 @@ using Rows = std::vector<rows::RowPtr>;
 using KindFilter = std::optional<rows::Kind>;  // nullopt: all kinds
 
 // The stamp is split, since many JSON tools round numbers above 2^53.
-std::string export_line(const RowKinds& kinds, const rows::Row& row) {
-  const json::object head{{"kind", kinds.name_of(row.kind)},
-                          {"id", row.id},
-                          {"state", kStateNames.at(static_cast<size_t>(row.state))},
-                          {"generation", row.generation},
-                          {"updated_ms", row.stamp >> 16},
-                          {"counter", row.stamp & 0xffff},
-                          {"created_ms", row.created_ms}};
+std::string export_line(const RowKinds& kinds, const rows::Row& row, const std::string& cluster_id) {
+  json::object head{{"kind", kinds.name_of(row.kind)},
+                    {"id", row.id},
+                    {"state", kStateNames.at(static_cast<size_t>(row.state))},
+                    {"generation", row.generation},
+                    {"updated_ms", row.stamp >> 16},
+                    {"counter", row.stamp & 0xffff},
+                    {"created_ms", row.created_ms}};
+  if (!cluster_id.empty()) head["cluster_id"] = cluster_id;
   std::string line = json::serialize(head);
   if (!row.body.empty()) line.insert(line.size() - 1, ",\"body\":" + row.body);
   return line + "\n";
@@ -112,6 +114,7 @@ runtime::Task<ControlReply> carry_out(ControlPlane& plane, std::function<Plan()>
   runtime::Task<Plan> planning = in_pool(plane.ports(), std::move(make_plan));
   Plan plan = co_await std::move(planning);
   if (plan.refusal) co_return std::move(*plan.refusal);
+  plan_imported_versions(plan, plane);
   if (const Result<void> allowed = check_brought_tokens(plane, plan.rows, caller); !allowed)
     co_return failure_of(allowed.error());
   const Result<void> obeyed = co_await check_members(plane, plan);
@@ -125,24 +128,35 @@ runtime::Task<ControlReply> carry_out(ControlPlane& plane, std::function<Plan()>
   reply.body = std::move(*confirmation);
   reply.body["written"] = count;
   reply.body["unchanged"] = plan.unchanged;
+  if (!plan.notes.empty()) reply.body["notes"] = json::array(plan.notes.begin(), plan.notes.end());
   co_return reply;
 }
 
 runtime::Task<ControlReply> export_rows(ControlPlane& plane, KindFilter only) {
   auto stream = std::make_shared<RowStream>();
-  stream->render = [kinds = &plane.kinds()](const rows::Row& row) { return export_line(*kinds, row); };
+  // Release 0.3.0 imports no line with a field that it does not know.
+  const std::string cluster_id = plane.backups().level() >= Compatibility::v0_4 ? plane.identity().id() : "";
+  stream->render = [kinds = &plane.kinds(), cluster_id](const rows::Row& row) {
+    return export_line(*kinds, row, cluster_id);
+  };
   std::function<bool()> job = [table = &plane.store().table(), only, stream] {
     for (const auto& [kind, digest] : table->digests()) {
       if (only && kind != *only) continue;
       const Rows all = table->all(kind);
       stream->rows.insert(stream->rows.end(), all.begin(), all.end());
     }
+    // Each node makes these copies from the versions themselves.
+    std::erase_if(stream->rows, [](const rows::RowPtr& row) {
+      return row->kind == kVersionLineage && row->state == rows::State::live && !has_lineage(*row);
+    });
     return true;
   };
   runtime::Task<bool> collecting = in_pool(plane.ports(), job);
   (void)co_await std::move(collecting);
   runtime::Task<ControlReply> streaming = stream_rows(plane.ports(), stream, "application/x-ndjson");
-  co_return co_await std::move(streaming);
+  ControlReply reply = co_await std::move(streaming);
+  reply.headers.emplace_back("X-Cluster-Id", plane.identity().id());
+  co_return reply;
 }
 
 }  // namespace

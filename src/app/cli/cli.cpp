@@ -469,6 +469,16 @@ void declare_node_commands(CLI::App& app, const Declare& command, NodeOptions& o
     add_node_options(*sub, options);
 }
 
+void declare_answers(CLI::App& app, const Declare& command, NodeOptions& options, NodeCommands& node) {
+  CLI::App* acknowledge = command(app, "acknowledge", "End the warnings about what was lost or overruled",
+                                  [&] { return node.acknowledge(); });
+  CLI::Option* code = acknowledge->add_option("code", options.code, "The warning's code, as in kith status");
+  acknowledge->add_flag("--all", options.all_incidents, "Acknowledge every incident")->excludes(code);
+  CLI::App* found = command(app, "found", "Begin a new cluster although not all expected nodes are there",
+                            [&] { return node.found(); });
+  for (CLI::App* sub : {acknowledge, found}) add_node_options(*sub, options);
+}
+
 void declare_admin(CLI::App& app, const Declare& command, NodeOptions& options, NodeCommands& node) {
   CLI::App* admin =
       command(app, "admin", "Manage administrative rows; export, import, back up", [&] { return node.admin(); });
@@ -699,6 +709,7 @@ void declare(CLI::App& app, Options& options, Commands& commands, NodeCommands& 
   declare_upgrade(app, command, options, commands);
   declare_script_tests(app, command, options, commands);
   declare_node_commands(app, command, options.node, node_commands);
+  declare_answers(app, command, options.node, node_commands);
   declare_session_commands(app, command, options.node, node_commands);
   declare_user_commands(app, command, options.node, node_commands);
   declare_cache_commands(app, command, options.node, node_commands);

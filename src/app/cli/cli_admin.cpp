@@ -181,12 +181,17 @@ class AdminClient {
     const std::string path = overwrite ? "/v1/import?overwrite=true" : "/v1/import";
     int64_t written = 0, unchanged = 0;
     json::object outcome;  // of the first part that is not confirmed, else of the last
+    std::string versions;  // of the configuration, which the node has to judge together
     size_t lines = 0;
     do {
       const size_t lines_before = lines;
       std::string part;
-      for (std::string line; part.size() < kImportPartBytes && std::getline(in, line); ++lines)
-        part += line + "\n";
+      for (std::string line; part.size() < kImportPartBytes && std::getline(in, line); ++lines) {
+        const bool is_version = line.starts_with(R"({"kind":"27",)") || line.starts_with(R"({"kind":"36",)");
+        if (is_version) versions.append(line).append("\n");
+        part.append(is_version ? "" : line).append("\n");
+      }
+      if (in.peek() == std::istream::traits_type::eof()) part += versions;
       auto answer = send_to_node(socket_, "POST", path, std::move(part), timeout_);
       if (!succeeded(answer)) {
         if (lines_before > 0)
@@ -197,6 +202,8 @@ class AdminClient {
       json::object& body = answer->body;
       written += body["written"].is_int64() ? body["written"].as_int64() : 0;
       unchanged += body["unchanged"].is_int64() ? body["unchanged"].as_int64() : 0;
+      for (const std::string& note : find_strings(body, "notes"))
+        shell_.err << "note: " << printable(note, 400) << '\n';
       if (outcome["confirmed"] != json::value(false)) outcome = std::move(body);
     } while (in.peek() != std::istream::traits_type::eof());
     if (in.bad()) {

@@ -45,7 +45,12 @@ std::string outlook_text(const json::object& plan) {
                                   : "The backup was made at " + made + ".\n";
   if (const std::string names = names_at(plan, "missing_nodes"); !names.empty())
     text += "It lacks what only these nodes had: " + names + ".\n";
+  for (const std::string& note : texts_at(plan, "notes")) text.append(note).append("\n");
+  const std::vector<std::string> undone = texts_at(plan, "undone");
+  if (!undone.empty()) text += "Since then, and --overwrite takes it back:\n";
+  for (const std::string& sentence : undone) text.append("  ").append(sentence).append("\n");
   const std::vector<std::string> since = texts_at(plan, "since");
+  if (since.empty() && !undone.empty()) return text;
   if (since.empty())
     return text +
            "This node knows of nothing that was revoked or spent since. If its cluster was lost, so is "

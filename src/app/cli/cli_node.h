@@ -21,6 +21,7 @@ struct VersionOptions {
   int64_t version = -1;  // get, rollback; diff: the second one. -1: not said
   int64_t base = -1;     // the version that has to be current; likewise
   std::string comment;
+  std::string hash;  // get: in place of the number
   bool is_dry_run = false;
   int timeout_seconds = 120;
 };
@@ -49,6 +50,8 @@ struct NodeOptions {
   std::string publish, keep;       // roots replace: durations; "": not said
   std::string profile;             // certificates renew: of TLS
   int wait_seconds = 180;          // likewise: for the new certificate
+  std::string code;                // acknowledge: of the incidents
+  bool all_incidents = false;      // likewise
   bool takes_standby = false;  // health
   bool at_once = false;  // roots replace
   bool is_forced = false;  // restart
@@ -96,6 +99,8 @@ class NodeCommands {
   int restore();  // likewise
   int monitor();  // cli_monitor.cpp
   int status();   // cli_status.cpp
+  int acknowledge();
+  int found();
   int debug();    // cli_debug.cpp
 
  private:

@@ -1,9 +1,10 @@
-// kith status
+// kith status, and what answers its warnings: kith acknowledge and kith found.
 #include <boost/json/serialize.hpp>
 
 #include "app/cli/cli_node.h"
 #include "app/configuration/changes.h"
 #include "base/text.h"
+#include "http/message.h"
 
 namespace kith::app {
 namespace {
@@ -75,6 +76,7 @@ int NodeCommands::status() {
       line.append(", led by ").append(leader);
     row("cluster", line);
   }
+  row("cluster id", text("cluster_id"));
   row("sessions", text("sessions"));
   row("requests", std::to_string(number("requests")));
   row("connections", text("connections"));
@@ -87,13 +89,36 @@ int NodeCommands::status() {
   if (warnings.empty() && exit_status == kDone) out << "Nothing needs attention.\n";
   const json::array details = status_list(*body, "warning_details");  // a node of release 0.3.0 has none
   for (size_t i = 0; i < warnings.size(); ++i) {
-    if (warnings[i].is_string()) out << "warning: " << printable(warnings[i].get_string(), 600) << '\n';
+    if (warnings[i].is_string()) out << "warning: " << printable(warnings[i].get_string(), 1200) << '\n';
     if (const json::object* detail = i < details.size() ? details[i].if_object() : nullptr)
       out << "  " << status_text(*detail, "code")
           << (status_text(*detail, "severity") == "critical" ? " (critical): " : ": ")
           << status_text(*detail, "remedy") << '\n';
   }
   return exit_status;
+}
+
+int NodeCommands::acknowledge() {
+  const std::string which =
+      options_.all_incidents ? "all=true" : "code=" + http::encode_component(options_.code);
+  const auto body = ask("POST", "/v1/incidents/acknowledge?" + which);
+  if (!body) return kFailed;
+  shell_.out << "acknowledged: " << status_text(*body, "acknowledged") << '\n';
+  return kDone;
+}
+
+int NodeCommands::found() {
+  const auto body = ask("POST", "/v1/found");
+  if (!body) return kFailed;
+  const bool has_begun = wait_for_health([](const Result<ControlAnswer>& answer) {
+    return answer && find_string(answer->body, "status") != "syncing";
+  });
+  if (!has_begun) {
+    shell_.err << "kith: the node does not serve yet: see kith status\n";
+    return kFailed;
+  }
+  shell_.out << "founded: " << status_text(*body, "clusters") << '\n';
+  return kDone;
 }
 
 }  // namespace kith::app

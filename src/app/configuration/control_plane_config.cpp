@@ -14,7 +14,7 @@
 namespace kith::app {
 namespace {
 
-constexpr std::array<std::string_view, 18> kClusterVariables = {"enabled",
+constexpr std::array<std::string_view, 19> kClusterVariables = {"enabled",
                                                                 "node_id",
                                                                 "node_name",
                                                                 "region",
@@ -27,6 +27,7 @@ constexpr std::array<std::string_view, 18> kClusterVariables = {"enabled",
                                                                 "advertise_url",
                                                                 "failover_mode",
                                                                 "quorum",
+                                                                "expected_nodes",
                                                                 "psk",
                                                                 "heartbeat_interval_seconds",
                                                                 "journal.directory",
@@ -168,6 +169,10 @@ Overrides take_control_plane_variables(config::Node& root, const std::string& fi
   for (config::Entry& entry : root.entries) {
     if (entry.key != "cluster" && entry.key != "server" && entry.key != "storage") continue;
     has_block = true;
+    if (entry.key == "cluster" && entry.value.find("expected_nodes") == nullptr) {
+      for (config::Entry& key : entry.value.entries)
+        if (key.key == "expectedNodes") key.key = "expected_nodes";  // as an entry of `clusters` spells it
+    }
     config::expand_variables(entry.value, entry.key, file, around, problems);
   }
   Overrides overrides;
@@ -228,6 +233,7 @@ void complete_control_plane(Config& config, const std::string& file, config::Rea
     config.state_path = default_database(plane.cluster, file, reader.around().directory);
   if (!plane.enabled) return;
   plane.storage.path = config.state_path;
+  plane.storage.backups.is_chosen = reader.has("storage.backups.every");
   if (plane.cluster.enabled) add_default_cluster(config, reader);
   choose_cluster_of_rows(config, reader);
   check_admin_connector(config, reader);

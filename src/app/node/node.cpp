@@ -8,6 +8,7 @@
 
 #include "app/node/node_parts.h"
 #include "app/node/state_access.h"
+#include "app/records/identity_part.h"
 #include "app/upgrade/earlier_run.h"
 #include "app/version.h"
 #include "cluster/node_name.h"
@@ -105,6 +106,7 @@ bool Node::fresh() const {
 }
 
 bool Node::degraded() const {
+  if (identity_->is_degraded()) return true;
   const storage::Replicator* rows = plane_ ? plane_->replicator() : nullptr;
   if (rows != nullptr && rows->is_ready() && rows->is_degraded()) return true;
   return std::any_of(clusters_.all.begin(), clusters_.all.end(), [](const auto& cluster) {
@@ -126,7 +128,7 @@ void Node::start() {
   // Last, since a signal may end what has to have begun.
   runtime_.control().on_signal({SIGTERM, SIGINT, SIGHUP, SIGUSR2}, [this](int signal) { on_signal(signal); });
   hold_signals_to_end(SIG_UNBLOCK);
-  service_.start();
+  service_.start([this] { return identity_->awaits_founders(); });
   const http::HttpConfig& http = config_.gateway.http;
   log_.info("serving", {{"node", name_},
                         {"version", version()},

@@ -11,6 +11,7 @@
 #include "app/configuration/keys.h"
 #include "app/node/node_parts.h"
 #include "app/node/node_users.h"
+#include "app/records/identity_part.h"
 #include "app/serving/left_sessions.h"
 #include "app/serving/node_stores.h"
 #include "app/version.h"
@@ -59,6 +60,7 @@ Result<void> Node::build_clusters() {
         .doorkeeper = doorkeeper_,
         .node_label = plane_ ? plane_->node_id() : std::string(),
     };
+    options.founders = identity_->founders_of(entry);
     Log log = log_.named(several ? "cluster " + entry.name : "cluster");
     KITH_TRY(auto opened, cluster::Cluster::open(journals_.with_node_key(entry), std::move(options), ports,
                                                  std::move(log)));
@@ -250,6 +252,7 @@ void Node::serve_state() {
 
 Result<void> Node::build() {
   build_level();
+  read_records();
   if (config_.control_plane.enabled) {  // first: the socket and the node key may be in the database's folder
     KITH_TRY(plane_, admin::ControlPlane::open(config_.control_plane, name_, admin_extensions(),
                                                runtime_.control_ports(), log_.named("admin")));
@@ -260,6 +263,7 @@ Result<void> Node::build() {
   journals_.find_former_stores();
   KITH_TRY_VOID(build_clusters());
   for (const auto& cluster : clusters_.all) level_->attach(*cluster);
+  serve_records();
   build_roots();
   if (plane_) KITH_TRY_VOID(attach_control_plane());
   for (const admin::Extension* mode : admin_extensions())

@@ -86,6 +86,9 @@ part::Readiness NodeClusters::readiness() const {
     if (refusal == mesh::Refusal::unknown_key || refusal == mesh::Refusal::retired_key)
       return {Health::key_refused, "clusters", "the members refuse this node's pre-shared key"};
     if (refusal != mesh::Refusal::none) return {Health::refused, "clusters", "the members refuse this node"};
+    if (cluster->awaits_founders())
+      return {Health::syncing, "clusters",
+              "this node is new, and waits for a member or for all expected nodes"};
     switch (cluster->phase()) {
       case cluster::Phase::syncing: return {Health::syncing, "clusters", "this node has not caught up yet"};
       case cluster::Phase::ready: break;

@@ -2,6 +2,7 @@
 #include "admin/backup/backups.h"
 #include "app/node/node_parts.h"
 #include "app/node/node_users.h"
+#include "app/records/identity_part.h"
 #include "runtime/sync.h"
 
 namespace kith::app {
@@ -40,6 +41,7 @@ void Node::list_parts() {
     parts_.keep(std::make_unique<Step>(std::move(start), std::move(stop)));
   };
   if (redis_.sessions) step(nullptr, [this] { return redis_.sessions->stop(); });
+  parts_.add(known_incidents_.get());  // stops after all that report to it
   parts_.add(&journals_);
   parts_.add(&clusters_);
   step([this] { journals_.carry_state(); });
@@ -57,6 +59,7 @@ void Node::list_parts() {
   step([this] { reloader_.watch(reload_scope_, config_); });
   parts_.add(versions_part_.get());
   parts_.add(&*level_);
+  parts_.add(identity_.get());
   parts_.add(acme_.get());  // last, since it looks for certificates once all others are ready
 
   parts_.reload(*routes_);

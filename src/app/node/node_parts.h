@@ -35,6 +35,8 @@
 
 namespace kith::app {
 
+class IdentityPart;
+class IncidentsPart;
 struct NodeUsers;
 
 // What a node is up to. Both ends begin with draining, and only a restart can still become the other.
@@ -68,6 +70,8 @@ class Node final : public gateway::HealthSource {
   part::Readiness readiness() const;  // from any thread
   void list_parts();
   void build_level();
+  void read_records();
+  void serve_records();
   Result<void> build_clusters();
   Result<void> build_workers();
   Result<void> build_mode_listeners();
@@ -183,6 +187,8 @@ class Node final : public gateway::HealthSource {
   std::unique_ptr<admin::ControlServer> control_;
   std::unique_ptr<admin::Listener> admin_;  // null: none is configured
   std::optional<LevelPart> level_;
+  std::shared_ptr<IncidentsPart> known_incidents_;
+  std::shared_ptr<IdentityPart> identity_;
   WayBack way_back_;
   std::optional<Compatibility> next_release_;  // of a restart
   part::Group parts_;

@@ -5,6 +5,8 @@
 #include "app/configuration/redacted_config.h"
 #include "app/node/node_parts.h"
 #include "app/outbound_proxy.h"
+#include "app/records/identity_part.h"
+#include "app/status/login_warnings.h"
 #include "app/status/node_metrics.h"
 #include "app/status/status_report.h"
 #include "app/status/warnings.h"
@@ -52,6 +54,7 @@ runtime::Task<metrics::Samples> Node::sample() {
 metrics::Warnings Node::warnings(const metrics::Samples& samples) {
   metrics::Warnings found;
   warn_of_health(health(), found);
+  known_incidents_->tend();
   parts_.add_warnings(found);
   warn_of_reloads(last_reload_, reloader_.provider_status(), found);
   warn_of_metrics(samples, config_, runtime_.control().wall_now(), found);
@@ -99,6 +102,8 @@ runtime::Task<admin::ControlReply> Node::status() {
                               .secrets = secrets ? &*secrets : nullptr,
                               .warnings = warnings(samples)});
   reply.body["compatibility"] = level_->describe();
+  const admin::ClusterIdentity& cluster = *identity_->identity();
+  reply.body["cluster_id"] = cluster.is_known() ? json::value(cluster.id()) : json::value();
   co_return reply;
 }
 

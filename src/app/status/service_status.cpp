@@ -18,7 +18,8 @@ std::string in_microseconds(Duration duration) {
 
 }  // namespace
 
-void ServiceStatus::start() {
+void ServiceStatus::start(std::function<bool()> waits_for_others) {
+  waits_for_others_ = std::move(waits_for_others);
   if (!manager_.listens()) return;
   if (manager_.watchdog() > Duration(0))  // the former program may have lengthened it
     manager_.notify("WATCHDOG_USEC=" + in_microseconds(manager_.watchdog()));
@@ -51,11 +52,14 @@ void ServiceStatus::stop() {
     manager_.notify("WATCHDOG_USEC=" + in_microseconds(std::max(kRestartWatchdog, manager_.watchdog())));
 }
 
+bool ServiceStatus::has_started(gateway::Health health) const {
+  return health == gateway::Health::syncing ? waits_for_others_() : health != gateway::Health::starting;
+}
+
 void ServiceStatus::tick() {
   runtime::Loop& loop = runtime_.control();
   const gateway::Health health = health_.health();
-  if (phase_ == Phase::starting && health != gateway::Health::starting &&
-      health != gateway::Health::syncing) {
+  if (phase_ == Phase::starting && has_started(health)) {
     phase_ = Phase::running;
     owes_ready_ = true;
   }

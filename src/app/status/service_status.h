@@ -24,7 +24,8 @@ class ServiceStatus {
       : runtime_(runtime), health_(health) {}
 
   // READY=1 follows when the node has caught up with its clusters.
-  void start();
+  // waits_for_others: for nodes that the operator may start only once this start has returned.
+  void start(std::function<bool()> waits_for_others);
   // Runs the reload between RELOADING=1 and READY=1.
   runtime::Task<Result<Reloader::Taken>> reloading(runtime::Task<Result<Reloader::Taken>> reload);
   // The drain has begun. A restart keeps the process, so to systemd it is a reload that the next program
@@ -34,6 +35,7 @@ class ServiceStatus {
   void stop();
 
  private:
+  bool has_started(gateway::Health health) const;
   enum class Phase : uint8_t { starting, running, restarting, stopping };
 
   void tick();
@@ -48,6 +50,7 @@ class ServiceStatus {
   std::string reported_status_;
   MonoTime next_extension_{}, next_keep_alive_{};
   const std::shared_ptr<std::atomic<size_t>> silent_workers_ = std::make_shared<std::atomic<size_t>>(0);
+  std::function<bool()> waits_for_others_;
   runtime::Timer timer_;
 };
 

@@ -3,6 +3,7 @@
 // A node that starts takes the state of the others first. When there is nobody older, all found the cluster
 // together; when nobody answers at all, it founds it alone. It does not while those who answer refuse it
 // (links/rejections.h), nor before it has waited for the members that its disk names (former_members.h).
+// A new node that expects others never founds without them (docs/decisions/0085-cluster-identity.md).
 #include <algorithm>
 
 #include "cluster/cluster.h"
@@ -48,8 +49,11 @@ void Cluster::watch_start() {
     untried_.erase(member.record.membership);  // it found us first, and is not dialled any more
   const Around around = look_around();
   judge_refusals();
-  const bool is_held = refusal_ != mesh::Refusal::none || (!around.ready && waits_for_former(around, now));
   bool quiet = now - view_changed_ >= options_.founding_grace;
+  const bool has_looked =
+      (quiet && !discovering_ && untried_.empty()) || now - started_ >= options_.sync_deadline;
+  const bool is_held = waits_for_founders(around, has_looked) || refusal_ != mesh::Refusal::none ||
+                       (!around.ready && waits_for_former(around, now));
   if (!is_held && !around.ready && !around.unlinked && quiet && !discovering_ && untried_.empty()) {
     replication_.allow_founding(now);
     pump();
@@ -68,6 +72,16 @@ bool Cluster::waits_for_former(const Around& around, MonoTime now) {
     log_.info("waiting for former members, which may have writes that this node's disk lacks",
               {{"members", names_of(missing)}, {"at_most_seconds", patience / 1s}});
   return true;
+}
+
+// A majority would not do: two replaced nodes that are cut off are a majority of three, and know nothing.
+bool Cluster::waits_for_founders(const Around& around, bool has_looked) {
+  const bool waits = !around.ready && around.linked.size() + 1 < founders_;
+  if (!waits) awaits_founders_ = false;
+  if (waits && has_looked && !awaits_founders_.exchange(true))
+    log_.warn("not ready: this node is new, and waits for a member or for all expected nodes",
+              {{"expected", founders_}, {"present", around.linked.size() + 1}});
+  return waits;
 }
 
 void Cluster::judge_refusals() {

@@ -657,6 +657,9 @@ std::vector<Row> cluster_rows() {
        [](const Config& c) { return first_cluster(c).journal.directory == "/var/lib/kith/main"; },
        cluster("journal: {keys: {current: " + kPskB + "}}"),
        "clusters[0].journal: a journal needs a directory"},
+      {"clusters[].expectedNodes", cluster("expectedNodes: 3"),
+       [](const Config& c) { return first_cluster(c).expected_nodes == 3U; }, cluster("expectedNodes: 0"),
+       "clusters[0].expectedNodes: expected a whole number from 1 to 1024"},
       {"clusters[].journal.waitForMembers",
        cluster("journal: {directory: /var/lib/kith/main, waitForMembers: 1m, keys: {current: " + kPskB +
                "}}"),
@@ -1441,6 +1444,9 @@ std::vector<Row> control_plane_rows() {
                 failover.serves_in_minority();
        },
        block("failover_mode: both"), "cluster.failover_mode: expected"},
+      {"cluster.expected_nodes", block("expected_nodes: 3"),
+       [](const Config& c) { return first_cluster(c).expected_nodes == 3U; }, block("expected_nodes: 0"),
+       "cluster.expected_nodes: expected a whole number from 1 to 1024"},
       {"cluster.quorum", block("quorum: 2, failover_mode: active_passive"),
        [](const Config& c) {
          return first_cluster(c).failover.quorum == 2 && !first_cluster(c).failover.serves_in_minority();

@@ -21,10 +21,14 @@ def version_file(world: World, mark: str) -> str:
 
 
 def _change(world: World, via: Node, mark: str, *words: object) -> None:
+    # cluster-configuration.md: a version that a degraded node makes loses to one that it could not see.
+    may_lose = via.is_degraded() and not all(write.is_known(via) for _, _, write in world.notes["versions"])
     done = via.command("config", *words)
     write = world.write(Store.ROWS, via, done.returncode == 0)
     world.notes["versions"].append((mark, via.api("GET", "/configuration")["current"], write))
     _expect(world, mark, write)
+    if may_lose:
+        world.model.drop(of("other configuration"))
 
 
 def _expect(world: World, mark: str, write: Write) -> None:

@@ -1,0 +1,180 @@
+#include "app/records/identity_part.h"
+
+#include <algorithm>
+#include <array>
+
+#include "admin/backup/schedule.h"
+#include "base/text.h"
+#include "cluster/keys.h"
+#include "http/message.h"
+
+namespace kith::app {
+namespace {
+
+using admin::ClusterIdentity;
+
+constexpr cluster::Service kIdentityService{32};
+constexpr Duration kIdentityPatience = 3s;  // for the members' word. One that comes later still merges
+constexpr auto kFoundedTogether = 10s;      // clusters that meet this early have only started side by side
+
+constexpr metrics::WarningKind kAwaitsFounders{"cluster_not_founded", metrics::Severity::critical,
+                                               "Start the other nodes, or mend the network. Run kith found "
+                                               "only if no other node has the cluster's state."};
+constexpr metrics::WarningKind kFoundedAlone{
+    "cluster_founded_alone", metrics::Severity::warning,
+    "Start the other nodes, or run kith found if this is the whole cluster. Set expectedNodes."};
+constexpr metrics::WarningKind kClustersMerged{
+    "clusters_merged", metrics::Severity::warning,
+    "Check what the younger cluster has admitted meanwhile, set expectedNodes, and run kith acknowledge."};
+
+}  // namespace
+
+IdentityPart::IdentityPart(Needs needs, runtime::Ports& ports, Log log)
+    : SharedRecord(ports, needs.folder.is_held() ? needs.folder.path("cluster-id") : "", kIdentityService,
+                   std::move(log)),
+      needs_(std::move(needs)) {
+  const std::optional<json::object> saved = read_file();
+  if (saved && saved->contains("joined")) {
+    noted_ = *identity_ = ClusterIdentity::of(*saved);
+    for (std::string& name : find_strings(*saved, "joined")) joined_.insert(std::move(name));
+    return;
+  }
+  // An earlier release has left no record, so its other files have to tell.
+  for (const cluster::ClusterConfig& entry : needs_.running.clusters) {
+    const std::string members = needs_.folder.path("members-" + http::encode_component(entry.name));
+    if (needs_.folder.is_held() && ports.files.exists(members)) joined_.insert(entry.name);
+  }
+  if (!saved && ports.files.exists(needs_.running.state_path)) identity_->claim_backups_without_id();
+  write_file();
+}
+
+size_t IdentityPart::founders_of(const cluster::ClusterConfig& entry) const {
+  if (joined_.contains(entry.name)) return 1;
+  const bool heeds_quorum = needs_.running.gateway.compatibility >= Compatibility::v0_4;
+  return entry.expected_nodes.value_or(heeds_quorum ? entry.failover.quorum : 1);
+}
+
+// Backups and versions belong to the cluster of the rows, so that one has the identity.
+void IdentityPart::serve(admin::RouteTable& table) {
+  table.on("POST /v1/found", [this](const admin::ControlRequest&) { return admin::reply_now(found()); });
+  const std::string& of_rows = needs_.running.control_plane.storage.cluster;
+  const std::string& wanted = of_rows.empty() ? needs_.running.gateway.session.cluster : of_rows;
+  for (const auto& cluster : needs_.clusters)
+    if (home_ == nullptr || cluster->name() == wanted) home_ = cluster.get();
+  if (home_ == nullptr) {  // nobody to ask, so the node is ready from its first request on
+    settle();
+    if (std::exchange(noted_, *identity_) != *identity_) write_file();
+    is_ready_ = true;
+    return;
+  }
+  share_with(*home_);
+  // Other nodes lose nothing by serving first, and scripts expect that as soon as the log says "ready".
+  holds_node_back_ =
+      std::ranges::any_of(needs_.clusters, [](const auto& cluster) { return cluster->founders() > 1; });
+  // A higher number vouches for nothing, since the cluster may have grown beyond it.
+  is_vouched_for_ = (joined_.contains(home_->name()) && !identity_->is_known()) ||
+                    cluster::find_cluster(needs_.running.clusters, home_->name())->expected_nodes == 1U;
+}
+
+json::object IdentityPart::record() const {
+  json::object made = identity_->to_json();
+  made["joined"] = json::array(joined_.begin(), joined_.end());
+  return made;
+}
+
+void IdentityPart::merge(const json::object& told) {
+  const ClusterIdentity ours = *identity_, theirs = ClusterIdentity::of(told);
+  identity_->merge(theirs);
+  if (!ours.is_known() || !theirs.is_known() || ours.is_related_to(theirs)) return;
+  const ClusterIdentity& junior = identity_->id() == ours.id() ? theirs : ours;
+  const WallTime founded = from_unix_ms(static_cast<int64_t>(junior.founded_ms()));
+  const bool have_both_served =
+      joined_.contains(home_->name()) && std::ranges::count(find_strings(told, "joined"), home_->name()) > 0;
+  if (!have_both_served || ports_.loop.wall_now() - founded < kFoundedTogether) return;
+  needs_.incidents.report(kClustersMerged, "the cluster " + junior.id() + ", founded at " +
+                                               format_rfc3339(founded) +
+                                               ", has served apart from the cluster " + identity_->id() +
+                                               " and without its revocations. Their state is merged now");
+}
+
+void IdentityPart::tend() {
+  const MonoTime now = ports_.loop.now();
+  const bool is_refused = home_ != nullptr && home_->refusal() != mesh::Refusal::none;
+  if (!caught_up_at_ && (home_ == nullptr || home_->phase() == cluster::Phase::ready)) caught_up_at_ = now;
+  if (caught_up_at_ &&
+      (has_heard_all() || (!identity_->is_known() && now - *caught_up_at_ >= kIdentityPatience)))
+    settle();
+  for (const auto& cluster : needs_.clusters) {
+    const bool has_joined = cluster->phase() == cluster::Phase::ready && identity_->is_known();
+    if (has_joined && joined_.insert(cluster->name()).second) note_change();
+  }
+  if (has_member_of_earlier_release() || needs_.known_incidents.is_acknowledged(admin::kBackupsWithoutId))
+    identity_->claim_backups_without_id();
+  if (std::exchange(noted_, *identity_) != *identity_) note_change();
+  is_degraded_ = identity_->is_provisional() && needs_.running.gateway.compatibility >= Compatibility::v0_4;
+  // The clusters decide whether a refusal keeps the node from serving.
+  if (is_refused || (caught_up_at_ && identity_->is_known() && has_tried_to_save())) is_ready_ = true;
+}
+
+void IdentityPart::settle() {
+  if (!identity_->is_known()) {
+    std::array<uint8_t, ClusterIdentity::kIdBytes> random{};
+    ports_.entropy.fill(random);
+    const auto now_ms = static_cast<uint64_t>(unix_ms(ports_.loop.wall_now()));
+    identity_->merge(ClusterIdentity(ClusterIdentity::Founding{hex(random), now_ms, true}));
+  }
+  if (identity_->is_provisional() && (is_vouched_for_ || !are_most_seeds_silent())) identity_->confirm();
+}
+
+bool IdentityPart::are_most_seeds_silent() const {
+  if (home_ == nullptr) return false;
+  const cluster::Absences& absences = home_->absences();
+  const auto silent = std::ranges::count_if(absences.addresses(), [&absences](const auto& each) {
+    return !absences.is_of_unused_family(each.first);
+  });
+  return static_cast<size_t>(silent) > home_->replication().present().size();
+}
+
+bool IdentityPart::awaits_founders() const {
+  return std::ranges::any_of(needs_.clusters, [](const auto& cluster) { return cluster->awaits_founders(); });
+}
+
+admin::ControlReply IdentityPart::found() {
+  json::array names;
+  for (const auto& cluster : needs_.clusters) {
+    const bool is_held = cluster->phase() == cluster::Phase::syncing && cluster->founders() > 1;
+    if (!is_held && (cluster.get() != home_ || !identity_->is_provisional())) continue;
+    cluster->found_with_those_present();
+    names.emplace_back(cluster->name());
+    log_.warn("an operator founds the cluster with the nodes that are present",
+              {{"cluster", cluster->name()}});
+  }
+  if (names.empty()) return admin::control_failure(409, "this node waits for no founding");
+  is_vouched_for_ = true;
+  tend();
+  admin::ControlReply reply;
+  reply.body["clusters"] = std::move(names);
+  return reply;
+}
+
+part::Readiness IdentityPart::readiness() const {
+  if (is_ready_ || !holds_node_back_) return {};
+  return {part::Health::syncing, "identity", "the members have not told the cluster's id yet"};
+}
+
+void IdentityPart::add_warnings(metrics::Warnings& out) const {
+  for (const auto& cluster : needs_.clusters) {
+    if (!cluster->awaits_founders()) continue;
+    std::string message = "cluster " + cluster->name();
+    message.append(": this node is new and reaches no ready member. It serves nobody, since only ");
+    message.append(std::to_string(cluster->replication().present().size() + 1)).append(" of the ");
+    message.append(std::to_string(cluster->founders())).append(" expected nodes have met");
+    out.push_back({kAwaitsFounders, std::move(message)});
+  }
+  if (is_ready_ && identity_->is_provisional() && are_most_seeds_silent())
+    out.push_back({kFoundedAlone,
+                   "this node began with an empty disk while most of its seeds were silent, so it may lack "
+                   "their revocations and their configuration"});
+}
+
+}  // namespace kith::app

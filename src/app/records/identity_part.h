@@ -1,0 +1,59 @@
+// Gives a node the identity of its cluster, and remembers which clusters it has been part of
+// (docs/decisions/0085-cluster-identity.md).
+#pragma once
+
+#include <atomic>
+#include <set>
+
+#include "admin/cluster_identity.h"
+#include "app/configuration/config.h"
+#include "app/node/state_folder.h"
+#include "app/records/incidents_part.h"
+
+namespace kith::app {
+
+class IdentityPart final : public SharedRecord {
+ public:
+  // All of these outlive this.
+  struct Needs {
+    const Config& running;
+    const StateFolder& folder;
+    const std::vector<std::unique_ptr<cluster::Cluster>>& clusters;  // filled before serve()
+    const IncidentsPart& known_incidents;
+    metrics::Incidents incidents;
+  };
+  // Before the node opens its database and its clusters, whose files would pass for an earlier run's. Blocks.
+  IdentityPart(Needs needs, runtime::Ports& ports, Log log);
+
+  size_t founders_of(const cluster::ClusterConfig& entry) const;  // for ClusterOptions
+  void serve(admin::RouteTable& table);                           // before the clusters start
+  const std::shared_ptr<admin::ClusterIdentity>& identity() const { return identity_; }
+
+  // These two from any thread.
+  bool awaits_founders() const;
+  bool is_degraded() const { return is_degraded_; }
+
+  part::Readiness readiness() const override;
+  void add_warnings(metrics::Warnings& out) const override;
+
+ private:
+  json::object record() const override;
+  void merge(const json::object& told) override;
+  void tend() override;
+  bool is_settling() const override { return !is_ready_; }
+  void settle();
+  bool are_most_seeds_silent() const;
+  admin::ControlReply found();
+
+  const Needs needs_;
+  const std::shared_ptr<admin::ClusterIdentity> identity_ = std::make_shared<admin::ClusterIdentity>();
+  admin::ClusterIdentity noted_;      // as of the last change that was noticed; a restore changes it too
+  std::set<std::string> joined_;      // the names of the clusters in which this disk has been ready
+  cluster::Cluster* home_ = nullptr;  // whose members share the identity; null: the node is alone
+  bool is_vouched_for_ = false;       // by its past, by the expected nodes or by an operator
+  bool holds_node_back_ = false;      // until the record is saved
+  std::optional<MonoTime> caught_up_at_;
+  std::atomic<bool> is_ready_{false}, is_degraded_{false};
+};
+
+}  // namespace kith::app

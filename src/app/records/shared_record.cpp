@@ -1,0 +1,132 @@
+#include "app/records/shared_record.h"
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+
+#include "admin/api/pieces.h"
+#include "app/upgrade/origin.h"
+
+namespace kith::app {
+namespace {
+
+constexpr Duration kTendRecordEvery = 200ms, kTendWhileAwaited = 10ms;
+constexpr Duration kRecordPatience = 5s, kRetryRecordAfter = 1s;
+constexpr size_t kMaxRecordBytes = cluster::Calls::kMaxRequest;
+constexpr uint32_t kRecordFileMode = 0600;
+
+}  // namespace
+
+void SharedRecord::share_with(cluster::Cluster& cluster) {
+  clusters_.push_back(&cluster);
+  cluster.calls().answer(service_, [this](NodeId, Bytes request) { return respond(std::move(request)); });
+}
+
+runtime::Task<void> SharedRecord::follow() {
+  const std::stop_token stop = scope_.stop_token();
+  while (!stop.stop_requested()) {
+    exchange_with_members();
+    tend();
+    co_await save();
+    const Duration pause = is_settling() ? kTendWhileAwaited : kTendRecordEvery;
+    (void)co_await is_wanted_.wait_until(ports_.loop, ports_.loop.now() + pause, stop);
+  }
+  tend();
+  co_await save();
+}
+
+runtime::Task<bool> SharedRecord::spread(Duration patience) {
+  const uint64_t wanted = revision_;
+  const auto is_told = [wanted](const auto& entry) { return entry.second.told_revision >= wanted; };
+  for (const MonoTime until = ports_.loop.now() + patience; ports_.loop.now() < until;) {
+    exchange_with_members();
+    if (tried_revision_ >= wanted && std::ranges::all_of(peers_, is_told)) co_return true;
+    is_wanted_.notify_all();
+    (void)co_await runtime::sleep(ports_.loop, kTendWhileAwaited);
+  }
+  co_return false;
+}
+
+// ---------------------------------------------------------------- the members
+
+bool SharedRecord::has_heard_all() const {
+  return std::ranges::all_of(peers_, [](const auto& entry) { return entry.second.told_revision > 0; });
+}
+
+void SharedRecord::exchange_with_members() {
+  const std::map<Link, Peer> former = std::exchange(peers_, {});
+  for (cluster::Cluster* cluster : clusters_) {
+    if (cluster->scope().stopping()) continue;
+    for (const NodeId& id : cluster->replication().present()) {
+      const membership::NodeRecord* member = cluster->membership().member(id);
+      if (member == nullptr) continue;
+      if (release_of(member->software).value_or(Compatibility::v0_4) < Compatibility::v0_4) {
+        has_member_of_earlier_release_ = true;
+        continue;
+      }
+      const Link link(cluster, id);
+      const auto known = former.find(link);
+      const bool is_same = known != former.end() && known->second.incarnation == member->incarnation;
+      peers_[link] = is_same ? known->second : Peer{.incarnation = member->incarnation};
+    }
+  }
+  for (auto& [link, peer] : peers_) {
+    if (peer.told_revision == revision_ || ports_.loop.now() < peer.ask_at) continue;
+    peer.ask_at = kNever;
+    link.first->scope().spawn(exchange(link, peer.incarnation));
+  }
+}
+
+runtime::Task<void> SharedRecord::exchange(Link link, uint64_t incarnation) {
+  const uint64_t sent = revision_;
+  runtime::Task<Result<Bytes>> asking = link.first->calls().ask(
+      link.second, service_, to_bytes(json::serialize(record())), ports_.loop.now() + kRecordPatience);
+  const Result<Bytes> response = co_await std::move(asking);
+  const bool is_done =
+      response ? merge_bytes(*response).has_value() : cluster::is_unknown_service(response.error());
+  const auto peer = peers_.find(link);
+  if (peer == peers_.end() || peer->second.incarnation != incarnation) co_return;
+  if (is_done) peer->second.told_revision = sent;
+  peer->second.ask_at = is_done ? MonoTime() : ports_.loop.now() + kRetryRecordAfter;
+}
+
+runtime::Task<Result<Bytes>> SharedRecord::respond(Bytes request) {
+  KITH_CO_TRY_VOID(merge_bytes(request));
+  co_return to_bytes(json::serialize(record()));
+}
+
+Result<void> SharedRecord::merge_bytes(ByteView bytes) {
+  KITH_TRY(const json::value told, parse_json(as_text(bytes), {.max_bytes = kMaxRecordBytes}));
+  if (!told.is_object()) return Error(Code::protocol, "the record is no object", Side::peer);
+  merge(told.get_object());
+  return {};
+}
+
+// ---------------------------------------------------------------- the disk
+
+std::optional<json::object> SharedRecord::read_file() const {
+  if (path_.empty() || !ports_.files.exists(path_)) return std::nullopt;
+  const Result<json::value> parsed =
+      parse_json(ports_.files.read(path_, kMaxRecordBytes).value_or(""), {.max_bytes = kMaxRecordBytes});
+  if (parsed && parsed->is_object()) return parsed->get_object();
+  log_.warn("a file of the state folder cannot be read: only a member can make up for it", {{"path", path_}});
+  return json::object();
+}
+
+// A failure, here and in save(), is that of the state folder, which has its own warning.
+void SharedRecord::write_file() const {
+  if (!path_.empty()) (void)ports_.files.write(path_, json::serialize(record()), kRecordFileMode);
+}
+
+runtime::Task<void> SharedRecord::save() {
+  if (has_tried_to_save() && ports_.loop.now() < save_again_at_) co_return;
+  const uint64_t saving = revision_;
+  const std::function<bool()> write = [this, text = json::serialize(record())] {
+    return path_.empty() || ports_.files.write(path_, text, kRecordFileMode).has_value();
+  };
+  runtime::Task<bool> writing = admin::in_pool(ports_, write);
+  const bool is_saved = co_await std::move(writing);
+  tried_revision_ = saving;
+  save_again_at_ = is_saved ? kNever : ports_.loop.now() + kRetryRecordAfter;
+}
+
+}  // namespace kith::app
