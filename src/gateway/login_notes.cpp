@@ -59,6 +59,11 @@ void note_failed_login(const RequestContext& context, std::string_view cause) {
   note_request(context, std::move(facts));
 }
 
+void note_login_outage(const RequestContext& context, std::string_view cause) {
+  if (context.login_log != nullptr && context.connector != nullptr)
+    context.login_log->note_outage(std::string(context.connector->name()), cause, context.now);
+}
+
 void note_denial(const RequestContext& context) {
   if (context.decision != "deny" && context.decision != "limited" && context.decision != "blind") return;
   note_denied(context, context.exchange.status(), context.reason, "", "");

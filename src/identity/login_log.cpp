@@ -18,6 +18,7 @@ void LoginLog::note(Facts facts, WallTime time, std::string request_id) {
     text->resize(utf8_prefix(*text, kMaxTextBytes).size());
     text->shrink_to_fit();
   }
+  if (facts.outcome == Outcome::login) end_outage(facts.connector);
   Entry entry{.facts = std::move(facts), .time = time, .request_id = std::move(request_id)};
   const std::scoped_lock lock(mutex_);
   std::deque<Entry>& kept = entries_.at(static_cast<size_t>(entry.facts.outcome));
@@ -32,6 +33,23 @@ void LoginLog::note(Facts facts, WallTime time, std::string request_id) {
   }
   if (kept.size() == kKept) kept.pop_front();
   kept.push_back(std::move(entry));
+}
+
+void LoginLog::note_outage(const std::string& connector, std::string_view cause, WallTime time) {
+  const std::scoped_lock lock(mutex_);
+  Outage& outage = outages_[connector];
+  outage = {outage.count + 1, time, std::string(utf8_prefix(cause, kMaxTextBytes))};
+}
+
+void LoginLog::end_outage(const std::string& connector) {
+  const std::scoped_lock lock(mutex_);
+  outages_.erase(connector);
+}
+
+LoginLog::Outage LoginLog::outage_of(const std::string& connector) const {
+  const std::scoped_lock lock(mutex_);
+  const auto found = outages_.find(connector);
+  return found == outages_.end() ? Outage() : found->second;
 }
 
 std::vector<LoginLog::Entry> LoginLog::find(const std::function<bool(const Facts&)>& wanted,

@@ -5,6 +5,7 @@
 #include <array>
 #include <deque>
 #include <functional>
+#include <map>
 #include <mutex>
 #include <string>
 #include <vector>
@@ -44,9 +45,20 @@ class LoginLog {
   // The newest first. `wanted` runs under the lock.
   std::vector<Entry> find(const std::function<bool(const Facts&)>& wanted, size_t limit) const;
 
+  // The logins in a row that a connector has failed through no fault of the users.
+  struct Outage {
+    uint64_t count = 0;
+    WallTime last{};
+    std::string cause;  // of the last one
+  };
+  void note_outage(const std::string& connector, std::string_view cause, WallTime time);
+  void end_outage(const std::string& connector);
+  Outage outage_of(const std::string& connector) const;
+
  private:
   mutable std::mutex mutex_;
   std::array<std::deque<Entry>, 3> entries_;  // by outcome, the oldest first
+  std::map<std::string, Outage> outages_;     // by connector
 };
 
 }  // namespace kith::identity

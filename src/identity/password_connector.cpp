@@ -102,7 +102,10 @@ runtime::Task<Result<Identity>> PasswordConnector::verify_password(std::string u
   facts.user = username.substr(0, kMaxUsernameBytes);
   runtime::Task<Result<Identity>> checking = check_attempt(std::move(username), std::move(password), client);
   Result<Identity> checked = co_await std::move(checking);
+  if (checked && login_log_ != nullptr) login_log_->end_outage(name_);
   if (checked || login_log_ == nullptr) co_return checked;
+  if (checked.error().side() == Side::upstream && checked.error().code() != Code::unauthenticated)
+    login_log_->note_outage(name_, checked.error().message(), clock_.wall_now());
   facts.outcome = LoginLog::Outcome::failure;
   facts.connector = name_;
   facts.client_ip = client.address.text();

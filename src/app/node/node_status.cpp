@@ -56,6 +56,7 @@ metrics::Warnings Node::warnings(const metrics::Samples& samples) {
   warn_of_health(health(), found);
   known_incidents_->tend();
   parts_.add_warnings(found);
+  warn_of_outages(login_log_, config_.gateway, runtime_.control().wall_now(), found);
   warn_of_reloads(last_reload_, reloader_.provider_status(), found);
   warn_of_metrics(samples, config_, runtime_.control().wall_now(), found);
   return found;

@@ -156,7 +156,7 @@ void Node::offer_services(state::Stores& stores) {
   services.insert(mode_parts_.services().begin(), mode_parts_.services().end());
   services[typeid(identity::PasswordPool)] = &password_pool_;
   services[typeid(http::BodyBudget)] = &body_budget_;
-  if (plane_) services[typeid(identity::LoginLog)] = &login_log_;
+  services[typeid(identity::LoginLog)] = &login_log_;
   services[typeid(identity::Users)] = static_cast<identity::Users*>(&users_->records);
   services[typeid(users::UserControl)] = static_cast<users::UserControl*>(&*users_->control);
   stores.set_rows(stores.rows(), std::move(services));

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "gateway/mode_config.h"
 #include "gateway/user_apps.h"
+#include "identity/connectors.h"
 #include "metrics/alarm.h"
 
 namespace kith::app {
@@ -33,6 +34,11 @@ constexpr metrics::WarningKind kSharedGroupName{
     "group_name_shared", metrics::Severity::warning,
     "Name the group by its DN in rules, narrow groups.baseDN, or merge the groups in groupMapping. Then "
     "reload."};
+constexpr uint64_t kFailuresOfAnOutage = 3;
+constexpr auto kOutageShownFor = 30min;  // after its last failure, unless a login succeeds before
+constexpr metrics::WarningKind kLoginsFailing{"logins_failing", metrics::Severity::critical,
+                                              "Check the identity provider, the connector's credentials and "
+                                              "the session store. A login ends the warning."};
 
 bool has_text_in_rules(const gateway::PolicyConfig& policy, std::string_view text) {
   for (const gateway::Rule& rule : policy.rules)
@@ -86,6 +92,18 @@ void warn_of_logins(const metrics::Samples& samples, const gateway::GatewayConfi
                     metrics::Warnings& warnings) {
   metrics::add_warnings(samples, kLoginAlarms, warnings);
   warn_of_group_names(samples, gateway, warnings);
+}
+
+void warn_of_outages(const identity::LoginLog& logins, const gateway::GatewayConfig& gateway, WallTime now,
+                     metrics::Warnings& warnings) {
+  for (const identity::ConnectorConfig& entry : gateway.connectors) {
+    const std::string name(identity::connector_name(entry));
+    const identity::LoginLog::Outage outage = logins.outage_of(name);
+    if (outage.count < kFailuresOfAnOutage || now - outage.last > kOutageShownFor) continue;
+    std::string message = "the last " + std::to_string(outage.count);
+    message.append(" logins with the connector ").append(name).append(" have failed: ");
+    warnings.push_back({kLoginsFailing, message.append(printable(outage.cause, 300))});
+  }
 }
 
 }  // namespace kith::app

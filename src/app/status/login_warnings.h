@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gateway/config.h"
+#include "identity/login_log.h"
 #include "metrics/samples.h"
 #include "metrics/warning.h"
 
@@ -9,5 +10,7 @@ namespace kith::app {
 
 void warn_of_logins(const metrics::Samples& samples, const gateway::GatewayConfig& gateway,
                     metrics::Warnings& warnings);
+void warn_of_outages(const identity::LoginLog& logins, const gateway::GatewayConfig& gateway, WallTime now,
+                     metrics::Warnings& warnings);
 
 }  // namespace kith::app
