@@ -86,6 +86,14 @@ class Init(ProcessTest):
         self.assert_valid(path)
         self.assertEqual((self.run_.dir / "secrets.yaml").read_text(), secrets)
 
+    def test_a_single_node_has_a_storage_key_and_keeps_it_as_a_cluster(self):
+        path = self.run_.dir / "kith.yaml"
+        for words in ([], ["--force", "--hosts", "10.0.0.1,10.0.0.2"]):
+            self.init(*words)
+            shown = json.loads(self.kith("config", "show", "-c", path, "-o", "json").stdout)
+            self.assertTrue(shown["storage"]["keys"]["current"])
+        self.assertEqual(shown["clusters"][0]["expectedNodes"], 2)
+
     def test_wrong_options_write_nothing(self):
         for words, reason in [
             (["--nodes", "0"], "--nodes"),

@@ -12,12 +12,13 @@ DEBIAN = ROOT / "packaging/debian"
 
 
 def default_configuration(program: pathlib.Path, work: pathlib.Path) -> str:
-    """What `kith init /etc/kith` writes, without the level: an upgrade replaces a file that nobody has edited."""
+    """What `kith init /etc/kith` writes, without the newer settings: an upgrade replaces a file nobody has edited."""
     run(program, "init", work / "init")
     text = (work / "init/kith.yaml").read_text()
     if "path: data/" not in text:
         raise PackagingError("kith init no longer names the database as expected")
-    kept = (line for line in text.splitlines(keepends=True) if not line.startswith("compatibility:"))
+    newer = ("compatibility:", "  keys:", "  backups:")
+    kept = (line for line in text.splitlines(keepends=True) if not line.startswith(newer))
     return "".join(kept).replace("path: data/", "path: /var/lib/kith/")
 
 

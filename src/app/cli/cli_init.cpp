@@ -38,12 +38,17 @@ server:
 
 storage:
   sqlite: { path: @STATE@/kith.db }
+@STORAGE_KEYS@  backups: { every: 24h }          # beside the database; set `directory` to keep them on another disk
 )yaml";
 
+// In a cluster the journal has this key, and so it encrypts the root secrets without being named here.
+constexpr const char* kInitStorageKeys =
+    "  keys: { current: <kith.journal-key> }   # encrypts the root secrets, stored API keys and backups\n";
+
 constexpr std::string_view kInitCluster = R"yaml(
-features: { experimental.clusters: true }
 clusters:
   - name: main
+    expectedNodes: @EXPECTED@               # an empty node waits for a member, or until this many have met
     addresses:                     # the nodes must reach each other on both ports, over TCP
       membership: @BIND@/tcp/@MEMBERSHIP_PORT@
       data: @BIND@/tcp/@DATA_PORT@
@@ -148,6 +153,7 @@ std::string first_config(const InitOptions& options, const std::vector<std::stri
   fill_mark(text, "@BIND@", !is_spread ? "/ip4/127.0.0.1" : has_ipv6 ? "/ip6/::" : "/ip4/0.0.0.0");
   fill_mark(text, "@MEMBERSHIP_PORT@", std::to_string(9450 + 2 * offset));
   fill_mark(text, "@DATA_PORT@", std::to_string(9451 + 2 * offset));
+  fill_mark(text, "@EXPECTED@", std::to_string(seeds.size()));
   fill_mark(text, "@SEEDS@", seed_lines);
   return text;
 }
@@ -183,8 +189,14 @@ Result<void> write_first_files(Shell& shell, const InitOptions& options, const s
   const bool has_secrets = shell.files.exists(secrets);
   if (!has_secrets) KITH_TRY_VOID(write_first_secrets(shell, secrets, is_system));
   shell.out << (has_secrets ? "kept  " : "wrote ") << secrets << '\n';
+  const bool is_alone = options.hosts.empty() && files.size() == 1;
   for (const FirstFile& file : files) {
-    KITH_TRY_VOID(shell.files.write(file.path, file.text, 0644));
+    // A single node that becomes a cluster has sealed its stored API keys with it.
+    const bool has_storage_key =
+        is_alone || shell.files.read(file.path).value_or("").find(kInitStorageKeys) != std::string::npos;
+    std::string text = file.text;
+    fill_mark(text, "@STORAGE_KEYS@", has_storage_key ? kInitStorageKeys : "");
+    KITH_TRY_VOID(shell.files.write(file.path, text, 0644));
     shell.out << "wrote " << file.path << '\n';
   }
   return {};
@@ -232,7 +244,7 @@ int write_first_config(Shell& shell, const InitOptions& options) {
   } else {
     shell.out
         << "\nCopy both files to /etc/kith on each host, with secrets.yaml as root:kith and mode 0640, and "
-           "start Kith there.\n";
+           "start Kith there. The nodes serve once all of them have met.\n";
   }
   shell.out
       << "The dashboard is then at http://127.0.0.1:9900/admin/dashboard; sign in with kith.master-key.\n";

@@ -85,6 +85,18 @@ Overrides take_overlay_and_level(config::Node& root, const config::Surroundings&
   return overrides;
 }
 
+Compatibility level_of_file(const config::Node& root, config::Surroundings around,
+                            config::SecretProvider* secrets) {
+  config::Node level_alone;
+  level_alone.kind = config::Node::Kind::map;
+  for (const config::Entry& entry : root.entries)
+    if (entry.key == kLevelKey) level_alone.entries.push_back(entry);
+  around.overlay = {};
+  Config config;
+  take_overlay_and_level(level_alone, around, secrets, config);
+  return config.gateway.compatibility;
+}
+
 void check_level(const Config& config, config::Reader& reader) {
   const std::string variable = level_variable(reader.around());
   if (variable.empty() || reader.failed(kLevelKey) || level_named(variable) == config.gateway.compatibility)

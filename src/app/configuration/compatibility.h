@@ -28,4 +28,8 @@ Overrides take_overlay_and_level(config::Node& root, const config::Surroundings&
 // After the decoding: warns of a variable that the key overrules.
 void check_level(const Config& config, config::Reader& reader);
 
+// Whatever a version says.
+Compatibility level_of_file(const config::Node& root, config::Surroundings around,
+                            config::SecretProvider* secrets);
+
 }  // namespace kith::app

@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "app/configuration/cluster_changes.h"
 #include "app/configuration/compatibility.h"
 #include "app/configuration/control_plane_config.h"
 #include "app/configuration/keys.h"
@@ -62,6 +63,9 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
     loaded.problems.push_back(
         {config::Severity::error, file, {1, 1}, "", "the configuration is empty", "", "", ""});
   } else if (document.complete) {
+    // By the file's own level, so that no version takes a node out of its cluster.
+    loaded.config.clusters_enabled = document.root.find("clusters") != nullptr &&
+                                     level_of_file(document.root, around, secrets) >= Compatibility::v0_4;
     Overrides overrides = take_overlay_and_level(document.root, around, secrets, loaded.config);
     around.compatibility = loaded.config.gateway.compatibility;
     loaded.config.directory = around.directory;
@@ -76,6 +80,7 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
     complete_control_plane(loaded.config, file, reader);
     check_config(loaded.config, reader);
     check_level(loaded.config, reader);
+    note_cluster_changes(loaded.config, reader);
     telemetry::complete(loaded.config.telemetry, reader);
     blame_variables(overrides, loaded.problems);
     loaded.changes = reader.changes();

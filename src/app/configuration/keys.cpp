@@ -55,7 +55,7 @@ Key<Config> features_key() {
               }
             });
             auto clusters = out.features.find(kClustersFeature);
-            out.clusters_enabled = clusters != out.features.end() && clusters->second;
+            if (clusters != out.features.end()) out.clusters_enabled = clusters->second;
           },
           [](const Config& value) -> std::optional<json::value> {
             json::object shown;
@@ -67,8 +67,8 @@ Key<Config> features_key() {
 // Without the feature what is about clusters is not even looked at.
 Key<Config> clusters_key() {
   auto base = key("clusters", &Config::clusters, cluster::clusters_codec(),
-                  "The clusters that this node joins. They are ignored without features: "
-                  "{experimental.clusters: true}.")
+                  "The clusters that this node joins. Below compatibility level 0.4 they are ignored "
+                  "without features: {experimental.clusters: true}.")
                   .needs_restart(&Config::clusters);
   base.hold = [](const Config& running, Config& next) {
     cluster::hold_clusters(running.clusters, next.clusters);
@@ -183,8 +183,7 @@ Keys<Config> make_top_keys(const std::vector<gateway::ModeType>& modes) {
                                             "of the rows, else, with local or Redis sessions, the first one.")
                                             .needs_restart(&Config::events_cluster)})}),
           key("caches", &Config::caches, redis::caches_codec(),
-              "Caches that nodes share. Those of type cluster are ignored without the "
-              "feature experimental.clusters.")
+              "Caches that nodes share. Those of type cluster are ignored while clusters are.")
               .needs_restart(&Config::caches),
       };
   keys = std::move(keys) +
