@@ -5,6 +5,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "base/text.h"
+#include "cluster/roster.h"
 #include "config/typing.h"
 #include "runtime/awaited.h"
 
@@ -17,6 +18,7 @@ constexpr Duration kReservedFor = 60s;     // from a member's reservation to the
 constexpr Duration kUntilGone = 2s;        // from a failed question until membership has decided
 constexpr Duration kLookAgainAfter = 10ms;
 constexpr size_t kMaxProblemBytes = 32 << 10;
+constexpr const char* kOvertaken = "another version is current by now";
 
 json::object question_of(std::string_view op) {
   json::object question;
@@ -47,6 +49,43 @@ Error silence_of(const std::string& name, const Error& error) {
         Code::conflict,
         "the member " + name + " takes no versions: it needs this release and configuration.source: cluster"};
   return {Code::unavailable, "the member " + name + " did not answer: " + error.message()};
+}
+
+uint64_t count_forgotten(const cluster::Cluster* cluster) {
+  using Former = cluster::FormerMembers;
+  if (cluster == nullptr) return 0;
+  return static_cast<uint64_t>(
+      std::ranges::count(cluster->former_members().gone(), Former::Fate::forgotten, &Former::Known::fate));
+}
+
+runtime::Task<void> count_if_saved(cluster::Cluster& cluster, NodeId member, Bytes push, size_t& count) {
+  runtime::Task<Result<Bytes>> asking = cluster.calls().ask(member, cluster::Service::rows, std::move(push),
+                                                            cluster.loop().now() + kMemberPatience / 2);
+  const Result<Bytes> response = co_await std::move(asking);
+  if (response) ++count;
+}
+
+// Nothing when they do not fit, since one that is missing would pass for an edit.
+std::string joined_marks(const std::set<std::string>& marks) {
+  std::string joined;
+  for (const std::string& mark : marks)
+    if (mark.size() == ConfigVersion::kFileMarkDigits) joined += mark;
+  return marks.size() <= ConfigVersion::kMaxFileMarks ? joined : "";
+}
+
+// The tombstones of the versions that are too old beside this one, and of all other proposals.
+std::vector<rows::RowPtr> outdated_by(const rows::Row& committed, const admin::ControlPlane& plane) {
+  std::vector<rows::RowPtr> tombstones;
+  for (const rows::Kind kind : {admin::kConfigurationVersions, admin::kVersionLineage}) {
+    for (const rows::RowPtr& old : plane.store().list(kind)) {
+      const bool is_proposal =
+          kind == committed.kind && old->generation < committed.generation && old->id != committed.id;
+      if (!is_proposal && version_number(*old) + kKeptVersions > version_number(committed)) continue;
+      tombstones.push_back(std::make_shared<const rows::Row>(
+          rows::next_version(old.get(), kind, old->id, rows::State::deleted, "", plane.now())));
+    }
+  }
+  return tombstones;
 }
 
 }  // namespace
@@ -81,10 +120,7 @@ std::vector<Agreement::Member> Agreement::members() const {
 
 // With the nodes that are gone without having left, since they may be the other side of a split.
 size_t Agreement::cluster_size() const {
-  cluster::Cluster* cluster = plane_.cluster();
-  if (cluster == nullptr) return 1;
-  return std::max(cluster->membership().live_members(), cluster->replication().present().size() + 1) +
-         cluster->former_members().absent().size();
+  return plane_.cluster() != nullptr ? cluster::roster_of(*plane_.cluster()).size() : 1;
 }
 
 runtime::Task<void> Agreement::ask(Member& member, json::object question) {
@@ -120,10 +156,12 @@ runtime::Task<void> Agreement::ask_all(std::vector<Member>& asked, json::object 
 }
 
 // Without a token it only finds out whether each would agree.
-runtime::Task<Result<void>> Agreement::reserve(std::vector<Member>& asked, uint64_t number,
+runtime::Task<Result<void>> Agreement::reserve(std::vector<Member>& asked, const ConfigVersion& version,
                                                std::string token) {
   json::object question = question_of("reserve");
-  question["number"] = number;
+  question["number"] = version.number;
+  const Lineage::Entry* parent = versions_.lineage().current();
+  question["base"] = (parent != nullptr ? parent->rank : Rank()).to_json();
   question["token"] = token;
   for (Member& member : asked) {
     runtime::Task<void> asking = ask(member, question);
@@ -136,9 +174,29 @@ runtime::Task<Result<void>> Agreement::reserve(std::vector<Member>& asked, uint6
   co_return Result<void>();
 }
 
+// From the answers to the reservation.
+Rank Agreement::next_rank(const std::vector<Member>& asked) const {
+  Rank rank;
+  for (const Member& member : asked) {
+    const Rank told = member.answer ? Rank::of(object_at(*member.answer, "highest")) : Rank();
+    if (told.is_above(rank)) rank = told;
+  }
+  const admin::ClusterIdentity& identity = plane_.identity();
+  if (rank.serial == 0)
+    rank.founded_ms =
+        identity.is_known() ? identity.founded_ms() : static_cast<uint64_t>(unix_ms(plane_.now()));
+  const auto begin_terms = [&rank](uint64_t& known, uint64_t count) {
+    rank.term += count - std::min(std::exchange(known, count), count);
+  };
+  begin_terms(rank.forgotten_count, count_forgotten(plane_.cluster()));
+  begin_terms(rank.restore_count, identity.restore_count());
+  ++rank.serial;
+  if (plane_.replicator() == nullptr || !plane_.replicator()->is_degraded()) rank.informed = rank.serial;
+  return rank;
+}
+
 // This node first, so that a secret which was written out by mistake goes no further.
-runtime::Task<Result<json::object>> Agreement::rehearse(std::vector<Member>& asked,
-                                                        const ConfigVersion& version) {
+runtime::Task<Result<json::object>> Agreement::rehearse(std::vector<Member>& asked, ConfigVersion& version) {
   json::object question = question_of("check");
   if (version.content) {
     version.content->add_to(question);
@@ -147,7 +205,7 @@ runtime::Task<Result<json::object>> Agreement::rehearse(std::vector<Member>& ask
   }
   std::vector<Member> self, others;
   for (const Member& member : asked) (member.is_self ? self : others).push_back(member);
-  std::set<std::string> checked_by, warnings;
+  std::set<std::string> checked_by, warnings, marks;
   for (std::vector<Member>* group : {&self, &others}) {
     runtime::Task<void> asking = ask_all(*group, question);
     co_await std::move(asking);
@@ -158,6 +216,7 @@ runtime::Task<Result<json::object>> Agreement::rehearse(std::vector<Member>& ask
       if (member.answer->contains("errors"))
         errors.append("\nat ").append(member.name).append(":").append(find_string(*member.answer, "errors"));
       add_texts(*member.answer, "warnings", warnings);
+      add_texts(*member.answer, "marks", marks);
       checked_by.insert(member.name);
       const std::string_view own_file = find_string(*self.front().answer, "file");
       if (!own_file.empty() && find_string(*member.answer, "file") != own_file)
@@ -172,6 +231,7 @@ runtime::Task<Result<json::object>> Agreement::rehearse(std::vector<Member>& ask
     for (const storage::Replicator::Peer* peer : plane_.replicator()->gone())
       warnings.insert(peer->node_id() + " is away, and has not checked it; it takes it when it is back");
   }
+  version.file_marks = joined_marks(marks);
   asked = std::move(others);
   asked.push_back(std::move(self.front()));
   json::object report;
@@ -180,19 +240,40 @@ runtime::Task<Result<json::object>> Agreement::rehearse(std::vector<Member>& ask
   co_return report;
 }
 
+// As a push of rows, which a member of release 0.3.0 saves too. Its answer comes once the disk has the row.
+runtime::Task<Result<void>> Agreement::save_proposal(rows::RowPtr row, size_t size) {
+  if (size == 1) co_return Result<void>();
+  const std::vector<rows::RowPtr> written(1, row);
+  plane_.store().table().merge(row);
+  runtime::Task<Result<void>> saving = plane_.store().save(written);
+  KITH_CO_TRY_VOID(co_await std::move(saving));
+  const std::vector<Member> asked = members();
+  const Bytes push = rows::encode_pushes(written).front();
+  size_t saved = 1;
+  runtime::Scope pushes;
+  for (const Member& member : asked)
+    if (!member.is_self) pushes.spawn(count_if_saved(*plane_.cluster(), member.id, push, saved));
+  co_await pushes.close();
+  if (2 * saved > size) co_return Result<void>();
+  co_return Error(Code::unavailable,
+                  std::to_string(saved) + " of " + std::to_string(size) +
+                      " nodes have saved the version, which is no majority; nothing has changed");
+}
+
 runtime::Task<Result<void>> Agreement::commit(std::vector<Member>& asked, const Proposal& proposal,
-                                              json::object& report) {
+                                              size_t size, json::object& report) {
   const ConfigVersion& version = proposal.version;
   const std::string id = version_id(version.number);
   const rows::RowPtr former = plane_.store().table().find(admin::kConfigurationVersions, id).row;
-  std::vector<rows::RowPtr> written;
-  written.push_back(std::make_shared<const rows::Row>(rows::next_version(
-      former.get(), admin::kConfigurationVersions, id, rows::State::live, version.body(), plane_.now())));
-  for (const rows::RowPtr& old : versions_.history()) {
-    if (version_number(*old) + kKeptVersions > version.number) continue;
-    written.push_back(std::make_shared<const rows::Row>(
-        rows::next_version(old.get(), old->kind, old->id, rows::State::deleted, "", plane_.now())));
-  }
+  const auto numbered = std::make_shared<const rows::Row>(rows::next_version(
+      former.get(), admin::kConfigurationVersions, id, rows::State::live, version.body(), plane_.now()));
+  runtime::Task<Result<void>> proposing = save_proposal(lineage_row_of(*numbered, Stage::proposed), size);
+  KITH_CO_TRY_VOID(co_await std::move(proposing));
+  if (versions_.current_hash() != version.parent) co_return Error(Code::conflict, kOvertaken);
+  const rows::RowPtr committed = lineage_row_of(*numbered, Stage::committed);
+  std::vector<rows::RowPtr> written = outdated_by(*committed, plane_);
+  written.push_back(committed);
+  written.push_back(numbered);
   runtime::Task<Result<json::object>> writing =
       plane_.write(std::move(written), proposal.caller,
                    version.restores ? "configuration.rolled_back" : "configuration.applied",
@@ -226,11 +307,13 @@ runtime::Task<Result<json::object>> Agreement::propose(Proposal proposal) {
   const MonoTime reserved_until = loop_.now() + kReservedFor;
   const size_t size = cluster_size();
   std::vector<Member> asked = members();
+  proposal.version.parent = proposal.parent.value_or(versions_.current_hash());
 
-  runtime::Task<Result<void>> reserving = reserve(asked, proposal.version.number, token);
+  runtime::Task<Result<void>> reserving = reserve(asked, proposal.version, token);
   Result<void> outcome = co_await std::move(reserving);
   Result<json::object> report = json::object();
   if (outcome) {
+    proposal.version.rank = next_rank(asked);
     runtime::Task<Result<json::object>> rehearsing = rehearse(asked, proposal.version);
     report = co_await std::move(rehearsing);
     if (!report) outcome = report.error();
@@ -243,7 +326,7 @@ runtime::Task<Result<json::object>> Agreement::propose(Proposal proposal) {
   if (outcome && loop_.now() >= reserved_until)
     outcome = Error(Code::unavailable, "the members took too long to answer");
   if (outcome && !proposal.is_dry_run) {
-    runtime::Task<Result<void>> committing = commit(asked, proposal, *report);
+    runtime::Task<Result<void>> committing = commit(asked, proposal, size, *report);
     outcome = co_await std::move(committing);
   }
   if (outcome) co_return report;
@@ -288,12 +371,17 @@ runtime::Task<Result<json::object>> Agreement::answer(json::object question) {
 json::object Agreement::answer_reserve(const json::object& question) {
   const uint64_t number = find_uint(question, "number").value_or(0), current = versions_.current_number();
   if (number <= current) return refusal_with("version " + std::to_string(current) + " is current by now");
+  const json::object* base = find_object(question, "base");
+  if (base != nullptr && current > 0 && versions_.lineage().current()->rank.is_above(Rank::of(*base)))
+    return refusal_with(kOvertaken);
   const std::string_view token = find_string(question, "token");
   if (token.empty()) return {};
   if (loop_.now() < reservation_.until && reservation_.number >= number && reservation_.token != token)
     return refusal_with("another change is under way");
   reservation_ = {std::string(token), number, loop_.now() + kReservedFor};
-  return {};
+  json::object answered;
+  answered["highest"] = versions_.lineage().highest_rank().to_json();
+  return answered;
 }
 
 runtime::Task<Result<json::object>> Agreement::answer_check(json::object question) {
@@ -303,6 +391,7 @@ runtime::Task<Result<json::object>> Agreement::answer_check(json::object questio
   json::object answered;
   if (warnings) {
     answered["warnings"] = list_of_texts(*warnings);
+    answered["marks"] = list_of_texts(versions_.file_marks());
     if (const std::string digest = versions_.file_digest(question.contains("files")); !digest.empty())
       answered["file"] = digest;
   } else {
@@ -318,6 +407,8 @@ runtime::Task<Result<json::object>> Agreement::answer_await(uint64_t number) {
   while (versions_.running_number() < number && !versions_.problem().starts_with(failure) &&
          loop_.now() < until && !stop.stop_requested())
     (void)co_await runtime::sleep(loop_, kLookAgainAfter, stop);
+  // If this version is overruled, its number is free again.
+  if (reservation_.number <= versions_.current_number()) reservation_ = {};
   json::object answered;
   answered["running"] = versions_.running_number();
   if (!versions_.problem().empty())

@@ -1,9 +1,9 @@
 // Adds a version to the cluster's configuration, on all nodes or on none (docs/formats/configuration.md).
 //
 // The node that is asked reserves the next number at each member that it reaches, has each rehearse the
-// version, and only then writes the row. All reserve in the order of the node ids, so of two changes exactly
-// one gets the first member. They need a majority, so the two sides of a split do not both get one. Nothing
-// but the row is stored: if the node dies before it, the reservations run out. On the control loop.
+// version, has a majority save it as a proposal, and only then commits it. All reserve in the order of the
+// node ids, so of two changes exactly one gets the first member. The next majority has seen the proposal and
+// outranks it, so a commit that died with its node never overrules a later one. On the control loop.
 #pragma once
 
 #include <set>
@@ -14,8 +14,6 @@ namespace kith::versions {
 
 class Agreement {
  public:
-  static constexpr size_t kKeptVersions = 50;
-
   // Before the cluster starts. The versions outlive this.
   explicit Agreement(Versions& versions);
 
@@ -23,6 +21,8 @@ class Agreement {
     ConfigVersion version;  // its number is one above that of the version that it replaces
     admin::Caller caller;
     bool is_dry_run = false;  // only has the members check it
+    std::optional<std::string>
+        parent{};  // the hash of the version that it replaces; none: of the current one
   };
   // Returns `checked_by` and `warnings`, and unless it is a dry run `confirmed`, `waiting_for` and
   // `failures`. Fails, and nothing has changed, with invalid (a node cannot run it), conflict (another
@@ -47,9 +47,12 @@ class Agreement {
   size_t cluster_size() const;
   runtime::Task<void> ask(Member& member, json::object question);
   runtime::Task<void> ask_all(std::vector<Member>& asked, json::object question);
-  runtime::Task<Result<void>> reserve(std::vector<Member>& asked, uint64_t number, std::string token);
-  runtime::Task<Result<json::object>> rehearse(std::vector<Member>& asked, const ConfigVersion& version);
-  runtime::Task<Result<void>> commit(std::vector<Member>& asked, const Proposal& proposal,
+  runtime::Task<Result<void>> reserve(std::vector<Member>& asked, const ConfigVersion& version,
+                                      std::string token);
+  Rank next_rank(const std::vector<Member>& asked) const;
+  runtime::Task<Result<void>> save_proposal(rows::RowPtr row, size_t size);
+  runtime::Task<Result<json::object>> rehearse(std::vector<Member>& asked, ConfigVersion& version);
+  runtime::Task<Result<void>> commit(std::vector<Member>& asked, const Proposal& proposal, size_t size,
                                      json::object& report);
 
   runtime::Task<Result<Bytes>> respond(Bytes request);

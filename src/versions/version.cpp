@@ -1,9 +1,11 @@
 #include "versions/version.h"
 
 #include <boost/json/serialize.hpp>
+#include <tuple>
 
 #include "base/compression.h"
 #include "base/text.h"
+#include "crypto/hash.h"
 #include "state/rows.h"
 
 namespace kith::versions {
@@ -69,6 +71,26 @@ Result<VersionContent> unpack_content(const PackedContent& packed) {
   return content;
 }
 
+Rank Rank::of(const json::object& fields) {
+  // So that no successor overflows.
+  const auto read = [&fields](const char* key) {
+    return std::min(find_uint(fields, key).value_or(0), rows::kMaxStamp);
+  };
+  return {read("founded_ms"), read("term"),      read("informed"),
+          read("serial"),     read("forgotten"), read("restores")};
+}
+
+json::object Rank::to_json() const {
+  return {{"forgotten", forgotten_count}, {"founded_ms", founded_ms}, {"informed", informed},
+          {"restores", restore_count},    {"serial", serial},         {"term", term}};
+}
+
+bool Rank::is_above(const Rank& other) const {
+  if (serial == 0 || other.serial == 0) return serial > other.serial;
+  return std::tie(other.founded_ms, term, informed, serial) >
+         std::tie(founded_ms, other.term, other.informed, other.serial);
+}
+
 ConfigVersion ConfigVersion::of(const rows::Row& row) {
   const json::object fields = state::fields_of(row);
   ConfigVersion version{.number = version_number(row),
@@ -78,6 +100,9 @@ ConfigVersion ConfigVersion::of(const rows::Row& row) {
                         .content = PackedContent::of(fields)};
   if (const json::value* restored = find(fields, "restores"))
     version.restores = to_uint(restored).value_or(0);
+  if (const json::object* lineage = find_object(fields, "lineage")) version.rank = Rank::of(*lineage);
+  version.parent = find_string(fields, "parent");
+  version.file_marks = find_string(fields, "marks");
   return version;
 }
 
@@ -90,6 +115,11 @@ std::string ConfigVersion::body() const {
     content->add_to(fields);
   } else {
     fields["files"] = true;
+  }
+  if (rank) {
+    fields["lineage"] = rank->to_json();
+    fields["marks"] = file_marks;
+    fields["parent"] = parent;
   }
   if (restores) fields["restores"] = *restores;
   return json::serialize(fields);
@@ -105,6 +135,8 @@ json::object ConfigVersion::view() const {
   shown["restores"] = nullptr;
   if (restores) shown["restores"] = *restores;
   shown["source"] = content ? "cluster" : "file";
+  shown["term"] = rank.value_or(Rank()).term;
+  shown["parent"] = parent.empty() ? json::value() : json::value(parent);
   return shown;
 }
 
@@ -114,7 +146,15 @@ std::string version_id(uint64_t number) {
 }
 
 uint64_t version_number(const rows::Row& row) {
-  return row.id.size() == kVersionIdDigits ? parse_u64(row.id).value_or(0) : 0;
+  const size_t suffix = row.kind == admin::kVersionLineage ? 1 + ConfigVersion::kHashDigits : 0;
+  return row.id.size() == kVersionIdDigits + suffix
+             ? parse_u64(row.id.substr(0, kVersionIdDigits)).value_or(0)
+             : 0;
+}
+
+std::string version_hash(const rows::Row& row) {
+  const std::string id = version_id(version_number(row));
+  return hex(crypto::sha256({as_bytes(id), as_bytes(row.body)})).substr(0, ConfigVersion::kHashDigits);
 }
 
 }  // namespace kith::versions

@@ -29,14 +29,32 @@ struct PackedContent {
 Result<PackedContent> pack_content(const VersionContent& content);   // fails with limit
 Result<VersionContent> unpack_content(const PackedContent& packed);  // fails with protocol
 
+// Decides between versions of which neither descends from the other. A version outranks its parent.
+struct Rank {
+  uint64_t founded_ms = 0;  // of the cluster that began this line; the older one wins. 0: release 0.3.0 did
+  uint64_t term = 0;
+  uint64_t informed = 0;  // the serial of the last version in this line whose maker was not degraded
+  uint64_t serial = 0;    // counts the proposals; 0: there is no version
+  uint64_t forgotten_count = 0, restore_count = 0;  // that its maker knew of; each further one begins a term
+
+  static Rank of(const json::object& fields);
+  json::object to_json() const;
+  bool is_above(const Rank& other) const;
+};
+
 struct ConfigVersion {
   static constexpr uint64_t kMaxNumber = 9'999'999'999;
+  static constexpr size_t kHashDigits = 16;
+  static constexpr size_t kFileMarkDigits = 6, kMaxFileMarks = 200;  // a row has room for that many
 
   uint64_t number = 0;  // 0 has no row, and is each node's file
   int64_t created_ms = 0;
   std::string actor{}, comment{};
   std::optional<uint64_t> restores{};      // of a rollback: that version
   std::optional<PackedContent> content{};  // none: each node runs its own file
+  std::optional<Rank> rank{};              // none: release 0.3.0 has made it
+  std::string parent{};                    // its hash; "": version 0
+  std::string file_marks{};                // of the nodes' files when it was applied; kFileMarkDigits each
 
   static ConfigVersion of(const rows::Row& row);
   std::string body() const;
@@ -45,5 +63,6 @@ struct ConfigVersion {
 
 std::string version_id(uint64_t number);
 uint64_t version_number(const rows::Row& row);  // 0 for a row that is no version
+std::string version_hash(const rows::Row& row);
 
 }  // namespace kith::versions

@@ -10,18 +10,37 @@ namespace {
 constexpr Duration kLookForVersionsEvery = 50ms;
 constexpr Duration kRetryVersionAfter = 10s;  // a secret or a certificate may have come since
 
+constexpr metrics::WarningKind kVersionOverruled{
+    "config_version_overruled", metrics::Severity::warning,
+    "Compare it with the current version, apply what is still wanted, and run kith acknowledge."};
+
+bool is_same_version(const rows::RowPtr& one, const rows::RowPtr& other) {
+  if (!one || !other) return one == other;
+  return version_number(*one) == version_number(*other) && one->body == other->body;
+}
+
 }  // namespace
 
+const Lineage& Versions::lineage() const {
+  lineage_.update(plane_.store().table());
+  return lineage_;
+}
+
 std::vector<rows::RowPtr> Versions::history() const {
-  std::vector<rows::RowPtr> found = plane_.store().list(admin::kConfigurationVersions);
-  std::erase_if(found, [](const rows::RowPtr& row) { return version_number(*row) == 0; });
-  std::ranges::sort(found, std::greater<>(), [](const rows::RowPtr& row) { return version_number(*row); });
+  std::vector<rows::RowPtr> found;
+  found.reserve(kKeptVersions);
+  for (const Lineage::Entry& entry : lineage().history()) found.push_back(entry.row);
   return found;
 }
 
 rows::RowPtr Versions::current_row() const {
-  const std::vector<rows::RowPtr> all = history();
-  return all.empty() ? nullptr : all.front();
+  const Lineage::Entry* current = lineage().current();
+  return current != nullptr ? current->row : nullptr;
+}
+
+std::string Versions::current_hash() const {
+  const Lineage::Entry* current = lineage().current();
+  return current != nullptr ? current->hash : "";
 }
 
 uint64_t Versions::current_number() const {
@@ -31,9 +50,9 @@ uint64_t Versions::current_number() const {
 
 Result<ConfigVersion> Versions::find_version(uint64_t number) const {
   if (number == 0) return ConfigVersion();
-  const rows::RowPtr row = plane_.store().find(admin::kConfigurationVersions, version_id(number));
-  if (!row) return Error(Code::not_found, "there is no version " + std::to_string(number));
-  return ConfigVersion::of(*row);
+  for (const Lineage::Entry& entry : lineage().history())
+    if (entry.number == number) return ConfigVersion::of(*entry.row);
+  return Error(Code::not_found, "there is no version " + std::to_string(number));
 }
 
 runtime::Task<Result<Versions::Content>> Versions::unpack(std::optional<PackedContent> packed) const {
@@ -90,6 +109,23 @@ runtime::Task<Result<void>> Versions::adopt(rows::RowPtr row) {
   co_return Result<void>();
 }
 
+// Every node does this, and their repairs merge. Of a line that has lost, only the last version is reported.
+void Versions::settle_rivals() {
+  storage::RowStore& store = plane_.store();
+  std::vector<rows::RowPtr> repairs = lineage().repairs(store.table(), plane_.now());
+  std::erase_if(repairs, [&store](const rows::RowPtr& row) { return !store.table().merge(row); });
+  store.note_merged(repairs);
+  if (!repairs.empty() && plane_.replicator() != nullptr) plane_.replicator()->announce();
+  const std::vector<Lineage::Entry>& losers = lineage().overruled();
+  for (const Lineage::Entry& loser : losers) {
+    if (std::ranges::count(losers, loser.hash, &Lineage::Entry::parent) > 0) continue;
+    std::string message = "a version " + std::to_string(loser.number);
+    message.append(" of the configuration was made apart from the current one, and is set aside: ");
+    plane_.incidents().report(kVersionOverruled,
+                              message.append("see kith config get --hash ").append(loser.hash));
+  }
+}
+
 // Rows are compared, and not numbers: a split may have left two versions with one number, of which one wins.
 runtime::Task<void> Versions::follow() {
   runtime::Loop& loop = plane_.ports().loop;
@@ -97,16 +133,17 @@ runtime::Task<void> Versions::follow() {
   std::optional<uint64_t> seen;
   MonoTime retry_at{};
   for (bool goes_on = true; goes_on;) {
-    const uint64_t revision = plane_.store().revision(admin::kConfigurationVersions);
+    const uint64_t revision = lineage().revision();
     const bool is_due = seen != revision || (state() == State::failed && loop.now() >= retry_at);
     if (plane_.is_ready() && is_lost()) {
       seen.reset();
       fail("its database has lost versions; a member or a backup has to make up for them");
     } else if (plane_.is_ready() && is_due) {
       seen = revision;
+      settle_rivals();
       const rows::RowPtr row = current_row();
       Result<void> adopted;
-      if (row != running_) {
+      if (!is_same_version(row, running_)) {
         runtime::Task<Result<void>> adopting = adopt(row);
         adopted = co_await std::move(adopting);
       }

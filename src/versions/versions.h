@@ -1,14 +1,14 @@
 // Keeps a node on the current version of its cluster's configuration (docs/decisions/0070-versions.md).
 //
-// The versions are rows of the control plane, so they are saved, replicated and backed up as those are, and
-// the one with the highest number is current. agreement.h says how one is added. On the control loop, unless
-// a method says otherwise.
+// The versions are rows of the control plane, so they are saved, replicated and backed up as those are.
+// lineage.h says which one is current, and agreement.h how one is added. On the control loop, unless a method
+// says otherwise.
 #pragma once
 
 #include <atomic>
 
 #include "admin/control_plane.h"
-#include "versions/version.h"
+#include "versions/lineage.h"
 
 namespace kith::versions {
 
@@ -34,6 +34,10 @@ class Versions {
   const std::string& problem() const { return problem_; }  // of the state `failed`
   bool is_lost() const { return plane_.store().is_shut(admin::kConfigurationVersions); }
 
+  const rows::RowPtr& running_row() const { return running_; }  // null: version 0
+
+  const Lineage& lineage() const;             // its entries last until the caller suspends
+  std::string current_hash() const;           // "": version 0
   std::vector<rows::RowPtr> history() const;  // the newest first
   uint64_t current_number() const;
   Result<ConfigVersion> find_version(uint64_t number) const;  // fails with not_found
@@ -44,6 +48,8 @@ class Versions {
   runtime::Task<Result<std::vector<std::string>>> check(std::optional<PackedContent> packed);
   // Of the shared keys in this node's file. Empty while a version takes their place, unless `always`.
   virtual std::string file_digest(bool always) const = 0;
+  // One for each shared key in this node's file, by which a later edit of it shows.
+  virtual std::vector<std::string> file_marks() const { return {}; }
 
   admin::ControlPlane& plane() const { return plane_; }
   runtime::Scope& scope() const { return scope_; }
@@ -62,6 +68,7 @@ class Versions {
   runtime::Task<Result<Content>> unpack(std::optional<PackedContent> packed) const;
   runtime::Task<void> follow();
   runtime::Task<Result<void>> adopt(rows::RowPtr row);
+  void settle_rivals();
   void fail(std::string problem);
 
   admin::ControlPlane& plane_;
@@ -70,6 +77,7 @@ class Versions {
   std::atomic<State> state_{State::behind};
   rows::RowPtr running_;  // null: version 0
   std::string problem_;
+  mutable Lineage lineage_;  // read through lineage()
 };
 
 }  // namespace kith::versions

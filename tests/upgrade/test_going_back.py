@@ -137,6 +137,20 @@ class Release030(LevelTest):
         self.assertEqual(self.level(a), ("0.4", "version"))
         wait_until(lambda: not self.warns_of_levels(b), 60, "the warning ends")
 
+    def test_the_release_and_this_program_apply_versions_in_turn(self):
+        a, b, _ = self.provider("cluster").nodes
+        a.extra = b.extra = {"configuration": {"source": "cluster"}}
+        self.install(a, self.old).start()
+        settings = json.loads(b.start().config_file.read_text())
+        for number, via in enumerate((b, a, b, b, a), 1):
+            self.does(via, "config", "apply", self.run_.path("new.yaml", json.dumps(settings | {"version": number})))
+            for node in (a, b):
+                history = json.loads(self.does(node, "config", "history", "-o", "json").stdout)
+                seen = history["running"], len(history["versions"]), history.get("overruled", [])
+                self.assertEqual(seen, (number, number + 1, []))
+        self.does(self.install(a, program()), "restart")
+        wait_until(lambda: self.status(a)["cluster_id"] == self.status(b)["cluster_id"], 30, "both have one id")
+
     def test_going_back_is_refused_while_the_release_cannot_run_the_version(self):
         [node] = self.provider("node").nodes
         node.extra = {"configuration": {"source": "cluster"}}

@@ -55,25 +55,39 @@ KNOWN = [
         "an-import-installs-a-foreign-configuration",
         ["configuration"],
         steps=["import-from-staging", "roll-back"],
+        circumstances=["previous-release"],
         earlier=["import-from-staging"],
     ),
     Known(
         "a-restore-undoes-a-later-apply",
         ["configuration"],
         steps=["restore", "import-rows", "roll-back"],
-        circumstances=["all-disks-lost"],
+        circumstances=["previous-release", "all-disks-lost"],
     ),
-    Known("a-hot-restart-does-not-check-the-version", ["health"], ["hot restart"], earlier=["remove-secret"]),
+    Known(
+        "a-hot-restart-does-not-check-the-version",
+        ["health"],
+        ["hot restart"],
+        circumstances=["previous-release"],
+        earlier=["remove-secret"],
+    ),
     # Empty disks
-    Known("an-empty-node-serves-alone", ["taken", "configuration", "budget"], circumstances=["unjoined"]),
+    Known(
+        "an-empty-node-serves-alone",
+        ["taken", "configuration", "budget"],
+        circumstances=["previous-release", "unjoined"],
+    ),
     Known(
         "an-empty-node-confirms-alone",
         ["taken", "configuration", "warning"],
-        circumstances=["written-alone", "unheard"],
+        circumstances=["previous-release", "written-alone", "unheard"],
     ),
-    Known("an-empty-node-takes-an-apply", ["configuration"], circumstances=["written-alone"]),
+    Known("an-empty-node-takes-an-apply", ["configuration"], circumstances=["previous-release", "written-alone"]),
     Known(
-        "the-schedule-deletes-the-last-good-backup", ["given"], ["backup of a key"], circumstances=["all-disks-lost"]
+        "the-schedule-deletes-the-last-good-backup",
+        ["given"],
+        ["backup of a key"],
+        circumstances=["previous-release", "all-disks-lost"],
     ),
     Known(
         "the-audit-log-is-lost-with-a-node",

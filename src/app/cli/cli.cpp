@@ -48,6 +48,7 @@ struct Options {
   std::string show_format = "yaml";
   std::string schema_format = "json";
   std::string out_file;
+  bool demands_version = false;  // validate
 };
 
 // The product family writes long options with one dash.
@@ -99,6 +100,7 @@ class Commands {
   int validate(const Options& options) {
     Loaded loaded = load(options);
     if (loaded.ok()) warn_of_state_folder(options.source.config, loaded);
+    if (loaded.ok()) check_version(options, loaded);
     const Compatibility level = loaded.config.gateway.compatibility;
     const BehaviorChanges above = changes_above(level, loaded.changes);
     if (options.format == "json") {
@@ -225,6 +227,20 @@ class Commands {
     const std::optional<config::Overlay> overlay = version.value_or(std::nullopt);
     if (overlay) return load(options, nullptr, *overlay);
     return loaded;
+  }
+
+  // The next start runs the cluster's version in the place of the file's shared keys.
+  void check_version(const Options& options, Loaded& loaded) {
+    if (loaded.config.source != Config::Source::cluster) return;
+    const std::optional<config::Overlay> version = find_version_of_next_start(loaded.config);
+    if (!version) return;
+    Loaded amended = load(options, nullptr, *version);
+    for (config::Problem& problem : amended.problems) {
+      if (problem.severity != config::Severity::error) continue;
+      if (!options.demands_version) problem.severity = config::Severity::warning;
+      problem.message.insert(0, "the cluster's current version would not start: ");
+      loaded.problems.push_back(std::move(problem));
+    }
   }
 
   // A property of the machine, not of the file, so it is no part of loading.
@@ -526,6 +542,8 @@ void declare_version_commands(CLI::App& parent, const Declare& command, NodeOpti
   CLI::App* get = command(parent, "get", "Print a version", [&] { return node.get_config(); });
   get->add_option("version", options.version, "The version (default: the current one)")
       ->check(CLI::NonNegativeNumber);
+  get->add_option("--hash", options.hash, "The hash of a version, such as an overruled one")
+      ->excludes("version");
   CLI::App* diff = command(parent, "diff", "Show what a file would change, or where two versions differ",
                            [&] { return node.diff_config(); });
   diff->add_option("from", options.file, "A file, or a version (default: the one before the current one)");
@@ -674,6 +692,8 @@ void declare(CLI::App& app, Options& options, Commands& commands, NodeCommands& 
   auto* validate = command(app, "validate", "Check a configuration and report every problem",
                            [&] { return commands.validate(options); });
   add_format(*validate, options.format, {"text", "json"});
+  validate->add_flag("--with-version", options.demands_version,
+                     "Also fail if the node could not run the cluster's current version");
 
   CLI::App* config = app.add_subcommand("config", "Print the configuration, or change that of the cluster");
   config->fallthrough();

@@ -3,7 +3,9 @@
 
 #include "app/cli/cli_node.h"
 #include "app/cli/cli_table.h"
+#include "app/versions/base_line.h"
 #include "config/typing.h"
+#include "http/message.h"
 
 namespace kith::app {
 namespace {
@@ -134,6 +136,12 @@ int NodeCommands::config_history() {
     table.add({cell(one, "version") + (is_current ? " *" : ""), cell(one, "created_at"), cell(one, "actor"),
                std::move(what), cell(one, "comment")});
   }
+  for (const json::value& each : list_of(*body, "overruled")) {
+    if (!each.is_object()) continue;
+    const json::object& one = each.get_object();
+    table.add({"(" + cell(one, "version") + ")", cell(one, "created_at"), cell(one, "actor"),
+               "overruled: " + cell(one, "hash"), cell(one, "comment")});
+  }
   shell_.out << table.text("");
   shell_.err << marked_lines("this node cannot run it: ", find_string(*body, "problem"));
   return kDone;
@@ -141,10 +149,16 @@ int NodeCommands::config_history() {
 
 int NodeCommands::get_config() {
   const int64_t version = options_.versions.version;
-  const auto body =
-      ask("GET", "/v1/configuration/versions/" + (version < 0 ? "current" : std::to_string(version)));
+  const std::string named =
+      version < 0 ? http::encode_component(options_.versions.hash) : std::to_string(version);
+  const auto body = ask("GET", "/v1/configuration/versions/" + (named.empty() ? "current" : named));
   if (!body) return kFailed;
-  if (!print_json(*body)) shell_.out << find_string(*body, "text");
+  if (print_json(*body)) return kDone;
+  // Whoever names a version knows that it may not be the current one. A node of release 0.3.0 tells no term.
+  if (named.empty() && body->contains("term"))
+    shell_.out << kBaseLineStart
+               << base_name(find_uint(*body, "version").value_or(0), find_string(*body, "hash")) << '\n';
+  shell_.out << find_string(*body, "text");
   return kDone;
 }
 

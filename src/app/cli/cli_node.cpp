@@ -253,7 +253,7 @@ int NodeCommands::restart() {
     shell_.out << "restarted, and " << printable(status, 40) << '\n';
     if (health.contains("version"))  // release 0.1.0 does not say
       shell_.out << "kith " << cell(health, "version") << " (commit " << cell(health, "commit") << ")\n";
-    return kDone;
+    return status == "wrong_configuration" && !options_.is_forced ? kFailed : kDone;
   }
   shell_.err << "kith: the node does not serve yet after " << options_.timeout_seconds << " s\n";
   return kFailed;

@@ -16,13 +16,26 @@ constexpr metrics::WarningKind kVersionFailed{
 constexpr metrics::WarningKind kVersionUnconfirmed{
     "config_version_unconfirmed", metrics::Severity::warning,
     "Start the missing nodes, or run kith forget for those that are gone."};
+constexpr metrics::WarningKind kFileOverridden{
+    "config_file_overridden", metrics::Severity::warning,
+    "Apply the edits with kith config apply, or undo them in the file and reload."};
 
 class VersionsPart final : public part::Part {
  public:
-  explicit VersionsPart(Versions& kept) : versions_(kept), agreement_(kept) {}
+  explicit VersionsPart(ReloadingVersions& kept) : versions_(kept), agreement_(kept) {}
   Agreement& agreement() { return agreement_; }
 
-  void start() override { versions_.start(); }
+  void start() override {
+    versions_.start();
+    const ReloadingVersions::Overridden& keys = versions_.overridden();
+    const Log& log = versions_.parts().log;
+    if (!keys.edited.empty()) {
+      log.warn("the file has edits that are not in force: use `kith config apply`",
+               {{"keys", in_words(keys.edited)}});
+    } else if (!keys.all.empty() && !admin::has_lineage(*versions_.running_row())) {
+      log.warn("a version of the cluster overrides the file, edited or not", {{"keys", in_words(keys.all)}});
+    }
+  }
   part::Readiness readiness() const override {
     const Versions::State state = versions_.state();
     if (state == Versions::State::behind)
@@ -40,6 +53,10 @@ class VersionsPart final : public part::Part {
     if (versions_.state() == Versions::State::failed)
       out.push_back({kVersionFailed, "This node cannot run the cluster's configuration, and serves nobody: " +
                                          versions_.problem()});
+    if (const std::vector<std::string>& edited = versions_.overridden().edited; !edited.empty())
+      out.push_back({kFileOverridden, "This node's file has edits of " + in_words(edited) +
+                                          " that are not in force, since version " +
+                                          std::to_string(versions_.running_number()) + " overrides them"});
     if (versions_.state() == Versions::State::current && rows != nullptr && rows->is_degraded())
       out.push_back({kVersionUnconfirmed,
                      "This node runs version " + std::to_string(versions_.running_number()) +
@@ -47,7 +64,7 @@ class VersionsPart final : public part::Part {
   }
 
  private:
-  Versions& versions_;
+  ReloadingVersions& versions_;
   Agreement agreement_;
 };
 

@@ -37,6 +37,11 @@ Result<Compatibility> check_installed_program(const ProgramCheck& check) {
   const std::string said = platform::run_program(program, {"version"}, kProgramPatience).value_or("");
   const Compatibility release = release_of(said).value_or(kNewestLevel);
   if (release == Compatibility::v0_3 && check.checks_version) KITH_TRY_VOID(check_version_with_0_3(check));
+  if (release >= Compatibility::v0_4 && check.checks_version) {
+    std::vector<std::string> arguments = check.arguments;
+    arguments.emplace_back("--with-version");
+    KITH_TRY_VOID(platform::run_program(program, arguments, kProgramPatience, check.variable));
+  }
   return release;
 }
 

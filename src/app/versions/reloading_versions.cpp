@@ -1,5 +1,6 @@
 #include "app/versions/reloading_versions.h"
 
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 
 #include "app/configuration/changes.h"
@@ -31,6 +32,27 @@ bool may_be_in_a_version(const std::string& path, const json::value& text, const
   return files.exists(name.starts_with('/') ? name : config.directory + "/" + name);
 }
 
+// Short, since the value may hold a secret.
+std::string mark_of(std::string_view text) {
+  return hex(crypto::sha256(as_bytes(text))).substr(0, versions::ConfigVersion::kFileMarkDigits);
+}
+
+std::string mark_of(const json::key_value_pair& member) {
+  return mark_of(std::string(member.key()) + ":" + json::serialize(member.value()));
+}
+
+// A file without any of these has left all that it serves to the versions, and has closed nothing by that.
+bool serves_something(const json::key_value_pair& member) {
+  const std::string_view key = member.key();
+  return key != "version" && key != "compatibility" && key != "http" && key != "session" && key != "logger";
+}
+
+bool has_mark(std::string_view marks, std::string_view mark) {
+  for (size_t at = 0; at < marks.size(); at += mark.size())
+    if (marks.substr(at, mark.size()) == mark) return true;
+  return false;
+}
+
 }  // namespace
 
 std::optional<Config> ReloadingVersions::begin() {
@@ -47,6 +69,45 @@ std::string ReloadingVersions::file_digest(bool always) const {
   if (!always && !parts_.running.overlay_digest.empty()) return "";
   const json::object shared = shared_part(parts_.running.text.reveal_text()).value_or(json::object());
   return hex(crypto::sha256(as_bytes(json::serialize(shared))));
+}
+
+std::vector<std::string> ReloadingVersions::file_marks() const {
+  const json::object shared = shared_part(parts_.running.text.reveal_text()).value_or(json::object());
+  // Never none, which is how a version says that it does not know the files.
+  std::vector<std::string> marks(1, std::string(versions::ConfigVersion::kFileMarkDigits, '0'));
+  marks.reserve(2 * shared.size() + 1);
+  for (const auto& member : shared) {
+    marks.push_back(mark_of(member));
+    marks.push_back(mark_of(std::string_view(member.key())));
+  }
+  return marks;
+}
+
+const ReloadingVersions::Overridden& ReloadingVersions::overridden() const {
+  if (compared_row_ == running_row() && compared_text_ == parts_.running.text) return overridden_;
+  compared_row_ = running_row();
+  compared_text_ = parts_.running.text;
+  overridden_ = {};
+  const auto version =
+      compared_row_ ? versions::ConfigVersion::of(*compared_row_) : versions::ConfigVersion();
+  if (!version.content) return overridden_;
+  const Result<versions::VersionContent> content = unpack_content(*version.content);
+  const Result<json::object> shared = shared_part(compared_text_.reveal_text());
+  if (!content || !shared) return overridden_;
+  for (const auto& member : *shared) {
+    const json::value* in_force = find(content->settings, member.key());
+    if (in_force != nullptr ? *in_force == member.value() : member.key() == "compatibility") continue;
+    overridden_.all.emplace_back(member.key());
+    if (!version.file_marks.empty() && !has_mark(version.file_marks, mark_of(member)))
+      overridden_.edited.emplace_back(member.key());
+  }
+  if (std::ranges::none_of(*shared, serves_something)) return overridden_;
+  for (const auto& member : content->settings) {
+    const std::string_view key = member.key();
+    if (!shared->contains(key) && has_mark(version.file_marks, mark_of(key)))
+      overridden_.edited.emplace_back(key);
+  }
+  return overridden_;
 }
 
 runtime::Task<Result<versions::VersionContent>> ReloadingVersions::file_content() {
@@ -88,6 +149,9 @@ runtime::Task<Result<std::vector<std::string>>> ReloadingVersions::try_out(Conte
   std::vector<std::string> warnings;
   warnings.reserve(loaded->problems.size());
   for (const config::Problem& problem : loaded->problems) warnings.push_back(line_of_problem(problem));
+  if (content && !overridden().edited.empty())
+    warnings.push_back("the file of " + parts_.plane.node_id() + " has edits of " +
+                       in_words(overridden().edited) + ", which count only if this version has them too");
   if (loaded->config.gateway.apps.empty() && !parts_.running.gateway.apps.empty())
     warnings.emplace_back("it has no apps, so every request for those that run now gets 404");
   if (const Result<Changes> changes = compare(parts_.running, loaded->config);

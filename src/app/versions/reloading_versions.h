@@ -24,6 +24,13 @@ class ReloadingVersions final : public versions::Versions {
   // the file's or cannot be used.
   std::optional<Config> begin();
   std::string file_digest(bool always) const override;
+  std::vector<std::string> file_marks() const override;
+  // The top-level keys of this node's file that the running version overrides with another value.
+  struct Overridden {
+    std::vector<std::string> all;
+    std::vector<std::string> edited;  // since that version was applied
+  };
+  const Overridden& overridden() const;
   const Parts& parts() const { return parts_; }
 
  private:
@@ -32,6 +39,10 @@ class ReloadingVersions final : public versions::Versions {
   runtime::Task<Result<void>> run(Content content, uint64_t number) override;
 
   Parts parts_;
+  // What overridden() has found, and for what: every scrape asks.
+  mutable Overridden overridden_;
+  mutable rows::RowPtr compared_row_;
+  mutable crypto::Secret compared_text_;
 };
 
 }  // namespace kith::app

@@ -1,6 +1,8 @@
 #include "app/versions/version_routes.h"
 
 #include "admin/api/pieces.h"
+#include "admin/await_identity.h"
+#include "app/versions/base_line.h"
 #include "app/versions/shared_part.h"
 #include "base/text.h"
 #include "config/yaml_text.h"
@@ -15,6 +17,7 @@ using admin::ControlReply;
 using admin::ControlRequest;
 using versions::Agreement;
 using versions::ConfigVersion;
+using versions::Lineage;
 using versions::VersionContent;
 using Replying = runtime::Task<Result<ControlReply>>;
 
@@ -37,6 +40,25 @@ runtime::Task<Result<VersionContent>> content_by_number(ReloadingVersions& versi
   co_return co_await std::move(reading);
 }
 
+json::object view_of_entry(const Lineage::Entry& entry) {
+  json::object shown = ConfigVersion::of(*entry.row).view();
+  shown["hash"] = entry.hash;
+  return shown;
+}
+
+// By its number in the history, or by its hash. Without a row it is version 0.
+Result<Lineage::Entry> find_entry(const ReloadingVersions& versions, std::string_view name) {
+  const Lineage& lineage = versions.lineage();
+  for (const std::vector<Lineage::Entry>* entries : {&lineage.history(), &lineage.overruled()})
+    for (const Lineage::Entry& entry : *entries)
+      if (entry.hash == name) return entry;
+  KITH_TRY(const uint64_t number, parse_version(name == "current" ? "" : name, versions.current_number()));
+  for (const Lineage::Entry& entry : lineage.history())
+    if (entry.number == number) return entry;
+  if (number == 0) return Lineage::Entry();
+  return Error(Code::not_found, "there is no version " + std::to_string(number));
+}
+
 Replying show_history(VersionParts parts, ControlRequest /*request*/) {
   ControlReply reply;
   reply.body["current"] = parts.versions.current_number();
@@ -44,20 +66,24 @@ Replying show_history(VersionParts parts, ControlRequest /*request*/) {
   reply.body["problem"] = nullptr;
   if (!parts.versions.problem().empty()) reply.body["problem"] = parts.versions.problem();
   json::array listed;
-  for (const rows::RowPtr& row : parts.versions.history()) listed.push_back(ConfigVersion::of(*row).view());
+  for (const Lineage::Entry& entry : parts.versions.lineage().history())
+    listed.push_back(view_of_entry(entry));
   listed.push_back(ConfigVersion().view());
   reply.body["versions"] = std::move(listed);
+  json::array& overruled = reply.body["overruled"].emplace_array();
+  for (const Lineage::Entry& entry : parts.versions.lineage().overruled())
+    overruled.push_back(view_of_entry(entry));
   co_return reply;
 }
 
 Replying show_version(VersionParts parts, ControlRequest request) {
-  const std::string_view wanted = request.argument == "current" ? std::string_view() : request.argument;
-  KITH_CO_TRY(const uint64_t number, parse_version(wanted, parts.versions.current_number()));
-  KITH_CO_TRY(const ConfigVersion version, parts.versions.find_version(number));
+  KITH_CO_TRY(const Lineage::Entry entry, find_entry(parts.versions, request.argument));
+  const ConfigVersion version = entry.row ? ConfigVersion::of(*entry.row) : ConfigVersion();
   runtime::Task<Result<VersionContent>> reading = parts.versions.content_of(version);
   KITH_CO_TRY(const VersionContent content, co_await std::move(reading));
   ControlReply reply;
   reply.body = version.view();
+  if (entry.row) reply.body["hash"] = entry.hash;
   reply.body["text"] = config::to_yaml(json::value(content.settings));
   json::object files;
   for (const auto& [name, text] : content.documents) files[name] = text;
@@ -91,10 +117,28 @@ std::optional<ControlReply> read_change(const admin::ControlPlane& plane, const 
   return std::nullopt;
 }
 
+// Why a change may take back what its author has not seen.
+std::vector<Error> doubts_about(const VersionParts& parts, const json::object& body) {
+  std::vector<Error> doubts;
+  if (parts.plane().identity().is_provisional())
+    doubts.emplace_back(
+        Code::unavailable,
+        "this node began empty and most of its seeds are silent, so their configuration would "
+        "overrule its own: start them, or run `kith found`");
+  const std::string current = base_name(parts.versions.current_number(), parts.versions.current_hash());
+  const std::optional<std::string_view> named = base_named_in(find_string(body, "text"));
+  if (named && *named != current && !body.contains("base"))
+    doubts.emplace_back(Code::conflict, "the file is based on version " + printable(*named, 60) +
+                                            ", and version " + current +
+                                            " is current by now: get that one, or name it with --base");
+  return doubts;
+}
+
 // The version has its content, and for a rollback what it restores. base: what was current when the request
 // came.
 Replying make_current(VersionParts parts, ConfigVersion version, const VersionContent& content, uint64_t base,
                       const json::object& body, admin::Caller caller) {
+  KITH_CO_TRY_VOID(co_await await_identity(parts.plane()));
   if (parts.versions.is_lost())
     co_return Error(Code::unavailable,
                     "this node has lost versions; a member or a backup has to make up for them");
@@ -103,6 +147,8 @@ Replying make_current(VersionParts parts, ConfigVersion version, const VersionCo
     co_return Error(Code::conflict, "version " + std::to_string(base) + " is current by now");
   if (base >= ConfigVersion::kMaxNumber) co_return Error(Code::conflict, "no number is left for a version");
   KITH_CO_TRY(const ConfigVersion current, parts.versions.find_version(base));
+  const std::string parent = parts.versions.current_hash();
+  const std::vector<Error> doubts = doubts_about(parts, body);
   // One that cannot be read must not keep a good one out.
   const Result<VersionContent> former = co_await content_by_number(parts.versions, base);
   const json::array changes = differences(former.value_or(VersionContent()), content);
@@ -111,6 +157,9 @@ Replying make_current(VersionParts parts, ConfigVersion version, const VersionCo
 
   Agreement::Proposal proposal;
   proposal.is_dry_run = is_same || (dry_run != nullptr && dry_run->is_bool() && dry_run->get_bool());
+  const bool heeds_doubts = parts.versions.parts().running.gateway.compatibility >= Compatibility::v0_4;
+  if (heeds_doubts && !proposal.is_dry_run && !doubts.empty()) co_return doubts.front();
+  proposal.parent = parent;
   version.number = base + 1;
   version.actor = printable(caller.name);
   version.comment = find_string(body, "comment");
@@ -120,6 +169,8 @@ Replying make_current(VersionParts parts, ConfigVersion version, const VersionCo
   runtime::Task<Result<json::object>> proposing = parts.agreement.propose(std::move(proposal));
   ControlReply reply;
   KITH_CO_TRY(reply.body, co_await std::move(proposing));
+  for (const Error& doubt : doubts)
+    if (!is_same) reply.body["warnings"].as_array().emplace_back(doubt.message());
   reply.body["applied"] = is_applied;
   reply.body["version"] = is_applied ? base + 1 : base;
   reply.body["differences"] = changes;

@@ -9,8 +9,6 @@
 // Known faults. Each has one exception, marked KNOWN FAULT, and a test in the suite KnownFaults that shows
 // it. That test fails once the fault is mended; the exception and the test then go.
 //
-//   An empty node believes that it is the cluster   This file: see find_misled()
-//   A version has no parent                         version_scenarios.cpp
 //   One wrong clock ends a root for everybody       root_scenarios.cpp
 //   A write beside a loss keeps the node shut       user_scenarios.cpp
 //
@@ -294,7 +292,7 @@ class Storm {
     if (!has_failed()) write_until_confirmed(pick(kNodes));
   }
 
-  // KNOWN FAULT: a node with an empty disk that reaches no sound member believes that it is the cluster, and
+  // Without expectedNodes, an empty node that reaches no sound member believes that it is the cluster, and
   // so do the nodes that catch up from it. Until the network is whole, those need not hold what was
   // confirmed, and what they confirm need not hold elsewhere. Their disks' promises are checked all the same.
   void find_misled() {

@@ -104,8 +104,7 @@ class VersionWorld final : public Storm<VersionNode> {
  public:
   using Storm::Storm;
 
-  // Each of these is true while its known fault shows. Two nodes that have left return without the third, and
-  // take the number of what that one has confirmed meanwhile.
+  // Two nodes that have left return without the third, and take the number of what that one has confirmed.
   bool a_degraded_majority_overrules_a_version() {
     begin();
     leave(0);
@@ -134,10 +133,8 @@ class VersionWorld final : public Storm<VersionNode> {
   struct Proposed {
     std::string label;
     uint64_t number = 0;
-    // KNOWN FAULT: a version has no parent, so the later of two with one number wins, whatever its origin. A
-    // node that is degraded or misled may lack a confirmed version, and its own may then overrule that. An
-    // import and a restore write versions likewise, and no storm has those.
-    bool may_overrule = false;
+    bool may_lack_versions = false;  // its node was degraded or misled
+    bool may_overrule = false;       // its node was misled, and so took itself to be well informed
     bool is_refused = false;
   };
 
@@ -146,6 +143,7 @@ class VersionWorld final : public Storm<VersionNode> {
     run_for(1s);
     make_whole();
     const bool is_overruled = nodes_[0].versions().label() != confirmed;
+    EXPECT_EQ(nodes_[0].versions().lineage().overruled().size(), 1U);
     crash_all();
     return is_overruled;
   }
@@ -154,10 +152,9 @@ class VersionWorld final : public Storm<VersionNode> {
     return proposed_.at(versions::ConfigVersion::of(row).comment);
   }
   bool is_held(VersionNode& node, const Proposed& version) const {
-    if (node.versions().current_number() > version.number) return true;
-    const rows::RowPtr row =
-        node.plane().store().find(admin::kConfigurationVersions, versions::version_id(version.number));
-    return row && (&origin_of(*row) == &version || origin_of(*row).may_overrule);
+    return std::ranges::any_of(node.versions().history(), [&](const rows::RowPtr& row) {
+      return &origin_of(*row) == &version || origin_of(*row).may_overrule;
+    });
   }
 
   void write(size_t at, bool is_plain) override {
@@ -168,7 +165,7 @@ class VersionWorld final : public Storm<VersionNode> {
   void propose(size_t at, const std::string& fails_at) {
     const std::string label = "change " + std::to_string(proposed_.size() + 1);
     Proposed& proposed = proposed_[label];
-    proposed = {label, nodes_[at].versions().current_number() + 1, !is_trusted(at)};
+    proposed = {label, nodes_[at].versions().current_number() + 1, !is_trusted(at), is_misled(at)};
     note(nodes_[at].name() + " applies " + label + " as version " + std::to_string(proposed.number) +
          (fails_at.empty() ? "" : ", which " + fails_at + " cannot run"));
     versions::VersionContent content;
@@ -196,7 +193,7 @@ class VersionWorld final : public Storm<VersionNode> {
     EXPECT_TRUE(was_misled || 2 * checked > kNodes - have_left_.size())
         << proposed.label << " had no majority\n"
         << story_;
-    EXPECT_TRUE(!confirmed_numbers_.contains(proposed.number) || proposed.may_overrule)
+    EXPECT_TRUE(!confirmed_numbers_.contains(proposed.number) || proposed.may_lack_versions)
         << proposed.label << " takes the number of a confirmed version\n"
         << story_;
     if (!report->at("confirmed").as_bool())
@@ -215,8 +212,7 @@ class VersionWorld final : public Storm<VersionNode> {
 
   void check_event() override {
     for (size_t at = 0; at < kNodes; ++at) {
-      const uint64_t revision =
-          nodes_[at].is_up() ? nodes_[at].plane().store().revision(admin::kConfigurationVersions) : 0;
+      const uint64_t revision = nodes_[at].is_up() ? nodes_[at].versions().lineage().revision() : 0;
       if (std::exchange(revisions_.at(at), revision) != revision) changed_at_.at(at) = world_.now();
     }
   }
@@ -259,12 +255,12 @@ TEST(ProtocolScenarios, AConfirmedVersionHoldsUnderCrashesPartitionsAndOldDisks)
   sim::for_each_seed([](uint64_t seed) { VersionWorld(seed).run(); });
 }
 
-TEST(KnownFaults, AVersionWithoutAParentOverrulesAConfirmedOne) {
-  EXPECT_TRUE(VersionWorld(1).a_degraded_majority_overrules_a_version());
+TEST(ProtocolScenarios, ADegradedMajorityOverrulesNoConfirmedVersion) {
+  EXPECT_FALSE(VersionWorld(1).a_degraded_majority_overrules_a_version());
 }
 
-TEST(KnownFaults, AnEmptyNodeBelievesThatItIsTheCluster) {
-  EXPECT_TRUE(VersionWorld(1).an_empty_node_overrules_a_version());
+TEST(ProtocolScenarios, AnEmptyNodeOverrulesNoConfirmedVersion) {
+  EXPECT_FALSE(VersionWorld(1).an_empty_node_overrules_a_version());
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
 topology one-node
+parts releases
 apply a
 remove-secret a
 hot-restart a

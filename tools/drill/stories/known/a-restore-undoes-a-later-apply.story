@@ -1,4 +1,5 @@
 topology one-node
+parts releases
 apply a
 apply a
 back-up a

@@ -1,5 +1,5 @@
 topology active-active
-parts users
+parts users releases
 cut-off c
 replace-node c drained
 disable ann c

@@ -1,4 +1,5 @@
 topology active-active
+parts releases
 disable ann a
 cut-off c
 replace-node c drained

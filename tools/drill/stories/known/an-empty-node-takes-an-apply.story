@@ -1,4 +1,5 @@
 topology active-active
+parts releases
 apply a
 apply a
 stop a

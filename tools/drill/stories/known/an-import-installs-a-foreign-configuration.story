@@ -1,3 +1,4 @@
 topology one-node
+parts releases
 apply a
 import-from-staging a

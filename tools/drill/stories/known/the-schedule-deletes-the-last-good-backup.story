@@ -1,4 +1,5 @@
 topology one-node
+parts releases
 make-key a
 await-backups a
 replace-node a killed

@@ -1,0 +1,4 @@
+topology active-active
+disable ann a
+cut-off c
+replace-node c drained

@@ -1,0 +1,3 @@
+topology one-node
+apply a
+import-from-staging a

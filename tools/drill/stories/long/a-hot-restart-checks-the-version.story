@@ -1,0 +1,4 @@
+topology one-node
+apply a
+remove-secret a
+hot-restart a

@@ -1,0 +1,5 @@
+topology active-active
+parts users
+cut-off c
+replace-node c drained
+disable ann c

@@ -1,0 +1,5 @@
+topology one-node
+make-key a
+await-backups a
+replace-node a killed
+await-backups a
