@@ -19,11 +19,21 @@ runtime::Task<void> fetch_and_stop(platform::IoLoop& loop, http::Client& client,
   loop.stop();
 }
 
+// An id in a path may have an encoded slash, as Conjur's do.
+Result<http::Url> parse_own_url(std::string_view text) {
+  const size_t path = text.find_first_of("/?", text.find("//") + 2);
+  if (path == std::string_view::npos || text[path] == '?') return http::parse_url(text);
+  KITH_TRY(http::Url url, http::parse_url(text.substr(0, path)));
+  KITH_TRY(url.target, http::parse_target(text.substr(path), http::AmbiguousPaths::taken));
+  url.target.raw.clear();
+  return url;
+}
+
 }  // namespace
 
 Result<BlockingResponse> fetch_blocking(const BlockingRequest& request) {
   http::ClientRequest asked;
-  KITH_TRY(asked.url, http::parse_url(request.url));
+  KITH_TRY(asked.url, parse_own_url(request.url));
   asked.head.method = request.method;
   for (const auto& [name, value] : request.headers) {
     if (!http::chars::all_value(value))
@@ -54,7 +64,7 @@ Result<BlockingResponse> fetch_blocking(const BlockingRequest& request) {
   KITH_CHECK(fetched.has_value());
   if (!*fetched) return Error(Code::unavailable, fetched->error().message(), Side::upstream);
 
-  BlockingResponse out{(*fetched)->head.status, std::move((*fetched)->body), {}};
+  BlockingResponse out{(*fetched)->head.status, std::move((*fetched)->body), {}, (*fetched)->head.headers};
   if (auto value = parse_json(out.body); value && value->is_object())
     out.object = std::move(value->as_object());
   return out;

@@ -24,6 +24,7 @@ struct BlockingResponse {
   int status = 0;
   std::string body;
   json::object object;  // the body, where it is a JSON object
+  http::Headers headers{};
 };
 
 // https goes through HTTPS_PROXY. Redirects are not followed, since they would carry the credentials along.

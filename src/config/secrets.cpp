@@ -148,10 +148,9 @@ std::unique_ptr<SecretProvider> open_secret_provider(const std::string& url, con
     return std::make_unique<CredentialFiles>(rest, *around.files);
   }
   // Only the scheme is named: the rest of such URLs may hold a token.
-  const std::string kinds =
-      "; use secretfile://, env://, credentials://, hashivault:// or awssecretsmanager://";
-  if (scheme == "delinea") return refuse(scheme + ":// is not supported by this version" + kinds);
-  return refuse("unknown kind \"" + printable(scheme, 40) + "\"" + kinds);
+  return refuse("unknown kind \"" + printable(scheme, 40) +
+                "\"; use secretfile://, env://, credentials://, hashivault://, awssecretsmanager://, "
+                "azurekeyvault://, conjur://, cyberarkccp:// or delinea://");
 }
 
 Result<crypto::Secret> find_secret(SecretProvider& provider, std::string_view text) {

@@ -12,7 +12,7 @@ import urllib.parse
 class Service:
     """respond(method, path, headers, body) gives a status and a text or a JSON value."""
 
-    def __init__(self, test):
+    def __init__(self, test, tls=None):
         service = self
         self.requests, self.response_headers = [], {}
 
@@ -35,6 +35,8 @@ class Service:
             do_GET = do_POST = do_PUT = serve
 
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", test.run_.ports.next()), Handler)
+        if tls:
+            self.server.socket = tls.wrap_socket(self.server.socket, server_side=True)
         self.address = f"127.0.0.1:{self.server.server_port}"
         threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
         test.addCleanup(self.server.server_close)
@@ -50,7 +52,7 @@ class FakeVault(Service):
     def __init__(self, test, values):
         super().__init__(test)
         self.values, self.tokens, self.sealed = values, {"root-token"}, False
-        self.throttled_renewals = 0
+        self.throttled_renewals, self.denies_reads = 0, False
 
     def url(self, query="token=root-token", path="secret/data/kith"):
         return f"hashivault+http://{self.address}/{path}?{query}"
@@ -68,6 +70,11 @@ class FakeVault(Service):
             self.tokens.add(token)
             return 200, {"auth": {"client_token": token, "lease_duration": 1, "renewable": True}}
         if headers["X-Vault-Token"] not in self.tokens:
+            return 403, {"errors": ["permission denied"]}
+        if path == "/v1/auth/token/revoke-self":
+            self.tokens.discard(headers["X-Vault-Token"])
+            return 200, {}
+        if self.denies_reads and method == "GET":
             return 403, {"errors": ["permission denied"]}
         return {
             "/v1/auth/token/renew-self": (200, {"auth": {"lease_duration": 1}}),

@@ -125,6 +125,13 @@ class StandIns(Secrets):
         self.assertEqual(self.kith(made.a, "restart").returncode, 0)
         self.assertEqual(self.api_key(self.login(made)), "first")
 
+    def test_denied_reads_leave_no_tokens_behind(self):
+        vault = FakeVault(self, {"mesh-psk": new_psk(), "api-key": "first"})
+        self.start(vault.url("role_id=role&secret_id=secret&refresh=100ms"), ("a",))
+        vault.denies_reads = True
+        wait_until(lambda: vault.requests.count(("POST", "/v1/auth/approle/login")) >= 5, 20, "five logins")
+        self.assertLessEqual(len(vault.tokens - {"root-token"}), 2, "the present one, and at times its successor")
+
     def start_with_aws(self, aws, header):
         url = f"{AWS}&accessKeyID={aws.KEY_ID}&secretAccessKey={aws.KEY}&refresh=200ms"
         return self.start(url, ("a",), aws.env, psk=new_psk(), header=header)

@@ -297,7 +297,7 @@ class Commands {
 // The help of a command shows only its own, hence the footer.
 constexpr const char* kConfigHelp = "The configuration file, or - for standard input";
 constexpr const char* kSecretsHelp =
-    "The secret provider: secretfile://, env://, credentials://, hashivault:// or awssecretsmanager://";
+    "The secret provider: secretfile://, env://, credentials://, or a service such as hashivault://";
 constexpr const char* kVerboseHelp = "Log at debug level";
 
 std::string config_footer() {

@@ -6,11 +6,29 @@
 #include "base/text.h"
 
 namespace kith::app {
+namespace {
+
+constexpr std::pair<std::string_view, OpenStore*> kStoresByScheme[] = {
+    {"hashivault", open_vault},
+    {"hashivaults", open_vault},
+    {"hashivault+https", open_vault},
+    {"hashivault+http", open_vault},
+    {"awssecretsmanager", open_secrets_manager},
+    {"azurekeyvault", open_key_vault},
+    {"conjur", open_conjur},
+    {"cyberarkccp", open_cyberark_ccp},
+    {"delinea", open_delinea}};
+
+OpenStore* opener_of(std::string_view scheme) {
+  for (const auto& [known, open] : kStoresByScheme)
+    if (iequals(known, scheme)) return open;
+  return nullptr;
+}
+
+}  // namespace
 
 bool RemoteSecrets::is_remote(std::string_view url) {
-  const std::string scheme = lower(url.substr(0, url.find("://")));
-  return scheme == "hashivault" || scheme == "hashivaults" || scheme == "hashivault+https" ||
-         scheme == "hashivault+http" || scheme == "awssecretsmanager";
+  return opener_of(url.substr(0, url.find("://"))) != nullptr;
 }
 
 Result<void> RemoteSecrets::open(std::string_view text, const config::Surroundings& around) {
@@ -23,7 +41,9 @@ Result<void> RemoteSecrets::open(std::string_view text, const config::Surroundin
       return Error(Code::invalid, "refresh: expected a duration from 100ms to 24h, such as 5m");
     refresh_interval_ = *interval;
   }
-  KITH_TRY(store_, (url.scheme == "awssecretsmanager" ? open_secrets_manager : open_vault)(url, around));
+  OpenStore* const open_store = opener_of(url.scheme);
+  if (open_store == nullptr) return Error(Code::invalid, "the URL names no service that keeps secrets");
+  KITH_TRY(store_, open_store(url, around));
   status_.provider = url.scheme;
   return {};
 }

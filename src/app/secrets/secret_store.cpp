@@ -55,4 +55,13 @@ Result<void> ProviderUrl::check_names(std::vector<std::string_view> known) const
   return {};
 }
 
+Result<void> ProviderUrl::require(std::initializer_list<std::string_view> names) const {
+  for (const std::string_view name : names)
+    if (get(name).empty())
+      return Error(Code::invalid, std::string(name).append(" needs a value in the URL"), Side::config);
+  return {};
+}
+
+WallTime system_time() { return from_unix_ms(std::chrono::system_clock::now().time_since_epoch() / 1ms); }
+
 }  // namespace kith::app

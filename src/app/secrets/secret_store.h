@@ -20,6 +20,9 @@ struct ProviderUrl {
   std::string get(std::string_view name) const;  // "" when absent
   // Fails for a parameter that is neither in `known` nor `refresh`.
   Result<void> check_names(std::vector<std::string_view> known) const;
+  // Fails for the first of these parameters that is missing or empty.
+  Result<void> require(std::initializer_list<std::string_view> names) const;
+  std::string address() const { return path.empty() ? authority : authority + "/" + path; }
 };
 
 // The variable by which a node that restarts hands its login on. A secret id may be good for one use only.
@@ -33,7 +36,7 @@ class SecretStore {
   };
 
   virtual ~SecretStore() = default;
-  virtual Location locate(std::string_view name) const = 0;
+  virtual Location locate(std::string_view name) const { return {std::string(name), ""}; }
   virtual bool has_wide_names() const { return false; }  // as of SecretProvider. From any thread
   // not_found: the store responded, and has no such document for this caller.
   virtual Result<crypto::Secret> read(const std::string& document) = 0;
@@ -43,8 +46,12 @@ class SecretStore {
   virtual std::string login_to_inherit() const { return ""; }
 };
 
-Result<std::unique_ptr<SecretStore>> open_vault(const ProviderUrl& url, const config::Surroundings& around);
-Result<std::unique_ptr<SecretStore>> open_secrets_manager(const ProviderUrl& url,
-                                                          const config::Surroundings& around);
+// The stores run before a node has a loop, and so without its clock.
+WallTime system_time();
+
+// Each checks the URL, and asks nothing yet.
+using OpenStore = Result<std::unique_ptr<SecretStore>>(const ProviderUrl& url,
+                                                       const config::Surroundings& around);
+OpenStore open_vault, open_secrets_manager, open_key_vault, open_conjur, open_cyberark_ccp, open_delinea;
 
 }  // namespace kith::app

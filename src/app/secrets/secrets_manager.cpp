@@ -48,8 +48,7 @@ class SecretsManager final : public SecretStore {
         .headers = {{"content-type", "application/x-amz-json-1.1"},
                     {"x-amz-target", "secretsmanager.GetSecretValue"}},
         .body = json::serialize(json::object{{"SecretId", document}})};
-    const WallTime now(std::chrono::system_clock::now().time_since_epoch() / 1ms * 1ms);
-    KITH_TRY_VOID(cloud::sign_for_aws(request, credentials_, {region, "secretsmanager", now}));
+    KITH_TRY_VOID(cloud::sign_for_aws(request, credentials_, {region, "secretsmanager", system_time()}));
     auto response = cloud::fetch_blocking(request);
     if (!response) return std::move(response).error().within("AWS Secrets Manager cannot be reached");
     if (response->status != 200) return failure(document, *response);

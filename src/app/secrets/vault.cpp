@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "app/secrets/secret_store.h"
+#include "app/secrets/service_client.h"
 #include "base/text.h"
 #include "cloud/blocking_client.h"
 #include "cloud/credential_file.h"
@@ -41,8 +42,8 @@ class Vault final : public SecretStore {
     const bool had_token = !token_.empty();
     KITH_TRY_VOID(keep_token());
     KITH_TRY(cloud::BlockingResponse response, call("GET", document, ""));
-    if (response.status == 403 && had_token && !login_method().empty()) {  // expired, or revoked
-      KITH_TRY_VOID(log_in());
+    if (response.status == 403 && had_token && !login_method().empty()) {
+      KITH_TRY_VOID(replace_token());
       KITH_TRY(response, call("GET", document, ""));
     }
     const json::object* data = find_object(response.object, "data");
@@ -91,19 +92,9 @@ class Vault final : public SecretStore {
   }
 
   Result<void> load_certificates() {
-    crypto::TlsProfile profile;
-    if (const std::string file = setting("ca_cert", "VAULT_CACERT"); !file.empty()) {
-      KITH_TRY(profile.ca_pem, cloud::read_credential(around_, file));
-      profile.system_cas = false;
-    }
-    if (const std::string file = url_.get("client_cert"); !file.empty()) {
-      KITH_TRY(profile.certificate_pem, cloud::read_credential(around_, file));
-      KITH_TRY(const std::string key, cloud::read_credential(around_, url_.get("client_key")));
-      profile.private_key_pem = crypto::Secret(std::string_view(key));
-    }
-    if (profile == profile_) return {};
-    KITH_TRY(tls_, crypto::make_client_context(profile));
-    profile_ = std::move(profile);
+    const CertificateFiles files{setting("ca_cert", "VAULT_CACERT"), url_.get("client_cert"),
+                                 url_.get("client_key")};
+    KITH_TRY(tls_, certificates_.load(around_, files));
     return {};
   }
 
@@ -188,9 +179,22 @@ class Vault final : public SecretStore {
     return {};
   }
 
+  // A refused token has expired or lacks a policy, and only a new login brings new policies. The former token
+  // is revoked, or each refresh would leave a lease behind. It is kept if the login fails, as with a used
+  // secret id.
+  Result<void> replace_token() {
+    crypto::Secret other = token_;
+    Result<void> logged_in = log_in();
+    std::swap(token_, other);
+    if (!logged_in) return logged_in;
+    (void)call("POST", "auth/token/revoke-self", "{}");
+    token_ = std::move(other);
+    return {};
+  }
+
   const ProviderUrl url_;
   const config::Surroundings around_;
-  crypto::TlsProfile profile_;  // that tls_ was made from
+  ClientCertificates certificates_;
   std::shared_ptr<const crypto::TlsContext> tls_;
   crypto::Secret token_;
   Clock::time_point renew_at_{};

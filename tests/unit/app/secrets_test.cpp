@@ -109,11 +109,11 @@ TEST(Secrets, systemd_credentials_are_files_of_one_folder) {
 TEST(Secrets, other_providers_are_refused_by_name_and_without_their_tokens) {
   World world;
   Problems problems;
-  EXPECT_FALSE(open_secret_provider("delinea://h?password=hunter2", world.surroundings(), problems));
+  EXPECT_FALSE(open_secret_provider("keepass://h?password=hunter2", world.surroundings(), problems));
   EXPECT_FALSE(open_secret_provider("valt://x", world.surroundings(), problems));
   EXPECT_FALSE(open_secret_provider("/etc/secrets.yaml", world.surroundings(), problems));
   EXPECT_EQ(problems.size(), 3U);
-  EXPECT_NE(lines(problems).find("delinea:// is not supported by this version"), std::string::npos);
+  EXPECT_NE(lines(problems).find("unknown kind \"keepass\""), std::string::npos);
   EXPECT_EQ(lines(problems).find("hunter2"), std::string::npos);
 }
 

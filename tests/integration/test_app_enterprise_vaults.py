@@ -1,0 +1,95 @@
+"""Secrets from Azure Key Vault, Conjur, CyberArk CCP and Delinea, against stand-ins."""
+
+from enterprise_vaults import FakeCcp, FakeConjur, FakeDelinea, FakeKeyVault
+from harness.cluster import new_psk
+from harness.process import wait_until
+from test_app_secrets import Secrets
+
+
+class References(Secrets):
+    def test_key_vault_with_a_client_secret_and_with_the_managed_identity(self):
+        vault = FakeKeyVault(self, {"psk": "hush", "old": None})
+        self.assertEqual(self.shown(vault.url(), "mesh.psk", **vault.env), "hush")
+        read = ("GET", "/secrets/psk/?api-version=2025-07-01")
+        self.assertEqual(vault.requests, [read, ("POST", "/corp/oauth2/v2.0/token"), read])
+        self.assertEqual(self.shown(vault.url(""), "psk", **vault.env), "hush")
+
+    def test_key_vault_gets_no_token_for_another_resource(self):
+        vault = FakeKeyVault(self, {"psk": "hush"})
+        vault.ask_for("https://management.example.test")
+        self.assertIn("token of another domain", self.shown(vault.url(), "psk", **vault.env))
+        self.assertEqual(vault.logins, [])
+
+    def test_conjur_by_its_url_its_variables_and_a_token_file(self):
+        vault = FakeConjur(self, {"prod/db": "hush"})
+        token = str(self.run_.path("token", vault.signed_token()))
+        for login, env in (
+            ("/corp/host%2Fkith?apikey=right", {}),
+            ("/corp/host/kith?apikey=right", {}),
+            ("?", {"CONJUR_ACCOUNT": "corp", "CONJUR_AUTHN_LOGIN": "host/kith", "CONJUR_AUTHN_API_KEY": "right"}),
+            ("/corp?", {"CONJUR_AUTHN_TOKEN_FILE": token}),
+        ):
+            self.assertEqual(self.shown(vault.url(login), "prod/db", **env), "hush", login)
+
+    def test_ccp_makes_lines_of_a_delimiter(self):
+        vault = FakeCcp(self, {"pem": "a^b^^c"})
+        self.assertEqual(self.shown(vault.url(), "pem"), "a^b^^c")
+        self.assertEqual(self.shown(vault.url() + "&newLineDelim=%5E", "pem"), "a\nb\n\nc")
+
+    def test_delinea_reads_fields_and_files_however_the_folder_is_written(self):
+        vault = FakeDelinea(self, {"wellknown": "hush"})
+        self.assertEqual(self.shown(vault.url(), "vault.pem"), "a\nfile\n")
+        for folder in (r"\team\kith", "team/kith", "%5Cteam%5Ckith%5C"):
+            url = vault.url(f"username=kith&password=a%26b%2541&folder={folder}")
+            self.assertEqual(self.shown(url, "vault.wellKnown"), "hush", folder)
+
+    def test_what_is_wrong_is_named_and_no_credential_is_repeated(self):
+        azure = FakeKeyVault(self, {"old": None})
+        conjur, ccp, delinea = (kind(self, {}) for kind in (FakeConjur, FakeCcp, FakeDelinea))
+        for url, reference, words in [
+            (azure.url(), "old", "the secret is disabled"),
+            (azure.url(), "mesh.psk", '404 for "psk"'),
+            (azure.url(), "mesh_psk", "letters, digits and hyphens"),
+            (azure.url("clientID=kith&tenantID=corp&clientSecret=hunter2"), "a", "invalid_grant"),
+            (azure.url("clientID=kith&clientSecret="), "a", "clientSecret needs a value"),
+            (conjur.url(), "a", "CONJ00076E"),
+            (conjur.url("/corp/host%2Fkith?apikey=hunter2"), "a", "the login has failed"),
+            (conjur.url("/corp?apikey=hunter2"), "a", "expected conjur://"),
+            (ccp.url(), "a", "was not found"),
+            (ccp.url("appID=other&safe=a"), "a", "authentication check"),
+            (ccp.url("appID=kith"), "a", "safe needs a value"),
+            (delinea.url(), "vault", "<NAME.SLUG>"),
+            (delinea.url(), "vault.pasword", 'no field with the slug "pasword"'),
+            (delinea.url(), "other.password", "Access Denied"),
+            (delinea.url("username=kith&password=hunter2&folder=a"), "a.b", "invalid_grant"),
+        ]:
+            with self.subTest(words):
+                said = self.shown(url, reference, **azure.env)
+                self.assertIn(words, said)
+                self.assertNotIn("hunter2", said)
+
+
+class RunningNode(Secrets):
+    def follows_changes_and_outlasts_faults(self, kind):
+        vault = kind(self, {"api-key": "first"})
+        made = self.start(vault.url() + "&refresh=200ms", ("a",), vault.env, psk=new_psk())
+        browser = self.login(made)
+        self.assertEqual(self.api_key(browser), "first")
+        vault.token, vault.values = "second-token", {"api-key": "second"}
+        wait_until(lambda: self.api_key(browser) == "second", 20, "a new login, and the new value")
+        for vault.is_down, vault.values in ((True, vault.values), (False, {})):
+            self.assertEqual(self.kith(made.a, "reload").returncode, 0)
+            self.assertEqual(self.api_key(browser), "second")
+            self.assertIn("the secret provider cannot be read", self.kith(made.a, "status").stdout)
+
+    def test_key_vault(self):
+        self.follows_changes_and_outlasts_faults(FakeKeyVault)
+
+    def test_conjur(self):
+        self.follows_changes_and_outlasts_faults(FakeConjur)
+
+    def test_ccp(self):
+        self.follows_changes_and_outlasts_faults(FakeCcp)
+
+    def test_delinea(self):
+        self.follows_changes_and_outlasts_faults(FakeDelinea)
