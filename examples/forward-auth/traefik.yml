@@ -6,9 +6,9 @@ http:
       middlewares: [kith]
       service: app
       tls: {}
-    # The callback, and the login form of a local connector. Never /.kith/auth: its response has the application's headers.
+    # The callback, and the login forms. Never /.kith/auth: its response has the application's headers.
     kith:
-      rule: Host(`app.example.test`) && PathRegexp(`^/(oauth2/(start|sign_out|userinfo|callback)|\.kith/login)$`)
+      rule: Host(`app.example.test`) && PathRegexp(`^/(oauth2/(start|sign_out|userinfo|callback)|\.kith/(login|password|security)|\.ldap-login)$`)
       service: kith
       tls: {}
   middlewares:

@@ -31,6 +31,7 @@ class Endpoints(AppsTest):
     users = USERS
     apps = {
         "wiki": APP,
+        "slashed": {**APP, "extAuthzPrefixSlash": True},
         "plain": {"type": "forwardAuth", "policies": [guarded("/admin"), public("/")]},
         "api": {"type": "forwardAuth", "policies": [guarded("/")], "allowPreflight": True, "headers": APP["headers"]},
         "sorry": {"type": "forwardAuth", "policies": [guarded("/", IS_ADMIN)], "unauthorizedPage": "https://x.test/no"},
@@ -82,6 +83,25 @@ class Endpoints(AppsTest):
             self.assertEqual(answer.header("Cache-Control"), "no-store")
         self.assertIsNone(self.traefik("wiki", "/admin", "bob").header("X-User"))
         self.assertEqual(self.traefik("wiki", "/public", X_User="admin").status, 403)
+
+    def test_a_slash_at_the_end_of_envoys_prefix_is_taken_away_where_the_app_says_so(self):
+        for app, statuses in (("slashed", [200, 401, 401]), ("wiki", [401, 401, 401])):
+            targets = ("/public/x", "/private", "//public/admin")
+            got = [self.envoy(app, target, endpoint="/api/authz/ext-authz/").status for target in targets]
+            self.assertEqual(got, statuses, app)
+        self.cluster.a.wait_log("two slashes", "extAuthzPrefixSlash")
+        self.cluster.a.wait_log("Accept and Cookie")
+
+    def test_a_proxy_that_guards_the_login_form_is_told_to_pass_it_on(self):
+        form, html = "/.kith/login?state=a", {"Accept": "text/html"}
+        for answer in (
+            self.traefik("wiki", form, **html),
+            self.envoy("wiki", form, method="POST", **html),
+            self.ask("wiki", "/oauth2/start", headers={"X-Auth-Request-Redirect": form, **html}),
+        ):
+            self.assertEqual(answer.status, 403)
+            self.assertIn("The proxy demands a login for /.kith/login", answer.text)
+        self.assertEqual(self.envoy("plain", form).status, 200, "a public form is passed on")
 
     def test_only_a_trusted_proxy_is_believed(self):
         told = {"Host": "plain.test", "X-Forwarded-Uri": "/"}
@@ -212,6 +232,32 @@ class Tokens(AppsTest):
         answer = self.ask_about("/items", self.realm.token(aud="another"))
         self.assertEqual(answer.status, 401)
         self.assertIn('error="invalid_token"', answer.header("WWW-Authenticate"))
+
+
+class WholeGateway(AppsTest):
+    """Envoy asks about every path of the host, the callback too."""
+
+    users = USERS
+    apps = {"all": {**APP, "policies": [{**guarded("/"), "authentication": {"idps": ["corp"]}}], "headers": []}}
+
+    @classmethod
+    def customize(cls, config, node):
+        super().customize(config, node)
+        provider = MockProvider(cls.run_.ports.next())
+        cls.addClassCleanup(provider.close)
+        config["connectors"].append(provider.realm("corp").connector("corp", "http://all.test"))
+        config["http"]["trustedProxies"] = ["127.0.0.1"]
+
+    def test_the_login_finishes_in_the_check_of_its_callback(self):
+        envoy = Browser("http://all.test").route(self.cluster.a.address)
+        self.addCleanup(envoy.close)
+        at_provider = envoy.get(envoy.get("/.kith/ext-authz/page").header("Location"))
+        callback = "/.kith/ext-authz" + at_provider.header("Location").removeprefix("http://all.test")
+        self.assertIn(
+            "pass the header Cookie", send(self.cluster.a.address, "GET", callback, {"Host": "all.test"}).text
+        )
+        self.assertRegex(envoy.get(callback).header("Location"), "/page$")
+        self.assertEqual(envoy.get("/.kith/ext-authz/page").status, 200)
 
 
 class Through:

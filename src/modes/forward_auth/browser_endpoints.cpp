@@ -10,6 +10,7 @@
 #include "gateway/logout/logout.h"
 #include "gateway/policy/access.h"
 #include "modes/forward_auth/config.h"
+#include "modes/forward_auth/login_paths.h"
 
 namespace kith::modes::forward_auth {
 
@@ -59,7 +60,8 @@ std::vector<std::string> usual_connectors(const gateway::Routes& routes, const g
 
 }  // namespace
 
-runtime::Task<void> start_login(gateway::RequestContext& context, gateway::LoginFlow& login) {
+runtime::Task<void> start_login(gateway::RequestContext& context, const gateway::Services& node,
+                                gateway::LoginFlow& login) {
   gateway::LoginRequest request;
   request.return_url = gateway::allowed_return_url(context, asked_return_url(context.request()))
                            .value_or(gateway::home_url(context));
@@ -69,6 +71,9 @@ runtime::Task<void> start_login(gateway::RequestContext& context, gateway::Login
   const gateway::Verdict verdict =
       app ? gateway::judge_request(*app, *then, context.claims()) : gateway::Verdict();
   if (verdict.decision == gateway::Decision::login) {
+    // Each step of a login has a query, which a bookmark of the form lacks.
+    if (then->target.has_query && find_login_path(node, *then) != nullptr)
+      return report_login_path(context, node, then->target.path);
     request.connectors = verdict.policy->idps;
   } else {
     request.connectors = usual_connectors(context.routes, app);

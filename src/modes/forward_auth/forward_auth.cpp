@@ -11,10 +11,12 @@
 #include "base/text.h"
 #include "gateway/answers.h"
 #include "gateway/mode.h"
+#include "gateway/policy/access.h"
 #include "gateway/relay/upstream.h"
 #include "http/http1/codec.h"
 #include "modes/forward_auth/browser_endpoints.h"
 #include "modes/forward_auth/config.h"
+#include "modes/forward_auth/login_paths.h"
 #include "modes/forward_auth/original_request.h"
 
 namespace kith::modes::forward_auth {
@@ -101,10 +103,19 @@ bool has_disguised_header(const http::Headers& headers, const Named& of_the_app)
 constexpr std::string_view kDisguisedHeader =
     "a header of the request is one of the app's in another spelling";
 
+// Whether the request would be refused for want of an app, or be sent to log in.
+bool is_turned_away(const RequestContext& context) {
+  if (context.app == nullptr) return true;
+  if (context.app->has_policy_hooks || context.request().headers.find("Authorization")) return false;
+  return gateway::judge_request(*context.app, context.request(), context.claims()).decision ==
+         gateway::Decision::login;
+}
+
 class ForwardAuth final : public gateway::Mode {
  public:
   explicit ForwardAuth(const gateway::ModeServices& services)
-      : login_(services.login),
+      : node_(services.node),
+        login_(services.login),
         logout_(services.logout),
         app_headers_(services.upstream.app_headers()),
         log_(services.node.log.named("forward auth")) {
@@ -124,13 +135,16 @@ class ForwardAuth final : public gateway::Mode {
 
  private:
   std::optional<runtime::Task<void>> take_original(RequestContext& context, const Endpoint& endpoint);
+  void adjust_to_envoy(RequestContext& context);
   runtime::Task<void> refuse(RequestContext& context, std::string_view reason, std::string_view rule);
 
+  const gateway::Services& node_;
   gateway::LoginFlow& login_;
   gateway::LogoutFlow& logout_;
   gateway::AppHeaders& app_headers_;
   HostNames app_hosts_;
   Log log_;
+  bool has_named_slash_ = false, has_named_accept_ = false;
 };
 
 std::optional<runtime::Task<void>> ForwardAuth::intercept(RequestContext& context) {
@@ -142,7 +156,7 @@ std::optional<runtime::Task<void>> ForwardAuth::intercept(RequestContext& contex
     return gateway::answer_error(context, 404, "This application is served by the proxy in front.");
   }
   switch (endpoint->kind) {
-    case Endpoint::Kind::start: return start_login(context, login_);
+    case Endpoint::Kind::start: return start_login(context, node_, login_);
     case Endpoint::Kind::sign_out: return sign_out(context, logout_);
     case Endpoint::Kind::userinfo: return answer_userinfo(context);
     default: return take_original(context, *endpoint);
@@ -174,9 +188,16 @@ std::optional<runtime::Task<void>> ForwardAuth::take_original(RequestContext& co
   if (!original->scheme.empty()) context.client.scheme = std::move(original->scheme);
 
   const auto found = context.routes.router.find(context.request().host, context.request().target.path);
-  if (!found || !is_forward_auth(context.routes.apps[*found].config))
+  if (found && is_forward_auth(context.routes.apps[*found].config))
+    context.app = &context.routes.apps[*found];
+  if (context.app != nullptr && endpoint.kind == Endpoint::Kind::ext_authz) adjust_to_envoy(context);
+  const bool may_be_login = !context.session.live || context.request().target.has_query;
+  if (endpoint.kind != Endpoint::Kind::auth_request && may_be_login) {
+    identity::Connector* connector = find_login_path(node_, context.request());
+    if (connector != nullptr && is_turned_away(context)) return serve_login_path(context, node_, *connector);
+  }
+  if (context.app == nullptr)
     return refuse(context, "no route", "no app of the type forwardAuth has this host and path");
-  context.app = &context.routes.apps[*found];
   // A proxy that does not tell the method would let the client tell it.
   if (!original->method && (context.app->policies.has_methods() || context.app->config.allow_preflight)) {
     return refuse(context, "bad original request",
@@ -185,6 +206,31 @@ std::optional<runtime::Task<void>> ForwardAuth::take_original(RequestContext& co
   if (has_disguised_header(context.request().headers, context.app->config.headers))
     return refuse(context, "spoofed header", kDisguisedHeader);
   return std::nullopt;
+}
+
+// Only the operator knows whether the first of two slashes is the prefix's. If it is the client's, an
+// application may read //public/admin as the path /admin.
+void ForwardAuth::adjust_to_envoy(RequestContext& context) {
+  if (context.request().target.raw.starts_with("//")) {
+    if (gateway::find_mode<ForwardAuthConfig>(context.app->config)->prefix_ends_with_slash) {
+      http::RequestHead request = context.request();
+      request.target.raw.erase(0, 1);
+      if (request.target.raw == request.target.path) request.target.raw.clear();
+      context.exchange.replace_request(std::move(request));
+    } else if (!std::exchange(has_named_slash_, true)) {
+      log_.warn(
+          "a path begins with two slashes: if the proxy's path prefix ends with a slash, remove that slash "
+          "or set extAuthzPrefixSlash",
+          {{"app", context.app->config.name}});
+    }
+  }
+  if (!has_named_accept_ && !context.request().headers.find("Accept") && is_turned_away(context)) {
+    has_named_accept_ = true;
+    log_.warn(
+        "a request without Accept gets 401: if it was a browser's, have the proxy pass the headers Accept "
+        "and Cookie",
+        {{"app", context.app->config.name}});
+  }
 }
 
 runtime::Task<void> ForwardAuth::refuse(RequestContext& context, std::string_view reason,

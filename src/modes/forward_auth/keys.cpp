@@ -16,7 +16,11 @@ gateway::ModeType mode_type() {
       gateway::app_keys("forwardAuth",
                         "An application behind NGINX, Caddy, Traefik or Envoy, which asks this gateway "
                         "whether to pass each request.") +
-      gateway::route_keys() + std::move(paths) + gateway::access_keys();
+      gateway::route_keys() + std::move(paths) + gateway::access_keys() +
+      gateway::mode_keys<ForwardAuthConfig>({config::key(
+          "extAuthzPrefixSlash", &ForwardAuthConfig::prefix_ends_with_slash, config::flag(),
+          "Says that Envoy's path prefix ends with a slash, as /api/authz/ext-authz/ does, so that "
+          "this slash is not read as a part of the client's path.")});
   return {.apps = {gateway::app_type<ForwardAuthConfig>(std::move(keys))}};
 }
 

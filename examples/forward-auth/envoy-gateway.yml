@@ -1,0 +1,31 @@
+# Envoy Gateway asks Kith about each request of the HTTPRoute `app` (ext_authz over HTTP).
+apiVersion: gateway.envoyproxy.io/v1alpha1
+kind: SecurityPolicy
+metadata: { name: kith }
+spec:
+  targetRefs: [{ group: gateway.networking.k8s.io, kind: HTTPRoute, name: app }]
+  extAuth:
+    headersToExtAuth: [accept, cookie, origin, sec-fetch-mode, x-forwarded-for, x-forwarded-proto]
+    http:
+      backendRefs: [{ name: kith, port: 80 }]
+      path: /.kith/ext-authz
+      headersToBackend: [x-user, x-email]
+---
+# The callback, and the login forms. Never /.kith/ext-authz: its response has the application's headers.
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: kith-login }
+spec:
+  parentRefs: [{ name: gateway }]
+  hostnames: [app.example.test]
+  rules:
+    - backendRefs: [{ name: kith, port: 80 }]
+      matches:
+        - path: { type: Exact, value: /oauth2/start }
+        - path: { type: Exact, value: /oauth2/sign_out }
+        - path: { type: Exact, value: /oauth2/userinfo }
+        - path: { type: Exact, value: /oauth2/callback }
+        - path: { type: Exact, value: /.kith/login }
+        - path: { type: Exact, value: /.kith/password }
+        - path: { type: Exact, value: /.kith/security }
+        - path: { type: Exact, value: /.ldap-login }

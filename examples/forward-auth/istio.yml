@@ -1,0 +1,30 @@
+# Istio's gateway asks Kith about each request (ext_authz over HTTP).
+apiVersion: install.istio.io/v1alpha1
+kind: IstioOperator
+spec:
+  meshConfig:
+    extensionProviders:
+      - name: kith
+        envoyExtAuthzHttp:
+          service: kith.default.svc.cluster.local
+          port: 80
+          pathPrefix: /.kith/ext-authz
+          includeRequestHeadersInCheck:
+            [accept, authorization, cookie, origin, sec-fetch-mode, x-forwarded-for, x-forwarded-proto]
+          headersToUpstreamOnAllow: [x-user, x-email]
+          headersToDownstreamOnAllow: [set-cookie]
+---
+apiVersion: security.istio.io/v1
+kind: AuthorizationPolicy
+metadata: { name: kith, namespace: istio-system }
+spec:
+  selector: { matchLabels: { istio: ingressgateway } }
+  action: CUSTOM
+  provider: { name: kith }
+  rules:
+    - to:
+        - operation:
+            hosts: [app.example.test, "app.example.test:*"]
+            # Route these to Kith, as the HTTPRoute in envoy-gateway.yml does. Otherwise they reach the application unchecked.
+            notPaths: [/oauth2/start, /oauth2/sign_out, /oauth2/userinfo, /oauth2/callback,
+                       /.kith/login, /.kith/password, /.kith/security, /.ldap-login]
