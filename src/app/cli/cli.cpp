@@ -10,6 +10,7 @@
 
 #include "admin/extension.h"
 #include "app/cli/cli_explain.h"
+#include "app/cli/cli_help.h"
 #include "app/cli/cli_init.h"
 #include "app/cli/cli_migrate.h"
 #include "app/cli/cli_node.h"
@@ -53,7 +54,6 @@ struct Options {
 
 // The product family writes long options with one dash.
 std::vector<std::string> with_two_dashes(std::vector<std::string> arguments) {
-  if (arguments.size() == 1 && arguments.front() == "help") return {"--help"};
   for (std::string& one : arguments) {
     for (std::string_view name : {"-config", "-secretProvider", "-verbose", "-version", "-help"}) {
       if (one == name || (one.starts_with(name) && one[name.size()] == '=')) {
@@ -780,7 +780,7 @@ int run_cli(const std::vector<std::string>& arguments, Shell& shell, const RunNo
   NodeCommands node_commands(shell, options.source, options.node);
   std::function<int()> chosen = [&] { return commands.run(options); };
   try {
-    CLI::App app("kith: a clustered identity gateway", "kith");
+    CLI::App app("kith: a clustered identity and AI gateway", "kith");
     declare(app, options, commands, node_commands, shell, chosen);
     app.add_subcommand("version", "Print the version and the commit")->callback([&] {
       chosen = [&] {
@@ -788,12 +788,15 @@ int run_cli(const std::vector<std::string>& arguments, Shell& shell, const RunNo
         return kDone;
       };
     });
+    arrange_help(app);
     try {
-      std::vector<std::string> reversed = with_two_dashes(arguments);  // CLI11 takes them from the back
-      std::reverse(reversed.begin(), reversed.end());
+      std::vector<std::string> reversed = with_two_dashes(with_help_as_option(arguments));
+      std::reverse(reversed.begin(), reversed.end());  // CLI11 takes them from the back
       app.parse(reversed);
     } catch (const CLI::ParseError& error) {
-      return app.exit(error, shell.out, shell.err) == 0 ? kDone : kUsage;
+      const int status = app.exit(error, shell.out, shell.err) == 0 ? kDone : kUsage;
+      shell.err << suggest_correction(app);
+      return status;
     }
   } catch (const CLI::Error& error) {
     shell.err << "kith: " << error.what() << '\n';
