@@ -27,6 +27,7 @@
 #include "crypto/ed25519.h"
 #include "crypto/password.h"
 #include "demo/demo.h"
+#include "platform/service_identity.h"
 #include "platform/system.h"
 #include "redis/server/keyspace.h"
 
@@ -98,7 +99,8 @@ class Commands {
   }
 
   int validate(const Options& options) {
-    Loaded loaded = load(options);
+    Loaded loaded = load_with_service_variables(options);
+    if (loaded.ok()) warn_of_service_view(options, loaded);
     if (loaded.ok()) warn_of_state_folder(options.source.config, loaded);
     if (loaded.ok()) check_version(options, loaded);
     const Compatibility level = loaded.config.gateway.compatibility;
@@ -215,9 +217,38 @@ class Commands {
     return out;
   }
 
+  bool become_like_service(const Options& options, const Loaded& loaded) const {
+    // The service's KITH_CONFIG must not choose another file than this command has read.
+    const std::string file = choose_config(options.source, shell_.around).value_or("");
+    return shell_.become_like_server && shell_.become_like_server(loaded.config.control.socket) &&
+           choose_config(options.source, shell_.around).value_or("") == file;
+  }
+
+  // A file may need variables and credentials that only the running service has.
+  Loaded load_with_service_variables(const Options& options) {
+    Loaded loaded = load(options);
+    if (loaded.ok() || !become_like_service(options, loaded)) return loaded;
+    remote_ = std::make_shared<RemoteSecrets>();
+    Loaded of_service = load(options);
+    if (of_service.problems.size() >= loaded.problems.size() && !of_service.ok()) return loaded;
+    shell_.err << "This goes by the user and the variables of the running node.\n";
+    return of_service;
+  }
+
+  // Root can read files that the service cannot.
+  void warn_of_service_view(const Options& options, Loaded& loaded) {
+    if (!become_like_service(options, loaded)) return;
+    for (config::Problem& problem : load(options).problems) {
+      if (problem.severity != config::Severity::error) continue;
+      if (loaded.config.gateway.compatibility < Compatibility::v0_4) problem.severity = config::Severity::warning;
+      problem.message.insert(0, "the running node would not start again with its user and variables: ");
+      loaded.problems.push_back(std::move(problem));
+    }
+  }
+
   // With the cluster's current version in the place of the file's shared keys.
   Loaded load_in_force(const Options& options, const std::string& socket = "") {
-    Loaded loaded = load(options);
+    Loaded loaded = load_with_service_variables(options);
     if (!loaded.ok() || loaded.config.source != Config::Source::cluster) return loaded;
     if (!socket.empty()) loaded.config.control = {.socket = socket, .is_default = false};
     const Result<std::optional<config::Overlay>> version = ask_for_current_version(loaded.config);
@@ -290,7 +321,7 @@ class Commands {
   const RunNode& run_node_;
   std::optional<crypto::Secret> input_;
   std::shared_ptr<DecidedLevel> decided_;  // from the first load on
-  const std::shared_ptr<RemoteSecrets> remote_ = std::make_shared<RemoteSecrets>();
+  std::shared_ptr<RemoteSecrets> remote_ = std::make_shared<RemoteSecrets>();
 };
 
 // The options that say which configuration: of the program, so that they may stand before a command too.
@@ -819,7 +850,8 @@ int run_cli(int argc, char** argv, const RunNode& run_node) {
               system_surroundings(files),
               ask_node,
               listen_to_node,
-              StateFolder::check};
+              StateFolder::check,
+              platform::become_like_server};
   return run_cli(std::vector<std::string>(argv + 1, argv + argc), shell, run_node);
 }
 

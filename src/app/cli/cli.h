@@ -35,6 +35,8 @@ struct Shell {
   ListenToNode listen_to_node;
   // Why a node could not write to the state folder of this path. Empty: nobody looks.
   std::function<Result<void>(const std::string& state_path)> check_state_folder{};
+  // As platform::become_like_server. Empty: a command goes by its own user and variables.
+  std::function<bool(const std::string& socket)> become_like_server{};
 };
 
 int run_cli(const std::vector<std::string>& arguments, Shell& shell, const RunNode& run_node);

@@ -1,0 +1,13 @@
+// Lets a command see files and variables as a running service does, which the operator's shell does not.
+#pragma once
+
+#include <string>
+
+namespace kith::platform {
+
+// Makes this process like the one that serves the local socket. It gets those of the server's variables that
+// it lacks. As root it first becomes the server's user for good, since a variable can name a program to run.
+// Returns whether anything has changed. Call it while the process has one thread.
+bool become_like_server(const std::string& socket);
+
+}  // namespace kith::platform
