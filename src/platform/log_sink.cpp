@@ -16,6 +16,7 @@
 #include <cerrno>
 #include <chrono>
 #include <climits>
+#include <cstdlib>
 #include <functional>
 #include <mutex>
 #include <vector>
@@ -90,6 +91,14 @@ class DescriptorSink final : public spdlog::sinks::base_sink<std::mutex> {
 
 constexpr size_t kMaxWaiting = 32 << 10;  // bytes of lines that wait until a loop rests
 
+// systemd names its stream by device and inode, since a child with another output inherits the variable.
+bool is_journal_stream(int descriptor) {
+  const char* stream = std::getenv("JOURNAL_STREAM");
+  struct stat about {};
+  return stream != nullptr && fstat(descriptor, &about) == 0 &&
+         std::to_string(about.st_dev) + ":" + std::to_string(about.st_ino) == stream;
+}
+
 // How lines are written.
 struct Style {
   explicit Style(const LoggerConfig& from)
@@ -104,7 +113,8 @@ class LineSink final : public LineLog, public std::enable_shared_from_this<LineS
       : out_(std::make_unique<DescriptorSink>(descriptor, [this](size_t count) {
           const Field lost[] = {Field("count", count)};
           return format(Level::warn, "log", "lines were lost: nobody reads them", lost);
-        })) {
+        })),
+        is_journal_(is_journal_stream(descriptor)) {
     LineSink::change(config);
   }
 
@@ -121,7 +131,9 @@ class LineSink final : public LineLog, public std::enable_shared_from_this<LineS
     if (!enabled(level)) return;
     if (level >= Level::warn) {
       flush();
-      give(format(level, component, message, fields));
+      // The journal takes this prefix for the line's priority, and removes it (sd-daemon(3)).
+      const char* priority = level == Level::error ? "<3>" : "<4>";
+      give((is_journal_ ? priority : "") + format(level, component, message, fields));
       return;
     }
     Waiting& waiting = waiting_here();
@@ -195,6 +207,7 @@ class LineSink final : public LineLog, public std::enable_shared_from_this<LineS
   std::mutex mutex_;
   std::atomic<const Style*> style_{nullptr};
   std::unique_ptr<spdlog::sinks::sink> out_;
+  const bool is_journal_;
 };
 
 }  // namespace

@@ -51,3 +51,13 @@ class Service(ProcessTest):
             done = self.kith("validate", KITH_COMPATIBILITY=level, **env)
             self.assertEqual(done.returncode, status, done.stdout)
             self.assertRegex(done.stdout, "would not start again.*secrets.yaml")
+
+    def test_warnings_have_a_priority_in_the_journal_and_nowhere_else(self):
+        self.run_.path("secrets.yaml", "secrets: {release: one}", 0o600)
+        node = self.start(program(), JOURNAL_STREAM="0:0")
+        node.stop()
+        self.assertNotIn("<4>", node.log_text())
+        as_journal = 'JOURNAL_STREAM=$(stat -L -c %d:%i /proc/$$/fd/1) exec "$@"'
+        node = self.start("sh", "-c", as_journal, "sh", program())
+        self.assertRegex(node.log_text(), "(?m)^<4>.*there are no applications")
+        self.assertNotRegex(node.log_text(), "(?m)^<.>.*level=info")
