@@ -28,9 +28,9 @@ Result<json::object> read_version_file(Shell& shell, const std::string& file) {
     if (!content) shell.err << "warning: " << content.error().message() << '\n';
     return content;
   };
-  (void)load_config(text, file, around, nullptr);
+  const Loaded loaded = load_config(text, file, around, nullptr);
   json::object body;
-  body["text"] = config::as_utf8(text);
+  body["text"] = config::as_utf8(loaded.config.text.reveal_text());
   body["files"] = std::move(files);
   return body;
 }

@@ -7,9 +7,12 @@
 #include "app/configuration/cluster_changes.h"
 #include "app/configuration/compatibility.h"
 #include "app/configuration/control_plane_config.h"
+#include "app/configuration/includes.h"
 #include "app/configuration/keys.h"
 #include "base/text.h"
+#include "config/tree_json.h"
 #include "config/typing.h"
+#include "config/yaml_text.h"
 #include "crypto/hash.h"
 #include "telemetry/keys.h"
 
@@ -51,6 +54,16 @@ config::Surroundings noting_documents(config::Surroundings around, std::set<std:
   return around;
 }
 
+// Later loads read this text, so it has to keep the limits of one file.
+crypto::Secret merged_text(std::string_view of_file, const config::Node& root, const std::string& file, config::Problems& problems) {
+  std::string text = config::to_yaml(config::json_of_tree(root));
+  // The first line of `kith config get` says which version a file is based on.
+  if (of_file.starts_with("\xEF\xBB\xBF")) of_file.remove_prefix(3);
+  if (of_file.starts_with("# ")) text.insert(0, "\n").insert(0, of_file.substr(0, of_file.find_first_of("\r\n")));
+  (void)config::parse_yaml(text, file + " with its included files", problems);
+  return crypto::Secret(std::string_view(text));
+}
+
 }  // namespace
 
 Loaded load_config(std::string_view text, const std::string& file, const config::Surroundings& given,
@@ -59,6 +72,12 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
   std::set<std::string> documents;
   config::Surroundings around = noting_documents(given, documents);
   config::YamlDocument document = config::parse_yaml(text, file, loaded.problems);
+  Includes includes(file, text, around, loaded.problems);
+  loaded.config.text = crypto::Secret(text);
+  if (document.complete && includes.merge_into(document.root)) {
+    // A text that lacks a file must never become a version. With the key left in it, every node refuses it.
+    if (loaded.ok()) loaded.config.text = merged_text(text, document.root, file, loaded.problems);
+  }
   if (document.complete && document.root.kind == config::Node::Kind::null) {
     loaded.problems.push_back(
         {config::Severity::error, file, {1, 1}, "", "the configuration is empty", "", "", ""});
@@ -103,6 +122,7 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
                     [](const auto& one) { return one.type == redis::CacheConfig::Type::cluster; });
     }
   }
+  includes.locate_problems();
   config::explain_saving(text, file, loaded.problems);
   config::sort_by_place(loaded.problems);
   return loaded;

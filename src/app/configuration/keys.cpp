@@ -7,6 +7,7 @@
 #include "admin/failovers.h"
 #include "admin/keys.h"
 #include "app/configuration/compatibility.h"
+#include "app/configuration/includes.h"
 #include "base/text.h"
 #include "cluster/keys.h"
 #include "gateway/assertion/keys.h"
@@ -26,6 +27,21 @@ namespace kith::app {
 using namespace config;
 
 namespace {
+
+// Includes takes the key away before the decoding, so it is met only in a version.
+config::Key<Config> include_key() {
+  const config::Shape file{config::Shape::Kind::text, "a file, or a pattern such as apps/*.yaml"};
+  return {config::Property{kIncludeKey,
+                           "Further files with the same keys as this one. Their lists are joined, and their "
+                           "maps are merged.",
+                           {config::Shape::Kind::list, "a list of files", {}, 0, 0, {}, {file}}},
+          [](config::Reader& reader, const config::Node&, Config&) {
+            reader.error_at(kIncludeKey,
+                            "its files have not been read: check them with `kith validate -c FILE`, and send "
+                            "them with `kith config apply FILE`");
+          },
+          [](const Config&) { return std::nullopt; }};
+}
 
 constexpr const char* kClustersFeature = "experimental.clusters";
 constexpr int64_t kMaxWorkers = 1024;
@@ -208,7 +224,7 @@ Keys<Config> make_top_keys(const std::vector<gateway::ModeType>& modes) {
       unsupported<Config>("listenAddress", "the old form of http.address; `kith config migrate` converts it"),
       unsupported<Config>("attrproviders",
                           "the old form of an app's attrProviders; `kith config migrate` converts it"),
-      unsupported<Config>("include", "including other files"),
+      include_key(),
   };
   return std::move(keys) + std::move(missing);
 }

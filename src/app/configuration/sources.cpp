@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "app/configuration/control_plane_config.h"
+#include "app/configuration/includes.h"
 #include "app/secrets/mounted_secrets.h"
 #include "base/text.h"
 #include "http/keys.h"
@@ -198,7 +199,6 @@ Loaded load_from_sources(const SourceOptions& options, config::Surroundings arou
       !secrets && remote != nullptr && remote->is_open() ? remote : secrets.get();
   loaded = load_config(*text, *file == "-" ? "stdin" : shown, around, provider);
   loaded.problems.insert(loaded.problems.begin(), of_provider.begin(), of_provider.end());
-  loaded.config.text = crypto::Secret(std::string_view(*text));
   apply_environment(loaded, options, around);
   ControlConfig& control = loaded.config.control;
   // Without a file the socket is named after the database, which is the node's own.
@@ -247,7 +247,9 @@ std::function<std::string()> watch_config_file(const SourceOptions& options,
   const auto file = choose_config(options, around);
   if (!around.stamp || !file || file->empty() || *file == "-") return nullptr;
   if (!is_on("KITH_RELOAD_CONFIG") && !is_on("MAVERICS_RELOAD_CONFIG")) return nullptr;
-  return [stamp = around.stamp, path = *file] { return stamp(path); };
+  config::Surroundings beside_file = around;
+  beside_file.directory = folder_of(*file);
+  return watch_with_includes(*file, std::move(beside_file));
 }
 
 config::Surroundings system_surroundings(runtime::Files& files) {

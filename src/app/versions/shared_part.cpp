@@ -6,7 +6,7 @@
 
 #include "app/configuration/keys.h"
 #include "base/text.h"
-#include "config/typing.h"
+#include "config/tree_json.h"
 #include "crypto/hash.h"
 
 namespace kith::app {
@@ -67,20 +67,6 @@ void add_own_keys(config::Node own, config::Node& map) {
   }
 }
 
-json::value json_of_tree(const config::Node& node) {
-  if (node.kind == config::Node::Kind::null) return nullptr;
-  if (node.kind == config::Node::Kind::scalar) return json::value(config::as_utf8(node.text));
-  if (node.kind == config::Node::Kind::list) {
-    json::array items;
-    for (const config::Node& item : node.items) items.push_back(json_of_tree(item));
-    return json::value(std::move(items));
-  }
-  json::object members;
-  for (const config::Entry& entry : node.entries)
-    members[config::as_utf8(entry.key)] = json_of_tree(entry.value);
-  return json::value(std::move(members));
-}
-
 config::Node tree_of_json(const json::value& value) {
   config::Node node;
   if (value.is_object()) {
@@ -107,7 +93,7 @@ Result<json::object> part_of_text(std::string_view text, config::Node SplitKeys:
   if (errors.empty() && document.root.kind != config::Node::Kind::map) errors = "\nexpected a map of keys";
   if (!errors.empty()) return Error(Code::invalid, "the configuration is not valid" + errors, Side::config);
   const SplitKeys parts = split_keys(document.root, config_codec().shape, "");
-  json::value made = json_of_tree(parts.*part);
+  json::value made = config::json_of_tree(parts.*part);
   return json::object(std::move(made.get_object()));
 }
 
