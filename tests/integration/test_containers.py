@@ -53,6 +53,66 @@ class Chart(ProcessTest):
     def get(self, group, kind, name):
         return self.api.call(f"/{'apis' if '/' in group else 'api'}/{group}/namespaces/edge/{kind}/{name}")
 
+    def config(self, name):
+        return self.get("apps/v1", "statefulsets", name)["spec"]["template"]["metadata"]["annotations"]["kith/config"]
+
+    def test_a_rollback_brings_the_configuration_back_and_no_replaced_key(self):
+        self.install("back", {"config": {"version": "first"}})
+        secret = self.get("v1", "secrets", "back-kith")
+        secret["data"]["master-key"] = replaced = base64.b64encode(new_psk().encode()).decode()
+        self.api.call("/api/v1/namespaces/edge/secrets/back-kith", secret, "PUT")
+        self.install("back", {"config": {"version": "second"}})
+        self.assertNotIn(replaced, self.api.helm("get", "all", "-n", "edge", "back"))
+        self.api.helm("rollback", "-n", "edge", "back", 1)
+        self.assertIn("version: first", self.config("back-kith"))
+        self.api.helm("uninstall", "-n", "edge", "back")
+        self.install("back", {})
+        self.assertEqual(self.get("v1", "secrets", "back-kith")["data"], secret["data"])
+
+    def test_an_installation_of_release_0_3_0_keeps_its_keys_and_its_pods(self):
+        archive = self.run_.dir / "chart.tgz"
+        run_tool(["git", "-C", PACKAGING.parent, "archive", "-o", archive, "8335f0d5:packaging/helm"])
+        self.api.helm("install", "-n", "edge", "released", archive, "--set", "image.tag=one")
+        keys = self.get("v1", "secrets", "released-kith")["data"]
+        pod = self.get("apps/v1", "statefulsets", "released-kith")["spec"]["template"]["spec"]
+        upgrade = ["upgrade", "-n", "edge", "released", PACKAGING / "helm/kith", "--reuse-values", "--set"]
+        self.api.helm(*upgrade, "secrets.extra.corp=x")
+        self.assertEqual(self.get("v1", "secrets", "released-kith")["data"], {**keys, "corp": "eA=="})
+        self.assertEqual(self.get("apps/v1", "statefulsets", "released-kith")["spec"]["template"]["spec"], pod)
+        self.assertRaisesRegex(Failure, "loses its volumes", self.api.helm, *upgrade, "fullnameOverride=other")
+
+    def test_it_takes_the_customary_values(self):
+        sidecar = {"name": "agent", "image": "agent"}
+        values = {
+            "fullnameOverride": "gate",
+            "commonLabels": {"team": "a"},
+            "serviceAccount": {"create": False, "name": "mine"},
+            "priorityClassName": "high",
+            "minReadySeconds": 5,
+            "initContainers": [{**sidecar, "name": "first"}],
+            "extraContainers": [sidecar],
+            "envFrom": [{"secretRef": {"name": "more"}}],
+            "livenessProbe": {"periodSeconds": 30},
+            "service": {"type": "LoadBalancer", "loadBalancerSourceRanges": ["192.0.2.0/24"], "nodePort": 30080},
+            "podDisruptionBudget": {"minAvailable": 2},
+            "extraObjects": [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "{{ .Release.Name }}-x"}}],
+        }
+        self.install("open", values)
+        stateful = self.get("apps/v1", "statefulsets", "gate")
+        self.assertEqual((stateful["metadata"]["labels"]["team"], stateful["spec"]["minReadySeconds"]), ("a", 5))
+        pod = stateful["spec"]["template"]["spec"]
+        self.assertEqual((pod["serviceAccountName"], pod["priorityClassName"]), ("mine", "high"))
+        self.assertEqual([one["name"] for one in pod["initContainers"] + pod["containers"]], ["first", "kith", "agent"])
+        self.assertEqual(pod["containers"][0]["envFrom"], values["envFrom"])
+        probe = pod["containers"][0]["livenessProbe"]
+        self.assertEqual((probe["httpGet"]["path"], probe["periodSeconds"], probe["timeoutSeconds"]), ("/livez", 30, 5))
+        service = self.get("v1", "services", "gate")["spec"]
+        self.assertEqual(
+            (service["loadBalancerSourceRanges"], service["ports"][0]["nodePort"]), (["192.0.2.0/24"], 30080)
+        )
+        self.assertEqual(self.get("policy/v1", "poddisruptionbudgets", "gate")["spec"]["minAvailable"], 2)
+        self.assertEqual(self.get("v1", "configmaps", "open-x")["kind"], "ConfigMap")
+
     def test_it_installs_admits_a_restricted_pod_and_keeps_its_keys_at_an_upgrade(self):
         self.install("one", {"serviceMonitor": {"enabled": True, "labels": {"release": "prometheus"}}})
         stateful = self.get("apps/v1", "statefulsets", "one-kith")["spec"]
@@ -78,7 +138,7 @@ class Chart(ProcessTest):
         keys = self.get("v1", "secrets", "one-kith")["data"]
         for name, value in keys.items():
             self.run_.path(name, base64.b64decode(value).decode())
-        config = self.get("v1", "configmaps", "one-kith")["data"]["kith.yaml"]
+        config = self.config("one-kith")
         env = {"POD_IP": "10.1.2.3", "KITH_SECRET_PROVIDER": f"credentials://{self.run_.dir}"}
         self.assertEqual(run_tool([program(), "validate", "-c", "-"], config, env=env), "configuration is valid\n")
         self.assertEqual(len(set(keys.values())), 3)
@@ -140,7 +200,7 @@ class Chart(ProcessTest):
             self.assertIn({"ports": [{"port": port, "protocol": "TCP"}], "from": [{"podSelector": {}}]}, admitted)
         for name, value in self.get("v1", "secrets", "more-kith")["data"].items():
             self.run_.path(name, base64.b64decode(value).decode())
-        config = self.get("v1", "configmaps", "more-kith")["data"]["kith.yaml"]
+        config = self.config("more-kith")
         env = {"POD_IP": "10.1.2.3", "KITH_SECRET_PROVIDER": f"credentials://{self.run_.dir}"}
         shown = json.loads(run_tool([program(), "config", "show", "-o", "json", "-c", "-"], config, env=env))
         self.assertIs(shown["http"]["routing"]["enabled"], True)
@@ -207,7 +267,7 @@ class Chart(ProcessTest):
         for key, value in self.get("v1", "secrets", "kith")["data"].items():
             (folders["secrets"] / key).write_bytes(base64.b64decode(value))
         config = folders["config"] / "kith.yaml"
-        config.write_text(below_root(self.get("v1", "configmaps", "kith")["data"]["kith.yaml"]))
+        config.write_text(below_root(self.config("kith")))
         fields = {"metadata.name": name, "status.podIP": ip}
         env = {
             one["name"]: below_root(one["value"])
@@ -260,3 +320,8 @@ class Values(ProcessTest):
         self.assertIn(
             "StatefulSet", self.render({"leftover": 1, "env": [{"name": "KITH_COMPATIBILITY", "value": "0.2"}]})
         )
+
+    def test_an_http_route_leads_to_the_service_without_a_timeout(self):
+        self.assertRaisesRegex(Failure, "needs a Gateway", self.render, {"httpRoute": {"enabled": True}})
+        text = self.render({"httpRoute": {"enabled": True, "parentRefs": [{"name": "edge"}]}})
+        self.assertIn('{"backendRefs":[{"name":"kith","port":80}],"timeouts":{"request":"0s"}}', text)

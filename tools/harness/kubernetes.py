@@ -3,7 +3,7 @@
 import json
 import ssl
 import urllib.request
-from typing import Any
+from typing import Any, Optional
 
 from .peers import conda_package
 from .process import Run, run_tool, wait_until
@@ -50,10 +50,12 @@ class ApiServer:
         except OSError:
             return False
 
-    def call(self, path: str, body: Any = None) -> Any:
-        """GET, or POST with a body. A status of 400 or above raises urllib's HTTPError."""
+    def call(self, path: str, body: Any = None, method: Optional[str] = None) -> Any:
+        """By default GET, or POST with a body. A status of 400 or above raises urllib's HTTPError."""
         headers = {"Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"}
-        request = urllib.request.Request(self.url + path, json.dumps(body).encode() if body else None, headers)
+        request = urllib.request.Request(
+            self.url + path, json.dumps(body).encode() if body else None, headers, method=method
+        )
         context = ssl.create_default_context(cafile=self.authority)
         with urllib.request.urlopen(request, timeout=60, context=context) as response:
             return json.load(response)

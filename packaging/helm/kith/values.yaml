@@ -2,6 +2,11 @@
 
 replicaCount: 3
 
+# Set these at the installation only: under another name the pods get new volumes and keys.
+nameOverride: ""
+fullnameOverride: ""
+commonLabels: {}
+
 image:
   repository: kith # build it from the Dockerfile and push it to your registry
   tag: "" # the default is the chart's appVersion
@@ -14,13 +19,16 @@ imagePullSecrets: []
 config: {}
 # Merged over the chart's entry of `clusters`, such as failover or admission.
 cluster: {}
+# true: each pod carries the configuration that it was made with, so a bad one reaches no running pod.
+# false: all pods read one ConfigMap. The default is true at level 0.4, for a configuration below 200 kB.
+configInPod: null
 
 secrets:
   # A Secret of yours with the keys master-key, mesh-key and journal-key (each from `kith keygen psk`), and
   # any others that `config` refers to as <name>. Without one the chart generates the three keys. It keeps them at
   # an upgrade by looking them up, which `helm template` and Argo CD cannot do.
   existingSecret: ""
-  # More keys for the generated Secret.
+  # More keys for the generated Secret. A key that you remove here stays in the Secret.
   extra: {}
   # The URL of another secret provider, such as Vault, in place of a Secret.
   provider: ""
@@ -28,6 +36,21 @@ secrets:
 env: []
 extraVolumes: []
 extraVolumeMounts: []
+extraArgs: []
+extraContainers: []
+# Further manifests, as objects or texts. They are rendered as templates.
+extraObjects: []
+
+# These values are copied to the fields of the same names:
+#   the StatefulSet: updateStrategy, minReadySeconds, revisionHistoryLimit, persistentVolumeClaimRetentionPolicy
+#   the pods: initContainers, priorityClassName, runtimeClassName, schedulerName, hostAliases, dnsPolicy, dnsConfig,
+#     topologySpreadConstraints
+#   Kith's container: envFrom, lifecycle
+
+# Merged over the chart's probes.
+startupProbe: {}
+readinessProbe: {}
+livenessProbe: {}
 
 clusterDomain: cluster.local
 ipFamily: IPv4 # of the pods' first address: IPv4 or IPv6
@@ -42,9 +65,12 @@ ports:
   # ldap: 1389
   # redis: 6379
 
+# It also takes nodePort, appProtocol, clusterIP, externalIPs, externalTrafficPolicy, internalTrafficPolicy, ipFamilies,
+# ipFamilyPolicy, loadBalancerClass, loadBalancerIP, loadBalancerSourceRanges, sessionAffinity and trafficDistribution.
 service:
   type: ClusterIP
   port: 80
+  labels: {}
   annotations: {}
 
 # It leads all paths of these hosts to the Service. Add the controller to config.http.trustedProxies.
@@ -55,6 +81,16 @@ ingress:
   hosts: []
   tls: [] # as in an Ingress: hosts and secretName
 
+# The same for the Gateway API. A rule without backendRefs leads to the Service.
+httpRoute:
+  enabled: false
+  annotations: {}
+  parentRefs: [] # such as [{name: my-gateway}]
+  hostnames: []
+  rules:
+    - timeouts: { request: 0s } # Envoy's default would cut streams after 15 s
+
+# It also takes accessModes, labels and annotations.
 persistence:
   enabled: true # without it a pod that is replaced gets its state from the others
   size: 2Gi
@@ -70,7 +106,7 @@ terminationGracePeriodSeconds: 35 # longer than http.drain.delay and http.drain.
 
 podDisruptionBudget:
   enabled: true
-  maxUnavailable: 1
+  maxUnavailable: 1 # or minAvailable
 
 # DoNotSchedule makes the spread over zones and machines a requirement.
 whenUnsatisfiable: ScheduleAnyway
@@ -87,6 +123,7 @@ networkPolicy:
     - podSelector: {}
   extraIngress: []
 
+# It also takes scrapeTimeout, relabelings and metricRelabelings.
 serviceMonitor:
   enabled: false # needs the Prometheus Operator
   interval: 30s
@@ -94,9 +131,12 @@ serviceMonitor:
   tlsConfig: {} # the operator's, such as ca and serverName, where config.admin.tls is set
 
 serviceAccount:
+  create: true
+  name: ""
   annotations: {}
   automountToken: false # Vault's Kubernetes login needs the token
 
+statefulSetAnnotations: {}
 podAnnotations: {}
 podLabels: {}
 nodeSelector: {}

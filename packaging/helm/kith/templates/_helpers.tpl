@@ -1,6 +1,11 @@
 {{/* At most 52 characters: a StatefulSet appends a hash to it for a label of at most 63. */}}
 {{- define "kith.name" -}}
-{{- ternary .Release.Name (printf "%s-kith" .Release.Name) (contains "kith" .Release.Name) | trunc 52 | trimSuffix "-" -}}
+{{- $names := pick .Values "nameOverride" "fullnameOverride" -}}
+{{- /* The chart of 0.2.0 ignored these values, and another name would leave the volumes behind. */ -}}
+{{- if has (dict "name" "KITH_COMPATIBILITY" "value" "0.2") (.Values.env | default list) }}{{ $names = dict }}{{ end -}}
+{{- $chart := $names.nameOverride | default "kith" -}}
+{{- $usual := ternary .Release.Name (printf "%s-%s" .Release.Name $chart) (contains $chart .Release.Name) -}}
+{{- $names.fullnameOverride | default $usual | trunc 52 | trimSuffix "-" -}}
 {{- end -}}
 
 {{- define "kith.selector" -}}
@@ -13,6 +18,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- with .Values.commonLabels }}{{ toYaml . | nindent 0 }}{{ end }}
 {{- end -}}
 
 {{- define "kith.metadata" -}}
@@ -37,6 +43,34 @@ the release as the volumes do. `helm template` takes every upgrade for an instal
 {{- else if and .Release.IsInstall (not (or $secrets.existingSecret $secrets.provider (hasKey $secrets.extra "mesh-key"))) -}}
 0.4
 {{- end -}}
+{{- end -}}
+
+{{/* The level that the pods will be told, or nothing. */}}
+{{- define "kith.level" -}}
+{{- $level := include "kith.installedLevel" . -}}
+{{- range .Values.env }}{{ if eq .name "KITH_COMPATIBILITY" }}{{ $level = .value }}{{ end }}{{ end -}}
+{{ .Values.config.compatibility | default $level }}
+{{- end -}}
+
+{{/* Not empty where the configuration is an annotation of the pods, of which Kubernetes takes 256 KiB in all. */}}
+{{- define "kith.hasConfigInPod" -}}
+{{- if kindIs "bool" .Values.configInPod -}}
+{{- if .Values.configInPod }}true{{ end -}}
+{{- else if and (eq (include "kith.level" .) "0.4") (lt (len (include "kith.config" .)) 200000) -}}
+true
+{{- end -}}
+{{- end -}}
+
+{{- define "kith.serviceAccountName" -}}
+{{- .Values.serviceAccount.name | default (ternary (include "kith.name" .) "default" (dig "create" true .Values.serviceAccount)) -}}
+{{- end -}}
+
+{{/* A probe of ours, with the given fields over it. A given handler replaces ours. */}}
+{{- define "kith.probe" -}}
+{{- $given := .given | default dict -}}
+{{- $handler := dict "httpGet" (dict "path" .path "port" "admin" "scheme" .scheme) -}}
+{{- if pick $given "exec" "tcpSocket" "grpc" }}{{ $handler = dict }}{{ end -}}
+{{ mustMergeOverwrite $handler (.times | fromYaml) $given | toJson }}
 {{- end -}}
 
 {{/* A number in a values file is a float, which would be printed with an exponent. */}}

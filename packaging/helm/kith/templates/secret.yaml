@@ -1,22 +1,38 @@
+{{- /*
+`helm rollback` applies an earlier manifest, and would bring a replaced key back. So a Secret with generated keys is
+a hook, which no rollback runs. The hook is rendered only when the Secret lacks something, and it keeps what is there.
+*/ -}}
 {{- if not (or .Values.secrets.existingSecret .Values.secrets.provider) }}
-{{- $former := (lookup "v1" "Secret" .Release.Namespace (include "kith.name" .)).data | default dict }}
+{{- $former := lookup "v1" "Secret" .Release.Namespace (include "kith.name" .) }}
+{{- $formerData := $former.data | default dict }}
+{{- $data := dict }}
+{{- range $name, $value := .Values.secrets.extra }}{{ $_ := set $data $name ($value | b64enc) }}{{ end }}
+{{- $generated := dict }}
+{{- range list "master-key" "mesh-key" "journal-key" }}
+{{- if not (hasKey $data .) }}{{ $_ := set $generated . (randBytes 48 | sha256sum | b64enc) }}{{ end }}
+{{- end }}
+{{- /* The volumes outlive the release, and cannot be read without these keys. */}}
+{{- $annotations := dict "helm.sh/resource-policy" "keep" }}
+{{- with include "kith.installedLevel" . }}{{ $_ := set $annotations "kith/compatibility" . }}{{ end }}
+{{- $labels := include "kith.labels" . | fromYaml }}
+{{- if $generated }}
+{{- if and $former (ne (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $former) .Release.Name) }}
+{{- fail (printf "the Secret %s is not of this release: name it in secrets.existingSecret" $former.metadata.name) }}
+{{- end }}
+{{- $data = mergeOverwrite $generated $formerData $data }}
+{{- $owner := dict "meta.helm.sh/release-name" .Release.Name "meta.helm.sh/release-namespace" .Release.Namespace }}
+{{- $annotations = merge $annotations $owner (dict "helm.sh/hook" "pre-install,pre-upgrade") (dig "metadata" "annotations" dict $former) }}
+{{- $labels = merge $labels (dig "metadata" "labels" dict $former) }}
+{{- end }}
+{{- if not (and $generated (deepEqual $data $formerData)) }}
 apiVersion: v1
 kind: Secret
-metadata: {{- include "kith.metadata" . | nindent 2 }}
-  annotations:
-    # The volumes outlive the release, and cannot be read without these keys.
-    helm.sh/resource-policy: keep
-    {{- with include "kith.installedLevel" . }}
-    kith/compatibility: {{ . | quote }}
-    {{- end }}
+metadata:
+  name: {{ include "kith.name" . }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- toYaml $labels | nindent 4 }}
+  annotations: {{- toYaml $annotations | nindent 4 }}
 type: Opaque
-data:
-  {{- range $name := list "master-key" "mesh-key" "journal-key" }}
-  {{- if not (hasKey $.Values.secrets.extra $name) }}
-  {{ $name }}: {{ get $former $name | default (randBytes 48 | sha256sum | b64enc) | quote }}
-  {{- end }}
-  {{- end }}
-  {{- range $name, $value := .Values.secrets.extra }}
-  {{ $name | quote }}: {{ $value | b64enc | quote }}
-  {{- end }}
+data: {{- toYaml $data | nindent 2 }}
+{{- end }}
 {{- end }}

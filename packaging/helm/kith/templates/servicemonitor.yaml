@@ -12,6 +12,7 @@ spec:
     - port: admin
       interval: {{ .Values.serviceMonitor.interval }}
       scheme: {{ include "kith.adminScheme" . | lower }}
+      {{- with pick .Values.serviceMonitor "scrapeTimeout" "relabelings" "metricRelabelings" }}{{ toYaml . | nindent 6 }}{{ end }}
       {{- with .Values.serviceMonitor.tlsConfig }}
       tlsConfig: {{- toYaml . | nindent 8 }}
       {{- end }}

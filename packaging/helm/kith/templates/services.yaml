@@ -1,12 +1,17 @@
 apiVersion: v1
 kind: Service
 metadata: {{- include "kith.metadata" . | nindent 2 }}
+    {{- with .Values.service.labels }}{{ toYaml . | nindent 4 }}{{ end }}
   annotations: {{- toYaml .Values.service.annotations | nindent 4 }}
 spec:
-  type: {{ .Values.service.type }}
+  {{- pick .Values.service "type" "clusterIP" "externalIPs" "externalTrafficPolicy" "internalTrafficPolicy" "ipFamilies" "ipFamilyPolicy"
+        "loadBalancerClass" "loadBalancerIP" "loadBalancerSourceRanges" "sessionAffinity" "trafficDistribution" | toYaml | nindent 2 }}
   selector: {{- include "kith.selector" . | nindent 4 }}
   ports:
-    - { name: http, port: {{ .Values.service.port }}, targetPort: http }
+    - name: http
+      port: {{ .Values.service.port }}
+      targetPort: http
+      {{- with pick .Values.service "nodePort" "appProtocol" }}{{ toYaml . | nindent 6 }}{{ end }}
 ---
 # Its SRV records are the cluster's seeds. A node becomes ready only after it has looked for the others, so unready
 # pods are published too.

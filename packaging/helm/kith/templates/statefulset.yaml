@@ -6,14 +6,24 @@
 {{- $level := include "kith.installedLevel" . -}}
 {{- if hasKey .Values.config "compatibility" }}{{ $level = "" }}{{ end -}}
 {{- range .Values.env }}{{ if eq .name "KITH_COMPATIBILITY" }}{{ $level = "" }}{{ end }}{{ end -}}
+{{- $usual := include "kith.name" (dict "Values" dict "Release" .Release) -}}
+{{- if and .Release.IsUpgrade (ne $usual (include "kith.name" .)) (lookup "apps/v1" "StatefulSet" .Release.Namespace $usual) -}}
+{{- fail (printf "this release runs as %s: remove nameOverride and fullnameOverride, or it loses its volumes" $usual) -}}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "kith.metadata" . | nindent 2 }}
+  {{- with .Values.statefulSetAnnotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
   serviceName: {{ include "kith.name" . }}-members
   replicas: {{ .Values.replicaCount }}
   # After a full stop each node waits for the members that its journal names, so they must start together.
   podManagementPolicy: Parallel
+  {{- with pick .Values "updateStrategy" "minReadySeconds" "revisionHistoryLimit" "persistentVolumeClaimRetentionPolicy" }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
   selector:
     matchLabels: {{- include "kith.selector" . | nindent 6 }}
   template:
@@ -22,9 +32,16 @@ spec:
         {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations:
         checksum/config: {{ include "kith.config" . | sha256sum | quote }}
+        {{- if include "kith.hasConfigInPod" . }}
+        kith/config: |
+          {{- include "kith.config" . | nindent 10 }}
+        {{- end }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
-      serviceAccountName: {{ include "kith.name" . }}
+      serviceAccountName: {{ include "kith.serviceAccountName" . }}
+      {{- with pick .Values "initContainers" "priorityClassName" "runtimeClassName" "schedulerName" "hostAliases" "dnsPolicy" "dnsConfig" }}
+      {{- toYaml . | nindent 6 }}
+      {{- end }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
@@ -33,6 +50,7 @@ spec:
       tolerations: {{- toYaml .Values.tolerations | nindent 8 }}
       affinity: {{- toYaml .Values.affinity | nindent 8 }}
       topologySpreadConstraints:
+        {{- with .Values.topologySpreadConstraints }}{{ toYaml . | nindent 8 }}{{ else }}
         {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
         - topologyKey: {{ . }}
           maxSkew: 1
@@ -40,11 +58,15 @@ spec:
           labelSelector:
             matchLabels: {{- include "kith.selector" $ | nindent 14 }}
         {{- end }}
+        {{- end }}
       containers:
         - name: kith
           image: {{ include "kith.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          args: [run]
+          args: {{ concat (list "run") (.Values.extraArgs | default list) | toJson }}
+          {{- with pick .Values "envFrom" "lifecycle" }}
+          {{- toYaml . | nindent 10 }}
+          {{- end }}
           env:
             - name: KITH_NODE_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -61,19 +83,12 @@ spec:
             {{- range $name, $port := .Values.ports }}
             - { name: {{ $name }}, containerPort: {{ $port }} }
             {{- end }}
-          startupProbe:
-            httpGet: { path: /startupz, port: admin, scheme: {{ $scheme }} }
-            periodSeconds: 1
-            failureThreshold: 300
-          readinessProbe:
-            httpGet: { path: {{ $ready | quote }}, port: admin, scheme: {{ $scheme }} }
-            periodSeconds: 2
-            timeoutSeconds: 2
-            failureThreshold: 2
-          livenessProbe:
-            httpGet: { path: /livez, port: admin, scheme: {{ $scheme }} }
-            periodSeconds: 10
-            timeoutSeconds: 5
+          startupProbe: {{ include "kith.probe" (dict "given" .Values.startupProbe "path" "/startupz" "scheme" $scheme
+            "times" "{periodSeconds: 1, failureThreshold: 300}") }}
+          readinessProbe: {{ include "kith.probe" (dict "given" .Values.readinessProbe "path" $ready "scheme" $scheme
+            "times" "{periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 2}") }}
+          livenessProbe: {{ include "kith.probe" (dict "given" .Values.livenessProbe "path" "/livez" "scheme" $scheme
+            "times" "{periodSeconds: 10, timeoutSeconds: 5}") }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext: {{- toYaml .Values.securityContext | nindent 12 }}
           volumeMounts:
@@ -84,9 +99,15 @@ spec:
             - { name: secrets, mountPath: /etc/kith-secrets, readOnly: true }
             {{- end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+        {{- with .Values.extraContainers }}{{ toYaml . | nindent 8 }}{{ end }}
       volumes:
         - name: config
+          {{- if include "kith.hasConfigInPod" . }}
+          downwardAPI:
+            items: [{ path: kith.yaml, fieldRef: { fieldPath: "metadata.annotations['kith/config']" } }]
+          {{- else }}
           configMap: { name: {{ include "kith.name" . }} }
+          {{- end }}
         - name: run
           emptyDir: { medium: Memory, sizeLimit: 1Mi }
         {{- if not .Values.secrets.provider }}
@@ -102,9 +123,11 @@ spec:
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
-      metadata: { name: state }
+      metadata:
+        name: state
+        {{- with pick .Values.persistence "labels" "annotations" }}{{ toYaml . | nindent 8 }}{{ end }}
       spec:
-        accessModes: [ReadWriteOnce]
+        accessModes: {{ .Values.persistence.accessModes | default (list "ReadWriteOnce") | toJson }}
         {{- with .Values.persistence.storageClass }}
         storageClassName: {{ . | quote }}
         {{- end }}

@@ -1,0 +1,15 @@
+{{- if (.Values.httpRoute).enabled }}
+{{- $route := .Values.httpRoute }}
+{{- if not $route.parentRefs }}{{ fail "httpRoute.parentRefs needs a Gateway" }}{{ end }}
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {{- include "kith.metadata" . | nindent 2 }}
+  annotations: {{- toYaml ($route.annotations | default dict) | nindent 4 }}
+spec:
+  {{- pick $route "parentRefs" "hostnames" | toYaml | nindent 2 }}
+  rules:
+    {{- $backend := dict "name" (include "kith.name" .) "port" .Values.service.port }}
+    {{- range $route.rules | default (list dict) }}
+    - {{ merge (deepCopy .) (dict "backendRefs" (list $backend)) | toJson }}
+    {{- end }}
+{{- end }}
