@@ -6,9 +6,9 @@
 #include "admin/api/kinds.h"
 #include "admin/api/pieces.h"
 #include "admin/api/routes.h"
+#include "admin/api/row_edit.h"
 #include "base/text.h"
 #include "base/text_search.h"
-#include "gateway/config.h"
 #include "identity/jose/strict_json.h"
 
 namespace kith::admin {
@@ -79,23 +79,6 @@ size_t select_page(const RowKind& kind, Viewing& viewing, const Selection& selec
   return total;
 }
 
-// For a field that no request can name.
-void keep_stored(Draft& draft, std::string_view field) {
-  if (!draft.former || field.empty()) return;
-  const json::object former = state::fields_of(*draft.former);
-  if (const json::value* value = find(former, field)) draft.fields[field] = *value;
-}
-
-// A checked write, or why it is refused.
-struct Edit {
-  std::optional<ControlReply> refusal;
-  rows::RowPtr row;
-  json::object secrets;
-  bool is_new = false;
-
-  static Edit refused(ControlReply reply) { return {std::move(reply), nullptr, {}, false}; }
-};
-
 class RowRoutes {
  public:
   RowRoutes(ControlPlane& plane, const RowKind& kind) : plane_(plane), kind_(kind) {}
@@ -125,7 +108,7 @@ class RowRoutes {
 
   runtime::Task<ControlReply> get(ControlRequest request) {
     const rows::RowPtr row = find_row(request.argument, request.caller);
-    if (!row) co_return not_found(request.argument);
+    if (!row) co_return no_such_row(kind_, request.argument);
     co_return ControlReply{200, plane_.view(*row)};
   }
 
@@ -172,91 +155,18 @@ class RowRoutes {
     return row;
   }
 
-  std::string short_noun() const { return std::string(kind_.noun.substr(kind_.noun.rfind(' ') + 1)); }
-
-  ControlReply not_found(const std::string& id) const {
-    return control_failure(404, "there is no " + std::string(kind_.name) + " " + printable(id));
-  }
-
-  // The id of a row that the client names, in the path or in the body.
-  FieldCheck choose_id(Draft& draft) const {
-    const std::string field(kind_.id_field.empty() ? "id" : kind_.id_field);
-    if (kind_.body_names_id && draft.id.empty()) {
-      draft.id = find_string(draft.fields, field);
-      if (draft.id.empty()) return FieldError{field, "is required, as a string"};
-      if (plane_.store().find(kind_.kind, draft.id)) return FieldError{field, "is taken", 409};
-    }
-    auto id = kind_.canonical_id(draft.id);
-    if (!id) return FieldError{field, id.error().message()};
-    draft.id = std::move(*id);
-    if (!kind_.body_names_id) return std::nullopt;
-    if (draft.fields.emplace(field, draft.id).first->value() != json::value(draft.id))
-      return FieldError{field, "differs from the path; a row cannot be renamed"};
-    return std::nullopt;
-  }
-
-  FieldCheck seal(Draft& draft) const {
-    const std::string field(kind_.sealed_field), stored = storage::sealed_name(field);
-    if (!draft.fields.contains(field)) {
-      keep_stored(draft, stored);
-      return std::nullopt;
-    }
-    const crypto::Secret value(find_string(draft.fields, field));
-    draft.fields.erase(field);
-    if (value.empty()) return std::nullopt;
-    const auto sealed = plane_.store().seal(kind_.kind, draft.id, field, value);
-    if (!sealed) return FieldError{field, sealed.error().message(), 409};
-    draft.fields[stored] = *sealed;
-    return std::nullopt;
-  }
-
   Edit make_edit(const std::string& id, std::string_view body, const Caller& caller,
                  std::shared_ptr<const gateway::Routes> routes) const {
     if (body.starts_with("\xEF\xBB\xBF")) body.remove_prefix(3);  // some editors begin a file with it
     auto parsed = identity::jose::parse_strict_object(body, {.max_bytes = kMaxRowRequest, .max_depth = 24});
     if (!parsed)
       return Edit::refused(control_failure(400, "the body is no JSON object: " + parsed.error().message()));
-    Draft draft{plane_.store(), plane_.spec(), plane_.ports().entropy, id, nullptr, std::move(*parsed), {}};
-    draft.routes = std::move(routes);
-    draft.plane = &plane_;
-    draft.caller = &caller;
-    if (!kind_.makes_ids())
-      if (auto error = choose_id(draft)) return Edit::refused(error->reply());
-    // One read for both, so that a deletion that arrives meanwhile wins over this edit.
-    const rows::RowPtr former = plane_.store().table().find(kind_.kind, draft.id).row;
-    if (former && former->state != rows::State::deleted) draft.former = former;
-    if (draft.former && !kind_.is_shown_to(caller, *former)) return Edit::refused(not_found(id));
-    if (former && !draft.former) draft.recreated = std::max(plane_.now(), former->updated() + 1ms);
-    if (kind_.makes_ids() && !id.empty()) {
-      if (!draft.former) return Edit::refused(not_found(id));
-      if (former->state == rows::State::deactivated)
-        return Edit::refused(control_failure(409, "a deactivated " + short_noun() + " cannot be changed"));
-      for (const auto& field : state::fields_of(*former))
-        if (!kind_.hides(field.key())) draft.fields.emplace(field.key(), field.value());
-    }
-    const ApiSpec& spec = plane_.spec();
-    FieldCheck error =
-        kind_.adapt != nullptr && draft.routes ? kind_.adapt(draft, draft.routes->config) : FieldCheck();
-    if (!error) error = spec.check(spec.schema(kind_.schema), draft.fields, ApiSpec::Source::request);
-    if (!error) keep_stored(draft, kind_.hidden_field);
-    if (!error && kind_.prepare != nullptr) error = kind_.prepare(draft);
-    // An id that is made from what the client sent may be that of a row, or of one that was deleted for good.
-    if (!error && kind_.makes_ids() && id.empty() && plane_.store().table().find(kind_.kind, draft.id).row)
-      return Edit::refused(control_failure(409, "this " + short_noun() + " exists, or was deleted"));
-    if (!error && !kind_.sealed_field.empty()) error = seal(draft);
-    if (error) return Edit::refused(error->reply());
-    std::string stored = stored_text(draft.fields);
-    if (stored.size() > rows::kMaxBody)
-      return Edit::refused(control_failure(413, "a row holds at most 1 MiB"));
-    return {std::nullopt,
-            std::make_shared<const rows::Row>(rows::next_version(
-                former.get(), kind_.kind, draft.id, rows::State::live, std::move(stored), plane_.now())),
-            std::move(draft.secrets), !draft.former};
+    return edit_row({plane_, plane_.store(), caller, std::move(routes)}, kind_, id, std::move(*parsed));
   }
 
   runtime::Task<ControlReply> end(ControlRequest request, rows::State state) {
     rows::RowPtr row = find_row(request.argument, request.caller);
-    if (!row) co_return not_found(request.argument);
+    if (!row) co_return no_such_row(kind_, request.argument);
     if (kind_.check_removal != nullptr)
       if (auto error = kind_.check_removal(plane_.store(), *row)) co_return error->reply();
     // To deactivate twice sends the same version again, which tells whether all members have it by now.
