@@ -109,6 +109,41 @@ paths:
           description: OK
           content: {application/x-ndjson: {schema: {$ref: "#/components/schemas/ExportedRow"}}}
         default: {$ref: "#/components/responses/Error"}
+  /apply:
+    post:
+      operationId: applyRows
+      summary: Makes the rows match a document of up to 8 MiB, in one write. A bad entry refuses the whole request.
+      x-role: admin
+      parameters:
+        - {name: dry_run, in: query, description: Only lists the changes., schema: {type: boolean}}
+        - {name: prune, in: query, description: Ends the other rows of the document's resources., schema: {type: boolean}}
+        - {name: plan, in: query, description: Of a dry run. Other changes than its own get 409., schema: {type: string}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              description: By resource and then by name, the fields of each row.
+              additionalProperties: {type: object, additionalProperties: {type: object}}
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  applied: {type: boolean}
+                  plan: {type: string}
+                  unchanged: {type: integer}
+                  changes:
+                    type: array
+                    description: "Each has resource, name, action and fields. Once applied, it also has id, and a new key its value."
+                    items: {type: object}
+                  confirmed: {type: boolean}
+                  waiting_for: {type: array, items: {type: string}}
+        default: {$ref: "#/components/responses/Error"}
   /import:
     post:
       operationId: importRows

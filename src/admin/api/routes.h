@@ -6,6 +6,7 @@
 namespace kith::admin {
 
 void serve_rows(RouteTable& table, ControlPlane& plane);       // row_routes.cpp
+void serve_apply(RouteTable& table, ControlPlane& plane);      // apply_route.cpp
 void serve_transfers(RouteTable& table, ControlPlane& plane);  // transfer_routes.cpp: export, import, backups
 void serve_status(RouteTable& table, ControlPlane& plane);     // status_routes.cpp: cluster, storage, caller
 // Export, import and restore below `base`, of one kind alone. Its imports always overwrite. widen_import:

@@ -228,6 +228,7 @@ RouteTable::Action when_ready(const ControlPlane& plane, RouteTable::Action acti
 
 void serve_rows(RouteTable& table, ControlPlane& plane) {
   for (const RowKind* kind : plane.kinds().all()) serve_kind(table, plane, *kind);
+  serve_apply(table, plane);
 }
 
 }  // namespace kith::admin

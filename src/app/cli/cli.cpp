@@ -532,6 +532,9 @@ void declare_admin(CLI::App& app, const Declare& command, NodeOptions& options, 
   admin->add_option("words", options.admin.words, "A resource, a verb, an id and fields")->required();
   admin->add_option("-d,--data", options.admin.data, "The body: JSON, @FILE, or - for standard input");
   admin->add_flag("--overwrite", options.admin.overwrite, "Let an import replace later edits");
+  admin->add_flag("--dry-run", options.admin.is_dry_run, "Let apply only show the difference");
+  admin->add_flag("--prune", options.admin.prunes, "Let apply end the rows that its file does not name");
+  admin->add_flag("-y,--yes", options.admin.is_confirmed, "Let apply go on without a question");
   add_node_options(*admin, options);
   admin->footer([] { return admin_usage(); });
 }

@@ -1,5 +1,7 @@
 #include "app/cli/cli_admin.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
 #include <boost/json/serialize.hpp>
@@ -9,6 +11,7 @@
 #include "admin/api/kinds.h"
 #include "admin/extension.h"
 #include "admin/readable_json.h"
+#include "app/cli/applied_file.h"
 #include "app/configuration/keys.h"
 #include "base/text.h"
 #include "cloud/blocking_client.h"
@@ -28,6 +31,7 @@ constexpr std::string_view kAdminUsage = R"(Usage:
   kith admin status|nodes|storage|reseal
   kith admin storage accept-loss
   kith admin audit [search=TEXT] [limit=N] [before=ID]
+  kith admin apply FILE|- [--dry-run] [--prune] [--yes]
   kith admin export [kind=KIND] > FILE
   kith admin import FILE|- [--overwrite]
   kith admin backups [list] | create | restore NAME | delete NAME
@@ -135,6 +139,15 @@ Result<AdminCall> call_of(Shell& shell, const AdminOptions& options) {
   return std::move(*call);
 }
 
+// Only a person at a terminal is asked.
+bool is_apply_wanted(Shell& shell) {
+  if (isatty(STDIN_FILENO) != 1 || isatty(STDERR_FILENO) != 1) return true;
+  shell.err << "Apply these changes? [y/N] " << std::flush;
+  std::string answer;
+  std::getline(std::cin, answer);
+  return iequals(trim(answer), "y") || iequals(trim(answer), "yes");
+}
+
 class AdminClient {
  public:
   AdminClient(Shell& shell, const std::string& socket, Duration timeout)
@@ -163,6 +176,24 @@ class AdminClient {
       return write({"POST", "/v1/" + http::encode_component(resource) + "/update", std::move(*document)});
     shell_.err << "kith: cannot read the document: " << document.error().message() << '\n';
     return kFailed;
+  }
+
+  // Shows the difference, and then has the node write exactly that.
+  int apply(const std::string& file, const AdminOptions& options) {
+    const Result<json::value> document = read_applied_file(shell_, file);
+    if (!document) {
+      shell_.err << "kith: " << document.error().message() << '\n';
+      return kFailed;
+    }
+    const std::string path = options.prunes ? "/v1/apply?prune=true" : "/v1/apply?prune=false";
+    const std::string body = json::serialize(*document);
+    const auto planned = send_to_node(socket_, "POST", path + "&dry_run=true", body, timeout_);
+    if (!succeeded(planned)) return kFailed;
+    shell_.err << planned_changes_text(planned->body);
+    if (options.is_dry_run || array_at(planned->body, "changes").empty()) return report(planned->body);
+    if (!options.is_confirmed && !is_apply_wanted(shell_)) return kFailed;
+    return write(
+        {"POST", path + "&plan=" + http::encode_component(find_string(planned->body, "plan")), body});
   }
 
   int reseal() {
@@ -264,6 +295,12 @@ std::string admin_usage() {
 
 int run_admin(Shell& shell, const AdminOptions& options, const std::string& socket, Duration timeout) {
   AdminClient client(shell, socket, timeout);
+  const bool is_apply = options.words.front() == "apply";
+  if (is_apply && options.words.size() == 2) return client.apply(options.words[1], options);
+  if (is_apply || options.prunes || options.is_dry_run || options.is_confirmed) {
+    shell.err << "kith: expected `kith admin apply FILE`, which alone takes --dry-run, --prune and --yes\n";
+    return kUsage;
+  }
   if (options.words.front() == "reseal" && options.words.size() == 1) return client.reseal();
   if (options.words.front() == "import") {
     if (options.words.size() != 2) {

@@ -12,6 +12,7 @@ struct AdminOptions {
   std::vector<std::string> words;  // RESOURCE [VERB] [ID] [FIELD=VALUE...]
   std::string data;                // JSON, @FILE, or - for standard input
   bool overwrite = false;
+  bool prunes = false, is_dry_run = false, is_confirmed = false;  // of apply
 };
 
 // What --help says about the words.

@@ -1,0 +1,81 @@
+// POST /apply: makes the rows match a document, in one write.
+
+#include <boost/json/serialize.hpp>
+
+#include "admin/api/apply_plan.h"
+#include "admin/api/pieces.h"
+#include "admin/api/routes.h"
+#include "base/text.h"
+#include "crypto/hash.h"
+#include "identity/jose/strict_json.h"
+
+namespace kith::admin {
+namespace {
+
+constexpr size_t kMaxAppliedDocument = 8 << 20;
+
+ApplyPlan plan_request(const Editing& editing, const ControlRequest& request) {
+  const auto document =
+      identity::jose::parse_strict_object(request.body, {.max_bytes = kMaxAppliedDocument, .max_depth = 26});
+  if (document) return plan_apply(editing, *document, request.get("prune") == "true");
+  ApplyPlan plan;
+  plan.refusal = control_failure(400, "the body is no JSON object: " + document.error().message());
+  return plan;
+}
+
+// A mistyped dry_run must not write.
+FieldCheck check_apply_query(const ControlRequest& request) {
+  for (const auto& [name, value] : request.query) {
+    if (name == "plan") continue;
+    if (name != "dry_run" && name != "prune")
+      return FieldError{printable(name, 80), "is no parameter of this route"};
+    if (value != "true" && value != "false") return FieldError{name, "expected true or false"};
+  }
+  return std::nullopt;
+}
+
+runtime::Task<ControlReply> apply_document(ControlPlane& plane, ControlRequest request) {
+  if (const FieldCheck error = check_apply_query(request)) co_return error->reply();
+  const Editing editing{plane, plane.store(), request.caller, plane.routes()};
+  const std::function<ApplyPlan()> job = [&] { return plan_request(editing, request); };
+  runtime::Task<ApplyPlan> planning = in_pool(plane.ports(), job);
+  ApplyPlan plan = co_await std::move(planning);
+  if (plan.refusal) co_return std::move(*plan.refusal);
+  const Result<void> obeyed = co_await check_members(plane, plan);
+  if (!obeyed) co_return failure_of(obeyed.error());
+
+  const std::string digest = hex(crypto::sha256(as_bytes(json::serialize(plan.changes))));
+  if (!request.get("plan").empty() && request.get("plan") != digest)
+    co_return field_failure(409, "plan",
+                            "the rows have changed since the difference was shown, so nothing is written");
+  ControlReply reply;
+  const bool is_applied = request.get("dry_run") != "true" && !plan.rows.empty();
+  if (is_applied) {
+    auto writing =
+        plane.write(plan.rows, request.caller, "rows.applied", std::to_string(plan.rows.size()) + " rows");
+    Result<json::object> confirmation = co_await std::move(writing);
+    if (!confirmation) co_return failure_of(confirmation.error());
+    reply.body = std::move(*confirmation);
+    for (size_t i = 0; i < plan.rows.size(); ++i) {
+      json::object& change = plan.changes[i].as_object();
+      change["id"] = plan.rows[i]->id;
+      change.insert(plan.secrets[i].begin(), plan.secrets[i].end());
+    }
+  }
+  reply.body["applied"] = is_applied;
+  reply.body["plan"] = digest;
+  reply.body["changes"] = std::move(plan.changes);
+  reply.body["unchanged"] = plan.unchanged;
+  co_return reply;
+}
+
+}  // namespace
+
+void serve_apply(RouteTable& table, ControlPlane& plane) {
+  table.on("POST /v1/apply",
+           when_ready(plane,
+                      [&plane](ControlRequest request) { return apply_document(plane, std::move(request)); }),
+           {.max_body_bytes = kMaxAppliedDocument, .audits_itself = true});
+}
+
+}  // namespace kith::admin

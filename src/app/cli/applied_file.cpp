@@ -1,0 +1,87 @@
+#include "app/cli/applied_file.h"
+
+#include <boost/json/serialize.hpp>
+
+#include "base/text.h"
+#include "config/typing.h"
+#include "config/yaml_json.h"
+
+namespace kith::app {
+namespace {
+
+constexpr size_t kMaxAppliedFile = 4 << 20;
+
+// Only a whole value, since a guardrail's pattern or prompt may have braces of its own. An empty one would
+// remove a provider's key.
+Result<void> fill_in_variables(json::value& value, const config::Surroundings& around) {
+  if (value.is_array())
+    for (json::value& item : value.get_array()) KITH_TRY_VOID(fill_in_variables(item, around));
+  if (value.is_object())
+    for (auto& member : value.get_object()) KITH_TRY_VOID(fill_in_variables(member.value(), around));
+  if (!value.is_string()) return {};
+  value = config::as_utf8(value.get_string());
+  const std::string_view text = value.get_string();
+  if (text.starts_with("${") && text.ends_with('}'))
+    return Error(Code::invalid, "write a variable as \"{{ env.NAME }}\", not as ${NAME}");
+  if (!text.starts_with("{{") || !text.ends_with("}}")) return {};
+  const std::string_view inner = trim(text.substr(2, text.size() - 4));
+  if (!inner.starts_with("env.")) return {};
+  const std::string name(inner.substr(4)), content = around.env(name).value_or("");
+  if (content.empty()) return Error(Code::invalid, "the variable " + printable(name) + " is not set");
+  value = content;
+  return {};
+}
+
+std::string field_change_text(const json::object& change) {
+  const json::value *before = find(change, "before"), *after = find(change, "after");
+  if (after == nullptr) return "(secret)";
+  return (before != nullptr ? json::serialize(*before) + " -> " : "") + json::serialize(*after);
+}
+
+}  // namespace
+
+Result<json::value> read_applied_file(Shell& shell, const std::string& file) {
+  KITH_TRY(const std::string text,
+           file == "-" ? Result<std::string>(shell.read_input()) : shell.files.read(file, kMaxAppliedFile));
+  if (text.starts_with("{\"kind\":"))
+    return Error(Code::invalid, file + " is an export: use `kith admin import`");
+  // The configuration's parser names lines, and refuses a name that is given twice.
+  config::Problems problems;
+  const config::YamlDocument tree = config::parse_yaml(text, file, problems);
+  if (config::has_errors(problems)) {
+    config::explain_indentation(text, file, problems);
+    std::string lines = "the file cannot be read";
+    for (const config::Problem& problem : problems) lines.append("\n").append(config::to_line(problem));
+    return Error(Code::invalid, std::move(lines));
+  }
+  if (tree.root.find("apps") != nullptr || tree.root.find("http") != nullptr)
+    return Error(Code::invalid, file + " is a configuration: use `kith config apply`");
+  KITH_TRY(json::value document, config::yaml_as_json(text, {.max_bytes = kMaxAppliedFile}));
+  if (!document.is_object())
+    return Error(Code::invalid, file + ": expected a map of resources, such as auth-keys and budgets");
+  for (const config::Entry& entry : tree.root.entries)
+    if (entry.key.starts_with("x-")) document.get_object().erase(entry.key);  // a place for anchors
+  KITH_TRY_VOID(fill_in_variables(document, shell.around));
+  return document;
+}
+
+std::string planned_changes_text(const json::object& response) {
+  const json::array& changes = array_at(response, "changes");
+  std::string text;
+  for (const json::value& each : changes) {
+    if (!each.is_object()) continue;
+    for (const std::string_view word : {"action", "resource", "name"})
+      text.append(printable(find_string(each.get_object(), word))).append(word == "name" ? "\n" : " ");
+    const json::object& fields = object_at(each.get_object(), "fields");
+    for (const auto& field : fields)
+      text.append("    ")
+          .append(field.key())
+          .append(": ")
+          .append(field_change_text(object_at(fields, field.key())))
+          .append("\n");
+  }
+  return text + std::to_string(changes.size()) + " to change, " +
+         std::to_string(find_uint(response, "unchanged").value_or(0)) + " unchanged\n";
+}
+
+}  // namespace kith::app

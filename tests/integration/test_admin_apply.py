@@ -1,0 +1,87 @@
+"""`kith admin apply`: rows that match a file."""
+
+import json
+
+from harness.admin import EnvironmentNode
+from harness.testing import ProcessTest, program
+
+ROWS = """
+x-limits: &limits { requests_per_minute: 60 }
+teams:
+  /acme: { allowed_models: ["local/*"] }
+auth-keys:
+  ci: { user_path: acme/ci, rate_limits: *limits, description: Zoë's }
+budgets:
+  /acme/monthly: { amount: 500 }
+providers:
+  local: { type: openai, base_url: "http://127.0.0.1:9/v1", api_key: "{{ env.LOCAL_KEY }}" }
+"""
+
+
+class Apply(ProcessTest):
+    def setUp(self):
+        super().setUp()
+        self.node = EnvironmentNode(self.run_, program(), "a").start()
+        self.node.env["LOCAL_KEY"] = "hunter2"
+        self.api = self.node.api
+
+    def run_apply(self, text, *flags, encoding="utf-8"):
+        (self.run_.dir / "rows.yaml").write_text(text, encoding, newline="\r\n")
+        return self.node.command("admin", "apply", "rows.yaml", *flags)
+
+    def apply(self, text, *flags, **saving):
+        done = self.run_apply(text, *flags, **saving)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertNotIn("hunter", done.stdout + done.stderr)
+        self.shown = done.stderr
+        return {change["name"]: change for change in json.loads(done.stdout)["changes"]}
+
+    def test_it_writes_only_what_differs_and_shows_that_first(self):
+        self.assertNotIn("value", self.apply(ROWS, "--dry-run")["ci"])
+        self.assertEqual(self.api.get("/auth-keys"), [])
+        key = self.apply(ROWS)["ci"]
+        models = self.api.send("GET", "//v1/models", headers={"Authorization": f"Bearer {key['value']}"})
+        self.assertEqual(models.status, 200)
+        for encoding in ("utf-8-sig", "utf-16", "cp1252"):
+            self.assertEqual(self.apply(ROWS, "--prune", encoding=encoding), {}, encoding)
+
+        self.node.env["LOCAL_KEY"] = "hunter3"
+        changes = self.apply(ROWS.replace("500", "200").replace("rate_limits: *limits,", ""))
+        fields = {name: list(change["fields"]) for name, change in changes.items()}
+        self.assertEqual(fields, {"ci": ["rate_limits"], "/acme/monthly": ["amount"], "local": ["api_key"]})
+        self.assertIn("update budgets /acme/monthly\n    amount: 500 -> 200\n", self.shown)
+        self.assertEqual(changes["ci"]["id"], key["id"])
+
+    def test_it_prunes_only_its_resources_and_undoes_no_act_on_a_key(self):
+        key = self.apply(ROWS)["ci"]
+        successor = self.api.call("POST", f"/auth-keys/{key['id']}/rotate", {})
+        self.api.call("PUT", f"/auth-keys/{successor['id']}", {"enabled": False})
+        other = self.api.call("POST", "/auth-keys", {"name": "by hand"})
+        self.assertEqual(self.apply(ROWS), {})
+        changes = self.apply(ROWS.partition("budgets:")[0] + "budgets: {}", "--prune")
+        self.assertEqual([change["action"] for change in changes.values()], ["deactivate", "delete"])
+        self.assertFalse(self.api.get(f"/auth-keys/{other['id']}")["active"])
+        self.assertEqual(self.api.get("/providers/local")["type"], "openai")
+
+    def test_a_bad_file_is_refused_with_its_cause_and_writes_nothing(self):
+        for _ in range(2):
+            self.api.call("POST", "/auth-keys", {"name": "twin"})
+        before = self.api.digests()
+        for text, cause in {
+            ROWS.replace("amount", "amont"): "budgets./acme/monthly: amont",
+            ROWS.replace("LOCAL_KEY", "UNSET_KEY"): "UNSET_KEY is not set",
+            ROWS.replace("  ci:", "  twin:"): "several have this name",
+            ROWS + "budgets: {}": "first given in line",
+            "keys: {}": "those are",
+            "auth-keys:": "or {} for none",
+            "auth-keys: [{name: ci}]": "expected a map from names",
+            "apps: []": "kith config apply",
+            self.node.command("admin", "export").stdout: "kith admin import",
+        }.items():
+            done = self.run_apply(text, "--prune")
+            self.assertEqual(done.returncode, 1, cause)
+            self.assertIn(cause, done.stderr)
+        self.assertEqual(self.node.command("admin", "auth-keys", "create", "name=a", "--dry-run").returncode, 2)
+        for query, status in (("plan=of-other-changes", 409), ("dryrun=true", 400), ("dry_run=1", 400)):
+            self.assertEqual(self.api.send("POST", f"/apply?{query}", {"auth-keys": {"new": {}}}).status, status)
+        self.assertEqual(self.api.digests(), before)
