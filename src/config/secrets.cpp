@@ -74,6 +74,22 @@ class CredentialFiles final : public SecretProvider {
   runtime::Files& files_;
 };
 
+// A nested key has the names above it before its own, with dots.
+void take_secrets(const Node& map, const std::string& prefix,
+                  std::map<std::string, crypto::Secret, std::less<>>& values,
+                  const std::function<void(Place, std::string)>& refuse) {
+  for (const Entry& entry : map.entries) {
+    const std::string name = prefix + entry.key, shown = "\"" + printable(name) + "\"";
+    if (!entry.value.entries.empty()) {
+      take_secrets(entry.value, name + ".", values, refuse);
+    } else if (entry.value.kind != Node::Kind::scalar || entry.value.text.size() > kMaxSecretBytes) {
+      refuse(entry.place, shown + ": expected a text of at most 64 KiB");
+    } else if (!values.emplace(name, crypto::Secret(std::string_view(entry.value.text))).second) {
+      refuse(entry.place, shown + " is given twice, nested and with dots");
+    }
+  }
+}
+
 std::unique_ptr<SecretProvider> open_secret_file(const std::string& path, const Surroundings& around,
                                                  Problems& problems) {
   auto refuse = [&](Place place, std::string message) {
@@ -108,16 +124,9 @@ std::unique_ptr<SecretProvider> open_secret_file(const std::string& path, const 
     return nullptr;
   }
   std::map<std::string, crypto::Secret, std::less<>> values;
-  bool good = true;
-  for (const Entry& entry : top->value.entries) {
-    if (entry.value.kind != Node::Kind::scalar || entry.value.text.size() > kMaxSecretBytes) {
-      refuse(entry.place, "\"" + printable(entry.key) + "\": expected a text of at most 64 KiB");
-      good = false;
-      continue;
-    }
-    values.emplace(entry.key, crypto::Secret(std::string_view(entry.value.text)));
-  }
-  if (!good) return nullptr;
+  const size_t problems_before = problems.size();
+  take_secrets(top->value, "", values, refuse);
+  if (problems.size() > problems_before) return nullptr;
   return std::make_unique<SecretFile>(std::move(values));
 }
 

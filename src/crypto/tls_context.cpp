@@ -5,6 +5,8 @@
 
 #include <openssl/x509v3.h>
 
+#include <algorithm>
+
 #include "base/text.h"
 #include "crypto/certificates.h"
 #include "crypto/hash.h"
@@ -103,7 +105,14 @@ Result<void> set_certificate(SSL_CTX* ctx, const TlsProfile& profile) {
     }
   }
   if (SSL_CTX_use_PrivateKey(ctx, key.get()) != 1 || SSL_CTX_check_private_key(ctx) != 1) {
-    return config_error("tls: the key does not belong to the certificate: " + take_openssl_error());
+    const std::string reason = take_openssl_error();
+    const bool fits_later = std::any_of(chain.begin() + 1, chain.end(), [&key](const Certificate& one) {
+      return X509_check_private_key(one.get(), key.get()) == 1;
+    });
+    ERR_clear_error();
+    if (fits_later)
+      return config_error("tls: the chain is in the wrong order: put the key's own certificate first");
+    return config_error("tls: the key does not belong to the certificate: " + reason);
   }
   return {};
 }

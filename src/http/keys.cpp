@@ -135,6 +135,15 @@ Keys<HostConfig> host_keys() {
   };
 }
 
+std::string why_no_pem(std::string_view content) {
+  if (content.starts_with("\xFF\xFE") || content.starts_with("\xFE\xFF"))
+    return "it is saved as UTF-16: save it as ASCII or UTF-8";
+  // Both begin with a sequence of ASN.1.
+  if (content.starts_with('0') && content.find('\x02') < 16)
+    return "it is DER or PKCS #12 (PFX): convert it with openssl x509, pkey or pkcs12";
+  return "it holds no PEM block";
+}
+
 // Reads a PEM file, or takes the PEM that a secret reference stood for.
 Key<TlsProfileConfig> pem_key(std::string name, bool secret, std::string doc,
                               std::function<void(TlsProfileConfig&, std::string)> put,
@@ -153,7 +162,7 @@ Key<TlsProfileConfig> pem_key(std::string name, bool secret, std::string doc,
             auto content = reader.around().files->read(path, kMaxPemBytes);
             if (!content) return reader.mismatch(node, shape.expected, content.error().message());
             if (content->find("-----BEGIN ") == std::string::npos) {
-              return reader.mismatch(node, shape.expected, "it holds no PEM block");
+              return reader.mismatch(node, shape.expected, why_no_pem(*content));
             }
             put(out, std::move(*content));
             out.files.push_back(path);

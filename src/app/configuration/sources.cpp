@@ -85,7 +85,32 @@ void add_error(config::Problems& problems, std::string file, std::string message
   problems.push_back({config::Severity::error, std::move(file), {}, "", std::move(message), "", "", ""});
 }
 
+// Maverics's other variables. Any further name with its prefix may be the operator's own.
+void warn_of_ignored_variables(const config::Surroundings& around, config::Problems& problems) {
+  constexpr const char* kRemote = "Kith reads its configuration from a file";
+  constexpr const char* kWindows = "Kith reads certificates from PEM files";
+  static constexpr std::pair<const char*, const char*> kIgnored[] = {
+      {"MAVERICS_AWS_CONFIG", kRemote},
+      {"MAVERICS_AZURE_CONFIG", kRemote},
+      {"MAVERICS_GCP_CONFIG", kRemote},
+      {"MAVERICS_GITHUB_CONFIG", kRemote},
+      {"MAVERICS_GITLAB_CONFIG", kRemote},
+      {"MAVERICS_POLLING_INTERVAL_SECONDS", kRemote},
+      {"MAVERICS_BUNDLE_PUBLIC_KEY_FILE", "Kith checks no signature of its configuration"},
+      {"MAVERICS_TLS_SERVER_WINDOWS_THUMBPRINT", kWindows},
+      {"MAVERICS_TLS_SERVER_WINDOWS_SUBJECT", kWindows},
+      {"MAVERICS_LICENSE", "Kith needs no license"}};
+  for (const auto& [name, reason] : kIgnored) {
+    if (env_or_empty(around, name).empty()) continue;
+    problems.push_back({.severity = config::Severity::warning,
+                        .file = "environment",
+                        .path = name,
+                        .message = std::string("is ignored: ") + reason});
+  }
+}
+
 void apply_environment(Loaded& loaded, const SourceOptions& options, const config::Surroundings& around) {
+  warn_of_ignored_variables(around, loaded.problems);
   auto address = one_of_two(around, "KITH_HTTP_ADDRESS", "MAVERICS_HTTP_ADDRESS", "HTTP addresses");
   if (!address) {
     add_error(loaded.problems, "environment", address.error().message());

@@ -56,7 +56,7 @@ TEST(Secrets, a_file_is_exposed_when_others_read_or_change_it) {
 
 TEST(Secrets, a_bad_secret_file_is_refused_without_showing_its_text) {
   for (const char* text :
-       {"secrets: [hunter2]", "hunter2", "secrets: {a: {b: hunter2}}", "secrets: {a: hunter2",
+       {"secrets: [hunter2]", "hunter2", "secrets: {a: [hunter2]}", "secrets: {a: hunter2",
         "other: {a: hunter2}", "secrets: {a: hunter2}\nmore: 1", "secrets: {a: 1, a: hunter2}"}) {
     World world;
     world.files.content["/s.yaml"] = text;
