@@ -35,6 +35,7 @@ struct TlsProfile {
   enum class ClientAuth : uint8_t { none, request, require_any, verify_if_given, require_and_verify };
   ClientAuth client_auth = ClientAuth::none;
   std::string client_ca_pem;
+  std::vector<std::string> client_crls{};  // the content of each file, PEM or DER
   int min_version = 12;        // 12 or 13
   std::string ciphers;         // OpenSSL names joined by ':', TLS 1.2 only; empty = our AEAD list
   std::string server_name;     // client: whom to ask for and to verify; "" = the host that it connects to

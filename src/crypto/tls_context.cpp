@@ -11,6 +11,7 @@
 #include "crypto/certificates.h"
 #include "crypto/hash.h"
 #include "crypto/ocsp.h"
+#include "crypto/revocation_lists.h"
 
 namespace kith::crypto {
 namespace {
@@ -152,7 +153,8 @@ Result<void> set_client_auth(SSL_CTX* ctx, const TlsProfile& profile) {
   }
   if (names > kMaxAuthorityNames)
     return config_error("tls: too many client authorities: their names do not fit into a handshake");
-  return {};
+  if (profile.client_crls.empty()) return {};
+  return check_against_lists(SSL_CTX_get_cert_store(ctx), profile.client_crls);
 }
 
 // For every server context, since a connection asks the one that it began with (choose_context).
@@ -196,6 +198,7 @@ Result<std::shared_ptr<const TlsContext>> make_server_context(const TlsProfile& 
   if (profile.client_auth != Auth::none)
     demands =
         std::to_string(static_cast<int>(profile.client_auth)) + hex(sha256(as_bytes(profile.client_ca_pem)));
+  for (const std::string& list : profile.client_crls) demands += hex(sha256(as_bytes(list)));
   return std::make_shared<const TlsContext>(Kind::server, std::move(ctx), verifies, std::move(tickets),
                                             std::move(demands), std::move(staple));
 }

@@ -35,6 +35,8 @@ class HttpChecker {
       reader_.error_at(path + ".clientAuth", "needs clientCAFiles: whose certificates are believed");
       return;
     }
+    if (!wants_clients && !tls.client_crls.empty())
+      reader_.error_at(path + ".clientCRLFiles", "needs a clientAuth that verifies certificates");
     if (has_cert != has_key) return;
     auto client = crypto::make_client_context(tls);
     auto server = has_cert ? crypto::make_server_context(tls) : client;

@@ -53,6 +53,7 @@ struct TlsProfileConfig {
   crypto::TlsProfile profile;
   std::vector<std::string> files;  // that this was read from
   std::optional<AcmeConfig> acme{};
+  WallTime crl_expiry = WallTime::max();  // the earliest of profile.client_crls
 };
 
 // http.hosts[]: whoever asks for that name (SNI) is served with that profile.

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/text.h"
+#include "crypto/expiry.h"
 #include "http/keys.h"
 #include "http/keys_acme.h"
 
@@ -241,6 +242,32 @@ Key<TlsProfileConfig> client_cas_key() {
       [](const TlsProfileConfig& value) { return if_worth_showing(show_pem(value.profile.client_ca_pem)); }};
 }
 
+Key<TlsProfileConfig> client_crls_key() {
+  constexpr size_t kMaxCrlBytes = 16 << 20;  // some 400,000 certificates
+  const Shape file{Shape::Kind::text, "a file with revocation lists, as PEM or DER"};
+  const Shape shape{Shape::Kind::list, "a list of files", {}, 0, 0, {}, {file}};
+  const auto read_file = [file](config::Reader& reader, const Node& node, TlsProfileConfig& out) {
+    const auto name = reader.scalar(node, file.expected);
+    if (!name) return;
+    out.files.push_back(reader.absolute(name->text));
+    auto content = reader.around().files->read(out.files.back(), kMaxCrlBytes);
+    if (!content) return reader.mismatch(node, file.expected, content.error().message());
+    out.crl_expiry = std::min(out.crl_expiry, crypto::revocation_list_expiry(*content));
+    out.profile.client_crls.push_back(std::move(*content));
+  };
+  return {Property{"clientCRLFiles",
+                   "Revocation lists (CRLs). With them a client certificate needs a current list of its "
+                   "issuer that does not name it.",
+                   shape},
+          [read_file, shape](config::Reader& reader, const Node& node, TlsProfileConfig& out) {
+            read_items(reader, node, shape, [&](const Node& item) { read_file(reader, item, out); });
+          },
+          [](const TlsProfileConfig& value) -> std::optional<json::value> {
+            if (value.profile.client_crls.empty()) return std::nullopt;
+            return json::value("(" + std::to_string(value.profile.client_crls.size()) + " files)");
+          }};
+}
+
 Keys<crypto::TlsProfile> profile_keys() {
   using ClientAuth = crypto::TlsProfile::ClientAuth;
   return {
@@ -311,6 +338,7 @@ Keys<TlsProfileConfig> tls_profile_keys() {
           [](TlsProfileConfig& out, std::string pem) { out.profile.ca_pem = std::move(pem); },
           [](const TlsProfileConfig& value) { return show_pem(value.profile.ca_pem); }),
       client_cas_key(),
+      client_crls_key(),
       suites_key(),
       optional_key("acme", &TlsProfileConfig::acme, acme_codec(),
                    "Has the certificate issued and renewed by ACME, in place of certFile and keyFile.")};

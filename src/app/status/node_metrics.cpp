@@ -20,6 +20,9 @@ void collect_node(const Config& config, const Reloader::Outcome& reload, gateway
     if (const auto expiry = crypto::certificate_expiry(entry.profile.certificate_pem))
       out.gauge("certificate_expiry_timestamp_seconds", "When a TLS profile's certificate expires.",
                 {{"profile", entry.name}}, expiry->time_since_epoch() / 1s);
+    if (entry.crl_expiry != WallTime::max())
+      out.gauge("crl_expiry_timestamp_seconds", "When the first of a TLS profile's revocation lists expires.",
+                {{"profile", entry.name}}, entry.crl_expiry.time_since_epoch() / 1s);
   }
 }
 

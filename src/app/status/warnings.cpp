@@ -16,6 +16,7 @@ namespace {
 
 // The limits are those of packaging/monitoring/alerts.yaml.
 constexpr Duration kCertificateWarning = 14 * 24h;
+constexpr Duration kCrlWarning = 6h;  // many authorities publish a list each day
 constexpr double kNearlyFull = 0.9;
 constexpr std::array<metrics::Alarm, 5> kNodeAlarms = {{
     {"kith_config_last_reload_successful",
@@ -68,6 +69,9 @@ constexpr metrics::WarningKind kConnectorUnhealthy{
 constexpr metrics::WarningKind kExpiring{
     "certificate_expiring", metrics::Severity::warning,
     "Renew the certificate. The node takes the new file without a restart."};
+constexpr metrics::WarningKind kCrlExpiring{
+    "crl_expiring", metrics::Severity::critical,
+    "Replace the file with the authority's current list. An expired list refuses all its clients."};
 constexpr metrics::WarningKind kSessionsFull{
     "sessions_nearly_full", metrics::Severity::warning,
     "Raise session.store.cluster.maxMemoryMiB, or shorten the sessions."};
@@ -182,6 +186,13 @@ void warn_of_metrics(const metrics::Samples& samples, const Config& config, Wall
       add_warning(warnings, kExpiring,
                   {"the certificate of the TLS profile ", labels.at(0).second,
                    expiry < now ? " expired on " : " expires on ", format_rfc3339(expiry).substr(0, 10)});
+  }
+  for (const auto& [labels, series] : series_named(samples, "kith_crl_expiry_timestamp_seconds")) {
+    const WallTime expiry(static_cast<int64_t>(series.value) * 1s);
+    if (expiry < now + kCrlWarning)
+      add_warning(warnings, kCrlExpiring,
+                  {"a revocation list of the TLS profile ", labels.at(0).second, " is valid only until ",
+                   format_rfc3339(expiry)});
   }
   if (is_nearly_full(samples, "kith_store_bytes", "kith_store_limit_bytes"))
     add_warning(warnings, kSessionsFull,
