@@ -1,6 +1,8 @@
 // Result<T>: a value or an Error, in the shape of std::expected (C++23), which C++20 does not have.
 #pragma once
 
+#include <memory>
+#include <new>
 #include <optional>
 #include <type_traits>
 #include <utility>
@@ -20,23 +22,32 @@ class [[nodiscard]] Result {
   requires std::is_constructible_v<T, U&&> &&
       (!std::is_same_v<std::remove_cvref_t<U>, Error>)&&(!std::is_same_v<std::remove_cvref_t<U>, Result>)
           Result(U&& value)
-      : state_(std::in_place_index<0>, std::forward<U>(value)) {}
-  Result(Error error) : state_(std::in_place_index<1>, std::move(error)) {}
+      : value_(std::forward<U>(value)), has_value_(true) {}
+  Result(Error error) : error_(std::move(error)), has_value_(false) {}
 
-  bool has_value() const { return state_.index() == 0; }
+  Result(const Result& other) requires std::is_copy_constructible_v<T> { construct_from(other); }
+  Result(Result&& other) noexcept { construct_from(std::move(other)); }
+  Result& operator=(Result other) noexcept {
+    destroy();
+    construct_from(std::move(other));
+    return *this;
+  }
+  ~Result() { destroy(); }
+
+  bool has_value() const { return has_value_; }
   explicit operator bool() const { return has_value(); }
 
   T& value() & {
     KITH_CHECK(has_value());
-    return *std::get_if<0>(&state_);
+    return value_;
   }
   const T& value() const& {
     KITH_CHECK(has_value());
-    return *std::get_if<0>(&state_);
+    return value_;
   }
   T&& value() && {
     KITH_CHECK(has_value());
-    return std::move(*std::get_if<0>(&state_));
+    return std::move(value_);
   }
   T& operator*() & { return value(); }
   const T& operator*() const& { return value(); }
@@ -46,11 +57,11 @@ class [[nodiscard]] Result {
 
   const Error& error() const& {
     KITH_CHECK(!has_value());
-    return *std::get_if<1>(&state_);
+    return error_;
   }
   Error&& error() && {
     KITH_CHECK(!has_value());
-    return std::move(*std::get_if<1>(&state_));
+    return std::move(error_);
   }
 
   template <class U>
@@ -59,7 +70,29 @@ class [[nodiscard]] Result {
   }
 
  private:
-  std::variant<T, Error> state_;
+  template <class Other>
+  void construct_from(Other&& other) {
+    has_value_ = other.has_value_;
+    if (has_value_) {
+      ::new (static_cast<void*>(std::addressof(value_))) T(std::forward<Other>(other).value_);
+    } else {
+      ::new (static_cast<void*>(&error_)) Error(std::forward<Other>(other).error_);
+    }
+  }
+  void destroy() {
+    if (has_value_) {
+      value_.~T();
+    } else {
+      error_.~Error();
+    }
+  }
+
+  // Not std::variant, which costs the compiler dozens of functions for each of the hundreds of types T.
+  union {
+    T value_;
+    Error error_;
+  };
+  bool has_value_;
 };
 
 template <>
