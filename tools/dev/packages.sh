@@ -37,7 +37,7 @@
     h2load=nghttp2-client apache2=apache2-bin libapache2-mod-auth-openidc node=nodejs npm=npm
     "${saml_packages[@]}")
   # By package: another version of a formatter formats otherwise.
-  lint_packages=(python3=python3 git=git clang-format clang-tidy-19 shellcheck black flake8 mypy node=nodejs npm=npm)
+  lint_packages=(python3=python3 git=git clang-format clang-tidy-22 shellcheck black flake8 mypy node=nodejs npm=npm)
 }
 
 say() { printf '%s %s\n' "${say_prefix:-==>}" "$*"; }

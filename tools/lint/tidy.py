@@ -18,8 +18,9 @@ from harness.peers import cache_folder
 
 from .compiling import flags_by_file, relative
 
-# Debian's default, version 14, cannot parse the ranges of its own C++ library.
-CLANG_TIDY = "clang-tidy-19"
+# Debian's default, version 14, cannot parse the ranges of its own C++ library. Version 22 is the first that skips the
+# declarations of system headers, which were a third of the time.
+CLANG_TIDY = "clang-tidy-22"
 DIAGNOSTIC = re.compile(r"^(?=\S+:\d+:\d+: (?:warning|error): |error: )", re.M)
 COMPILER_ERROR = "[clang-diagnostic-error]"
 # Tables of keys open the namespace config, which other files must not see.

@@ -160,6 +160,7 @@ const json::object& ApiSpec::schema(std::string_view name) const {
 
 const json::object& ApiSpec::resolve(const json::object& schema) const {
   const std::string_view reference = find_string(schema, "$ref");
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): every schema is a part of the document
   return reference.empty() ? schema : this->schema(reference.substr(reference.rfind('/') + 1));
 }
 

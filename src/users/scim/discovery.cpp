@@ -101,7 +101,9 @@ Response discover(const Request& request) {
   }
   if (request.id.empty()) {
     const size_t total = all.size();
-    return {200, json::serialize(total == 0 ? provider_config(request) : list_of(std::move(all), total, 1))};
+    if (total == 0) return {200, json::serialize(provider_config(request))};
+    const json::object list = list_of(std::move(all), total, 1);
+    return {200, json::serialize(list)};
   }
   for (const json::value& one : all)
     if (iequals(find_string(one.get_object(), "id"), request.id)) return {200, json::serialize(one)};

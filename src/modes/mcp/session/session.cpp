@@ -80,7 +80,8 @@ LinkPtr Session::add_link(LinkPtr link) {
   const std::lock_guard lock(mutex_);
   if (has_ended_) return nullptr;
   const auto found = std::ranges::find(links_, link->app_tag, &Link::app_tag);
-  return found != links_.end() ? *found : links_.emplace_back(std::move(link));
+  if (found != links_.end()) return *found;
+  return links_.emplace_back(std::move(link));
 }
 
 void Session::drop_link(const LinkPtr& link) {
