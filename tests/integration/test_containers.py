@@ -153,6 +153,7 @@ class Chart(ProcessTest):
         for values in ({}, {"replicaCount": 5}):
             self.install("new", values)
             self.assertEqual(self.level("new-kith"), ["0.4"])
+            self.assertIn("expectedNodes: 3", self.config("new-kith"))
         self.install("new", {"env": [{"name": "KITH_COMPATIBILITY", "value": "0.3"}]})
         self.assertEqual(self.level("new-kith"), ["0.3"])
         for values in ({"secrets": {"existingSecret": "mine"}}, {}, {}):
