@@ -7,8 +7,10 @@
 #include "base/text.h"
 #include "cluster/forward/forwarder.h"
 #include "gateway/config.h"
+#include "gateway/languages/languages.h"
 #include "gateway/notices.h"
 #include "identity/connector.h"
+#include "identity/page_parts.h"
 
 namespace kith::gateway {
 
@@ -82,7 +84,7 @@ runtime::Task<void> answer_notice(RequestContext& context, Notice notice) {
     return send_own(context, std::move(head), problem_details(context, notice), "application/problem+json");
 
   const PagesConfig& pages = context.routes.config.pages;
-  const identity::PageContent content{
+  identity::PageContent content{
       .site_name = pages.site_name,
       .status = notice.status,
       .title = notice.title.empty() ? std::string(error_title(notice.status)) : std::move(notice.title),
@@ -90,9 +92,15 @@ runtime::Task<void> answer_notice(RequestContext& context, Notice notice) {
       .form_html = std::move(notice.form_html),
       .links = std::move(notice.links),
       .links_are_equal = notice.kind == PageKind::choose,
-      .user = notice.kind == PageKind::logged_out ? "" : signed_in_user(context),
+      .user = notice.kind == PageKind::logged_out || notice.kind == PageKind::factor
+                  ? ""
+                  : signed_in_user(context),
       .request_id = context.request_id,
       .logo_url = pages.logo_url};
+  if (notice.has_script) content.form_html += identity::script_html();
+  const Translator translator(pages, context.request().headers.get("Accept-Language"));
+  const bool is_translated = translator.covers(content.title, content.message);
+  if (is_translated) content.title = translator.text(content.title);
   std::string html;
   if (const std::string* layout = pages.layout_of(notice.kind)) {
     html = identity::render_template(*layout, content).value_or("");  // it was checked when it was read
@@ -103,6 +111,11 @@ runtime::Task<void> answer_notice(RequestContext& context, Notice notice) {
     const bool forms_stay_here = content.form_html.empty() || notice.kind == PageKind::account;
     head.headers.set("Content-Security-Policy", identity::content_security_policy(forms_stay_here) + (pages.logo_url.empty() ? "" : "; img-src data:"));
   }
+  if (notice.has_script) {
+    const std::string policy(head.headers.get("Content-Security-Policy"));
+    head.headers.set("Content-Security-Policy", policy + identity::script_policy());
+  }
+  if (is_translated) html = translator.page(html);
   return send_own(context, std::move(head), std::move(html), "text/html; charset=utf-8");
 }
 
@@ -132,10 +145,14 @@ runtime::Task<void> answer_page(RequestContext& context, int status, std::string
   (void)co_await context.exchange.respond(std::move(head), std::move(html), std::move(type));
 }
 
-runtime::Task<void> answer_connector_page(RequestContext& context, const identity::Page& page) {
+runtime::Task<void> answer_connector_page(RequestContext& context, const identity::Page& page,
+                                          std::vector<identity::Link> links) {
   if (page.title.empty()) return answer_page(context, page.status, page.html);
-  return answer_notice(
-      context, {.kind = PageKind::login, .status = page.status, .title = page.title, .form_html = page.html});
+  return answer_notice(context, {.kind = PageKind::login,
+                                 .status = page.status,
+                                 .title = page.title,
+                                 .links = std::move(links),
+                                 .form_html = page.html});
 }
 
 runtime::Task<void> answer_onward(RequestContext& context, int status, std::string location, Cookies cookies,

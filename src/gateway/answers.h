@@ -16,7 +16,7 @@ struct Page;
 
 namespace kith::gateway {
 
-enum class PageKind : uint8_t { error, login, choose, logout, logged_out, account };
+enum class PageKind : uint8_t { error, login, choose, logout, logged_out, account, factor };
 
 bool wants_html(const http::RequestHead& request);
 // A navigation of a browser, which can follow a login; not fetch, not an API client.
@@ -35,6 +35,7 @@ struct Notice {
   http::Headers headers = {};
   std::string form_html = {};   // trusted markup below the message, whose variable parts were escaped
   std::string return_url = {};  // of a failed login: its app's errorPage applies
+  bool has_script = false;      // that of identity/page_parts.h
 };
 runtime::Task<void> answer_notice(RequestContext& context, Notice notice);
 
@@ -49,7 +50,8 @@ runtime::Task<void> answer_out_of_hand(RequestContext& context, const Error& fai
 // A whole document. policy: the Content-Security-Policy.
 runtime::Task<void> answer_page(RequestContext& context, int status, std::string html, Cookies cookies = {},
                                 std::string policy = identity::content_security_policy());
-runtime::Task<void> answer_connector_page(RequestContext& context, const identity::Page& page);
+runtime::Task<void> answer_connector_page(RequestContext& context, const identity::Page& page,
+                                          std::vector<identity::Link> links = {});
 runtime::Task<void> answer_redirect(RequestContext& context, int status, std::string location,
                                     Cookies cookies = {});
 // A redirect for a browser. When its head would be too large for a proxy in front, a page with page_status

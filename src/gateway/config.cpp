@@ -12,11 +12,11 @@ std::string CookieConfig::effective_name() const {
 }
 
 const std::string* PagesConfig::layout_of(PageKind kind) const {
-  const Layout& own = kind == PageKind::error    ? error
-                      : kind == PageKind::login  ? login
-                      : kind == PageKind::choose ? choose
-                      : kind == PageKind::account ? fallback
-                                                 : logout;
+  const Layout& own = kind == PageKind::error                                 ? error
+                      : kind == PageKind::login                               ? login
+                      : kind == PageKind::choose                              ? choose
+                      : kind == PageKind::account || kind == PageKind::factor ? fallback
+                                                                              : logout;
   const Layout& layout = own.html.empty() ? fallback : own;
   return layout.html.empty() ? nullptr : &layout.html;
 }

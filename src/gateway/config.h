@@ -52,6 +52,13 @@ struct PagesConfig {  // pages
     std::string file;
     std::string html;
   };
+  using Texts = std::map<std::string, std::string, std::less<>>;  // by their English
+  struct Translation {
+    std::string file;
+    Texts texts;
+  };
+  std::string language;                                // "" = the browser's
+  std::map<std::string, Translation> translations;     // by language tag
   std::string site_name;                               // siteName
   std::string logo_file, logo_url;                     // logo; the second is a data: URL
   std::map<std::string, std::string> connector_names;  // connectorNames

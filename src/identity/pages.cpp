@@ -38,16 +38,55 @@ nav a { padding: .65rem; font-weight: 600; text-align: center; text-decoration: 
 nav a.main { color: var(--paper); background: var(--act); border-color: var(--act); }
 footer { margin-top: 1.5rem; color: var(--soft); font-size: .8125rem; }
 .logo { display: block; max-width: 100%; max-height: 3rem; margin-bottom: .75rem; }
-main:has(h2, pre) { width: min(42rem, 100vw - 2rem); }
+main:has(h2, details pre) { width: min(42rem, 100vw - 2rem); }
 h2 { margin: 2rem 0 .5rem; font-size: 1.125rem; }
 .held { margin: 0; padding: 0; list-style: none; }
 .held li { display: flex; flex-wrap: wrap; gap: .5rem; align-items: center; padding: .6rem 0; border-top: 1px solid var(--edge); }
-.held div { flex: 1 1 12rem; }
-.held small { display: block; color: var(--soft); }
-.held button { width: auto; margin: 0; padding: .4rem .8rem; color: var(--act); background: none; border: 1px solid var(--edge); }
+.held li > div { flex: 1 1 9rem; }
+.held small, .tiles small, label small { font-weight: 400; display: block; color: var(--soft); }
+.held button, .head button, .copy button, .button, .ask summary { width: auto; margin: 0; padding: .35rem .8rem; font-size: .875rem;
+  font-weight: 600; color: var(--act); text-decoration: none; list-style: none; background: var(--paper); border: 1px solid var(--edge);
+  border-radius: .4rem; }
 summary { padding: .4rem 0; cursor: pointer; }
 pre { margin: 0 0 1rem; padding: .75rem; font-size: .8125rem; white-space: pre-wrap; background: var(--back); border-radius: .4rem; }
-button + button { margin-top: .5rem; color: var(--act); background: none; border: 1px solid var(--edge); }
+button + button, .plain { margin-top: .5rem; color: var(--act); background: none; border: 1px solid var(--edge); }
+fieldset { margin: 0; padding: 0; border: 0; }
+input[type=checkbox] { width: auto; }
+form + details { margin-top: 1rem; }
+.who, .tag { display: inline-block; padding: .05rem .6rem; font-size: .8125rem; background: var(--back); border-radius: 1rem; }
+.who { padding: .2rem .8rem; font-size: .9375rem; }
+.qr { display: block; max-width: 100%; margin: 0 auto 1rem; border-radius: .4rem; }
+.copy { display: flex; gap: .5rem; align-items: start; margin-bottom: 1rem; padding: .5rem; background: var(--back); border-radius: .4rem; }
+.copy pre { flex: 1; margin: 0; padding: .4rem .25rem; }
+.add { display: flex; flex-wrap: wrap; gap: .25rem .5rem; margin-top: .5rem; }
+.add label { width: 100%; margin: 0; font-size: .875rem; }
+.add input { flex: 1 1 10rem; padding: .45rem .6rem; }
+.add button { width: auto; margin: 0; padding: .45rem 1rem; }
+.held li, .head { position: relative; }
+.ask[open] summary::before { content: ""; position: fixed; inset: 0; z-index: 1; background: #0003; cursor: default; }
+.ask > div { position: absolute; right: 0; z-index: 2; display: grid; gap: .75rem; width: min(19rem, 100%); margin-top: .4rem;
+  padding: 1rem; background: var(--paper); border: 1px solid var(--edge); border-radius: .6rem; box-shadow: 0 .5rem 1.5rem #0004; }
+.ask p, .account section > p { margin: 0; }
+.ask div button { color: var(--paper); background: var(--bad); border-color: var(--bad); }
+body main:has(.account) { position: relative; align-self: start; width: min(56rem, 100vw - 2rem); padding: 1.5rem 0; background: none; border: 0; }
+main:has(.account) > h1 { margin: 0 6rem .25rem 0; font-size: min(1.75rem, 7vw); }
+main .out { position: absolute; top: 1.75rem; right: 0; }
+.account section, .tiles li { background: var(--paper); border: 1px solid var(--edge); border-radius: .75rem; }
+.account section { margin-top: 1rem; padding: 1rem 1.25rem; }
+.account section > p { color: var(--soft); }
+.account progress { display: block; width: 100%; accent-color: var(--act); }
+.head { display: flex; flex-wrap: wrap; gap: .5rem; align-items: center; justify-content: space-between; margin-bottom: .75rem; }
+.head h2 { margin: 0; }
+.pair { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(20rem, 100%), 1fr)); gap: 0 1rem; }
+.tiles { display: grid; grid-template-columns: repeat(auto-fill, minmax(15rem, 1fr)); gap: .75rem; margin: 0 0 2rem; padding: 0; }
+.tiles li { position: relative; display: flex; gap: .75rem; align-items: center; padding: 1rem; }
+.tiles li:hover { border-color: var(--act); }
+.tiles a { color: inherit; font-weight: 600; text-decoration: none; }
+.tiles a::after { content: ""; position: absolute; inset: 0; }
+.tiles b { flex: none; width: 2.75rem; font-size: 1.25rem; line-height: 2.75rem; text-align: center; text-transform: uppercase; color: #fff;
+  border-radius: .6rem; }
+.hue0 { background: #1f5fbf; } .hue1 { background: #0f766e; } .hue2 { background: #7c3aad; }
+.hue3 { background: #b4470c; } .hue4 { background: #b0245f; } .hue5 { background: #3f6f1d; }
 @media (max-width: 30rem) { main { padding: 1.25rem; } }
 )css";
 

@@ -5,6 +5,7 @@
 #include "config/checks.h"
 #include "config/typing.h"
 #include "gateway/client_address.h"
+#include "gateway/languages/languages.h"
 #include "gateway/login/return_target.h"
 #include "identity/keys.h"
 #include "identity/pages.h"
@@ -53,6 +54,21 @@ config::Codec<PagesConfig::Layout> layout_codec(LayoutNeeds needs) {
     out.html = std::move(*layout);
   };
   return {shape, read, [](const PagesConfig::Layout& layout) { return json::value(layout.file); }};
+}
+
+config::Codec<PagesConfig::Translation> translation_codec() {
+  const config::Shape shape{config::Shape::Kind::text, "a JSON file of translations"};
+  const auto read = [shape](config::Reader& reader, const config::Node& node, PagesConfig::Translation& out) {
+    const auto name = reader.scalar(node, shape.expected);
+    if (!name) return;
+    out.file = reader.absolute(name->text);
+    const auto content = reader.read_document(name->text, kMaxLayoutBytes);
+    auto texts = content ? parse_translations(*content) : Result<PagesConfig::Texts>(content.error());
+    if (!texts) return reader.mismatch(node, shape.expected, texts.error().message());
+    out.texts = std::move(*texts);
+  };
+  return {shape, read,
+          [](const PagesConfig::Translation& translation) { return json::value(translation.file); }};
 }
 
 // By the content, since the name of a mounted file may have no ending. "" for anything else.
@@ -150,6 +166,11 @@ config::Keys<PagesConfig> pages_keys() {
       key("siteName", &PagesConfig::site_name, config::text("the name of the site", 200),
           "The name that pages show above their heading and in their title."),
       logo_key(),
+      key("language", &PagesConfig::language, config::name("a language tag such as de", false),
+          "The language of all pages. By default each browser gets its own."),
+      key("translations", &PagesConfig::translations,
+          config::map_of(translation_codec(), "a map from language tags to files"),
+          "Files that add a language, or replace texts of a built-in one."),
       key("connectorNames", &PagesConfig::connector_names,
           config::map_of(config::text("a name for people", 200), "a map of names"),
           "What the choice of a provider calls each connector. By default its name."),
@@ -160,6 +181,9 @@ config::Keys<PagesConfig> pages_keys() {
 
 void check_logins(const Checks& checks) {
   const GatewayConfig& gateway = checks.gateway;
+  if (!gateway.pages.language.empty() && !has_language(gateway.pages, gateway.pages.language))
+    checks.reader.error_at("pages.language",
+                           "is none of en, de, es and fr, and has no file in pages.translations");
   for (const auto& named : gateway.pages.connector_names)
     identity::check_reference(checks.reader, gateway.connectors, "pages.connectorNames." + named.first,
                               named.first);

@@ -1,0 +1,59 @@
+"""Kith's own pages in the browser's language."""
+
+import json
+import pathlib
+import re
+import unittest
+
+from harness.cluster import local_users
+from harness.factors import heading
+from harness.testing import SharedClusterTest
+
+SOURCES = pathlib.Path(__file__).parents[2] / "src"
+
+
+def translated(config, node):
+    texts = {"it": {"Sign in": "Accedi <subito>"}, "de-CH": {"Username": "Kürzel"}}
+    files = {tag: str(node.cluster.run.path(f"{tag}.json", json.dumps(own))) for tag, own in texts.items()}
+    config["pages"] = {"translations": files}
+    config["connectors"][0]["users"].append({**local_users(["eve"])[0], "claims": {"email": "Password"}})
+    config["apps"][0]["policies"].append({"location": "/barred", "authentication": {"idps": ["local"]}})
+
+
+class Pages(SharedClusterTest):
+    cluster_options = {"names": ("a",), "customize": translated}
+
+    def form(self, accepted):
+        browser = self.browser(self.cluster)
+        return browser.get(browser.open("/echo").url, headers={"Accept-Language": accepted})
+
+    def test_the_form_is_in_the_best_language_that_there_is(self):
+        for accepted, tag, title in (
+            ("de-DE,de;q=0.9,en;q=0.8", "de", "Anmelden"),
+            ("ja, en;q=0.2, FR;q=0.5", "fr", "Se connecter"),
+            ("es-419", "es", "Iniciar sesión"),
+            ("en-GB,de;q=0.9", "en", "Sign in"),
+            ("de;q=0,*", "en", "Sign in"),
+            ('";q=,,-;q=nan', "en", "Sign in"),
+        ):
+            page = self.form(accepted)
+            self.assertEqual((re.findall('<html lang="(.*?)"', page.text), heading(page)), ([tag], title))
+
+    def test_a_site_adds_a_language_and_replaces_single_texts(self):
+        self.assertIn("<h1>Accedi &lt;subito&gt;</h1>", self.form("it-IT").text)
+        self.assertEqual(re.findall("<label.*?>(.*?)<", self.form("de-CH").text), ["Kürzel", "Passwort"])
+
+    def test_neither_a_name_nor_an_answer_to_a_program_is_translated(self):
+        user, german = self.login(self.cluster, user="eve"), {"Accept-Language": "de"}
+        self.assertIn("angemeldet als <strong><bdi>Password<", user.get("/barred", headers=german).text)
+        problem = user.get("/barred", headers={**german, "Accept": "application/json"}).json()
+        self.assertEqual(problem["detail"], "You are not allowed to see this.")
+
+
+class Files(unittest.TestCase):
+    def test_all_have_the_same_texts_and_the_program_still_says_each(self):
+        first, *others = [json.loads(file.read_text()) for file in (SOURCES / "gateway/languages").glob("*.json")]
+        self.assertEqual([list(other) for other in others], [list(first)] * len(others))
+        files = [file for room in ("gateway", "identity", "users") for file in (SOURCES / room).rglob("*.cpp")]
+        code = re.sub(r'"\n\s*"', "", "".join(file.read_text() for file in files))
+        self.assertEqual([part for text in first for part in text.split(". ") if part not in code], [])
