@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,11 @@ struct Rule {  // authorization.rules[]: and: [...] or or: [...]
   std::vector<Condition> conditions;
 };
 
+struct FactorDemand {  // authentication.secondFactor
+  bool required = true;
+  std::optional<Duration> max_age{};
+};
+
 struct PolicyConfig {                  // apps[].policies[]
   std::string location = "/";          // path prefix (on segment borders), or "~ regex" (policy/pattern.h)
   std::vector<std::string> methods{};  // in upper case; none: all
@@ -52,6 +58,7 @@ struct PolicyConfig {                  // apps[].policies[]
   std::vector<Rule> rules;                   // authorization.rules; none and no allowAll = deny
   Hook is_authenticated{}, authenticate{};   // authentication.isAuthenticatedSE, authenticateSE
   Hook is_authorized{};                      // authorization.isAuthorizedSE
+  std::optional<FactorDemand> second_factor{};
   bool is_public() const { return allow_unauthenticated && allow_all && !is_authorized; }
 };
 

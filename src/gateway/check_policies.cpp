@@ -8,6 +8,7 @@
 #include "config/checks.h"
 #include "gateway/keys.h"
 #include "gateway/login/gaps.h"
+#include "gateway/policy/factor_demand.h"
 #include "gateway/policy/location_syntax.h"
 #include "gateway/policy/wildcards.h"
 #include "identity/connectors.h"
@@ -151,6 +152,7 @@ class PolicyChecker {
   }
 
   void check_rules(const std::string& path, const PolicyConfig& policy) {
+    check_factor_demand(checks_, path, policy);
     if (policy.allow_all && !policy.rules.empty()) {
       reader_.warn_at(path + ".authorization.allowAll", "with allowAll the rules never matter");
     }

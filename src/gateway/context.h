@@ -29,7 +29,7 @@ class LoginFlow;
 class UserChecks;
 
 // What we answer ourselves, beside health.
-enum class OwnPlace : uint8_t { none, login_callback, logout_callback, logout };
+enum class OwnPlace : uint8_t { none, login_callback, logout_callback, logout, security };
 
 // What became of `Authorization: Bearer`: tokens/bearer_phase.h.
 enum class Bearer : uint8_t {
@@ -109,7 +109,7 @@ struct RequestContext {
   const http::RequestHead& request() const { return exchange.request(); }
   const std::string& forwarded_by() const { return exchange.origin().forwarded_by; }
   bool is_safe_method() const { return request().method == "GET" || request().method == "HEAD"; }
-  Claims claims() const { return Claims(session.identities(), &hook_effects.facts); }
+  Claims claims() const { return Claims(session.identities(), &hook_effects.facts, now); }
 };
 
 }  // namespace kith::gateway

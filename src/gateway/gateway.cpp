@@ -10,14 +10,18 @@
 #include "gateway/attributes/attributes.h"
 #include "gateway/config.h"
 #include "gateway/context.h"
+#include "gateway/factors/factor_flow.h"
+#include "gateway/factors/security_page.h"
 #include "gateway/hooks/hooks.h"
 #include "gateway/hooks/phases.h"
+#include "gateway/login/front_door.h"
 #include "gateway/login/health_watch.h"
 #include "gateway/login/login.h"
 #include "gateway/login_notes.h"
 #include "gateway/logout/logout.h"
 #include "gateway/mode.h"
 #include "gateway/policy/access.h"
+#include "gateway/policy/factor_demand.h"
 #include "gateway/policy/rate_limits.h"
 #include "gateway/provisioning.h"
 #include "gateway/recheck/user_checks.h"
@@ -126,6 +130,10 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
   login_ = std::make_unique<LoginFlow>(*routes_, services_.ports, scope_, *sessions_, services_.connectors,
                                        state::login_keys(services_.stores, keys), counters_, log_);
   if (signals_) login_->consult(signals_->ledger());
+  if (FactorFlow::is_needed(services_, *routes_)) {
+    factors_ = std::make_unique<FactorFlow>(*login_, services_, *routes_);
+    login_->add_factors(*factors_);
+  }
   logout_ = std::make_unique<LogoutFlow>(*routes_, services_.ports, scope_, *sessions_, services_.connectors,
                                          keys, services_.stores.main().cache, log_);
   if (signals_) logout_->consult(signals_->ledger());
@@ -375,6 +383,10 @@ void Gateway::route_phase(RequestContext& context) {
     context.own_place = callback.is_logout ? OwnPlace::logout_callback : OwnPlace::login_callback;
     return;
   }
+  if (factors_ && path == kSecurityPath) {
+    context.own_place = OwnPlace::security;
+    return;
+  }
   if (!routes_->logout_path.empty() && path == routes_->logout_path &&
       host_name(host) == routes_->logout_host) {
     context.own_place = OwnPlace::logout;
@@ -395,6 +407,7 @@ Gateway::Answer Gateway::endpoint_phase(RequestContext& context) {
     case OwnPlace::none: break;
     case OwnPlace::login_callback: return login_->callback(context, *context.connector);
     case OwnPlace::logout_callback: return logout_->callback(context);
+    case OwnPlace::security: return factors_->serve(context);
     case OwnPlace::logout: return logout_->begin(context);
   }
   return std::nullopt;
@@ -434,6 +447,7 @@ runtime::Task<Gateway::Answer> Gateway::attributes_phase(RequestContext& context
 
 Gateway::Answer Gateway::access_phase(RequestContext& context) {
   if (!context.app) {
+    if (is_front_door(context, services_)) return answer_front_door(context, services_);
     context.decision = "deny";
     context.reason = "no route";
     return answer_error(context, 404, "There is nothing here.");
@@ -478,6 +492,7 @@ Gateway::Answer Gateway::policy_phase(RequestContext& context) {
     if (Answer logout = logout_->complete(context)) return logout;
     LoginRequest login;
     login.connectors = verdict.policy->idps;
+    add_factor_demand(*verdict.policy, login);
     return login_->begin(context, std::move(login));
   }
   context.decision = "deny";

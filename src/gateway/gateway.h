@@ -52,6 +52,7 @@ class Hooks;
 class AttributeLoader;
 class SessionManager;
 class Signals;
+class FactorFlow;
 class LoginFlow;
 class LogoutFlow;
 class Upstream;
@@ -165,6 +166,7 @@ class Gateway final : public http::Handler {
   std::unique_ptr<BearerPhase> bearer_phase_;
   std::unique_ptr<Signals> signals_;  // null: none are received
   std::unique_ptr<LoginFlow> login_;
+  std::unique_ptr<FactorFlow> factors_;  // null: no connector has second factors
   std::unique_ptr<LogoutFlow> logout_;
   std::unique_ptr<Assertions> assertions_;
   std::unique_ptr<AttributeLoader> attributes_;

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "gateway/hooks/keys.h"
 #include "gateway/keys.h"
+#include "gateway/policy/factor_demand.h"
 #include "gateway/policy/pattern.h"
 #include "gateway/policy/rule_keys.h"
 #include "http/chars.h"
@@ -228,6 +229,7 @@ Keys<PolicyConfig> policy_keys() {
           {key("idps", &PolicyConfig::idps,
                list(name("the name of a connector", false), "a list of connectors' names"),
                "The connectors whose users are accepted. With several, the user chooses one to log in."),
+           factor_demand_key(),
            key("allowUnauthenticated", &PolicyConfig::allow_unauthenticated, flag(),
                "Allows requests without a login."),
            hook_key("isAuthenticatedSE", &PolicyConfig::is_authenticated,

@@ -45,6 +45,8 @@ class Provisioning {
   // As judge(), and for who is allowed it lays the SCIM groups and the mapped attributes over the claims.
   virtual Provisioned lay_over(const identity::ConnectorSettings& connector, identity::Identity& user,
                                identity::Proof proof) = 0;
+  // Whether the user is an active one of SCIM's, and so would be deactivated on leaving.
+  virtual bool knows(const identity::ConnectorSettings& connector, const identity::Identity& user) = 0;
 
   // A request below kScimPath.
   virtual runtime::Task<void> serve(RequestContext& context, runtime::Loop& loop) = 0;

@@ -35,6 +35,7 @@ class OAuthClient {
 class AccountPage {
  public:
   virtual ~AccountPage() = default;
+  virtual std::string route() const = 0;  // its host, if it has one, and its path
   virtual bool serves_users_of(std::string_view connector) const = 0;
 };
 

@@ -34,6 +34,8 @@ class AttemptLimiter {  // one per process, used from every loop
       : counters_(counters), limits_(limits) {}
   void on_stopped(Stopped tell) { stopped_ = std::move(tell); }  // before it is used
 
+  store::Counters& counters() const { return counters_; }
+
   // Counts an attempt; false when it must not be made.
   bool take(const std::string& name, const Claimant& client, WallTime now);
   // The attempt, of that time, was successful, or was not made: it does not count.

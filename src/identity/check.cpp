@@ -35,6 +35,7 @@ void check(config::Reader& reader, const std::vector<ConnectorConfig>& connector
     if (!connectors[i]) continue;
     const std::string path = item("connectors", i);
     connectors[i]->check_keys({reader, connectors, profiles}, path);
+    check_second_factor({reader, connectors, profiles}, path, *connectors[i]);
     note_user_changes(reader, *connectors[i], path);
     if (const auto& health = connectors[i]->health_check)
       http::check_tls_reference(reader, profiles, path + ".healthCheck.customEndpoint.tls", health->tls);

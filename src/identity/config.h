@@ -17,6 +17,7 @@ struct ConnectorChecks;
 struct ConnectorServices;
 struct GroupMapping;
 struct ScimSettings;
+struct SecondFactor;
 
 struct HealthCheck {  // healthCheck; see health.h
   bool enabled = false;
@@ -45,6 +46,8 @@ struct ConnectorSettings {
   virtual Result<std::unique_ptr<Connector>> make(const ConnectorServices& services) const = 0;
   // Whether the connector has a UserDirectory.
   virtual bool has_directory() const { return false; }
+  // Whether the connector has a Rechecker.
+  virtual bool rechecks_users() const { return false; }
   // For how long after its issue a bearer token is accepted at most, which a revocation has to outlast.
   // Zero: the connector accepts none.
   virtual Duration bearer_max_age() const { return Duration(0); }
@@ -67,6 +70,7 @@ struct ConnectorSettings {
   std::optional<HealthCheck> health_check;
   std::shared_ptr<const GroupMapping> group_mapping;  // groupMapping; may be null
   std::shared_ptr<const ScimSettings> scim;           // may be null
+  std::shared_ptr<const SecondFactor> second_factor;  // secondFactor; may be null
   bool password_change_ends_logins = false;           // passwordChangeEndsLogins
 };
 

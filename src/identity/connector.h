@@ -107,6 +107,8 @@ class PasswordVerifier {
   // Failures: unauthenticated (wrong), limit (too many attempts), unavailable.
   virtual runtime::Task<Result<Identity>> verify_password(std::string username, crypto::Secret password,
                                                           Claimant client) = 0;
+  // False: a user may need a second factor, so a password that was right once must not be remembered.
+  virtual bool takes_password_alone() const { return true; }
 };
 
 class BearerVerifier;  // tokens.h

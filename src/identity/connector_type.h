@@ -30,6 +30,10 @@ struct ConnectorChecks {
 config::Codec<HealthCheck> health_check_codec();
 config::Codec<std::shared_ptr<const GroupMapping>> group_mapping_codec();
 config::Codec<std::shared_ptr<const ScimSettings>> scim_codec();
+config::Codec<std::shared_ptr<const SecondFactor>> second_factor_codec();
+// path: of the connector.
+void check_second_factor(const ConnectorChecks& checks, const std::string& path,
+                         const ConnectorSettings& connector);
 
 // For the types that pass their claims through map_groups().
 template <class Settings>
@@ -45,6 +49,14 @@ config::Keys<Settings> scim_keys() {
   std::shared_ptr<const ScimSettings> Settings::*const scim = &ConnectorSettings::scim;
   return {config::key("scim", scim, scim_codec(),
                       "Serves SCIM 2.0, by which the provider disables users and keeps their groups.")};
+}
+
+// For the types at which people log in.
+template <class Settings>
+config::Keys<Settings> second_factor_keys() {
+  std::shared_ptr<const SecondFactor> Settings::*const factor = &ConnectorSettings::second_factor;
+  return {config::key("secondFactor", factor, second_factor_codec(),
+                      "Adds passkeys, one-time codes and recovery codes to the login.")};
 }
 
 // For the types that read when a password changes, or get signals of it.

@@ -2,6 +2,7 @@
 
 #include "identity/config.h"
 #include "identity/password_connector.h"
+#include "state/login_keys.h"
 #include "state/stores.h"
 
 namespace kith::identity {
@@ -48,6 +49,9 @@ Result<std::unique_ptr<Connector>> make_connector(const ConnectorSettings& setti
   if (auto* with_passwords = dynamic_cast<PasswordConnector*>(made->get())) {
     with_passwords->admit_through(users_of(services.stores));
     if (services.stores != nullptr) with_passwords->note_failures_in(services.stores->service<LoginLog>());
+    if (services.stores != nullptr && settings.second_factor)
+      with_passwords->check_factors(settings.second_factor, services.ports.loop,
+                                    state::login_store(*services.stores).seen_ids);
   }
   return made;
 }

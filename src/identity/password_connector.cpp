@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "identity/authentication.h"
+#include "identity/factors/proof.h"
 #include "identity/pages.h"
 
 namespace kith::identity {
@@ -79,7 +80,7 @@ runtime::Task<Result<LoginResult>> PasswordConnector::finish_login(Callback call
   if (callback.method != "POST") co_return LoginResult(form(200, state, "", ""));
   std::string username = callback.params["username"];
   const std::string shown = username.substr(0, kMaxUsernameBytes);
-  auto verified = co_await verify_password(std::move(username), std::move(password), callback.client);
+  auto verified = co_await verify_first_factor(std::move(username), std::move(password), callback.client);
   if (verified) co_return LoginResult(std::move(*verified));
   const Code code = verified.error().code();
   if (verified.error().is(kExpiredPassword))
@@ -96,11 +97,17 @@ runtime::Task<Result<LoginResult>> PasswordConnector::finish_login(Callback call
   co_return LoginResult(form(503, state, shown, "The server is busy. Try again in a moment."));
 }
 
-runtime::Task<Result<Identity>> PasswordConnector::verify_password(std::string username,
-                                                                   crypto::Secret password, Claimant client) {
+runtime::Task<Result<Identity>> PasswordConnector::verify_first_factor(std::string username,
+                                                                       crypto::Secret password,
+                                                                       Claimant client) {
+  runtime::Task<Result<Identity>> checking = check_attempt(username, std::move(password), client);
+  return note_failure(std::move(username), client, std::move(checking));
+}
+
+runtime::Task<Result<Identity>> PasswordConnector::note_failure(std::string username, Claimant client,
+                                                                runtime::Task<Result<Identity>> checking) {
   LoginLog::Facts facts;
   facts.user = username.substr(0, kMaxUsernameBytes);
-  runtime::Task<Result<Identity>> checking = check_attempt(std::move(username), std::move(password), client);
   Result<Identity> checked = co_await std::move(checking);
   if (checked && login_log_ != nullptr) login_log_->end_outage(name_);
   if (checked || login_log_ == nullptr) co_return checked;
@@ -130,6 +137,7 @@ runtime::Task<Result<Identity>> PasswordConnector::check_attempt(std::string use
     attempt.refund();
   }
   if (!checked) co_return checked;
+  checked->claims.erase(std::string(kFactorClaim));
   if (checked->acr.empty()) checked->acr = kPasswordContext;
   if (const Result<void> admitted = admit_user(users_, *checked, Proof::login); !admitted) {
     if (is_disabled_user(admitted.error())) co_return disabled_user(Code::unauthenticated);

@@ -7,8 +7,11 @@
 #include "identity/connector.h"
 #include "identity/login_log.h"
 #include "identity/users.h"
+#include "state/seen_ids.h"
 
 namespace kith::identity {
+
+struct SecondFactor;
 
 inline constexpr size_t kMaxUsernameBytes = 256;
 inline constexpr size_t kMaxPasswordBytes = 1024;
@@ -24,11 +27,23 @@ class PasswordConnector : public Connector, public PasswordVerifier {
   runtime::Task<std::optional<Navigation>> start_logout(const Identity& identity, std::string state,
                                                         std::string origin) override;
   PasswordVerifier* password_verifier() override { return this; }
-  // Limits guesses (attempt_limiter.h). An empty password is never a login.
+  // Limits guesses (attempt_limiter.h). An empty password is never a login. The caller sees to a second
+  // factor.
+  runtime::Task<Result<Identity>> verify_first_factor(std::string username, crypto::Secret password,
+                                                      Claimant client);
+  // Likewise, but with the second factor of a user who has or needs one (password_factors.cpp).
   runtime::Task<Result<Identity>> verify_password(std::string username, crypto::Secret password,
                                                   Claimant client) final;
+  bool takes_password_alone() const final;
   void admit_through(Users* users) { users_ = users; }        // before the first login; may be null
   void note_failures_in(LoginLog* log) { login_log_ = log; }  // likewise
+  // Likewise. The loop is the connector's, and the ids outlive it.
+  void check_factors(std::shared_ptr<const SecondFactor> settings, runtime::Loop& loop,
+                     state::SeenIds& seen) {
+    second_factor_ = std::move(settings);
+    loop_ = &loop;
+    seen_ = &seen;
+  }
 
  protected:
   // form: where the login form is served. The clock and the attempts outlive the connector.
@@ -63,6 +78,12 @@ class PasswordConnector : public Connector, public PasswordVerifier {
  private:
   runtime::Task<Result<Identity>> check_attempt(std::string username, crypto::Secret password,
                                                 Claimant client);
+  runtime::Task<Result<Identity>> check_with_code(std::string username, crypto::Secret password,
+                                                  Claimant client);
+  runtime::Task<Result<Identity>> check_application_password(std::string username, crypto::Secret password,
+                                                             Claimant client);
+  runtime::Task<Result<Identity>> note_failure(std::string username, Claimant client,
+                                               runtime::Task<Result<Identity>> checking);
   Page form(int status, const std::string& state, const std::string& username, std::string_view error) const;
 
   const std::string name_;
@@ -72,6 +93,9 @@ class PasswordConnector : public Connector, public PasswordVerifier {
   const Log log_;
   Users* users_ = nullptr;
   LoginLog* login_log_ = nullptr;
+  std::shared_ptr<const SecondFactor> second_factor_;
+  runtime::Loop* loop_ = nullptr;
+  state::SeenIds* seen_ = nullptr;
 };
 
 }  // namespace kith::identity

@@ -33,6 +33,7 @@ enum class Refusal : uint8_t {
   deprovisioned,     // inactive or deleted in SCIM's rows
   revoked,           // the user has been disabled since it was made, and enabled again
   password_changed,  // since the login
+  second_factor,     // a session lacks one that its user needs, or the one of the login has been reset
   none,
 };
 

@@ -1,6 +1,7 @@
 #include "identity/users.h"
 
 #include "base/text.h"
+#include "identity/factors/proof.h"
 #include "identity/saml/protocol.h"
 #include "identity/user_names.h"
 #include "state/stores.h"
@@ -51,7 +52,8 @@ std::string take_password_stamp(ClaimMap& claims) {
 }
 
 Result<void> take_user_id(Identity& identity, const std::string& name) {
-  for (const std::string_view ours : {kIdClaim, kProviderSubjectClaim, kOriginClaim, kProviderClaim})
+  for (const std::string_view ours :
+       {kIdClaim, kProviderSubjectClaim, kOriginClaim, kProviderClaim, kFactorClaim})
     identity.claims.erase(std::string(ours));
   if (name.empty()) return {};
   const auto found = identity.claims.find(name);

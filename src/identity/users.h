@@ -41,6 +41,7 @@ enum class Proof : uint8_t {
   login,  // also a password that was checked
 };
 
+class FactorStore;   // factors/store.h
 class DirectoryIds;  // directory_ids.h
 
 // From any loop, and no method waits.
@@ -69,6 +70,7 @@ class Users {
   virtual void note_password(const Identity& user, std::string_view stamp, WallTime as_of) = 0;
   // A provider has said that the password of whoever has this subject or address was changed.
   virtual void note_password_change(std::string_view connector, std::string_view name, WallTime when) = 0;
+  virtual FactorStore* factors() const { return nullptr; }  // null only in unit tests
   virtual DirectoryIds* directory_ids() { return nullptr; }
 };
 

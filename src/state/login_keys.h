@@ -16,4 +16,9 @@ inline std::shared_ptr<const CookieKeys> login_keys(const Stores& stores,
   return shared && (*shared)->keys ? (*shared)->keys : own;
 }
 
+// Where those nodes also tell each other which codes of a second factor were used.
+inline const Store& login_store(const Stores& stores) {
+  return *stores.find(kLoginsStore).value_or(&stores.main());
+}
+
 }  // namespace kith::state

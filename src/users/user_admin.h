@@ -67,6 +67,9 @@ class UserAdmin final : public UserControl {
   runtime::Task<admin::ControlReply> list(admin::ControlRequest request);
   runtime::Task<admin::ControlReply> show(admin::ControlRequest request);
   runtime::Task<admin::ControlReply> change(admin::ControlRequest request, bool disables);
+  runtime::Task<admin::ControlReply> change_factors(admin::ControlRequest request, bool resets);
+  void add_factors(const UserRecord& user, json::object& view) const;
+  void add_role(const UserRecord& user, json::object& view) const;
   // These outlive the tasks.
   runtime::Task<std::vector<UserRecord>> find_other_accounts(const UserRecord& user);
   runtime::Task<void> add_remains(const UserRecord& user, json::object& view);

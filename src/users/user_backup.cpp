@@ -11,13 +11,18 @@ namespace {
 constexpr size_t kUserItemOverhead = 96;  // of the fields around a body, as JSON
 
 json::array item_of_user_row(const rows::Row& row) {
-  return {static_cast<uint64_t>(row.kind), row.generation, row.stamp, row.created_ms, hex(as_bytes(row.id)),
-          base64(as_bytes(row.body))};
+  json::array item = {
+      static_cast<uint64_t>(row.kind), row.generation, row.stamp, row.created_ms, hex(as_bytes(row.id)),
+      base64(as_bytes(row.body))};
+  // The kinds that release 0.3.0 reads have only live rows.
+  if (row.state != rows::State::live) item.emplace_back(static_cast<uint64_t>(row.state));
+  return item;
 }
 
 std::optional<rows::Row> user_row_in(const json::value& item) {
   const json::array* fields = item.if_array();
-  if (fields == nullptr || fields->size() != 6 || !fields->at(4).is_string() || !fields->at(5).is_string())
+  if (fields == nullptr || fields->size() < 6 || fields->size() > 7 || !fields->at(4).is_string() ||
+      !fields->at(5).is_string())
     return std::nullopt;
   const auto number = [fields](size_t at) { return to_uint(&fields->at(at)).value_or(0); };
   const std::optional<Bytes> id = unhex(fields->at(4).get_string());
@@ -25,6 +30,7 @@ std::optional<rows::Row> user_row_in(const json::value& item) {
   if (!id || !body || number(0) >= rows::kKindCount || number(1) > std::numeric_limits<uint32_t>::max())
     return std::nullopt;
   rows::Row row{.kind = static_cast<rows::Kind>(number(0)),
+                .state = static_cast<rows::State>(fields->size() == 7 ? number(6) : 0),
                 .generation = static_cast<uint32_t>(number(1)),
                 .stamp = number(2),
                 .created_ms = static_cast<int64_t>(number(3)),
@@ -102,6 +108,13 @@ void add_user_parts(part::BackupParts& out, UserStore& store) {
                                                            .may_be_clear = true,
                                                            .is_replicated = is_replicated},
                                  store, std::vector{kUserRecords, kUserSubjects}));
+  out.push_back(std::make_unique<UserPart>(
+      admin::BackupPart::Traits{.name = "factor_marks", .is_replicated = is_replicated}, store,
+      std::vector{kFactorMarks}));
+  out.push_back(std::make_unique<UserPart>(
+      admin::BackupPart::Traits{
+          .name = "factors", .stage = admin::BackupPart::Stage::sealed, .is_replicated = is_replicated},
+      store, std::vector{kFactors, kFactorUses, kPasskeyHandles}));
 }
 
 }  // namespace kith::users

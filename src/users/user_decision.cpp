@@ -4,9 +4,12 @@
 #include <algorithm>
 
 #include "identity/authentication.h"
+#include "identity/factors/proof.h"
+#include "identity/factors/settings.h"
 #include "identity/ldap/names.h"
 #include "identity/scim_settings.h"
 #include "identity/user_names.h"
+#include "users/factor_rows.h"
 #include "users/user_records.h"
 
 namespace kith::users {
@@ -64,9 +67,11 @@ identity::ConnectorConfig UserRecords::settings_of(std::string_view connector) c
   return found == connectors_.end() ? nullptr : *found;
 }
 
+identity::FactorStore* UserRecords::factors() const { return factors_; }
+
 uint64_t UserRecords::revision() const {
   const gateway::Provisioning* provisioning = provisioning_.load();
-  return consulted_.load() + store_.table().revision(kUserStatuses) +
+  return consulted_.load() + store_.table().revision(kUserStatuses) + store_.table().revision(kFactorMarks) +
          (provisioning != nullptr ? provisioning->revision() : 0);
 }
 
@@ -137,6 +142,15 @@ identity::Decision UserRecords::decide(const identity::Identity& user,
     decision.is_provisioned = true;
     if (!std::ranges::equal(user.claims, present.claims, is_same_claim))
       decision.claims = std::move(present.claims);
+  }
+  if (factors_ != nullptr && factors_->is_from_before_reset(user, holding.made))
+    return refuse(Refusal::second_factor);
+  // A provider's own token has no login at Kith behind it, and a grant without room for claims has no issuer.
+  if (proof_of(user, holding.credential) == identity::Proof::login && !user.issuer.empty() &&
+      !user.claims.contains(identity::kFactorClaim)) {
+    const identity::ConnectorConfig connector = settings_of(identity::provider_of(user));
+    if (connector && requires_factor(*connector, decision.claims ? *decision.claims : user.claims))
+      return refuse(Refusal::second_factor);
   }
   decision.refusal = Refusal::none;
   return decision;

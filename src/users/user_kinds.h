@@ -4,6 +4,7 @@
 // its region only if this file lists its kind.
 #pragma once
 
+#include "users/factor_kinds.h"
 #include "users/user_rows.h"
 
 namespace kith::users {
@@ -12,6 +13,7 @@ inline constexpr rows::Kind kHashedStatuses{45}, kSealedSubjects{46}, kWithdrawa
 
 // These reach every region as they are, so neither their ids nor their bodies may name a person or a group.
 inline constexpr rows::Kind kKindsOfAllRegions[] = {
+    kFactorMarks,     // factor_kinds.h
     kSealedSubjects,  // sealed_subjects.h
     kWithdrawals,     // scim/withdrawals.h
 };

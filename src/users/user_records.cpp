@@ -10,6 +10,7 @@
 #include "identity/group_mapping.h"
 #include "identity/ldap/names.h"
 #include "identity/user_names.h"
+#include "users/factor_rows.h"
 
 namespace kith::users {
 namespace {
@@ -329,6 +330,7 @@ void UserRecords::note_check(const Identity& present, WallTime when, bool is_gon
   user.is_gone = is_gone;
   write_record(user, is_of_directory(present));
   note_seen(user, when);
+  if (factors_ != nullptr && !is_gone) factors_->note_check(present, when);
 }
 
 WallTime UserRecords::last_check(const std::string& key) const {

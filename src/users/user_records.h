@@ -12,6 +12,8 @@
 
 namespace kith::users {
 
+class FactorRows;
+
 // What a record knows of the last login.
 identity::Identity identity_of(const UserRecord& user);
 
@@ -37,6 +39,10 @@ class UserRecords final : public admin::KnownUsers, private identity::DirectoryI
                Compatibility level);
   // Before the first login. Records then have the values of this claim.
   void keep_role_claim(std::string name) { role_claim_ = std::move(name); }
+  // Likewise. They outlive this.
+  void keep_factors_in(FactorRows& factors) { factors_ = &factors; }
+  FactorRows* factor_rows() const { return factors_; }
+  identity::FactorStore* factors() const override;
   // Also true while damage has taken what would tell.
   bool is_disabled(const identity::Identity& identity) const;
 
@@ -92,6 +98,7 @@ class UserRecords final : public admin::KnownUsers, private identity::DirectoryI
   mutable std::mutex connectors_mutex_;  // so that no decision waits for a login
   std::vector<identity::ConnectorConfig> connectors_;
   std::string role_claim_;
+  FactorRows* factors_ = nullptr;
   // By the beginning of the key. It has an entry for a record at most.
   std::unordered_map<uint64_t, WallTime> last_checks_;
 };

@@ -57,6 +57,12 @@ void UserAdmin::serve(admin::RouteTable& table, admin::UserSessions sessions) {
   table.on("GET /v1/users/", [this](admin::ControlRequest request) { return show(std::move(request)); });
   table.on("POST /v1/users/{id}/disable",
            [this](admin::ControlRequest request) { return change(std::move(request), true); });
+  table.on("POST /v1/users/{id}/reset-factors",
+           [this](admin::ControlRequest request) { return change_factors(std::move(request), true); },
+           {.audits_itself = true});
+  table.on("POST /v1/users/{id}/enrollment-link",
+           [this](admin::ControlRequest request) { return change_factors(std::move(request), false); },
+           {.audits_itself = true});
   table.on("POST /v1/users/{id}/enable",
            [this](admin::ControlRequest request) { return change(std::move(request), false); });
 }
@@ -96,6 +102,7 @@ runtime::Task<admin::ControlReply> UserAdmin::show(admin::ControlRequest request
     body["first_seen"] = format_rfc3339(from_unix_ms(row->created_ms));
     body["last_check"] = format_rfc3339(std::max(holdings.last_check, row->updated()));
   }
+  add_factors(user, body);
   body["sessions"] = oldest_first(holdings.sessions);
   body["grants"] = oldest_first(holdings.grants);
   body["mcp_sessions"] = oldest_first(holdings.mcp_sessions);

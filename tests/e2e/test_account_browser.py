@@ -27,6 +27,19 @@ LOGO = (
 )
 
 
+def run_script(test, words, actions):
+    """Runs a script of this folder, and the actions that it asks for."""
+    command = ["node", HERE / words[0], *words[1:]]
+    with tempfile.TemporaryFile("w+") as errors:
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": errors}
+        with subprocess.Popen(command, text=True, **pipes) as script:
+            for line in script.stdout:
+                name, *arguments = json.loads(line)
+                print(json.dumps(actions[name](*arguments)), file=script.stdin, flush=True)
+        errors.seek(0)
+        test.assertEqual(script.returncode, 0, errors.read())
+
+
 class FromTheGuides(ProcessTest):
     def blocks(self, guide, language):
         found = re.findall(rf"```{language}\n(.*?)```", (GUIDES / guide).read_text(), re.S)
@@ -73,15 +86,7 @@ class FromTheGuides(ProcessTest):
         return run_tool(["env", "-i", *variables, shutil.which("node"), HERE / "llm_sdks/hello.js", MODEL]).strip()
 
     def browse(self, **actions):
-        command = ["node", HERE / "account.js", self.account, "alice", PASSWORD]
-        with tempfile.TemporaryFile("w+") as errors:
-            pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": errors}
-            with subprocess.Popen(command, text=True, **pipes) as script:
-                for line in script.stdout:
-                    name, *arguments = json.loads(line)
-                    print(json.dumps(actions[name](*arguments)), file=script.stdin, flush=True)
-            errors.seek(0)
-            self.assertEqual(script.returncode, 0, errors.read())
+        run_script(self, ["account.js", self.account, "alice", PASSWORD], actions)
 
     def test_a_user_makes_a_key_logs_in_sees_the_cost_and_is_disabled_at_every_node(self):
         laptop, server = Terminal(self.run_, program()), Terminal(self.run_, program())

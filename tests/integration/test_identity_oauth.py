@@ -208,7 +208,7 @@ class Keys(ProcessTest):
         ]
         tables = [set(kind["properties"]) for kind in items.get("oneOf") or items["anyOf"]]
         for given, shown in zip(self.connectors, json.loads(done.stdout)["connectors"], strict=True):
-            self.assertIn({*given, "healthCheck", "groupMapping", "scim"}, tables)
+            self.assertIn({*given, "healthCheck", "groupMapping", "scim", "secondFactor"}, tables)
             self.assertEqual({name: shown[name] for name in given}, {**given, "oauthClientSecret": "***"})
 
     def test_what_cannot_work_or_would_surprise_is_named(self):

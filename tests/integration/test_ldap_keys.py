@@ -7,6 +7,7 @@ import subprocess
 from harness.cluster import local_users, new_psk, password_hash
 from harness.config_keys import run_changed
 from harness.ldap import BASE
+from harness.factors import EVERY_KEY
 from harness.testing import ProcessTest, program
 from ldap_scene import GROUPS, SERVICE, allow, certificate
 from test_oidc_keys import at, path_of, schema_keys, steps_below
@@ -47,6 +48,7 @@ def whole_config(run):
         },
         "acr": "urn:two-factors",
         "passwordChangeEndsLogins": True,
+        "secondFactor": EVERY_KEY,
         "loginURL": "https://id.example.test/sign-in",
         "errorPage": "https://id.example.test/sorry",
     }

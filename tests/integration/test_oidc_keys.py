@@ -67,7 +67,7 @@ def whole_config(key):
         "requireConsent": True,
         "voluntaryACR": True,
         "dpop": {"enabled": True},
-        "authentication": {"idps": ["local"]},
+        "authentication": {"idps": ["local"], "secondFactor": {"required": True, "maxAge": "5m"}},
         "authorization": {"allowAll": True},
         "claimsMapping": {"email": "{{ local.email }}"},
         "constantClaims": {"tier": 3},
@@ -88,7 +88,7 @@ def whole_config(key):
     connector = {"name": "local", "type": "local", "enabled": True, "users": local_users(["alice"])}
     return {
         "tls": {"out": {"minVersion": "1.3"}},
-        "connectors": [connector],
+        "connectors": [{**connector, "secondFactor": {}}],
         "oidcProvider": provider,
         "apps": [client],
     }

@@ -4,7 +4,7 @@ and what is said of a wrong value."""
 import json
 import subprocess
 
-from harness import process, saml
+from harness import factors, process, saml
 from harness.config_keys import run_changed
 from harness.testing import ProcessTest, program
 from saml_scene import LOCAL, ORIGIN, service_provider
@@ -37,6 +37,7 @@ def whole_config(key, idp_file, sp_file):
     app = {
         "name": "a",
         **common,
+        "authentication": {"idps": ["corp"], "secondFactor": {"required": True, "maxAge": "5m"}},
         "audience": "urn:a",
         "metadata": {"file": str(sp_file)},
         "consumerServiceURLs": [{"url": "https://a.test/acs;v=1?x", "default": True}],
@@ -91,11 +92,13 @@ def whole_config(key, idp_file, sp_file):
             "rename": [{"from": "c", "to": "d"}, {"match": "(e)", "to": "\\1"}],
         },
         "passwordChangeEndsLogins": True,
+        "secondFactor": factors.EVERY_KEY,
         "samlIDPInitiatedLogin": {"enabled": True, "defaultRedirectURL": f"{ORIGIN}/home"},
         "errorPage": "https://help.test/",
     }
     failover = {"name": "any", "type": "continuity", "strategy": "failover", "failover": {"idps": ["corp", "local"]}}
     failover["attributes"] = [{"name": "role", "mapping": {"corp": "title"}, "default": "guest"}]
+    failover["passkeyFallback"] = {"enabled": True, "maxAge": "5h"}
     inline = {"name": "inline", "type": "saml", "samlMetadataURL": "https://idp.test/m", "samlEntityID": "urn:i"}
     inline.update(
         samlConsumerServiceURL=[f"{ORIGIN}/i"], samlSPCert=key.pem, samlSPKey=secret, samlMetadataCertPath=file

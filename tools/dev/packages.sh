@@ -7,7 +7,7 @@
   build_packages=(g++ cmake=cmake ninja=ninja-build ccache=ccache ld.lld=lld pkg-config=pkg-config node=nodejs npm=npm
     libprotozero-dev
     libboost1.81-dev libboost-json1.81-dev libssl-dev zlib1g-dev libyaml-cpp-dev libspdlog-dev libcli11-dev libsqlite3-dev
-    liblua5.4-dev libxml2-dev libxmlsec1-dev
+    liblua5.4-dev libxml2-dev libxmlsec1-dev libqrcodegen-dev
     libcjose-dev libldap-dev libjansson-dev libc-ares-dev libnghttp2-dev liburing-dev libre2-dev)
   # For the builds without the optimizer, where it takes a third of g++'s time (docs/decisions/0044-builds.md).
   quick_packages=(clang++-19=clang-19)
@@ -18,7 +18,7 @@
   integration_packages=(python3=python3 openssl=openssl curl=curl dnsmasq-base bind9 bind9-dnsutils slapd ldap-utils
     redis-server=redis-server redis-cli=redis-tools python3-redis h2load=nghttp2-client python3-h2 haproxy=haproxy
     node=nodejs npm=npm nginx=nginx-light apache2=apache2-bin caddy=caddy gunicorn=gunicorn wrk=wrk
-    promtool=prometheus lua5.4=lua5.4 systemd-analyze=systemd faketime=faketime pebble=pebble
+    promtool=prometheus lua5.4=lua5.4 systemd-analyze=systemd faketime=faketime pebble=pebble oathtool=oathtool
     "${saml_packages[@]}")
   tuning_packages=("${quick_packages[@]}" libclang-rt-19-dev llvm-profdata-19=llvm-19 ld.lld-19=lld-19
     python3=python3 openssl=openssl h2load=nghttp2-client)
@@ -27,7 +27,7 @@
   e2e_packages=(python3=python3 haproxy=haproxy nginx=nginx-light caddy=caddy node=nodejs npm=npm chromium=chromium
     openssl=openssl curl=curl apache2=apache2-bin libapache2-mod-auth-openidc redis-server=redis-server
     "${saml_packages[@]}" libapache2-mod-auth-mellon libapache2-mod-shib simplesamlphp php-cli php-xml php-mbstring
-    git=git jq=jq libgssapi-krb5-2 ldap-utils)
+    git=git jq=jq libgssapi-krb5-2 ldap-utils oathtool=oathtool)
   # Installing these would change how the machine looks up its users, so they are only unpacked.
   e2e_unpacked=(nslcd libnss-ldapd)
   fuzz_packages=(python3=python3 clang++=clang libclang-rt-14-dev libjemalloc-dev node-llhttp)

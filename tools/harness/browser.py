@@ -199,7 +199,7 @@ class Browser:
     def open(self, url):
         return self.follow(self.get(url))
 
-    def submit(self, response, **values):
+    def submit(self, response, /, **values):
         """Fills in the page's form and sends it; redirects are followed."""
         action, method, fields = response.form()
         fields.update(values)

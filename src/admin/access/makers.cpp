@@ -54,6 +54,7 @@ std::string_view words_of(identity::Refusal refusal) {
     case identity::Refusal::deprovisioned: return "was made by a user who is disabled";
     case identity::Refusal::revoked: return "was revoked when its maker was disabled";
     case identity::Refusal::password_changed: return "was made before its maker's password was changed";
+    case identity::Refusal::second_factor: return "was made before its maker's second factors were reset";
     case identity::Refusal::none: break;
   }
   return kMakerIsGone;

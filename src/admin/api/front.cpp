@@ -10,6 +10,7 @@
 #include "gateway/config.h"
 #include "gateway/context.h"
 #include "gateway/login_notes.h"
+#include "identity/factors/proof.h"
 
 namespace kith::admin {
 namespace {
@@ -72,6 +73,13 @@ runtime::Task<void> serve_after_check(const ControlPlane& plane, RouteTable& rou
   }
   runtime::Task<void> serving = serve_caller(routes, context, loop, std::move(match), std::move(caller));
   co_await std::move(serving);
+}
+
+bool makes_credential(std::string_view operation) {
+  constexpr std::string_view kEndings[] = {"tokens", "keys",           "/rotate",
+                                           "link",   "/reset-factors", "/own-users"};
+  return std::ranges::any_of(kEndings,
+                             [operation](std::string_view ending) { return operation.ends_with(ending); });
 }
 
 }  // namespace
@@ -177,6 +185,9 @@ runtime::Task<void> Front::serve_api(gateway::RequestContext& context, runtime::
       return refuse(context, 403, "a role in a team does not reach this", named);
     if (caller->role < *needed)
       return refuse(context, 403, "this needs the role " + std::string(to_string(*needed)), named);
+    if (caller->method == "session" && !context.is_safe_method() && makes_credential(operation) &&
+        is_fallback_login(*context.claims().find_identity(plane_.config().admin.connector)))
+      return refuse(context, 403, "a login by the passkey fallback makes no keys, tokens or links");
     if (caller->method == "session" && may_be_forged(request))
       return refuse(context, 403,
                     "a change with a session needs the header X-Requested-With, from this origin");

@@ -461,6 +461,32 @@ paths:
           description: OK
           content: {application/json: {schema: {type: object}}}
         default: {$ref: "#/components/responses/Error"}
+  /users/{id}/reset-factors:
+    post:
+      operationId: resetUserFactors
+      summary: Removes a user's second factors, and ends the logins and keys that came of them.
+      x-role: admin
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - {name: connector, in: query, schema: {type: string}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /users/{id}/enrollment-link:
+    post:
+      operationId: makeEnrollmentLink
+      summary: Makes a link with which a user enrolls a first factor.
+      x-role: admin
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - {name: connector, in: query, schema: {type: string}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
   /users/{id}/enable:
     post:
       operationId: enableUser

@@ -373,6 +373,11 @@ void declare_user_commands(CLI::App& app, const Declare& command, NodeOptions& o
       command(*users, "show", "Show a user with their sessions and grants", [&] { return node.show_user(); });
   CLI::App* disable = command(*users, "disable", "End all that a user holds and refuse their logins, on every node",
                               [&] { return node.change_user("disable"); });
+  CLI::App* reset = command(*users, "reset-factors", "Remove a user's second factors",
+                            [&] { return node.change_user("reset-factors"); });
+  CLI::App* enroll =
+      command(*users, "enrollment-link", "Make a link with which a user enrolls a first factor",
+              [&] { return node.change_user("enrollment-link"); });
   CLI::App* enable =
       command(*users, "enable", "Let a disabled user log in again", [&] { return node.change_user("enable"); });
   disable->add_flag("--everything", options.everything,
@@ -382,11 +387,11 @@ void declare_user_commands(CLI::App& app, const Declare& command, NodeOptions& o
   CLI::App* scim = command(*users, "scim", "Show how provisioning goes", [&] { return node.show_scim(); });
   add_format(*scim, options.format, {"text", "json"});
   add_node_options(*scim, options);
-  for (CLI::App* sub : {show, disable, enable})
+  for (CLI::App* sub : {show, disable, enable, reset, enroll})
     sub->add_option("user", options.user, "The user's id, subject, user name or e-mail address")
         ->required()
         ->check([](const std::string& user) { return std::string(user.empty() ? "is empty" : ""); });
-  for (CLI::App* sub : {list, show, disable, enable}) {
+  for (CLI::App* sub : {list, show, disable, enable, reset, enroll}) {
     sub->add_option("--connector", options.connector, "Select by the user's connector");
     add_format(*sub, options.format, {"text", "json"});
     add_node_options(*sub, options);

@@ -105,6 +105,10 @@ int NodeCommands::show_user() {
     shell_.out << "admin_tokens: " << tokens.size() << '\n'
                << table_of_fields(tokens, {"TOKEN", "NAME", "ROLE", "TEAM", "EXPIRES"},
                                   {"id", "name", "role", "team", "expires_at"}, "  ");
+  if (const json::array* factors = find_array(*body, "factors"))
+    shell_.out << "factors: " << factors->size() << '\n'
+               << table_of_fields(*factors, {"KIND", "NAME", "CREATED", "LAST USED"},
+                                  {"kind", "name", "created", "last_used"}, "  ");
   shell_.out << remains_of(*body);
   if (const json::array& missing = list_of(*body, "missing_nodes"); !missing.empty())
     shell_.err << "warning: these members did not answer: " << joined_texts(missing) << '\n';
@@ -117,10 +121,14 @@ int NodeCommands::change_user(const std::string& action) {
   if (options_.everything) path += "&everything=true";
   const auto body = ask("POST", path);
   if (!body) return kFailed;
-  if (!print_json(*body))
-    shell_.out << cell(*body, "status") << ": " << cell(*body, "username") << " at "
-               << cell(*body, "connector") << " (" << cell(*body, "id") << ")\n"
-               << remains_of(*body);
+  if (!print_json(*body)) {
+    if (action != "enrollment-link")
+      shell_.out << (action == "reset-factors" ? "factors reset" : cell(*body, "status")) << ": "
+                 << cell(*body, "username") << " at " << cell(*body, "connector") << " (" << cell(*body, "id")
+                 << ")\n"
+                 << remains_of(*body);
+    if (body->contains("url")) shell_.out << find_string(*body, "url") << '\n';
+  }
   for (const json::value& warning : list_of(*body, "warnings"))
     if (warning.is_string()) shell_.err << "warning: " << printable(warning.get_string(), 400) << '\n';
   if (options_.everything && !body->contains("made_keys")) {

@@ -61,6 +61,7 @@ runtime::Task<admin::ControlReply> accept_lost_users(users::UserStore& store, st
 }  // namespace
 
 void NodeUsers::reload(const gateway::Routes& routes) {
+  factors.reload(routes.config.connectors);
   records.consult(routes.stores->service<gateway::Provisioning>(), routes.config.connectors,
                   routes.config.compatibility);
 }
@@ -83,6 +84,7 @@ void NodeUsers::collect(metrics::Samples& out) const {
 }
 
 void NodeUsers::add_warnings(metrics::Warnings& out) const {
+  factors.add_warnings(out);
   // A disk that is full or read-only is told of for the whole folder.
   if (store.rows().unsaved() > 0 && !store.rows().failure().empty())
     out.push_back({kUsersUnsaved, "Changes to users cannot be saved: " + store.rows().failure()});

@@ -2,13 +2,19 @@
 #pragma once
 
 #include "part/part.h"
+#include "users/factor_rows.h"
 #include "users/user_admin.h"
 
 namespace kith::app {
 
 struct NodeUsers final : part::Part {
   NodeUsers(users::UserStore::Options options, runtime::Ports& ports, const Log& log)
-      : store(std::move(options), ports, log), records(store, disabled, ports.loop, log), loop(ports.loop) {}
+      : store(std::move(options), ports, log),
+        records(store, disabled, ports.loop, log),
+        factors(store, ports),
+        loop(ports.loop) {
+    records.keep_factors_in(factors);
+  }
 
   void reload(const gateway::Routes& routes) override;
   void add_backup_parts(part::BackupParts& out) override;
@@ -22,6 +28,7 @@ struct NodeUsers final : part::Part {
   users::UserStore store;
   users::DisabledUsers disabled{store};
   users::UserRecords records;
+  users::FactorRows factors;
   std::optional<users::WithoutDisabledUsers> sessions;
   std::optional<users::UserAdmin> control;
   runtime::Loop& loop;

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "config/typing.h"
+#include "gateway/factors/factor_flow.h"
 #include "gateway/login/context_class.h"
 #include "gateway/login/diagnosis.h"
 #include "gateway/login/login.h"
@@ -14,6 +15,7 @@
 #include "gateway/login_notes.h"
 #include "gateway/signals/ledger.h"
 #include "http/read_body.h"
+#include "identity/factors/proof.h"
 #include "identity/users.h"
 #include "runtime/within.h"
 
@@ -97,6 +99,8 @@ runtime::Task<Result<identity::Callback>> read_callback(RequestContext& context,
 runtime::Task<void> LoginFlow::callback(RequestContext& context, identity::Connector& connector) {
   for (const identity::Publication& publication : connector.publications())
     if (publication.path == context.request().target.path) co_return co_await publish(context, publication);
+  if (factors_ != nullptr && context.request().target.query == kCeremonyField && !context.is_safe_method())
+    co_return co_await factors_->serve(context);
   context.decision = "login";
   const identity::Connector::Place place = place_of(context, connector);
   auto callback = co_await read_callback(context, place.max_bytes);
@@ -164,6 +168,7 @@ runtime::Task<void> LoginFlow::complete(RequestContext& context, identity::Conne
   identity::Identity* proven = result ? std::get_if<identity::Identity>(&*result) : nullptr;
   if (proven != nullptr) {
     proven->connector = connector.name();
+    proven->claims.erase(std::string(identity::kFactorClaim));
     proven->acr = std::string(context_class_of(context, *proven));
   }
   SignalLedger::Login verdict = SignalLedger::Login::accept;
@@ -177,7 +182,10 @@ runtime::Task<void> LoginFlow::complete(RequestContext& context, identity::Conne
     if (!result && is_done && status_of(result.error()) == 400)
       return go_on(context, request.return_url, {transactions_.end(transaction)});
     if (!result) return fail(context, result.error(), request);
-    if (proven == nullptr) return answer_connector_page(context, std::get<identity::Page>(*result));
+    if (proven == nullptr)
+      return answer_connector_page(
+          context, std::get<identity::Page>(*result),
+          factors_ != nullptr ? factors_->other_ways(context, request) : std::vector<identity::Link>());
     if (verdict == SignalLedger::Login::accept)
       return finish(context, transaction, std::move(*proven), request);
     return authenticate_again(context, transaction, request,
@@ -224,25 +232,37 @@ runtime::Task<void> LoginFlow::accept_unsolicited(RequestContext& context, ident
     auto recovering = recover(context, connector, state);
     co_return co_await std::move(recovering);
   }
-  Result<std::string> cookie = std::string();
   if (login) {
     login->identity.connector = connector.name();
     SignalLedger::Login verdict = SignalLedger::Login::accept;
     if (ledger_ != nullptr) verdict = co_await ledger_->judge_login(login->identity, false);
-    if (verdict == SignalLedger::Login::accept) {
-      auto creating = create_session(context, std::move(login->identity));
-      cookie = co_await std::move(creating);
-    } else {
-      cookie = Error(Code::denied, "a signal asked for a new authentication", Side::upstream);
-    }
+    if (verdict != SignalLedger::Login::accept)
+      login = Error(Code::denied, "a signal asked for a new authentication", Side::upstream);
   }
   const auto respond = [&]() -> runtime::Task<void> {
-    if (!login || !cookie) return fail(context, login ? cookie.error() : login.error(), {});
-    context.reason = "logged in";
-    auto target = login->target.empty() ? std::nullopt : allowed_return_url(context, login->target);
-    return go_on(context, target ? *std::move(target) : home_url(context), {std::move(*cookie)});
+    if (!login) return fail(context, login.error(), {});
+    return sign_in(context, std::move(login->identity), std::move(login->target), false);
   };
   runtime::Task<void> responding = respond();
+  co_await std::move(responding);
+}
+
+runtime::Task<void> LoginFlow::sign_in(RequestContext& context, identity::Identity user,
+                                       std::string return_url, bool wants_passkey) {
+  LoginRequest request;
+  request.connectors.push_back(user.connector);
+  request.return_url = allowed_return_url(context, return_url).value_or(home_url(context));
+  user.claims.erase(std::string(identity::kFactorClaim));
+  if (factors_ != nullptr && (wants_passkey || factors_->is_due(user, request))) {
+    const auto purpose = wants_passkey ? Ceremony::Purpose::invitation : Ceremony::Purpose::login;
+    auto asking = factors_->begin(context, purpose, std::move(user), std::move(request), "");
+    co_return co_await std::move(asking);
+  }
+  auto creating = create_session(context, std::move(user));
+  Result<std::string> cookie = co_await std::move(creating);
+  context.reason = "logged in";
+  auto responding =
+      cookie ? go_on(context, request.return_url, Cookies(1, *cookie)) : fail(context, cookie.error(), {});
   co_await std::move(responding);
 }
 
@@ -255,7 +275,14 @@ runtime::Task<void> LoginFlow::finish(RequestContext& context, const Transaction
                        present->issuer == identity.issuer &&
                        !transaction.remembered.contains(kReplacesIdentity) && !request.options.forces_login();
   Cookies cookies;
-  if (!is_done) {
+  const bool has_factor = factor_time(identity).has_value();
+  if (!has_factor && !(is_done && factor_time(*present)) && factors_ != nullptr &&
+      factors_->is_due(identity, request)) {
+    auto asking = factors_->begin(context, Ceremony::Purpose::login, std::move(identity), std::move(request),
+                                  transaction.state);
+    co_return co_await std::move(asking);
+  }
+  if (!is_done || has_factor) {
     auto creating = create_session(context, std::move(identity));
     Result<std::string> created = co_await std::move(creating);
     if (!created) {

@@ -4,11 +4,12 @@
 
 #include "base/text.h"
 #include "gateway/config.h"
+#include "gateway/factors/factor_flow.h"
 #include "gateway/login/diagnosis.h"
 #include "gateway/login/return_target.h"
+#include "gateway/session/affinity.h"
 #include "gateway/session/logout_note.h"
 #include "runtime/within.h"
-#include "gateway/session/affinity.h"
 
 namespace kith::gateway {
 
@@ -113,6 +114,7 @@ Ticket LoginFlow::checked(const RequestContext& context, LoginRequest request) c
   std::erase_if(request.connectors, [this](const std::string& name) { return !find_connector(name); });
   if (request.options.prompt == identity::Prompt::none && !request.connectors.empty())
     request.connectors.resize(1);
+  if (factors_ != nullptr) factors_->narrow(context, request);
   return {.request = std::move(request), .restarted = false};
 }
 
@@ -235,6 +237,10 @@ runtime::Task<void> LoginFlow::start(RequestContext& context, identity::Connecto
     co_await report_loop(context, cause, std::move(return_url));
     co_return;
   }
+  if (factors_ != nullptr) {
+    const bool has_responded = co_await factors_->intercept(context, connector, ticket);
+    if (has_responded) co_return;
+  }
   const ChosenCallback chosen = choose_callback(context, connector.active().login_callbacks());
   if (chosen.host == ChosenCallback::Host::unrelated) {
     log_.warn("this login cannot finish: add a redirect URL on this host, or set session.cookie.domain",
@@ -252,7 +258,9 @@ runtime::Task<void> LoginFlow::start(RequestContext& context, identity::Connecto
   const bool keeps_ticket = !is_bookmarked && chosen.place.short_state && sealed.size() <= kMaxKeptTicket;
   const std::string state =
       is_bookmarked || keeps_ticket ? transaction.state : transaction.state + "." + sealed;
-  auto starting = connector.start_login(state, context.client.origin(), request.options);
+  identity::LoginOptions options =
+      factors_ != nullptr ? factors_->for_provider(connector, request.options) : request.options;
+  auto starting = connector.start_login(state, context.client.origin(), std::move(options));
   auto started =
       co_await runtime::within(ports_.loop, scope_, context.endpoint_deadline, std::move(starting));
   Result<Cookies> cookies = Cookies();

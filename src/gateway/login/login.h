@@ -15,6 +15,7 @@
 
 namespace kith::gateway {
 
+class FactorFlow;
 class SessionParticipants;
 class SignalLedger;
 
@@ -39,8 +40,17 @@ class LoginFlow {
   void consult(SignalLedger& ledger) { ledger_ = &ledger; }
   // From now on they hear of each session that is replaced. They outlive the last request.
   void notify(SessionParticipants& participants) { participants_ = &participants; }
+  // From now on logins go through it. It outlives the last request.
+  void add_factors(FactorFlow& factors) { factors_ = &factors; }
+  // Responds for an admitted user whom something else than a connector has proven, such as an invitation.
+  // They are asked for a factor that they have or need, and with wants_passkey enroll one. Then they get a
+  // session.
+  runtime::Task<void> sign_in(RequestContext& context, identity::Identity user, std::string return_url,
+                              bool wants_passkey);
 
  private:
+  friend class FactorFlow;
+
   static constexpr std::string_view kTicketParameter = "kith_login";
   // Marks a transaction that began although the session had an identity of its connector.
   static constexpr const char* kReplacesIdentity = "kith.replaces";
@@ -82,6 +92,7 @@ class LoginFlow {
   Transactions transactions_;
   Tickets tickets_;
   Bookmarks bookmarks_;
+  FactorFlow* factors_ = nullptr;
   SignalLedger* ledger_ = nullptr;
   SessionParticipants* participants_ = nullptr;
   Counters& counters_;

@@ -75,8 +75,7 @@ std::optional<std::string> root_of(const RequestContext& context, const App& app
     const std::string path = host.size() == pattern.size() ? "/" : pattern.substr(host.size());
     if (host.empty() || host == here || host == host_name(here)) return safe_return_target(path);
     if (on_this_host) continue;
-    const std::string port = host_name(host) == host ? here.substr(host_name(here).size()) : "";
-    return context.client.scheme + "://" + host + port + safe_return_target(path);
+    return url_of_route(context, pattern);
   }
   return std::nullopt;
 }
@@ -130,6 +129,14 @@ std::string home_url(const RequestContext& context) {
       if (auto root = root_of(context, app, on_this_host)) return *std::move(root);
   }
   return "/";
+}
+
+std::string url_of_route(const RequestContext& context, std::string_view pattern) {
+  const std::string& here = context.client.authority;
+  const std::string host = lower(pattern_host(pattern));
+  const std::string port = host_name(host) == host ? here.substr(host_name(here).size()) : "";
+  const std::string origin = host.empty() ? "" : context.client.scheme + "://" + host + port;
+  return origin + safe_return_target(pattern.substr(host.size()));
 }
 
 bool cookie_domain_covers(const CookieConfig& cookie, std::string_view host) {

@@ -28,6 +28,9 @@ std::string own_target(const RequestContext& context);
 std::optional<std::string> referring_url(const RequestContext& context);
 // Where to go when nothing better is known: the root of the request's app, of this host, or of the first app.
 std::string home_url(const RequestContext& context);
+// Of a route pattern, with the request's scheme, and its port unless the pattern has one. Local without a
+// host.
+std::string url_of_route(const RequestContext& context, std::string_view pattern);
 
 // Whether the session cookie has a Domain attribute that includes this host, which may have a port.
 bool cookie_domain_covers(const CookieConfig& cookie, std::string_view host);

@@ -2,6 +2,7 @@
 
 #include "gateway/hook_definition.h"
 #include "gateway/policy/claim_paths.h"
+#include "identity/factors/proof.h"
 
 namespace kith::gateway {
 
@@ -67,6 +68,10 @@ std::optional<ClaimValues> Claims::find(std::string_view name) const {
   if (claim == "access_token" && !identity->tokens.access_token.empty())
     return one(identity->tokens.access_token);
   if (claim == "id_token" && !identity->id_token.empty()) return one(identity->id_token);
+  if ((claim == "acr" || claim == "amr") && factor_time(*identity)) {
+    const std::span<const std::string> noted = identity->claims.find(identity::kFactorClaim)->second.values;
+    return claim == "acr" ? one(identity->acr) : ClaimValues{.values = noted.subspan(1), .list = true};
+  }
   if (auto found = identity->claims.find(claim); found != identity->claims.end())
     return ClaimValues{.values = found->second.values, .list = found->second.list, .typed = found->second.typed};
   if (claim == "sub" && !holds_only_attributes(*identity)) return one(identity->subject);

@@ -27,8 +27,12 @@ class Claims {
  public:
   Claims() = default;
   // A view: the identities outlive it and do not move.
-  explicit Claims(const std::vector<identity::Identity>& identities, const HookFacts* hooks = nullptr)
-      : identities_(&identities), hooks_(hooks) {}
+  explicit Claims(const std::vector<identity::Identity>& identities, const HookFacts* hooks = nullptr,
+                  WallTime now = {})
+      : identities_(&identities), hooks_(hooks), now_(now) {}
+
+  // Of a request. Zero for what is judged again, such as an open stream: a second factor does not age there.
+  WallTime now() const { return now_; }
 
   // What the hook has said of this user and request; nullopt when it has not run.
   std::optional<bool> answer_of(const Hook& hook) const;
@@ -43,6 +47,7 @@ class Claims {
  private:
   const std::vector<identity::Identity>* identities_ = nullptr;
   const HookFacts* hooks_ = nullptr;
+  WallTime now_{};
 };
 
 // A template with its claims filled in. `complete` is false when a claim was missing: the text then

@@ -5,6 +5,7 @@
 #include "gateway/config.h"
 #include "gateway/hook_definition.h"
 #include "gateway/policy/access.h"
+#include "gateway/policy/factor_demand.h"
 #include "gateway/policy/tool_call.h"
 
 namespace kith::gateway {
@@ -82,6 +83,7 @@ std::string why_of(const Verdict& verdict, const Claims& claims) {
   if (verdict.pending != nullptr)
     return "the hook " + (*verdict.pending)->function + " (" + (*verdict.pending)->point +
            ") decides: try it with kith hook test";
+  if (verdict.reason == kNeedsFactor) return "the policy allows this user after a second factor";
   if (verdict.decision == Decision::login) {
     std::string names;
     for (const std::string& name : policy.idps) names += (names.empty() ? "" : " or ") + name;

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "gateway/policy/claim_paths.h"
+#include "gateway/policy/factor_demand.h"
 #include "gateway/policy/wildcards.h"
 #include "identity/ldap/names.h"
 
@@ -104,6 +105,8 @@ Verdict judge_by(const PolicyConfig& policy, const Claims& claims) {
     if (!answer) return awaiting(policy, policy.is_authorized);
     if (!*answer) return {.reason = "isAuthorizedSE", .policy = &policy};
   }
+  if (allowed && policy.second_factor && lacks_factor(policy, claims))
+    return {.decision = Decision::login, .reason = kNeedsFactor, .policy = &policy};
   verdict.decision = allowed ? Decision::allow : Decision::deny;
   verdict.reason = allowed ? (known ? "authenticated" : "public") : "rules";
   return verdict;

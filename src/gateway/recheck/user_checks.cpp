@@ -1,11 +1,13 @@
 #include "gateway/recheck/user_checks.h"
 
 #include "gateway/config.h"
+#include "gateway/factors/passkey_login.h"
 #include "gateway/recheck/present_claims.h"
 #include "gateway/recheck/provisioned.h"
 #include "gateway/session/session_manager.h"
 #include "gateway/tokens/refresh_phase.h"
 #include "identity/authentication.h"
+#include "identity/factors/proof.h"
 
 namespace kith::gateway {
 namespace {
@@ -16,9 +18,11 @@ constexpr std::chrono::milliseconds kProviderOutage = 24h;  // beyond the time o
 constexpr std::chrono::milliseconds kProviderLook = 30s;
 constexpr std::chrono::milliseconds kProvisionedLook = 10s;  // for who does not watch the revision
 constexpr std::chrono::milliseconds kOwnTermsLook = 1s;      // since a deleted key changes no revision
+constexpr std::chrono::milliseconds kFallbackLook = 2s;      // at the health of the provider
 
 const char* reason_of(const UserChecks::Outcome& outcome) {
   if (outcome.refusal == identity::Refusal::password_changed) return "password changed";
+  if (outcome.refusal == identity::Refusal::second_factor) return "second factor needed";
   return outcome.standing == UserStanding::gone ? "user is gone" : "user not checked for too long";
 }
 
@@ -31,6 +35,7 @@ bool is_same(const std::weak_ptr<const SessionBody>& a, const std::shared_ptr<co
 UserChecks::UserChecks(const Services& services, const Routes& routes, RefreshPhase& refreshes,
                        runtime::Scope& scope, Log log)
     : services_(services),
+      routes_(routes),
       loop_(services.ports.loop),
       refreshes_(refreshes),
       scope_(scope),
@@ -38,6 +43,8 @@ UserChecks::UserChecks(const Services& services, const Routes& routes, RefreshPh
       users_(identity::users_of(&services.stores)) {
   for (const identity::ConnectorConfig& connector : routes.config.connectors)
     if (connector && connector->scim) provisioned_.push_back(connector->name);
+  has_factors_ = std::ranges::any_of(routes.config.connectors,
+                                     [](const auto& each) { return each && each->second_factor; });
 }
 
 bool UserChecks::is_provisioned(const identity::Identity& identity) const {
@@ -48,7 +55,7 @@ bool UserChecks::is_provisioned(const identity::Identity& identity) const {
 bool UserChecks::applies_to(const Identities& identities) const {
   return std::ranges::any_of(identities, [this](const identity::Identity& each) {
     return directories_.rechecker_of(each.connector) != nullptr || is_provisioned(each) ||
-           identity::is_password_login(each);
+           identity::is_password_login(each) || has_factors_ || is_fallback_login(each);
   });
 }
 
@@ -74,7 +81,9 @@ runtime::Task<void> UserChecks::run(RequestContext& context, Patience patience) 
   if (!outcome.may_go_on()) {
     context.reason = reason_of(outcome);
     // It may be younger than the login that it has taken over, and a new login would find it still there.
-    if (outcome.refusal == identity::Refusal::password_changed) {
+    if (outcome.refusal == identity::Refusal::password_changed ||
+        outcome.refusal == identity::Refusal::second_factor ||
+        std::ranges::any_of(held->identities, identity::is_fallback_login)) {
       auto ending = services_.store.revoke(loop_, session.known->key(), state::EndReason::administrator,
                                            session.expires, context.routes.config.session.ack,
                                            loop_.now() + SessionManager::kStoreTimeout);
@@ -137,7 +146,9 @@ runtime::Task<UserChecks::Outcome> UserChecks::ask_directories(const Identities&
                                                                Identities& changed, Patience patience) {
   Outcome outcome;
   for (size_t i = 0; i < identities.size(); ++i) {
-    const DirectoryChecks::Found found = co_await directories_.check(identities[i], patience);
+    auto checking = is_fallback_login(identities[i]) ? check_fallback(identities[i], patience)
+                                                     : directories_.check(identities[i], patience);
+    const DirectoryChecks::Found found = co_await std::move(checking);
     outcome.add(found.checked);
     if (!found.claims) continue;
     if (!std::exchange(outcome.has_changed, true)) changed = identities;
@@ -145,6 +156,22 @@ runtime::Task<UserChecks::Outcome> UserChecks::ask_directories(const Identities&
     outcome.has_new_claims = true;
   }
   co_return outcome;
+}
+
+// Such a login was no check. Once the provider is back a directory is asked, and any other needs a new login.
+runtime::Task<DirectoryChecks::Found> UserChecks::check_fallback(identity::Identity user, Patience patience) {
+  DirectoryChecks::Found found;
+  found.checked.until = loop_.wall_now() + kFallbackLook;
+  if (!is_known_to_be_up(routes_, provider_of(user))) {
+    found.checked.standing = UserStanding::unconfirmed;
+    co_return found;
+  }
+  const identity::Rechecker* directory = directories_.rechecker_of(user.connector);
+  const auto terms = directory != nullptr ? directory->recheck_terms(user) : std::nullopt;
+  found.checked.standing = UserStanding::gone;
+  if (!terms) co_return found;
+  user.authenticated -= 2 * std::chrono::ceil<std::chrono::milliseconds>(terms->interval);
+  co_return co_await directories_.check(user, patience);
 }
 
 runtime::Task<UserChecks::Outcome> UserChecks::ask_providers(Identities& identities,

@@ -53,17 +53,20 @@ class UserChecks {
               Outcome& outcome);
   runtime::Task<Outcome> ask_directories(const Identities& identities, Identities& changed,
                                          Patience patience);
+  runtime::Task<DirectoryChecks::Found> check_fallback(identity::Identity user, Patience patience);
   runtime::Task<Outcome> ask_providers(Identities& identities, state::SessionKey session, Patience patience);
   runtime::Task<void> sweep_streams(OpenStreams& streams);
   runtime::Task<void> follow(OpenStreams& streams, std::shared_ptr<OpenStreams::Stream> stream);
 
   const Services& services_;
+  const Routes& routes_;
   runtime::Loop& loop_;
   RefreshPhase& refreshes_;
   runtime::Scope& scope_;
   DirectoryChecks directories_;
   const identity::Users* const users_;    // may be null
   std::vector<std::string> provisioned_;  // the connectors with `scim`
+  bool has_factors_ = false;              // some connector has
   bool has_started_ = false;
 };
 

@@ -7,7 +7,7 @@
 
 namespace kith::modes::account {
 
-inline constexpr std::string_view kPagePath = "/.kith/account";
+inline constexpr std::string_view kPagePath = "/.kith/account", kSignOutPath = "/.kith/account/sign-out";
 
 struct AccountConfig final : gateway::ModeConfig, gateway::AccountPage {
   std::string host;  // "" = the page is on every host
@@ -16,6 +16,8 @@ struct AccountConfig final : gateway::ModeConfig, gateway::AccountPage {
   bool serves_users_of(std::string_view connector) const override {
     return std::ranges::find(idps, connector) != idps.end();
   }
+
+  std::string route() const override { return host + std::string(kPagePath); }
 
   std::string_view type() const override { return "account"; }
   void check(const gateway::Checks& checks, const std::string& path,

@@ -9,6 +9,7 @@
 #include "gateway/login/return_target.h"
 #include "gateway/logout/logout.h"
 #include "gateway/policy/access.h"
+#include "gateway/policy/factor_demand.h"
 #include "modes/forward_auth/config.h"
 #include "modes/forward_auth/login_paths.h"
 
@@ -75,6 +76,7 @@ runtime::Task<void> start_login(gateway::RequestContext& context, const gateway:
     if (then->target.has_query && find_login_path(node, *then) != nullptr)
       return report_login_path(context, node, then->target.path);
     request.connectors = verdict.policy->idps;
+    gateway::add_factor_demand(*verdict.policy, request);
   } else {
     request.connectors = usual_connectors(context.routes, app);
     const auto is_known = [&context](const std::string& name) {

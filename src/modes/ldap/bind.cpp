@@ -190,7 +190,8 @@ runtime::Task<Result<void>> Service::bind_at_connector(Bind& bind, std::string n
   const identity::Claimant client(
       bind.peer.address, position && provider_.registry->is_application(bind.peer.address, loop_.now()));
 
-  const bool is_cached = provider_.has_local_users && config().password_cache_ttl > Duration::zero();
+  const bool is_cached = provider_.has_local_users && config().password_cache_ttl > Duration::zero() &&
+                         verifier->takes_password_alone();
   const std::string attempt = connector_->name() + '\0' + name;
   crypto::Digest digest{};
   if (is_cached) {

@@ -2,6 +2,7 @@
 
 #include "gateway/hooks/keys.h"
 #include "gateway/keys.h"
+#include "gateway/policy/factor_demand.h"
 #include "gateway/policy/rule_keys.h"
 
 #include <boost/json/serialize.hpp>
@@ -311,6 +312,7 @@ Keys<ClientConfig> user_keys() {
              key("idps", &gateway::PolicyConfig::idps,
                  list(name("the name of a connector", false), "a list of connectors' names"),
                  "The connectors that users log in with. With several, the user chooses."),
+             gateway::factor_demand_key(),
              gateway::hook_key("isAuthenticatedSE", &gateway::PolicyConfig::is_authenticated,
                                "Returns whether the session's user counts as logged in."),
              gateway::hook_key(

@@ -4,6 +4,7 @@
 
 #include "gateway/attributes/keys.h"
 #include "gateway/hooks/keys.h"
+#include "gateway/policy/factor_demand.h"
 #include "http/keys.h"
 #include "modes/saml/config.h"
 
@@ -227,6 +228,7 @@ Keys<Sp> user_keys() {
   Keys<Policy> authentication = {
       key("idps", &Policy::idps, list(name("the name of a connector", false), "a list of connectors' names"),
           "The connectors that users log in with. With several, the user chooses."),
+      gateway::factor_demand_key(),
       gateway::hook_key("isAuthenticatedSE", &Policy::is_authenticated,
                         "Says whether the user is logged in, in place of `idps`."),
       gateway::hook_key("authenticateSE", &Policy::authenticate, "Logs the user in, in place of `idps`.")};

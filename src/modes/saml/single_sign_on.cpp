@@ -6,6 +6,7 @@
 #include "gateway/attributes/attributes.h"
 #include "gateway/hooks/hooks.h"
 #include "gateway/login/login.h"
+#include "gateway/policy/factor_demand.h"
 #include "gateway/recheck/user_checks.h"
 #include "identity/authentication.h"
 #include "modes/saml/assertion.h"
@@ -137,6 +138,7 @@ class SignOn {
   }
 
   Task<Result<bool>> is_logged_in() {
+    if (gateway::lacks_factor(app_->config.policy, context_.claims())) co_return false;
     if (const gateway::Hook& hook = app_->config.policy.is_authenticated) {
       auto testing = context_.hooks->test(hook, &context_, json::array());
       KITH_CO_TRY(const bool says_so, co_await std::move(testing));
@@ -164,6 +166,7 @@ class SignOn {
     if (!login_.request_id.empty()) request.failure_url = request.return_url;
     request.interactive = true;
     request.options = login_options(*app_, login_);
+    gateway::add_factor_demand(app_->config.policy, request);
     if (fit_ == Fit::other_user) request.options.prompt = identity::Prompt::login;
     return request;
   }

@@ -122,6 +122,10 @@ gateway::Provisioned ScimService::lay_over(const identity::ConnectorSettings& co
   return gateway::Provisioned::allowed;
 }
 
+bool ScimService::knows(const identity::ConnectorSettings& connector, const identity::Identity& user) {
+  return connector.scim && !is_shut() && !match(connector, user, identity::Proof::login, false).id.empty();
+}
+
 runtime::Task<void> ScimService::link_loop() {
   const std::stop_token stop = scope_.stop_token();
   while (!stop.stop_requested()) {

@@ -23,6 +23,7 @@ class ScimService final : public part::Part, public gateway::Provisioning {
   uint64_t revision() const override;
   gateway::Provisioned judge(const identity::ConnectorSettings& connector, const identity::Identity& user,
                              identity::Proof proof) override;
+  bool knows(const identity::ConnectorSettings& connector, const identity::Identity& user) override;
   gateway::Provisioned lay_over(const identity::ConnectorSettings& connector, identity::Identity& user,
                                 identity::Proof proof) override;
   runtime::Task<void> serve(gateway::RequestContext& context, runtime::Loop& loop) override;

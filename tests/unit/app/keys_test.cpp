@@ -128,6 +128,8 @@ const crypto::TlsProfile& first_profile(const Config& c) { return c.gateway.tls.
 
 std::vector<Row> top_rows() {
   return {
+      {"include", "include: [/more.yaml]", [](const Config& c) { return c.logger.json_output; },
+       "include: [/none.yaml]", "include: opening /none.yaml"},
       {"version", "version: 0.1", [](const Config& c) { return c.version == "0.1"; }, "version: [1]",
        "version: expected a text or number, found a list"},
       {"compatibility", "compatibility: 0.4",
@@ -383,6 +385,9 @@ std::vector<Row> http_rows() {
                "[/c.pem]"),
        [](const Config& c) { return !first_profile(c).client_ca_pem.empty(); },
        profile("clientCAFiles: /c.pem"), "tls.front.clientCAFiles: expected a list of PEM files"},
+      // test_tls_revocation.py has real lists.
+      {"tls.<name>.clientCRLFiles", "", {}, profile("clientCRLFiles: [/text]"),
+       "tls.front.clientCRLFiles: needs a clientAuth that verifies"},
       {"tls.<name>.enabledCiphers", profile("enabledCiphers: [TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256]"),
        [](const Config& c) { return first_profile(c).ciphers == "ECDHE-RSA-AES128-GCM-SHA256"; },
        profile("enabledCiphers: [TLS_RSA_WITH_RC4_128_SHA]"),
@@ -1310,7 +1315,7 @@ std::vector<Row> cache_rows() {
 std::vector<Row> later_rows() {
   std::vector<Row> out;
   for (const char* key : {"serviceExtensions", "orchestratorGroups", "appgateways", "authProviders",
-                          "authproviders", "authProvider", "listenAddress", "attrproviders", "include"}) {
+                          "authproviders", "authProvider", "listenAddress", "attrproviders"}) {
     out.push_back({key,
                    "",
                    {},
@@ -1335,6 +1340,9 @@ std::vector<Row> page_rows() {
       {"pages.logo", "pages: {logo: /logo}",
        [](const Config& c) { return c.gateway.pages.logo_url == "data:image/svg+xml;base64,PHN2Zy8+"; },
        "pages: {logo: /text}", "pages.logo: expected a PNG, JPEG or SVG file"},
+      {"pages.language", "pages: {language: de}", [](const Config& c) { return c.gateway.pages.language == "de"; },
+       "pages: {language: it}", "has no file in pages.translations"},
+      {"pages.translations", "", {}, "pages: {translations: x}", "pages.translations: expected a map"},
       {"pages.connectorNames", "", {}, "pages: {connectorNames: {nobody: Staff}}", "pages.connectorNames.nobody"},
       {"pages.templates", "", {}, "pages: {templates: x}", "pages.templates: expected a map"},
   };
@@ -1814,7 +1822,8 @@ Loaded load(const std::string& text) {
   world.files.content = {
       {"/c.pem", fixture("tls/front.crt")},     {"/k.pem", fixture("tls/front.key")},
       {"/other.pem", fixture("tls/other.key")}, {"/etc/kith/rel.pem", fixture("tls/front.crt")},
-      {"/page.html", "{{ content }}"},          {"/text", "not a certificate"}, {"/logo", "<svg/>"}};
+      {"/page.html", "{{ content }}"},          {"/text", "not a certificate"}, {"/logo", "<svg/>"},
+      {"/more.yaml", "logger: {jsonOutput: true}"}};
   world.secrets.values = {{"client-secret", "hush"}, {"pem-key", fixture("tls/front.key")}};
   return world.load(text);
 }
@@ -1904,7 +1913,7 @@ TEST(Keys, a_key_file_that_others_may_read_is_refused) {
 }
 
 // The types of apps and connectors, and the parts of keys, that tests/integration covers: in test_*_keys.py,
-// test_account.py, test_script_sandbox.py, test_telemetry.py and test_app_service.py.
+// test_account.py, test_script_sandbox.py, test_telemetry.py, test_forward_auth.py and test_app_service.py.
 const std::set<std::string> kTypesTestedElsewhere = {
     "oidc app",       "saml app",       "mcpProxy app",        "mcpBridge app",
     "saml connector", "ldap connector", "continuity connector", "github connector",
@@ -1912,7 +1921,8 @@ const std::set<std::string> kTypesTestedElsewhere = {
 const std::vector<std::string> kPartsTestedElsewhere = {
     "oidcProvider", "samlProvider", "ldapProvider",  "mcpProvider", "llm",
     "providers",    "resilience",   "hooks",         "apis[]",      "apis",
-    "telemetry",    "workers",      "upstreamLogin", "usersFile",   "attrProviders[]", "account"};
+    "telemetry",    "workers",      "upstreamLogin", "usersFile",   "attrProviders[]", "account",
+    "secondFactor", "extAuthzPrefixSlash"};
 
 bool is_tested_elsewhere(const std::string& key) {
   const std::vector<std::string_view> parts = split(key, '.');

@@ -19,6 +19,8 @@ struct ContinuityAttribute {  // attributes[]
 struct ContinuityConfig final : ConnectorSettings {
   std::vector<std::string> idps;  // failover.idps, in the order of preference
   std::vector<ContinuityAttribute> attributes;
+  bool has_passkey_fallback = false;  // passkeyFallback.enabled
+  Duration fallback_max_age = 72h;
 
   void check_keys(const ConnectorChecks& checks, const std::string& path) const override;
   Result<void> check() const override;

@@ -9,6 +9,8 @@
 #include "identity/connector_type.h"
 #include "identity/connectors.h"
 #include "identity/connectors/continuity/config.h"
+#include "identity/factors/proof.h"
+#include "identity/factors/settings.h"
 #include "identity/scim_settings.h"
 
 namespace kith::identity {
@@ -38,6 +40,12 @@ Keys<ContinuityConfig> continuity_keys() {
                            "The connectors, in the order of preference.")
                            .required()})
                  .required(),
+             group<C>("passkeyFallback",
+                      "Logins by passkey and stored claims, while the user's provider is unhealthy.",
+                      {key("enabled", &C::has_passkey_fallback, flag(),
+                           "Offers them to users who have a passkey."),
+                       key("maxAge", &C::fallback_max_age, duration(1s, 90 * 24h),
+                           "How long ago the provider may last have confirmed the user.")}),
              key("attributes", &C::attributes, list(object<A>(std::move(attribute)), "a list of attributes"),
                  "Claims that have one name whichever connector the user logged in with."),
              key("errorPage", error_page, http::url(),
@@ -95,11 +103,20 @@ void ContinuityConfig::check_keys(const ConnectorChecks& checks, const std::stri
   config::check_unique(reader, path + ".attributes", attributes,
                        [](const ContinuityAttribute& one) { return one.name; });
   if (reader.failed(path + ".failover")) return;
+  const auto can_fall_back = [](const ConnectorSettings* member) {
+    return member->second_factor && !member->second_factor->origin.empty() && member->health_check &&
+           member->health_check->enabled;
+  };
+  const std::vector<const ConnectorSettings*> members = providers_of(checks.connectors, name);
+  if (has_passkey_fallback && std::ranges::none_of(members, can_fall_back))
+    reader.error_at(path + ".passkeyFallback",
+                    "needs a connector in failover.idps with secondFactor.origin and healthCheck.enabled");
   const std::vector<std::string_view> names(idps.begin(), idps.end());
   for (size_t i = 0; i < attributes.size(); ++i) {
     const std::string here = config::item(path + ".attributes", i);
     continuity::check_scim_groups(checks, here, attributes[i]);
-    if (attributes[i].name == kProviderClaim) reader.error_at(here + ".name", "Kith sets this claim itself");
+    if (attributes[i].name == kProviderClaim || attributes[i].name == kFactorClaim)
+      reader.error_at(here + ".name", "Kith sets this claim itself");
     for (const auto& [member, claim] : attributes[i].mapping) {
       if (std::ranges::count(idps, member) > 0) continue;
       config::unknown_name(reader, (here + ".mapping.").append(member), "connector of failover.idps", member,

@@ -61,6 +61,7 @@ struct LdapConnectorConfig final : ConnectorSettings {  // type: ldap, activedir
                             bool is_needed) const override;
   Result<void> check() const override;
   Result<std::unique_ptr<Connector>> make(const ConnectorServices& services) const override;
+  bool rechecks_users() const override { return recheck.enabled && !binds_directly(); }
   bool has_directory() const override { return true; }
 };
 

@@ -224,7 +224,8 @@ std::vector<ConnectorType> connector_types() {
                  {"ldap", "activedirectory"},
                  "An LDAP directory. With activedirectory the defaults suit Active Directory.") +
              server_keys() + directory_keys() + recheck_keys() + group_mapping_keys<LdapConnectorConfig>() +
-             scim_keys<LdapConnectorConfig>() + password_change_keys<LdapConnectorConfig>());
+             scim_keys<LdapConnectorConfig>() + second_factor_keys<LdapConnectorConfig>() +
+             password_change_keys<LdapConnectorConfig>());
   codec.read = [read = codec.read](config::Reader& reader, const Node& node, LdapConnectorConfig& out) {
     read(reader, node, out);
     fill_in_defaults(out);

@@ -82,7 +82,8 @@ Keys<LocalConnectorConfig> local_keys() {
                  "A file of further users. Each line is a JSON object with username, passwordHash and "
                  "claims."),
          } +
-         scim_keys<LocalConnectorConfig>() + password_change_keys<LocalConnectorConfig>();
+         scim_keys<LocalConnectorConfig>() + second_factor_keys<LocalConnectorConfig>() +
+         password_change_keys<LocalConnectorConfig>();
 }
 
 }  // namespace

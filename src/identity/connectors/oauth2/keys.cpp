@@ -43,7 +43,7 @@ Keys<Oauth> common_oauth_keys() {
                            key("interval", &Oauth::recheck_interval, duration(1s, 24h),
                                "How often the provider is asked about an active user.")}),
          } +
-         group_mapping_keys<Oauth>() + scim_keys<Oauth>();
+         group_mapping_keys<Oauth>() + scim_keys<Oauth>() + second_factor_keys<Oauth>();
 }
 
 Keys<Oauth> plain_oauth_keys() {

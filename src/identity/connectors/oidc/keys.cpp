@@ -280,7 +280,8 @@ std::vector<ConnectorType> connector_types() {
   Codec<Oidc> codec =
       object(connector_keys<Oidc>(names, "An OpenID Connect provider. A provider's name brings its habits.") +
              provider_keys() + client_keys() + login_keys() + logout_keys() + token_keys() +
-             group_mapping_keys<Oidc>() + scim_keys<Oidc>() + password_change_keys<Oidc>() + other_keys());
+             group_mapping_keys<Oidc>() + scim_keys<Oidc>() + second_factor_keys<Oidc>() +
+             password_change_keys<Oidc>() + other_keys());
   codec.read = [read = codec.read](config::Reader& reader, const config::Node& node, Oidc& out) {
     out.assume_fresh_login = reader.around().compatibility == Compatibility::v0_2;
     read(reader, node, out);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "identity/factors/proof.h"
 #include "identity/group_mapping.h"
 #include "identity/users.h"
 
@@ -35,7 +36,7 @@ void keep_authentication(const ClaimMap& before, ClaimMap& claims) {
 // Nor does it make the user somebody else.
 void keep_user(const ClaimMap& before, Identity& identity) {
   for (const std::string_view name :
-       {kIdClaim, kProviderSubjectClaim, kOriginClaim, kStatedClaim, kNonceClaim}) {
+       {kIdClaim, kProviderSubjectClaim, kOriginClaim, kStatedClaim, kNonceClaim, kFactorClaim}) {
     identity.claims.erase(std::string(name));
     if (const auto found = before.find(name); found != before.end()) identity.claims.insert(*found);
   }

@@ -137,10 +137,10 @@ void check_own_urls(const ConnectorChecks& checks, const std::string& path, cons
 }  // namespace
 
 std::vector<ConnectorType> connector_types() {
-  return {connector_type("saml",
-                         object(connector_keys<Sp>({"saml"}, "A SAML 2.0 identity provider.") +
-                                identity_provider_keys() + service_provider_keys() + saml_login_keys() +
-                                group_mapping_keys<Sp>() + scim_keys<Sp>() + password_change_keys<Sp>()))};
+  return {connector_type("saml", object(connector_keys<Sp>({"saml"}, "A SAML 2.0 identity provider.") +
+                                        identity_provider_keys() + service_provider_keys() +
+                                        saml_login_keys() + group_mapping_keys<Sp>() + scim_keys<Sp>() +
+                                        second_factor_keys<Sp>() + password_change_keys<Sp>()))};
 }
 
 }  // namespace saml

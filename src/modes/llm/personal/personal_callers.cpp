@@ -210,7 +210,14 @@ PersonalCallers::Found PersonalCallers::refuse(const Refused& refused) {
     if (is_latest(refused.row)) scope_.spawn(write_holder_aside(loop_, plane, end_key(refused.row, now)));
     return Error(Code::unauthenticated,
                  refusal == Refusal::revoked ? "This key ended when its holder was disabled."
+
                                              : "This key ended when its holder's password was changed.",
+                 Side::client);
+  }
+  if (refusal == Refusal::second_factor) {
+    return Error(Code::unauthenticated,
+                 "The holder of this key has to open the account page with a second factor. After a reset of "
+                 "factors, a new key is needed.",
                  Side::client);
   }
   if (user_checks_.refreshes().serves(refused.who.connector)) return holder_must_sign_in();

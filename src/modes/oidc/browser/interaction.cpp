@@ -4,6 +4,7 @@
 #include "gateway/answers.h"
 #include "gateway/attributes/attributes.h"
 #include "gateway/hooks/hooks.h"
+#include "gateway/policy/factor_demand.h"
 #include "gateway/recheck/user_checks.h"
 #include "gateway/session/signal_scopes.h"
 #include "gateway/tokens/refresh_phase.h"
@@ -45,7 +46,7 @@ Task<Result<CurrentUser>> current_user(Services& services, RequestContext& conte
     KITH_CO_TRY(const bool is_authenticated, co_await std::move(testing));
     if (!is_authenticated) co_return user;
   }
-  if (!context.session.live) co_return user;
+  if (!context.session.live || gateway::lacks_factor(config.policy, context.claims())) co_return user;
   KITH_CO_TRY(user.login, co_await services.grants.login_of(context.session.known->key()));
   KITH_CO_TRY(const bool has_ended, co_await services.grants.has_login_ended(user.login));
   if (has_ended) {

@@ -5,6 +5,7 @@
 #include "gateway/session/packed_identities.h"
 #include "gateway/session/signal_scopes.h"
 #include "identity/authentication.h"
+#include "identity/factors/proof.h"
 #include "identity/group_mapping.h"
 #include "identity/user_names.h"
 
@@ -94,6 +95,8 @@ json::object collect_claims(const Client& client, const gateway::Claims& claims,
   if (const auto amr = who.claims.find("amr"); amr != who.claims.end() && amr->second.list &&
                                                !who.id_token.empty() && !client.config.claims.contains("amr"))
     collected["amr"] = to_array(amr->second.values);
+  if (factor_time(who) && !client.config.claims.contains("amr"))
+    collected["amr"] = to_array(factor_methods(who));
   const auto set = [&collected](std::string_view name, json::value value) {
     if (!value.is_null()) collected[name] = std::move(value);
   };
@@ -180,7 +183,8 @@ Result<void> renew_user(const Provider& provider, const Client& client, const ga
   }
   user.exchangers.clear();
   for (const auto& [id, other] : provider.clients)
-    if (other.config.allows(GrantType::token_exchange) && !other.config.policy.rules.empty() &&
+    if (other.config.allows(GrantType::token_exchange) &&
+        (!other.config.policy.rules.empty() || other.config.policy.second_factor) &&
         other.allows_user(claims))
       user.exchangers.push_back(id);
   if (user.claims.size() + user.identities.size() > kMaxUserBytes) user.identities.clear();
@@ -197,6 +201,7 @@ Result<Approval> approve_user(const Provider& provider, const Client& client,
                               Strings scopes, Strings audiences) {
   for (const std::string& scope : client.withheld_scopes(gateway::Claims(identities)))
     std::erase(scopes, scope);
+  if (is_fallback_login(who)) std::erase(scopes, "offline_access");
   User user{.connector = who.connector,
             .connector_subject = who.subject,
             .subject = subject_of(client, identities, who),

@@ -4,6 +4,7 @@
 #include "gateway/answers.h"
 #include "gateway/hooks/hooks.h"
 #include "gateway/login/login.h"
+#include "gateway/policy/factor_demand.h"
 #include "gateway/recheck/user_checks.h"
 
 namespace kith::modes::oidc {
@@ -76,6 +77,7 @@ Task<Result<void>> log_user_in(Services& services, RequestContext& context, cons
     }
   }
   if (login.connectors.empty()) co_return oauth_error("access_denied", "The user is not logged in.");
+  gateway::add_factor_demand(client.config.policy, login);
   auto beginning = services.login.begin(context, std::move(login));
   co_await std::move(beginning);
   co_return Result<void>();

@@ -1,0 +1,44 @@
+// A ceremony is the way from a first factor, or a session, through the pages of the second one. It travels
+// sealed in their forms, so any node takes the next step and no half-made session exists.
+//
+// Its pages are on the login host, to which passkeys belong. It ends at the host where it began, and only in
+// the browser that has its transaction's cookie (docs/decisions/0100-second-factors.md).
+#pragma once
+
+#include "gateway/session/sealer.h"
+#include "identity/identity.h"
+#include "state/session_store.h"
+
+namespace kith::gateway {
+
+inline constexpr const char* kCeremonyField = "kith_factor";  // also the query of its requests
+inline constexpr size_t kMaxCeremonyForm = 256 << 10;         // a session's body, a ticket and a passkey
+// Who has only stolen a session's cookie must not become the owner of its first factor.
+inline constexpr auto kFreshLogin = 10min;
+
+struct Ceremony {
+  enum class Purpose : uint8_t { login, step_up, passkey_login, invitation };
+
+  Purpose purpose = Purpose::login;
+  identity::Identity user;    // of a login by passkey, only the connector until it is proven
+  state::SessionKey session;  // of a step-up
+  WallTime began{};
+  std::string state;          // names its transaction
+  std::string ticket;         // the LoginRequest, sealed for that state
+  std::string home;           // the URL at which it ends; "": it has not left that host
+  std::string origin;         // of its passkeys; "": there are none
+  std::string context_class;  // that the login gets
+  std::string link;           // the secret of an enrollment link
+  std::string challenge;      // each page has a new one
+  std::string seed;           // of the authenticator app that is being added, in base64url
+  std::string user_handle;    // for a user's first passkey
+  bool manages = false;       // it shows the user's factors before it ends
+  bool is_proven = false;
+};
+
+// Fails with limit when the user's claims are too large for a session.
+Result<std::string> seal_ceremony(Sealer& sealer, const Ceremony& ceremony);
+// nullopt also for one that is too old.
+std::optional<Ceremony> open_ceremony(const Sealer& sealer, std::string_view text, WallTime now);
+
+}  // namespace kith::gateway

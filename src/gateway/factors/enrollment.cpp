@@ -1,0 +1,127 @@
+// The part of CeremonyStep that adds and removes factors. CeremonyStep::act has decided that the user may.
+
+#include "base/text.h"
+#include "base/utf8.h"
+#include "config/typing.h"
+#include "gateway/factors/step.h"
+#include "gateway/login/browser_name.h"
+#include "identity/factors/webauthn.h"
+
+namespace kith::gateway {
+namespace {
+
+constexpr size_t kRecoveryCodeCount = 10, kMaxFactorNameBytes = 200;
+
+}  // namespace
+
+std::string CeremonyStep::typed_name(std::string fallback) {
+  std::string name = config::as_utf8(utf8_prefix(trim(form_["name"]), kMaxFactorNameBytes));
+  std::erase_if(name, [](char c) { return static_cast<uint8_t>(c) < 0x20 || c == 0x7f; });
+  return name.empty() ? std::move(fallback) : std::move(name);
+}
+
+identity::FactorChange CeremonyStep::new_change(const char* action) const {
+  return {.owner = owner_of(ceremony_.user), .action = action, .client_ip = context_.client.address.text()};
+}
+
+CeremonyStep::Done CeremonyStep::save(identity::FactorChange change) {
+  const std::string action = change.action;
+  auto saving = codes_.store.change(codes_.loop, std::move(change));
+  KITH_CO_TRY_VOID(co_await std::move(saving));
+  node_.log.named("gateway").info("factors changed", {{"request_id", context_.request_id},
+                                                      {"action", action},
+                                                      {"connector", ceremony_.user.connector},
+                                                      {"user_id", ceremony_.user.subject}});
+  KITH_CO_TRY(page_.factors, codes_.store.list(owner_of(ceremony_.user)));
+  co_return Result<void>();
+}
+
+void CeremonyStep::put_recovery_codes(identity::FactorChange& change) {
+  for (const identity::Factor& factor : page_.factors)
+    if (factor.kind == Kind::recovery_code) change.removed.push_back(factor.id);
+  while (page_.secrets.size() < kRecoveryCodeCount) {
+    identity::NewSecret code = identity::make_secret(Kind::recovery_code, node_.ports.entropy);
+    page_.secrets.push_back(std::move(code.text));
+    change.added.push_back(std::move(code.factor));
+  }
+}
+
+CeremonyStep::Done CeremonyStep::add_authenticator(identity::Factor factor, const char* method) {
+  KITH_CO_TRY_VOID(co_await claim_challenge());
+  if (link_) {
+    auto claiming = codes_.claim(link_->removed.front());
+    KITH_CO_TRY_VOID(co_await std::move(claiming));
+    auto using_up = save(*link_);
+    KITH_CO_TRY_VOID(co_await std::move(using_up));
+  }
+  identity::FactorChange change = new_change("factor.added");
+  change.added.push_back(std::move(factor));
+  if (!has_usable_factor()) put_recovery_codes(change);
+  auto saving = save(std::move(change));
+  KITH_CO_TRY_VOID(co_await std::move(saving));
+  prove(method);
+  co_return Result<void>();
+}
+
+CeremonyStep::Done CeremonyStep::add_passkey() {
+  const bool is_invited = ceremony_.purpose == Ceremony::Purpose::invitation;
+  KITH_CO_TRY(const identity::PasskeyResponse response, identity::parse_passkey_response(form_["response"]));
+  const identity::PasskeyTerms terms{ceremony_.origin, ceremony_.challenge, is_invited};
+  KITH_CO_TRY(identity::Factor passkey, check_registration(response, terms));
+  if (std::ranges::count(page_.factors, passkey.credential_id, &identity::Factor::credential_id) > 0)
+    co_return Error(Code::conflict, "You have added this passkey already.", Side::client);
+  passkey.name = typed_name(browser_name(context_.request().headers.get("User-Agent")));
+  passkey.user_handle = ceremony_.user_handle;
+  const char* method = passkey.use.is_synced ? "swk" : "hwk";
+  auto adding = add_authenticator(std::move(passkey), method);
+  KITH_CO_TRY_VOID(co_await std::move(adding));
+  if (is_invited) ceremony_.purpose = Ceremony::Purpose::login;
+  co_return Result<void>();
+}
+
+CeremonyStep::Done CeremonyStep::add_totp() {
+  identity::Factor app{.kind = Kind::totp,
+                       .name = typed_name(""),
+                       .secret = crypto::Secret(unbase64url(ceremony_.seed).value_or(Bytes()))};
+  const std::optional<uint32_t> step =
+      identity::find_totp_step(app.secret.reveal(), form_["code"], context_.now);
+  if (!step)
+    co_return Error(Code::unauthenticated, "This code is wrong. Check the clock of your device.",
+                    Side::client);
+  app.use.counter = *step;
+  auto adding = add_authenticator(std::move(app), "otp");
+  co_return co_await std::move(adding);
+}
+
+CeremonyStep::Done CeremonyStep::add_application_password() {
+  identity::NewSecret password = identity::make_secret(Kind::application_password, node_.ports.entropy);
+  password.factor.name = typed_name("");
+  page_.secrets.push_back(std::move(password.text));
+  identity::FactorChange change = new_change("factor.password_added");
+  change.added.push_back(std::move(password.factor));
+  return save(std::move(change));
+}
+
+CeremonyStep::Done CeremonyStep::replace_recovery_codes() {
+  identity::FactorChange change = new_change("factor.codes_replaced");
+  put_recovery_codes(change);
+  return save(std::move(change));
+}
+
+CeremonyStep::Done CeremonyStep::remove() {
+  const auto chosen = std::ranges::find(page_.factors, form_["id"], &identity::Factor::id);
+  if (chosen == page_.factors.end() || chosen->kind == Kind::elsewhere) co_return Result<void>();
+  const bool is_last =
+      chosen->is_authenticator() && page_.count(Kind::passkey) + page_.count(Kind::totp) == 1;
+  if (is_last && page_.is_required)
+    co_return Error(Code::conflict, "Your account needs a second factor. Add another one first.",
+                    Side::client);
+  identity::FactorChange change = new_change("factor.removed");
+  // What stands in for a factor goes with the last one.
+  for (const identity::Factor& factor : page_.factors)
+    if (&factor == &*chosen || (is_last && !factor.is_authenticator())) change.removed.push_back(factor.id);
+  auto saving = save(std::move(change));
+  co_return co_await std::move(saving);
+}
+
+}  // namespace kith::gateway

@@ -1,0 +1,43 @@
+// The pages of a ceremony. Only passkeys and the copy button need the script.
+#pragma once
+
+#include "gateway/answers.h"
+#include "gateway/factors/ceremony.h"
+#include "identity/factors/settings.h"
+#include "identity/factors/store.h"
+
+namespace kith::gateway {
+
+struct FactorPage {
+  enum class Kind : uint8_t {
+    verify,
+    passkey_login,
+    needs_link,
+    enroll,
+    totp,
+    recovery_codes,
+    application_password,
+    manage,
+    none,  // the ceremony ends
+  };
+  Kind kind = Kind::verify;
+  int status = 200;
+  std::string error;                                 // for the user
+  const identity::SecondFactor* settings = nullptr;  // null until the user is known
+  identity::Factors factors;
+  bool is_required = false;
+  std::vector<std::string> secrets;  // that are shown this once
+
+  size_t count(identity::Factor::Kind wanted) const {
+    return static_cast<size_t>(std::ranges::count(factors, wanted, &identity::Factor::kind));
+  }
+};
+
+// The path of this host that takes a ceremony's forms. A proxy in front may send us nothing but the callback.
+std::string ceremony_path(const RequestContext& context);
+Notice factor_notice(const RequestContext& context, const Ceremony& ceremony, const std::string& sealed,
+                     const FactorPage& page);
+// An item of a list of the class "held". "" for what is not listed one by one.
+std::string factor_html(const identity::Factor& factor, const std::string& buttons_html);
+
+}  // namespace kith::gateway

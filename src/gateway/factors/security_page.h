@@ -1,0 +1,15 @@
+// Where users add and remove their second factors. Every host serves it while a connector has `secondFactor`.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace kith::gateway {
+
+inline constexpr std::string_view kSecurityPath = "/.kith/security";
+
+inline std::string security_page_of(const std::string& connector) {
+  return std::string(kSecurityPath) + "?idp=" + connector;
+}
+
+}  // namespace kith::gateway

@@ -1,0 +1,274 @@
+#include "gateway/factors/step.h"
+
+#include "gateway/config.h"
+#include "gateway/factors/passkey_login.h"
+#include "gateway/login_notes.h"
+#include "identity/authentication.h"
+#include "identity/connectors/continuity/config.h"
+#include "identity/factors/proof.h"
+#include "identity/factors/webauthn.h"
+#include "identity/ldap/names.h"
+#include "identity/user_names.h"
+#include "state/login_keys.h"
+
+namespace kith::gateway {
+namespace {
+
+constexpr size_t kChallengeBytes = 32, kSeedBytes = 20, kUserHandleBytes = 32;
+constexpr size_t kLongestTypedTotp = 10;  // with blanks; a recovery code has 16 letters
+
+bool is_users_mistake(const Error& error) {
+  return error.side() == Side::client && error.code() != Code::not_found && error.code() != Code::denied;
+}
+
+}  // namespace
+
+Error ended_ceremony() {
+  return {Code::not_found, "This login has expired, or was begun in another browser.", Side::client};
+}
+
+CeremonyStep::CeremonyStep(RequestContext& context, const Services& node, Ceremony& ceremony)
+    : context_(context),
+      node_(node),
+      ceremony_(ceremony),
+      users_(*identity::users_of(&node.stores)),
+      codes_{node.ports.loop, *users_.factors(), state::login_store(node.stores).seen_ids, node.limits} {}
+
+std::string CeremonyStep::random_text(size_t bytes) const {
+  Bytes random(bytes);
+  node_.ports.entropy.fill(random);
+  return base64url(random);
+}
+
+// A disable, a changed password, a reset and a logout each end a ceremony too.
+CeremonyStep::Done CeremonyStep::load_user() {
+  const identity::Identity& user = ceremony_.user;
+  if (user.subject.empty()) co_return Result<void>();
+  const auto* provider = identity::find_settings(context_.routes.config.connectors, provider_of(user));
+  if (provider == nullptr || !provider->second_factor) co_return ended_ceremony();
+  page_.settings = provider->second_factor.get();
+  KITH_CO_TRY(page_.factors, codes_.store.list(owner_of(user)));
+  // As for a token, which is not refused for want of the factor that is yet to come.
+  const identity::Decision decision = users_.decide(user, {identity::Credential::bearer_token});
+  if (decision.refusal == identity::Refusal::disabled || decision.refusal == identity::Refusal::deprovisioned)
+    co_return identity::disabled_user();
+  if (!decision.lets_in()) co_return ended_ceremony();
+  page_.is_required = requires_factor(*provider, decision.claims ? *decision.claims : user.claims);
+  find_link();
+  if (ceremony_.purpose != Ceremony::Purpose::step_up) co_return Result<void>();
+  KITH_CO_TRY(
+      const state::SessionLookup session,
+      co_await node_.store.look(codes_.loop, ceremony_.session, context_.now, context_.endpoint_deadline));
+  if (session.state != state::SessionState::live) co_return ended_ceremony();
+  co_return Result<void>();
+}
+
+// The link for somebody who had never logged in is kept under the name that the administrator gave.
+void CeremonyStep::find_link() {
+  const identity::Identity& user = ceremony_.user;
+  if (ceremony_.link.empty()) return;
+  std::vector<std::string> names = {user.subject, identity::ldap::fold_case(provider_subject(user))};
+  for (const auto& [name, claim] : user.claims)
+    if (!claim.values.empty() &&
+        (name == "email" || std::ranges::count(identity::kLoginNameClaims, name) > 0))
+      names.push_back(identity::ldap::fold_case(claim.values.front()));
+  for (const std::string& name : names) {
+    identity::FactorChange use = new_change("factor.link_used");
+    use.owner.subject = name;
+    const identity::Factors factors = codes_.store.list(use.owner).value_or(identity::Factors());
+    const identity::Factor* link = find_secret(factors, Kind::enrollment_link, ceremony_.link);
+    if (link == nullptr) continue;
+    use.removed.push_back(link->id);
+    link_ = std::move(use);
+    return;
+  }
+}
+
+bool CeremonyStep::has_usable_factor() const {
+  return page_.count(Kind::passkey) + page_.count(Kind::totp) > 0;
+}
+
+bool CeremonyStep::may_enroll() const {
+  if (page_.settings == nullptr || is_fallback_login(ceremony_.user)) return false;
+  if (ceremony_.is_proven) return ceremony_.manages || ceremony_.purpose == Ceremony::Purpose::invitation;
+  if (has_usable_factor() || ceremony_.purpose == Ceremony::Purpose::passkey_login) return false;
+  if (link_) return true;
+  // The factors of an older session's user may have been reset since this ceremony began.
+  if (ceremony_.purpose == Ceremony::Purpose::step_up &&
+      ceremony_.began - ceremony_.user.authenticated >= kFreshLogin)
+    return false;
+  return !has_authenticator(page_.factors) &&
+         (!page_.settings->needs_link || ceremony_.purpose == Ceremony::Purpose::invitation);
+}
+
+CeremonyStep::Done CeremonyStep::claim_challenge() {
+  if (std::exchange(is_claimed_, true)) co_return Result<void>();
+  if (ceremony_.challenge.empty()) co_return ended_ceremony();
+  auto claiming = codes_.claim(ceremony_.challenge);
+  Result<void> claimed = co_await std::move(claiming);
+  if (claimed || claimed.error().side() != Side::client) co_return claimed;
+  ceremony_.is_proven = false;
+  co_return Error(Code::conflict, "This form was sent already, and nothing was done again.", Side::client);
+}
+
+CeremonyStep::Done CeremonyStep::spend() {
+  KITH_CO_TRY_VOID(co_await load_user());
+  Result<void> claimed = co_await claim_challenge();
+  if (!claimed && claimed.error().side() == Side::client) co_return ended_ceremony();
+  co_return claimed;
+}
+
+runtime::Task<Result<FactorPage>> CeremonyStep::take(std::map<std::string, std::string> form) {
+  form_ = std::move(form);
+  const std::string step = form_["step"];
+  KITH_CO_TRY_VOID(co_await load_user());
+  Result<void> done;
+  if (ceremony_.is_proven) done = co_await claim_challenge();
+  if (done) done = co_await act(step);
+  if (!done && !is_users_mistake(done.error())) co_return std::move(done).error();
+  if (!done) note_mistake(done.error());
+  page_.kind = next_page(step, !done);
+  // It now passes a host on which an application's scripts run, so it can change no factor any more.
+  if (page_.kind == FactorPage::Kind::none) {
+    ceremony_.manages = false;
+    if (ceremony_.purpose == Ceremony::Purpose::invitation) ceremony_.purpose = Ceremony::Purpose::login;
+  }
+  ceremony_.challenge = random_text(kChallengeBytes);
+  if (page_.kind != FactorPage::Kind::totp) {
+    ceremony_.seed.clear();
+  } else if (ceremony_.seed.empty()) {
+    ceremony_.seed = random_text(kSeedBytes);
+  }
+  const auto passkey = std::ranges::find(page_.factors, Kind::passkey, &identity::Factor::kind);
+  ceremony_.user_handle =
+      passkey != page_.factors.end() ? passkey->user_handle : random_text(kUserHandleBytes);
+  co_return std::move(page_);
+}
+
+CeremonyStep::Done CeremonyStep::act(const std::string& step) {
+  if (step.empty() || step == "done" || step == "totp") co_return Result<void>();
+  if (step == "passkey") co_return co_await check_passkey();
+  if (step == "code" && ceremony_.purpose != Ceremony::Purpose::passkey_login)
+    co_return co_await check_code();
+  if (may_enroll()) {
+    if (step == "add_passkey") co_return co_await add_passkey();
+    if (step == "add_totp" && page_.settings->totp) co_return co_await add_totp();
+  }
+  if (may_enroll() && ceremony_.is_proven && has_usable_factor()) {
+    if (step == "remove") co_return co_await remove();
+    if (step == "recovery_codes") co_return co_await replace_recovery_codes();
+    if (step == "add_password" && page_.settings->application_passwords)
+      co_return co_await add_application_password();
+  }
+  co_return Error(Code::unauthenticated, "Confirm that it is you first.", Side::client);
+}
+
+FactorPage::Kind CeremonyStep::next_page(const std::string& step, bool has_failed) const {
+  using Page = FactorPage::Kind;
+  if (!page_.secrets.empty())
+    return step == "add_password" ? Page::application_password : Page::recovery_codes;
+  if (may_enroll() && page_.settings->totp && (step == "totp" || (step == "add_totp" && has_failed)))
+    return Page::totp;
+  if (ceremony_.is_proven) {
+    if (step == "done" || !may_enroll()) return Page::none;
+    return ceremony_.manages ? Page::manage : Page::enroll;
+  }
+  if (ceremony_.purpose == Ceremony::Purpose::passkey_login) return Page::passkey_login;
+  if (has_usable_factor()) return Page::verify;
+  return may_enroll() ? Page::enroll : Page::needs_link;
+}
+
+void CeremonyStep::note_mistake(const Error& error) {
+  page_.secrets.clear();
+  page_.error = error.message();
+  page_.status = error.code() == Code::limit      ? 429
+                 : error.code() == Code::invalid  ? 400
+                 : error.code() == Code::conflict ? 409
+                                                  : 403;
+  node_.log.named("gateway").info("second factor refused", {{"request_id", context_.request_id},
+                                                            {"connector", ceremony_.user.connector},
+                                                            {"user_id", ceremony_.user.subject},
+                                                            {"error", error.message()}});
+  if (context_.login_log == nullptr || ceremony_.is_proven) return;
+  identity::LoginLog::Facts facts = login_facts(ceremony_.user);
+  facts.outcome = identity::LoginLog::Outcome::failure;
+  facts.client_ip = context_.client.address.text();
+  facts.cause = "second factor: " + error.message();
+  context_.login_log->note(std::move(facts), context_.now, context_.request_id);
+}
+
+void CeremonyStep::prove(const char* method) {
+  identity::Identity& user = ceremony_.user;
+  std::vector<std::string> methods = factor_methods(user);
+  const bool has_first_factor =
+      ceremony_.purpose == Ceremony::Purpose::login || ceremony_.purpose == Ceremony::Purpose::step_up;
+  if (methods.empty() && has_first_factor) {
+    if (is_password_login(user)) methods.emplace_back("pwd");
+    if (const auto stated = user.claims.find("amr"); stated != user.claims.end() && !user.id_token.empty())
+      methods = stated->second.values;
+  }
+  for (const char* added : {method, "mfa"}) {
+    std::erase(methods, added);
+    methods.emplace_back(added);
+  }
+  note_factor(user, codes_.loop.wall_now(), methods);
+  if (!is_fallback_login(user)) user.acr = ceremony_.context_class;
+  ceremony_.is_proven = true;
+  keep_login();
+}
+
+// Only a login brings claims that are known to be present.
+void CeremonyStep::keep_login() const {
+  const identity::Identity& user = ceremony_.user;
+  const auto* continuity = dynamic_cast<const identity::ContinuityConfig*>(
+      identity::find_settings(context_.routes.config.connectors, user.connector));
+  const bool is_of_use =
+      page_.settings->passkey_login || (continuity != nullptr && continuity->has_passkey_fallback);
+  if (!is_of_use || page_.count(Kind::passkey) == 0) return;
+  const bool is_usual =
+      ceremony_.purpose == Ceremony::Purpose::login || ceremony_.purpose == Ceremony::Purpose::invitation;
+  if (!is_usual && codes_.store.find_login(owner_of(user), user.connector)) return;
+  identity::Identity kept = user;
+  if (is_usual || !kept.claims.contains(kUsualLoginClaim))
+    kept.claims[kUsualLoginClaim].values.assign(1, std::to_string(unix_ms(user.authenticated)));
+  codes_.store.keep_login(kept, is_usual ? ceremony_.began : user.authenticated);
+}
+
+CeremonyStep::Done CeremonyStep::check_code() {
+  const std::string& typed = form_["code"];
+  auto redeeming =
+      page_.settings->totp && typed.size() <= kLongestTypedTotp
+          ? codes_.redeem_totp(owner_of(ceremony_.user), typed)
+          : codes_.redeem_recovery_code(owner_of(ceremony_.user), typed, context_.client.address.text());
+  KITH_CO_TRY_VOID(co_await std::move(redeeming));
+  KITH_CO_TRY(page_.factors, codes_.store.list(owner_of(ceremony_.user)));
+  prove("otp");
+  co_return Result<void>();
+}
+
+CeremonyStep::Done CeremonyStep::check_passkey() {
+  const bool stands_alone = ceremony_.purpose == Ceremony::Purpose::passkey_login;
+  KITH_CO_TRY(const identity::PasskeyResponse response, identity::parse_passkey_response(form_["response"]));
+  const std::optional<identity::FactorOwner> owner =
+      stands_alone ? codes_.store.find_owner(response.user_handle) : owner_of(ceremony_.user);
+  if (!owner) co_return identity::unknown_passkey();
+  KITH_CO_TRY(const identity::Factors factors, codes_.store.list(*owner));
+  const identity::PasskeyTerms terms{ceremony_.origin, ceremony_.challenge, stands_alone};
+  KITH_CO_TRY(identity::Factor used, check_assertion(response, terms, factors));
+  KITH_CO_TRY_VOID(co_await claim_challenge());
+  used.use.time = context_.now;
+  codes_.store.note_use(*owner, used);
+  if (used.use.may_be_cloned) {
+    node_.log.named("gateway").warn("a passkey may have been copied, since its counter has not always risen",
+                                    {{"connector", owner->connector}, {"user_id", owner->subject}});
+  }
+  if (stands_alone) {
+    auto finding = log_in_by_passkey(node_, context_.routes, ceremony_.user.connector, *owner);
+    KITH_CO_TRY(ceremony_.user, co_await std::move(finding));
+  }
+  KITH_CO_TRY_VOID(co_await load_user());
+  prove(used.use.is_synced ? "swk" : "hwk");
+  co_return Result<void>();
+}
+
+}  // namespace kith::gateway

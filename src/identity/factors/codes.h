@@ -1,0 +1,43 @@
+// What a user types as a second factor: a one-time code (RFC 6238), a recovery code or an application
+// password.
+#pragma once
+
+#include "identity/factors/store.h"
+#include "state/seen_ids.h"
+#include "store/counters.h"
+
+namespace kith::identity {
+
+// With SHA-1, six digits and 30 seconds, since common apps ignore any other parameters.
+std::string totp_code(ByteView seed, uint32_t step);
+// The latest step within one of now that has this code.
+std::optional<uint32_t> find_totp_step(ByteView seed, std::string_view typed, WallTime now);
+std::string base32(ByteView bytes);  // RFC 4648, without padding
+std::string totp_uri(ByteView seed, std::string_view issuer, std::string_view account);
+
+// A secret that is shown once, and stored as a hash.
+struct NewSecret {
+  std::string text;
+  Factor factor;
+};
+NewSecret make_secret(Factor::Kind kind, runtime::Entropy& entropy);
+// Case, blanks and hyphens do not count. Null when none of that kind is this one.
+const Factor* find_secret(const Factors& factors, Factor::Kind kind, std::string_view typed);
+bool is_application_password(std::string_view password);
+
+// Lets each code count once in the cluster, and limits guesses for each user. All of it outlives the tasks.
+struct CodeCheck {
+  runtime::Loop& loop;
+  FactorStore& store;
+  state::SeenIds& seen;
+  kith::store::Counters& guesses;
+
+  // Errors of the side client are for the user to read: unauthenticated or limit. Any other is unavailable.
+  runtime::Task<Result<void>> redeem_totp(FactorOwner owner, std::string typed) const;
+  runtime::Task<Result<void>> redeem_recovery_code(FactorOwner owner, std::string typed,
+                                                   std::string client_ip) const;
+  // Fails with unauthenticated unless the caller is the first with this id within half an hour.
+  runtime::Task<Result<void>> claim(std::string id) const;
+};
+
+}  // namespace kith::identity

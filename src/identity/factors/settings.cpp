@@ -1,0 +1,77 @@
+#include "identity/factors/settings.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "identity/authentication.h"
+#include "identity/connectors.h"
+#include "identity/connectors/continuity/config.h"
+#include "identity/factors/proof.h"
+#include "identity/group_mapping.h"
+#include "identity/ldap/names.h"
+#include "identity/scim_settings.h"
+
+namespace kith::identity {
+namespace {
+
+// Each says "two factors", and nothing of their kind.
+constexpr std::string_view kMultiFactorClasses[] = {
+    kMultiFactorContext, "http://schemas.microsoft.com/claims/multipleauthn",
+    "http://schemas.openid.net/pape/policies/2007/06/multi-factor", "urn:okta:loa:2fa:any", "mfa"};
+
+// A directory's group may come as its DN. To match too much only asks for a factor.
+bool is_group_named(std::string_view value, std::string_view name) {
+  const std::string folded = ldap::fold_case(value), wanted = ldap::fold_case(name);
+  return folded == wanted || folded.starts_with("cn=" + wanted + ",");
+}
+
+bool is_in_any(const ClaimMap& claims, const std::string& claim, const std::vector<std::string>& groups) {
+  const auto found = claims.find(claim);
+  if (found == claims.end()) return false;
+  const std::vector<std::string>& values = found->second.values;
+  return std::ranges::find_first_of(values, groups, is_group_named) != values.end();
+}
+
+}  // namespace
+
+const ConnectorSettings* find_settings(const std::vector<ConnectorConfig>& connectors,
+                                       std::string_view name) {
+  const auto found = std::ranges::find(connectors, name, connector_name);
+  return found == connectors.end() ? nullptr : found->get();
+}
+
+std::vector<const ConnectorSettings*> providers_of(const std::vector<ConnectorConfig>& connectors,
+                                                   std::string_view name) {
+  std::vector<const ConnectorSettings*> providers(1, find_settings(connectors, name));
+  if (const auto* continuity = dynamic_cast<const ContinuityConfig*>(providers.front())) {
+    providers.clear();
+    for (const std::string& member : continuity->idps) providers.push_back(find_settings(connectors, member));
+  }
+  std::erase(providers, nullptr);
+  return providers;
+}
+
+bool requires_factor(const ConnectorSettings& connector, const ClaimMap& claims) {
+  if (!connector.second_factor) return false;
+  const std::vector<std::string>& groups = connector.second_factor->required_for_groups;
+  if (connector.second_factor->required || groups.empty()) return connector.second_factor->required;
+  const GroupMapping* mapping = connector.group_mapping.get();
+  return is_in_any(claims, mapping != nullptr ? mapping->claim : "groups", groups) ||
+         (connector.scim && is_in_any(claims, groups_claim_of(*connector.scim, mapping), groups));
+}
+
+std::optional<std::string> demanded_class(std::string_view requested, std::string_view comparison) {
+  const Comparison how = comparison_named(comparison).value_or(Comparison::exact);
+  const std::string_view preferred = requested.substr(0, requested.find(' '));
+  if (meet_context(kProtectedPasswordContext, preferred, how)) return std::nullopt;
+  for (const std::string_view name : kMultiFactorClasses)
+    if (meet_context(name, requested, how) == name) return std::string(name);
+  return std::nullopt;
+}
+
+std::string relying_party_of(std::string_view origin) {
+  const Result<http::Url> url = http::parse_url(origin);
+  return url ? url->host : "";
+}
+
+}  // namespace kith::identity

@@ -1,0 +1,36 @@
+// `secondFactor` of a connector (docs/guides/second-factor.md).
+#pragma once
+
+#include "identity/config.h"
+#include "identity/identity.h"
+
+namespace kith::identity {
+
+struct SecondFactor {
+  bool required = false;
+  std::vector<std::string> required_for_groups;
+  std::string origin;  // scheme and authority of the login host; "": there are no passkeys
+  std::vector<std::string> hosts;
+  bool totp = true;
+  bool application_passwords = true;
+  bool needs_link = false;  // enrollment: link
+  bool passkey_login = false;
+};
+
+// Null when there is no such connector.
+const ConnectorSettings* find_settings(const std::vector<ConnectorConfig>& connectors, std::string_view name);
+// The connectors whose users log in by this name: the members of a continuity connector, or else itself.
+std::vector<const ConnectorSettings*> providers_of(const std::vector<ConnectorConfig>& connectors,
+                                                   std::string_view name);
+
+// Whether a user with these claims may not log in without a factor.
+bool requires_factor(const ConnectorSettings& connector, const ClaimMap& claims);
+
+// The class to state for a login with a factor, if an application that asks for `requested` wants one: it
+// names such a class, and does not prefer a password. comparison: as in LoginOptions.
+std::optional<std::string> demanded_class(std::string_view requested, std::string_view comparison);
+
+// The host of an origin, which is the relying party's ID.
+std::string relying_party_of(std::string_view origin);
+
+}  // namespace kith::identity

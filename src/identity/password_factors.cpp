@@ -1,0 +1,102 @@
+// The part of PasswordConnector for clients that have only a password field: LDAP binds and the password
+// grant. A user with a factor sends "password;123456", or an application password.
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "identity/authentication.h"
+#include "identity/factors/codes.h"
+#include "identity/factors/proof.h"
+#include "identity/factors/settings.h"
+#include "identity/password_connector.h"
+#include "identity/rechecker.h"
+#include "identity/user_directory.h"
+
+namespace kith::identity {
+namespace {
+
+constexpr size_t kCodeSuffixBytes = 7;
+
+bool ends_with_code(std::string_view password) {
+  if (password.size() <= kCodeSuffixBytes) return false;
+  password.remove_prefix(password.size() - kCodeSuffixBytes);
+  return password.front() == ';' && std::ranges::all_of(password.substr(1), is_digit);
+}
+
+}  // namespace
+
+runtime::Task<Result<Identity>> PasswordConnector::verify_password(std::string username,
+                                                                   crypto::Secret password, Claimant client) {
+  if (takes_password_alone()) return verify_first_factor(std::move(username), std::move(password), client);
+  auto checking = second_factor_->application_passwords && is_application_password(password.reveal_text())
+                      ? check_application_password(username, std::move(password), client)
+                      : check_with_code(username, std::move(password), client);
+  return note_failure(std::move(username), client, std::move(checking));
+}
+
+bool PasswordConnector::takes_password_alone() const { return !second_factor_ || users_ == nullptr; }
+
+runtime::Task<Result<Identity>> PasswordConnector::check_with_code(std::string username,
+                                                                   crypto::Secret password, Claimant client) {
+  FactorStore& store = *users_->factors();
+  const std::string_view text = password.reveal_text();
+  if (second_factor_->totp && ends_with_code(text)) {
+    const size_t length = text.size() - kCodeSuffixBytes;
+    auto checking = check_attempt(username, crypto::Secret(text.substr(0, length)), client);
+    Result<Identity> user = co_await std::move(checking);
+    if (user) {
+      const CodeCheck codes{*loop_, store, *seen_, attempts_.counters()};
+      auto redeeming = codes.redeem_totp(owner_of(*user), std::string(text.substr(length + 1)));
+      KITH_CO_TRY_VOID(co_await std::move(redeeming));
+      note_factor(*user, clock_.wall_now(), {"pwd", "otp", "mfa"});
+      user->acr = kMultiFactorContext;
+    }
+    // Otherwise the password itself may end like that.
+    if (user || user.error().code() != Code::unauthenticated) co_return user;
+  }
+  auto checking = check_attempt(std::move(username), password, client);
+  KITH_CO_TRY(Identity user, co_await std::move(checking));
+  KITH_CO_TRY(const Factors factors, store.list(owner_of(user)));
+  if (!has_authenticator(factors) && users_->decide(user, {}).refusal != Refusal::second_factor)
+    co_return user;
+  log_.info("login refused",
+            {{"connector", name_}, {"user_id", user.subject}, {"error", "no second factor"}});
+  co_return Error(Code::unauthenticated, "the user needs a one-time code or an application password",
+                  Side::client);
+}
+
+// No bind tells that the account is locked, so the directory is asked.
+runtime::Task<Result<Identity>> PasswordConnector::check_application_password(std::string username,
+                                                                              crypto::Secret password,
+                                                                              Claimant client) {
+  auto* directory = dynamic_cast<Rechecker*>(this);
+  if (username.empty() || username.size() > kMaxUsernameBytes || user_directory() == nullptr ||
+      directory == nullptr)
+    co_return wrong_password();
+  Attempt attempt(*this, client);
+  if (!attempt.count(account_of(username))) co_return too_many_attempts();
+  auto finding = user_directory()->find_user(std::move(username));
+  KITH_CO_TRY(std::optional<Identity> user, co_await std::move(finding));
+  if (!user) co_return wrong_password();
+  KITH_CO_TRY(const Factors factors, users_->factors()->list(owner_of(*user)));
+  const Factor* found = find_secret(factors, Factor::Kind::application_password, password.reveal_text());
+  if (found == nullptr) co_return wrong_password();
+  attempt.refund();
+  auto asking = directory->recheck(*user);
+  KITH_CO_TRY(std::optional<ClaimMap> claims, co_await std::move(asking));
+  if (!claims) co_return disabled_user(Code::unauthenticated);
+  user->authenticated = clock_.wall_now();
+  user->acr = kPasswordContext;
+  // Without a time it meets the demand of a connector or a group, and that of no policy.
+  user->claims[std::string(kFactorClaim)].values.assign(1, "application_password");
+  if (const std::string stamp = take_password_stamp(*claims); !stamp.empty())
+    users_->note_password(*user, stamp, user->authenticated);
+  if (!users_->decide(*user, {Credential::ldap_bind, found->created}).lets_in())
+    co_return Error(Code::unauthenticated, "the application password has ended", Side::client);
+  // A mail client binds every minute.
+  if (Factor used = *found; std::exchange(used.use.time, user->authenticated) + 1h < user->authenticated)
+    users_->factors()->note_use(owner_of(*user), used);
+  co_return *std::move(user);
+}
+
+}  // namespace kith::identity

@@ -1,0 +1,72 @@
+// The part of UserAdmin that resets a user's second factors, and makes links for enrolling the first one.
+
+#include "base/text.h"
+#include "gateway/config.h"
+#include "gateway/factors/security_page.h"
+#include "identity/factors/codes.h"
+#include "identity/factors/settings.h"
+#include "users/factor_rows.h"
+#include "users/user_admin.h"
+
+namespace kith::users {
+namespace {
+
+constexpr auto kEnrollmentLinkLasts = 72h;
+
+}  // namespace
+
+void UserAdmin::add_factors(const UserRecord& user, json::object& view) const {
+  const FactorRows* rows = parts_.records.factor_rows();
+  if (rows == nullptr) return;
+  const Result<identity::Factors> factors = rows->list({user.connector, user.subject});
+  const auto* connector = identity::find_settings(parts_.routes()->config.connectors, user.connector);
+  if (factors && (!factors->empty() || (connector != nullptr && connector->second_factor)))
+    view["factors"] = describe_factors(*factors);
+}
+
+runtime::Task<admin::ControlReply> UserAdmin::change_factors(admin::ControlRequest request, bool resets) {
+  using identity::Factor;
+  const std::string named(request.get("connector"));
+  auto finding = find_target(request.argument, named, !resets && !named.empty());
+  const Result<Target> target = co_await std::move(finding);
+  if (!target && !resets && named.empty() && target.error().code() == Code::not_found)
+    co_return admin::control_failure(
+        404, target.error().message() + "; for somebody who has never logged in, name the connector");
+  if (!target) co_return admin::failure_of(target.error());
+  const UserRecord& user = target->user;
+  const std::shared_ptr<const gateway::Routes> routes = parts_.routes();
+  const auto* connector = identity::find_settings(routes->config.connectors, user.connector);
+  const identity::SecondFactor* settings = connector != nullptr ? connector->second_factor.get() : nullptr;
+  if (settings == nullptr && !resets)
+    co_return admin::control_failure(409, "the connector " + user.connector + " has no secondFactor");
+
+  FactorRows& rows = *parts_.records.factor_rows();
+  identity::FactorChange change{.owner = {user.connector, user.subject},
+                                .action = resets ? "factor.reset" : "factor.link_made",
+                                .client_ip = request.caller.client_ip};
+  admin::ControlReply reply;
+  reply.body = view_of(user);
+  for (const Factor& factor : rows.list(change.owner).value_or(identity::Factors())) {
+    if (factor.kind == Factor::Kind::enrollment_link) change.removed.push_back(factor.id);
+    if (!resets && factor.is_authenticator() && factor.kind != Factor::Kind::elsewhere)
+      co_return admin::control_failure(409,
+                                       "this user has a factor already; if it is lost, reset the factors");
+  }
+  if (settings != nullptr && (!resets || settings->needs_link)) {
+    identity::NewSecret link = identity::make_secret(Factor::Kind::enrollment_link, rows.entropy());
+    link.factor.expires = parts_.loop.wall_now() + kEnrollmentLinkLasts;
+    // Through a continuity connector, if there is one, since that is the login which applications ask for.
+    reply.body["url"] = settings->origin + gateway::security_page_of(parts_.ways_to(user.connector).back()) +
+                        "&enroll=" + link.text;
+    reply.body["expires_at"] = format_rfc3339(link.factor.expires);
+    change.added.push_back(std::move(link.factor));
+  }
+  auto writing = rows.write(std::move(change), request.caller.name,
+                            resets ? FactorRows::Others::reset : FactorRows::Others::stay);
+  const Result<admin::Confirmation> confirmation = co_await std::move(writing);
+  if (!confirmation) co_return admin::failure_of(confirmation.error());
+  confirmation->add_to(reply.body);
+  co_return reply;
+}
+
+}  // namespace kith::users
