@@ -94,6 +94,13 @@ Result<std::shared_ptr<const Routes>> make_routes(GatewayConfig config, const Pl
       auto added = routes->router.add(pattern, routes->apps.size() - 1);
       if (!added) return std::move(added).error().within("app " + app_config.name);
     }
+    // A pattern with a host beats one without, so a page of every host is added to each app's.
+    const AccountPage* page = find_mode<AccountPage>(app_config);
+    if (page == nullptr || !page->route().starts_with('/')) continue;
+    for (const AppConfig& other : from.apps)
+      for (const std::string& pattern : other.route_patterns)
+        (void)routes->router.add(pattern.substr(0, pattern.find('/')) + page->route(),
+                                 routes->apps.size() - 1);
   }
 
   routes->trusted_proxies.name_the_host = from.http.forwarded_host;

@@ -28,6 +28,8 @@ struct GrantSummary {
   std::vector<std::string> scopes;
   bool has_refresh_token = false;
   WallTime created, refreshed, expires;
+  std::string client_name{};  // as the consent page has it
+  std::string terms_id{};  // the client of the configuration: another one for a client that registered itself
 };
 
 struct IssuedToken {

@@ -30,7 +30,8 @@ async function check(page, name) {
     const width = await page.evaluate(() => document.documentElement.scrollWidth);
     assert.ok(width <= SIZES[size].width, `${name} is ${width} wide`);
   }
-  assert.equal(await page.locator("img:not(.logo), script").count(), 0);
+  // Only the copy button of a new key has a script.
+  assert.equal(await page.locator("img:not(.logo), script").count(), name === "new-key" ? 1 : 0);
 }
 
 async function signIn(page, secret = password) {

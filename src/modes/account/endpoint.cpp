@@ -6,8 +6,10 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 
+#include "crypto/hash.h"
 #include "gateway/login/login.h"
 #include "gateway/login_notes.h"
+#include "gateway/logout/logout.h"
 #include "gateway/recheck/user_checks.h"
 #include "http/read_body.h"
 #include "modes/account/config.h"
@@ -19,6 +21,7 @@ namespace {
 
 constexpr size_t kMaxAccountBody = 8 << 10;
 constexpr uint64_t kMaxRequestsPerMinute = 60;  // of a user, since each looks through all sessions
+constexpr auto kFormIsRemembered = 23h;
 
 struct Operation {
   Action action;
@@ -26,6 +29,7 @@ struct Operation {
   std::string_view method, prefix, suffix;  // in the API, around the id
 };
 constexpr Operation kOperations[] = {{Action::end_session, "end_session", "DELETE", "/api/sessions/", ""},
+                                     {Action::end_others, "end_others", "DELETE", "/api/sessions", ""},
                                      {Action::end_grant, "end_grant", "DELETE", "/api/grants/", ""},
                                      {Action::end_account, "end_account", "DELETE", "/api/accounts/", ""},
                                      {Action::rotate_key, "rotate_key", "POST", "/api/keys/", "/rotate"},
@@ -39,6 +43,7 @@ class AccountMode final : public gateway::Mode {
         config_(config),
         sessions_(services.sessions),
         login_(services.login),
+        logout_(services.logout),
         user_checks_(services.user_checks),
         sealer_(node_.cookie_keys, "kith account form 1", node_.ports.entropy),
         log_(node_.log.named("account")) {}
@@ -51,6 +56,7 @@ class AccountMode final : public gateway::Mode {
     const std::string& path = context.request().target.path;
     if (path == "/" && !config_.host.empty())
       return gateway::answer_redirect(context, 302, std::string(kPagePath));
+    if (path == kSignOutPath) return logout_.begin(context, {.connectors = config_.idps});
     if (!path.starts_with(kPagePath)) return gateway::answer_error(context, 404, "There is nothing here.");
     return visit(context, path.substr(kPagePath.size()));
   }
@@ -64,11 +70,12 @@ class AccountMode final : public gateway::Mode {
     return context.session.live ? found : nullptr;
   }
 
-  bool take_quota(const identity::Identity& who, WallTime now) const {
+  Result<void> take_quota(const identity::Identity& who, WallTime now) const {
     const std::string name = "account " + gateway::scope_of(who.connector, who.subject).hex();
     const store::Counters::Limit limit{store::Counters::of(name, 1min, now), kMaxRequestsPerMinute,
                                        store::Counters::WhenFull::pass_at_half};
-    return node_.limits.take(std::span(&limit, 1), now) == 1;
+    if (node_.limits.take(std::span(&limit, 1), now) == 1) return {};
+    return refused(Code::limit, "Too many requests. Try again in a minute.");
   }
 
   static Error refused(Code code, std::string words) { return {code, std::move(words), Side::client}; }
@@ -114,16 +121,14 @@ class AccountMode final : public gateway::Mode {
 
   Task<Result<json::object>> describe(gateway::RequestContext& context, Holdings& holdings,
                                       const identity::Identity& who) {
-    if (!take_quota(who, context.now))
-      co_return refused(Code::limit, "Too many requests. Try again in a minute.");
+    KITH_CO_TRY_VOID(take_quota(who, context.now));
     co_return co_await holdings.describe();
   }
 
   Task<Result<json::object>> act(gateway::RequestContext& context, Holdings& holdings,
                                  const identity::Identity& who, const Operation& operation,
                                  std::string subject) {
-    if (!take_quota(who, context.now))
-      co_return refused(Code::limit, "Too many requests. Try again in a minute.");
+    KITH_CO_TRY_VOID(take_quota(who, context.now));
     auto acting = holdings.act(operation.action, std::move(subject));
     KITH_CO_TRY(json::object result, co_await std::move(acting));
     log_.info("account changed", {{"request_id", context.request_id},
@@ -131,6 +136,16 @@ class AccountMode final : public gateway::Mode {
                                   {"connector", who.connector},
                                   {"user_id", who.subject}});
     co_return result;
+  }
+
+  // A new key is shown in the response to its form, which a reload sends again. Other forms end in a
+  // redirect.
+  Task<bool> was_sent_before(const gateway::RequestContext& context, std::string form) const {
+    auto claiming = node_.stores.main().seen_ids.claim(
+        node_.ports.loop, "account form", "", hex(crypto::sha256(as_bytes(form))),
+        context.now + kFormIsRemembered, node_.ports.loop.now() + gateway::SessionManager::kStoreTimeout);
+    const state::Claim claim = co_await std::move(claiming);
+    co_return claim == state::Claim::seen;
   }
 
   Task<Result<void>> serve_page(gateway::RequestContext& context, Holdings& holdings,
@@ -141,7 +156,9 @@ class AccountMode final : public gateway::Mode {
     if (context.is_safe_method()) {
       KITH_CO_TRY(const json::object all, co_await describe(context, holdings, who));
       notice.title = "Your account";
-      notice.form_html = overview_html(all, sealer_.seal({}, session));
+      const std::vector<Holdings::Section> sections = co_await holdings.find_sections();
+      notice.form_html =
+          overview_html({all, who, holdings.find_factors(), sections, sealer_.seal({}, session)});
       co_await gateway::answer_notice(context, std::move(notice));
       co_return Result<void>();
     }
@@ -150,8 +167,22 @@ class AccountMode final : public gateway::Mode {
     if (const auto pairs = http::parse_form(body.value_or(""))) form.insert(pairs->begin(), pairs->end());
     const Operation* operation =
         std::ranges::find(kOperations, std::string_view(form["action"]), &Operation::name);
-    if (operation == std::end(kOperations) || !sealer_.open(form["proof"], session))
+    if (!sealer_.open(form["proof"], session))
       co_return refused(Code::invalid, "This form is invalid or has expired.");
+    bool is_done = operation == std::end(kOperations);
+    if (is_done) {
+      KITH_CO_TRY_VOID(take_quota(who, context.now));
+      auto passing_on = holdings.act_on_section(form["action"], form["subject"]);
+      KITH_CO_TRY_VOID(co_await std::move(passing_on));
+    } else if (operation->action == Action::make_key || operation->action == Action::rotate_key) {
+      auto asking = was_sent_before(context, form["proof"] + form["action"] + form["subject"]);
+      is_done = co_await std::move(asking);
+    }
+    if (is_done) {
+      auto returning = gateway::answer_redirect(context, 303, std::string(kPagePath));
+      co_await std::move(returning);
+      co_return Result<void>();
+    }
     auto acting = act(context, holdings, who, *operation, form["subject"]);
     KITH_CO_TRY(const json::object result, co_await std::move(acting));
     // Back at the page, a provider would sign the user in again unseen.
@@ -165,6 +196,7 @@ class AccountMode final : public gateway::Mode {
       notice.title = "Your new key";
       notice.message = "Copy it now. It is not shown again.";
       notice.form_html = new_key_html(result);
+      notice.has_script = true;
     }
     notice.links.push_back({.text = "Go to your account", .url = std::string(kPagePath)});
     Task<void> answering = is_signed_out || result.contains("value")
@@ -191,11 +223,10 @@ class AccountMode final : public gateway::Mode {
     if (request.headers.get("X-Requested-With").empty())
       co_return refused(Code::denied, "The request needs the header X-Requested-With.");
     const Operation* operation = std::ranges::find_if(kOperations, [&](const Operation& one) {
-      const bool has_id =
-          one.action != Action::make_key && rest.size() > one.prefix.size() + one.suffix.size();
+      const bool has_id = one.prefix.ends_with('/') && rest.size() > one.prefix.size() + one.suffix.size();
       return request.method == one.method &&
              (has_id ? rest.starts_with(one.prefix) && rest.ends_with(one.suffix)
-                     : one.action == Action::make_key && rest == one.prefix);
+                     : !one.prefix.ends_with('/') && rest == one.prefix);
     });
     json::object result;
     if (rest == "/api" && context.is_safe_method()) {
@@ -226,6 +257,7 @@ class AccountMode final : public gateway::Mode {
   const AccountConfig& config_;
   gateway::SessionManager& sessions_;
   gateway::LoginFlow& login_;
+  gateway::LogoutFlow& logout_;
   gateway::UserChecks& user_checks_;
   gateway::Sealer sealer_;
   Log log_;

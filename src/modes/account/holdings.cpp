@@ -4,8 +4,13 @@
 
 #include "base/text.h"
 #include "gateway/config.h"
+#include "gateway/login/browser_name.h"
+#include "gateway/login/return_target.h"
+#include "gateway/policy/factor_demand.h"
 #include "gateway/token_issuer.h"
 #include "gateway/user_apps.h"
+#include "identity/factors/proof.h"
+#include "identity/factors/settings.h"
 #include "identity/users.h"
 
 namespace kith::modes::account {
@@ -65,13 +70,11 @@ json::array Holdings::list_apps() const {
       const std::string host = pattern.substr(0, slash),
                         path = slash < pattern.size() ? pattern.substr(slash) : "/";
       if ((host.empty() && has_own_host_) || pattern.find('*') != std::string::npos) continue;
-      if (app.policies.judge(path, context.claims(), app.config.letters()).decision !=
-          gateway::Decision::allow)
-        continue;
+      const gateway::Verdict verdict = app.policies.judge(path, context.claims(), app.config.letters());
+      if (verdict.decision != gateway::Decision::allow && verdict.reason != gateway::kNeedsFactor) continue;
       json::object entry;
       entry["name"] = app.config.name;
-      entry["url"] =
-          (host.empty() ? context.client.origin() : context.client.scheme + "://" + host).append(path);
+      entry["url"] = (host.empty() ? context.client.origin() : "") + gateway::url_of_route(context, pattern);
       apps.emplace_back(std::move(entry));
       break;
     }
@@ -120,6 +123,7 @@ json::object Holdings::describe_session(const state::SessionListing& session) co
   entry["last_seen"] = format_rfc3339(session.view.record->last_seen);
   entry["client_ip"] = origin[0];
   entry["user_agent"] = origin[1];
+  entry["browser"] = gateway::browser_name(origin[1]);
   return entry;
 }
 
@@ -132,6 +136,7 @@ Task<Result<json::array>> Holdings::list_grants() {
     json::object entry;
     entry["id"] = grant.id;
     entry["client"] = name_of_client(clients, grant.client_id);
+    entry["client_name"] = grant.client_name;
     entry["scopes"] = json::array(grant.scopes.begin(), grant.scopes.end());
     entry["created"] = format_rfc3339(grant.created);
     entry["refreshed"] = format_rfc3339(grant.refreshed);
@@ -184,6 +189,59 @@ Task<Result<void>> Holdings::end_session(const std::string& reference) {
   co_return not_yours();
 }
 
+Task<Result<void>> Holdings::end_other_sessions() {
+  KITH_CO_TRY(const std::vector<state::SessionListing> found, co_await find_sessions());
+  for (const state::SessionListing& session : found) {
+    if (session.key == user_.context.session.known->key()) continue;
+    KITH_CO_TRY_VOID(
+        co_await sessions_.revoke(session.key, state::EndReason::logout, session.view.record->expires));
+  }
+  co_return Result<void>();
+}
+
+std::optional<identity::Factors> Holdings::find_factors() const {
+  const auto* provider =
+      identity::find_settings(user_.context.routes.config.connectors, provider_of(user_.who));
+  if (provider == nullptr || !provider->second_factor) return std::nullopt;
+  Result<identity::Factors> factors =
+      identity::users_of(&user_.node.stores)->factors()->list(owner_of(user_.who));
+  return factors ? std::optional(*std::move(factors)) : std::nullopt;
+}
+
+// A section that is out of reach must not keep a user from ending a session.
+Task<std::vector<Holdings::Section>> Holdings::find_sections() {
+  std::vector<gateway::AccountSection*> sources(1, user_.node.stores.service<gateway::AccountSection>());
+  for (const gateway::App& app : user_.context.routes.apps)
+    sources.push_back(dynamic_cast<gateway::AccountSection*>(app.mode.get()));
+  std::vector<Section> sections;
+  for (gateway::AccountSection* source : sources) {
+    if (source == nullptr) continue;
+    Result<gateway::AccountSection::Content> content = co_await source->describe_section(user_);
+    if (content) {
+      sections.push_back({source, *std::move(content)});
+    } else {
+      sections.push_back(
+          {source, {"Not available", {{"A part of this page cannot be shown right now.", ""}}}});
+    }
+  }
+  co_return sections;
+}
+
+Task<Result<void>> Holdings::act_on_section(std::string action, std::string subject) {
+  const std::vector<Section> sections = co_await find_sections();
+  const auto has_button = [&](const gateway::AccountSection::Item& item) {
+    return std::ranges::any_of(item.buttons, [&](const gateway::AccountSection::Button& button) {
+      return button.url.empty() && button.action == action && button.subject == subject;
+    });
+  };
+  for (const Section& section : sections) {
+    if (std::ranges::none_of(section.content.items, has_button)) continue;
+    auto acting = section.source->act_on_section(user_, action, subject);
+    co_return co_await std::move(acting);
+  }
+  co_return Error(Code::invalid, "This form is invalid or has expired.", Side::client);
+}
+
 Task<Result<void>> Holdings::end_grant(const std::string& id) {
   KITH_CO_TRY(const json::array grants, co_await list_grants());
   if (!has_entry(grants, "id", id)) co_return not_yours();
@@ -205,14 +263,17 @@ Task<Result<void>> Holdings::end_account(const std::string& app_name) {
 Task<Result<json::object>> Holdings::act(Action action, std::string subject) {
   if (action >= Action::make_key) {
     if (keys_ == nullptr) co_return Error(Code::not_found, "Users cannot make keys here.", Side::client);
+    if (action != Action::delete_key && is_fallback_login(user_.who))
+      co_return Error(Code::denied, "Sign in at your identity provider to make a key.", Side::client);
     auto acting = action == Action::make_key     ? keys_->make_key(user_, subject)
                   : action == Action::rotate_key ? keys_->rotate_key(user_, subject)
                                                  : keys_->delete_key(user_, subject);
     co_return co_await std::move(acting);
   }
-  auto ending = action == Action::end_session ? end_session(subject)
-                : action == Action::end_grant ? end_grant(subject)
-                                              : end_account(subject);
+  auto ending = action == Action::end_session  ? end_session(subject)
+                : action == Action::end_others ? end_other_sessions()
+                : action == Action::end_grant  ? end_grant(subject)
+                                               : end_account(subject);
   KITH_CO_TRY_VOID(co_await std::move(ending));
   co_return json::object();
 }

@@ -2,8 +2,10 @@
 // no id names another's. The JSON is that of docs/reference/account-api.md.
 #pragma once
 
+#include "gateway/account_section.h"
 #include "gateway/key_issuer.h"
 #include "gateway/mode.h"
+#include "identity/factors/store.h"
 
 namespace kith::gateway {
 class TokenIssuer;
@@ -13,7 +15,15 @@ namespace kith::modes::account {
 
 using runtime::Task;
 
-enum class Action : uint8_t { end_session, end_grant, end_account, make_key, rotate_key, delete_key };
+enum class Action : uint8_t {
+  end_session,
+  end_others,
+  end_grant,
+  end_account,
+  make_key,
+  rotate_key,
+  delete_key
+};
 
 // For one request. The references outlive it.
 class Holdings {
@@ -21,6 +31,15 @@ class Holdings {
   Holdings(const gateway::AccountUser& user, gateway::SessionManager& sessions, bool has_own_host);
 
   Task<Result<json::object>> describe();
+  // What only the page shows.
+  struct Section {
+    gateway::AccountSection* source = nullptr;
+    gateway::AccountSection::Content content;
+  };
+  Task<std::vector<Section>> find_sections();
+  Task<Result<void>> act_on_section(std::string action, std::string subject);
+  std::optional<identity::Factors> find_factors() const;  // nullopt: the user's connector has none
+
   // subject: the thing's id, or the name of a new key. A new key is given back. Errors are as KeyIssuer's.
   Task<Result<json::object>> act(Action action, std::string subject);
 
@@ -31,6 +50,7 @@ class Holdings {
   Task<Result<json::array>> list_grants();
   Task<Result<json::array>> list_accounts();
   Task<Result<void>> end_session(const std::string& reference);
+  Task<Result<void>> end_other_sessions();
   Task<Result<void>> end_grant(const std::string& id);
   Task<Result<void>> end_account(const std::string& app_name);
   const identity::Identity* own_in(const gateway::Identities& identities) const;

@@ -4,21 +4,25 @@
 #include <charconv>
 
 #include "base/html.h"
+#include "base/utf8.h"
+#include "gateway/factors/factor_pages.h"
+#include "gateway/factors/security_page.h"
+#include "identity/factors/proof.h"
+#include "identity/page_parts.h"
 #include "modes/account/config.h"
 
 namespace kith::modes::account {
 namespace {
+
+using identity::item_html;
 
 // Isolated, so that a name from right to left does not reorder the line.
 std::string text_html(const json::object& fields, std::string_view name) {
   return "<bdi>" + escape_html(find_string(fields, name)) + "</bdi>";
 }
 
-// To the minute.
 std::string time_html(const json::object& fields, std::string_view name) {
-  std::string time(find_string(fields, name).substr(0, 16));
-  if (time.size() == 16) time[10] = ' ';
-  return escape_html(time) + " UTC";
+  return identity::time_html(find_string(fields, name));
 }
 
 // A single call may cost less than a cent.
@@ -41,86 +45,170 @@ std::string words_html(const json::array& words, std::string_view between) {
   return html;
 }
 
-std::string section_html(std::string_view heading, const std::string& items, std::string_view if_none) {
-  const std::string body =
-      items.empty() ? "<p>" + std::string(if_none) + "</p>\n" : "<ul class=\"held\">\n" + items + "</ul>\n";
-  return "<h2>" + std::string(heading) + "</h2>\n" + body;
+std::string list_html(const std::string& items, std::string_view if_none) {
+  return items.empty() ? "<p>" + std::string(if_none) + "</p>\n"
+                       : "<ul class=\"held\">\n" + items + "</ul>\n";
 }
 
-std::string item_html(const std::string& title, const std::string& detail, const std::string& buttons = "") {
-  return "<li><div>" + title + "<small>" + detail + "</small></div>" + buttons + "</li>\n";
+std::string section_html(std::string_view heading, const std::string& body_html,
+                         const std::string& button_html = "") {
+  return "<section><div class=\"head\"><h2>" + escape_html(heading) + "</h2>" + button_html + "</div>\n" +
+         body_html + "</section>\n";
+}
+
+std::string link_html(std::string_view text, std::string_view url) {
+  return R"(<a class="button" href=")" + escape_html(url) + "\">" + escape_html(text) + "</a>";
+}
+
+// An app's first letter, on a colour that follows from its name.
+std::string emblem_html(std::string_view name) {
+  constexpr unsigned kHues = 6;
+  unsigned sum = 0;
+  for (const char c : name) sum += static_cast<uint8_t>(c);
+  std::string_view letter;
+  for (size_t bytes = 1; bytes <= 4 && letter.empty(); ++bytes) letter = utf8_prefix(name, bytes);
+  return R"(<b aria-hidden="true" class="hue)" + std::to_string(sum % kHues) + "\">" + escape_html(letter) +
+         "</b>";
+}
+
+std::string budget_html(const json::object& budget) {
+  const double amount = find_double(budget, "amount").value_or(0),
+               spent = find_double(budget, "spent").value_or(0);
+  const char* whose = find_bool(budget, "personal").value_or(false) ? "Yours alone" : "Shared";
+  return item_html(dollars_html(budget, "remaining") + " left of " + dollars_html(budget, "amount") +
+                       R"( <span class="tag">)" + whose + R"(</span><progress aria-label="Spent" value=")" +
+                       std::to_string(amount > 0 ? spent / amount : 1) + "\"></progress>",
+                   dollars_html(budget, "spent") + " spent. " + text_html(budget, "id") + ", until " +
+                       time_html(budget, "period_end"));
 }
 
 std::string settings_html(const json::object& fields) {
   std::string html;
   for (const json::value& each : array_at(fields, "clients")) {
     const json::object& client = each.as_object();
-    html += "<details><summary>" + escape_html(find_string(client, "name")) + "</summary><pre>" +
-            escape_html(find_string(client, "settings")) + "</pre></details>\n";
+    html += "<details><summary>" + escape_html(find_string(client, "name")) + "</summary>" +
+            identity::copyable_html(find_string(client, "settings")) + "</details>\n";
   }
   return html;
 }
 
 class Overview {
  public:
-  explicit Overview(const std::string& proof) : proof_(proof) {}
+  explicit Overview(const AccountView& view) : view_(view) {}
 
   std::string of(const json::object& all) const {
-    std::string html = apps(all);
+    std::string html =
+        R"(<div class="account"><p class="out">)" + link_html("Sign out", kSignOutPath) + "</p>\n";
+    if (is_fallback_login(view_.who))
+      html +=
+          "<p>You signed in while your identity provider was down. To make keys or add factors, sign in "
+          "there again.</p>\n";
+    html += apps(all) + security() + sessions(all);
     if (const json::value* models = find(all, "llm")) html += keys_and_spending(models->as_object());
-    return html + sessions(all) + grants(all) + accounts(all);
+    html += grants(all);
+    for (const Holdings::Section& section : view_.sections)
+      if (section.content.heading != kSecurity && !section.content.items.empty())
+        html += section_html(section.content.heading, list_html(items_of(section), ""));
+    return html + accounts(all) + "</div>\n";
   }
 
  private:
+  static constexpr std::string_view kSecurity = "Security";
+
   std::string form(std::string_view action, const std::string& fields) const {
-    return R"(<form method="post" action=")" + std::string(kPagePath) +
-           R"("><input type="hidden" name="proof" value=")" + proof_ +
-           R"("><input type="hidden" name="action" value=")" + std::string(action) + "\">" + fields +
+    return R"(<form method="post" action=")" + std::string(kPagePath) + "\">" +
+           identity::hidden_html("proof", view_.proof) + identity::hidden_html("action", action) + fields +
            "</form>";
   }
 
   // Many buttons have the same text, so each also says what it is for.
-  std::string button(std::string_view action, std::string_view id, const std::string& text,
-                     std::string_view of) const {
-    return form(action, R"(<button type="submit" name="subject" value=")" + escape_html(id) +
-                            R"(" aria-label=")" + text + " " + escape_html(of) + "\">" + text + "</button>");
+  std::string button(std::string_view action, std::string_view id, std::string_view text, std::string_view of,
+                     std::string_view question = "") const {
+    std::string html = form(action, R"(<button type="submit" name="subject" value=")" + escape_html(id) +
+                                        R"(" aria-label=")" + escape_html(text) + " " + escape_html(of) +
+                                        "\">" + escape_html(text) + "</button>");
+    return question.empty() ? html : identity::question_html(text, question, html, of);
+  }
+
+  std::string items_of(const Holdings::Section& section) const {
+    std::string items;
+    for (const gateway::AccountSection::Item& item : section.content.items) {
+      std::string buttons;
+      for (const gateway::AccountSection::Button& one : item.buttons)
+        buttons += one.url.empty() ? button(one.action, one.subject, one.text, item.title, one.question)
+                                   : link_html(one.text, one.url);
+      items += item_html("<bdi>" + escape_html(item.title) + "</bdi>", escape_html(item.detail), buttons);
+    }
+    return items;
+  }
+
+  static std::string tile(const json::object& app) {
+    const std::string_view url = find_string(app, "url");
+    std::string_view place = url.substr(url.find("//") + 2);
+    if (place.ends_with('/')) place.remove_suffix(1);
+    return "<li>" + emblem_html(find_string(app, "name")) + "<div><a href=\"" + escape_html(url) + "\">" +
+           text_html(app, "name") + "</a><small>" + escape_html(place) + "</small></div></li>\n";
   }
 
   static std::string apps(const json::object& all) {
-    std::string items;
-    for (const json::value& each : array_at(all, "apps")) {
-      const json::object& app = each.as_object();
-      const std::string url = escape_html(find_string(app, "url"));
-      items += item_html(
-          std::string("<a href=\"").append(url).append("\">") + text_html(app, "name") + "</a>", url);
+    std::string tiles;
+    for (const json::value& app : array_at(all, "apps")) tiles += tile(app.as_object());
+    return tiles.empty() ? "" : "<h2>Apps</h2>\n<ul class=\"tiles\">\n" + tiles + "</ul>\n";
+  }
+
+  std::string security() const {
+    std::string items, manage;
+    if (view_.factors) {
+      for (const identity::Factor& factor : *view_.factors) items += gateway::factor_html(factor, "");
+      if (!is_fallback_login(view_.who))
+        manage = link_html(items.empty() ? "Add a second factor" : "Manage",
+                           gateway::security_page_of(view_.who.connector).append("&rd=").append(kPagePath));
+      if (items.empty())
+        items = item_html("You have no second factor",
+                          "With one, a stolen password is not enough to sign in as you.");
     }
-    return items.empty() ? "" : section_html("Apps", items, "");
+    for (const Holdings::Section& section : view_.sections)
+      if (section.content.heading == kSecurity) items += items_of(section);
+    return items.empty() ? "" : section_html(kSecurity, list_html(items, ""), manage);
   }
 
   std::string sessions(const json::object& all) const {
     std::string items;
     for (const json::value& each : array_at(all, "sessions")) {
       const json::object& session = each.as_object();
-      const std::string title =
-          session.at("current").as_bool() ? "This browser" : "From " + text_html(session, "client_ip");
-      items +=
-          item_html(title, "Since " + time_html(session, "created") + ". " + text_html(session, "user_agent"),
+      const bool is_current = session.at("current").as_bool();
+      std::string title =
+          find_string(session, "browser").empty() ? "An unknown browser" : text_html(session, "browser");
+      if (is_current) title += R"( <span class="tag">This browser</span>)";
+      items.insert(
+          is_current ? 0 : items.size(),
+          item_html(title,
+                    "From " + text_html(session, "client_ip") + ", since " + time_html(session, "created"),
                     button("end_session", find_string(session, "id"), "End",
-                           "the session of " + time_html(session, "created")));
+                           std::string("the session of ").append(find_string(session, "created")))));
     }
-    return section_html("Sessions", items, "You have none.");
+    const std::string all_others =
+        identity::question_html("End all other sessions", "Every other browser is signed out.",
+                                form("end_others", R"(<button type="submit">Yes, end them</button>)"));
+    return section_html("Sessions", list_html(items, "You have none."),
+                        array_at(all, "sessions").size() > 1 ? all_others : "");
   }
 
   std::string grants(const json::object& all) const {
     std::string items;
     for (const json::value& each : array_at(all, "grants")) {
       const json::object& grant = each.as_object();
+      const std::string_view name = find_string(grant, "client_name");
+      // An agent has chosen its own name, so it is told apart from the clients of the configuration.
+      const std::string origin =
+          name == find_string(grant, "client") ? "" : text_html(grant, "client") + ". ";
       items += item_html(
-          text_html(grant, "client"),
-          "Since " + time_html(grant, "created") + ". " + words_html(array_at(grant, "scopes"), " "),
-          button("end_grant", find_string(grant, "id"), "Revoke", find_string(grant, "client")));
+          text_html(grant, "client_name"),
+          origin + "Since " + time_html(grant, "created") + ". " + words_html(array_at(grant, "scopes"), " "),
+          button("end_grant", find_string(grant, "id"), "Revoke", name,
+                 "It loses its access until you allow it again."));
     }
-    return section_html("Clients and agents", items, "None has access.");
+    return section_html("Clients and agents", list_html(items, "None has access."));
   }
 
   std::string accounts(const json::object& all) const {
@@ -128,10 +216,11 @@ class Overview {
     for (const json::value& each : array_at(all, "accounts")) {
       const json::object& account = each.as_object();
       const std::string_view app = find_string(account, "app");
-      items += item_html(text_html(account, "app"), "Since " + time_html(account, "created"),
-                         button("end_account", app, "Disconnect", app));
+      items += item_html(
+          text_html(account, "app"), "Since " + time_html(account, "created"),
+          button("end_account", app, "Disconnect", app, "Your agents can no longer use this account."));
     }
-    return items.empty() ? "" : section_html("Connected accounts", items, "");
+    return items.empty() ? "" : section_html("Connected accounts", list_html(items, ""));
   }
 
   std::string keys(const json::object& models) const {
@@ -142,8 +231,9 @@ class Overview {
       const bool is_rotated = key.at("rotated").as_bool(), is_expired = key.at("expired").as_bool();
       std::string buttons = is_rotated || is_expired || models.contains("error")
                                 ? ""
-                                : button("rotate_key", id, "Rotate", name);
-      buttons += button("delete_key", id, "Delete", name);
+                                : button("rotate_key", id, "Rotate", name,
+                                         "You get a new key, and this one works for another hour.");
+      buttons += button("delete_key", id, "Delete", name, "Whatever uses this key stops working.");
       items += item_html(text_html(key, "name"),
                          text_html(key, "redacted_value") +
                              (is_expired   ? ", expired "
@@ -152,52 +242,45 @@ class Overview {
                              time_html(key, "expires_at"),
                          buttons);
     }
-    return section_html("Keys for models", items, "You have none.");
+    return list_html(items, "You have none.");
   }
 
   std::string keys_and_spending(const json::object& models) const {
     if (models.contains("error"))
-      return (array_at(models, "keys").empty() ? "" : keys(models)) + "<p>" + text_html(models, "error") +
-             "</p>\n";
-    std::string html =
-        keys(models) +
-        form(
-            "make_key",
-            R"(<label for="name">Name of a new key</label><input id="name" name="subject" maxlength="100" required>)"
-            R"(<button type="submit">Make a key</button>)");
+      return section_html("Keys for models", (array_at(models, "keys").empty() ? "" : keys(models)) + "<p>" +
+                                                 text_html(models, "error") + "</p>\n");
+    const std::string new_key =
+        form("make_key", R"(<div class="add"><label for="name">Name of a new key</label>)"
+                         R"(<input id="name" name="subject" maxlength="100" required>)"
+                         R"(<button type="submit">Make a key</button></div>)");
     std::string budgets, usage;
-    for (const json::value& each : array_at(models, "budgets")) {
-      const json::object& budget = each.as_object();
-      budgets += item_html(dollars_html(budget, "remaining") + " left of " + dollars_html(budget, "amount"),
-                           dollars_html(budget, "spent") + " spent. " + text_html(budget, "id") + ", until " +
-                               time_html(budget, "period_end"));
-    }
+    for (const json::value& budget : array_at(models, "budgets")) budgets += budget_html(budget.as_object());
     for (const json::value& each : array_at(models, "usage")) {
       const json::object& used = each.as_object();
       usage += item_html(text_html(used, "model") + ": " + dollars_html(used, "total_cost"),
                          std::to_string(used.at("requests").as_int64()) + " calls, " +
                              std::to_string(used.at("total_tokens").as_int64()) + " tokens");
     }
-    html += section_html("Budgets", budgets, "None applies to you.") +
-            section_html("Usage in 30 days", usage, "You have made no calls.");
+    usage = list_html(usage, "You have made no calls.");
     if (models.at("usage_is_partial").as_bool())
-      html += "<p>A server did not answer, so some calls may be missing.</p>\n";
-    html += "<h2>Models and settings</h2>\n<details><summary>Your models</summary><p>" +
-            words_html(array_at(models, "models"), "<br>") + "</p></details>\n";
-    return html + settings_html(models);
+      usage += "<p>A server did not answer, so some calls may be missing.</p>\n";
+    const std::string settings = "<details><summary>Your models</summary><p>" +
+                                 words_html(array_at(models, "models"), "<br>") + "</p></details>\n" +
+                                 settings_html(models);
+    return section_html("Keys for models", keys(models) + new_key) + "<div class=\"pair\">" +
+           section_html("Budgets", list_html(budgets, "None applies to you.")) +
+           section_html("Usage in 30 days", usage) + "</div>" + section_html("Models and settings", settings);
   }
 
-  const std::string& proof_;
+  const AccountView& view_;
 };
 
 }  // namespace
 
-std::string overview_html(const json::object& holdings, const std::string& proof) {
-  return Overview(proof).of(holdings);
-}
+std::string overview_html(const AccountView& view) { return Overview(view).of(view.holdings); }
 
 std::string new_key_html(const json::object& key) {
-  return "<pre>" + escape_html(find_string(key, "value")) + "</pre>\n" + settings_html(key);
+  return identity::copyable_html(find_string(key, "value")) + settings_html(key);
 }
 
 }  // namespace kith::modes::account

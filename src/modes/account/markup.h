@@ -3,13 +3,19 @@
 
 #include <string>
 
-#include "base/json.h"
+#include "modes/account/holdings.h"
 
 namespace kith::modes::account {
 
-// proof: goes into each form.
-std::string overview_html(const json::object& holdings, const std::string& proof);
-// For the one time that a key is shown.
+struct AccountView {
+  const json::object& holdings;
+  const identity::Identity& who;
+  std::optional<identity::Factors> factors;
+  const std::vector<Holdings::Section>& sections;
+  std::string proof;  // goes into each form
+};
+std::string overview_html(const AccountView& view);
+// For the one time that a key is shown. Its copy buttons need the script of identity/page_parts.h.
 std::string new_key_html(const json::object& key);
 
 }  // namespace kith::modes::account

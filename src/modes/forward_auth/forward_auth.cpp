@@ -13,6 +13,7 @@
 #include "gateway/mode.h"
 #include "gateway/policy/access.h"
 #include "gateway/relay/upstream.h"
+#include "gateway/user_apps.h"
 #include "http/http1/codec.h"
 #include "modes/forward_auth/browser_endpoints.h"
 #include "modes/forward_auth/config.h"
@@ -61,8 +62,9 @@ const Endpoint* find_endpoint(const RequestContext& context) {
     const bool is_prefix = endpoint.kind == Endpoint::Kind::ext_authz;
     if (is_prefix ? !gateway::path_under(path, endpoint.path, gateway::Case::counts) : path != endpoint.path)
       continue;
-    const bool is_ours =
-        path.starts_with("/.kith/") || context.app == nullptr || is_forward_auth(context.app->config);
+    const bool is_ours = path.starts_with("/.kith/") || context.app == nullptr ||
+                         is_forward_auth(context.app->config) ||
+                         gateway::find_mode<gateway::AccountPage>(context.app->config) != nullptr;
     return is_ours || (context.client.peer_trusted && names_an_original(context.request())) ? &endpoint
                                                                                             : nullptr;
   }

@@ -4,6 +4,7 @@
 
 #include "gateway/config.h"
 #include "gateway/token_issuer.h"
+#include "modes/oidc/clients/registration.h"
 #include "modes/oidc/endpoints.h"
 #include "modes/oidc/tokens/local_tokens.h"
 #include "platform/limits.h"
@@ -88,6 +89,10 @@ class ProviderFactory final : public gateway::ModeFactory, private gateway::Toke
         former_kids_(former != nullptr ? configured_kids(*former->provider_) : std::set<std::string>()) {}
 
   std::unique_ptr<gateway::Mode> make(const gateway::ModeServices& services) override {
+    const std::lock_guard lock(names_mutex_);
+    if (!names_)
+      names_.emplace(provider_sealer(*provider_, secrets_ ? secrets_ : services.node.cookie_keys,
+                                     services.node.ports.entropy));
     return make_endpoints(services, *provider_, *state_, secrets_ ? secrets_ : services.node.cookie_keys);
   }
   gateway::TokenIssuer* token_issuer() override { return this; }
@@ -197,6 +202,8 @@ class ProviderFactory final : public gateway::ModeFactory, private gateway::Toke
                       authorization.user && authorization.user->outlives_logout && terms != nullptr &&
                           terms->config.spares_at_logout(authorization.scopes));
       gateway::GrantSummary summary = summarize(key, record, *std::move(grant));
+      if (terms != nullptr) summary.terms_id = terms->id();
+      summary.client_name = name_of(summary.client_id);
       const bool has_login = !std::get<0>(kind).is_zero();
       if (has_login && provider_->store->records.is_elsewhere()) {
         unsure.emplace(kind, std::move(summary));
@@ -217,6 +224,12 @@ class ProviderFactory final : public gateway::ModeFactory, private gateway::Toke
   }
 
  private:
+  std::string name_of(const std::string& client_id) {
+    const std::lock_guard lock(names_mutex_);
+    const std::string name = names_ ? client_name_of(*provider_, *names_, client_id) : "";
+    return name.empty() ? client_id : name;
+  }
+
   using Selector = std::function<bool(const Participation&, const state::SessionRecord&)>;
 
   Result<void> notify(Participation participation, MonoTime now) {
@@ -248,6 +261,8 @@ class ProviderFactory final : public gateway::ModeFactory, private gateway::Toke
 
   const std::shared_ptr<const Provider> provider_;
   const std::shared_ptr<const state::CookieKeys> secrets_;
+  std::mutex names_mutex_;
+  std::optional<gateway::Sealer> names_;  // only opens, so any loop may use it under the mutex
   const std::shared_ptr<NodeState> state_;
   const std::set<std::string> former_kids_;  // of `jwks` before the reload
 };
