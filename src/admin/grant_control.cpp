@@ -23,7 +23,7 @@ struct GrantFilter {
         user(find_string(question, "user")),
         connector(find_string(question, "connector")) {}
   bool takes(const GrantSummary& grant) const {
-    return (client.empty() || grant.client_id == client) &&
+    return (client.empty() || grant.client_id == client || grant.terms_id == client) &&
            (connector.empty() || grant.connector == connector) && (user.empty() || is_of_user(grant, user));
   }
 };
@@ -50,7 +50,7 @@ class Grants {
   runtime::Task<ControlReply> list_clients(TokenIssuer& issuer, const ControlRequest& /*request*/) {
     std::map<std::string, uint64_t, std::less<>> counts;
     const TokenIssuer::GrantVisitor count = [&counts](const GrantSummary& grant) {
-      ++counts[grant.client_id];
+      ++counts[grant.terms_id.empty() ? grant.client_id : grant.terms_id];
     };
     const auto visited = co_await issuer.visit_grants(control_.loop, count);
     if (!visited) co_return control_failure(503, visited.error().message());
@@ -210,15 +210,18 @@ class Grants {
 }  // namespace
 
 json::object grant_row(const GrantSummary& grant) {
-  return {{"id", grant.id},
-          {"client_id", grant.client_id},
-          {"connector", grant.connector},
-          {"user", grant.user},
-          {"scopes", json::array(grant.scopes.begin(), grant.scopes.end())},
-          {"refresh_token", grant.has_refresh_token},
-          {"created", format_rfc3339(grant.created)},
-          {"refreshed", format_rfc3339(grant.refreshed)},
-          {"expires", format_rfc3339(grant.expires)}};
+  return {
+      {"id", grant.id},
+      {"client_id", grant.client_id},
+      {"agent", grant.terms_id.empty() || grant.terms_id == grant.client_id ? json::value()
+                                                                            : json::value(grant.client_name)},
+      {"connector", grant.connector},
+      {"user", grant.user},
+      {"scopes", json::array(grant.scopes.begin(), grant.scopes.end())},
+      {"refresh_token", grant.has_refresh_token},
+      {"created", format_rfc3339(grant.created)},
+      {"refreshed", format_rfc3339(grant.refreshed)},
+      {"expires", format_rfc3339(grant.expires)}};
 }
 
 bool is_of_user(const GrantSummary& grant, std::string_view user) {

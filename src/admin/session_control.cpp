@@ -7,6 +7,7 @@
 #include "admin/grant_control.h"
 #include "base/text.h"
 #include "gateway/hook_identity.h"
+#include "gateway/login/browser_name.h"
 #include "gateway/session/session_body.h"
 #include "gateway/session/session_reference.h"
 #include "identity/ldap/names.h"
@@ -88,6 +89,7 @@ void add_who_and_where(json::object& row, const gateway::Identities& identities)
   row["email"] = value_of(*latest, "email");
   row["client_ip"] = value_of(*latest, identity::kOriginClaim, 0);
   row["user_agent"] = value_of(*latest, identity::kOriginClaim, 1);
+  row["browser"] = gateway::browser_name(find_string(row, "user_agent"));
 }
 
 json::object row_of(const std::string& reference, const state::SessionLookup& view,

@@ -69,6 +69,7 @@ class UserAdmin final : public UserControl {
   runtime::Task<admin::ControlReply> change(admin::ControlRequest request, bool disables);
   runtime::Task<admin::ControlReply> change_factors(admin::ControlRequest request, bool resets);
   void add_factors(const UserRecord& user, json::object& view) const;
+  bool is_in_group(const UserRecord& listed, const std::string& folded) const;
   void add_role(const UserRecord& user, json::object& view) const;
   // These outlive the tasks.
   runtime::Task<std::vector<UserRecord>> find_other_accounts(const UserRecord& user);

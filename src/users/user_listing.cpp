@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <set>
 
+#include "admin/access/makers.h"
+#include "admin/access/roles.h"
 #include "base/text.h"
 #include "identity/ldap/names.h"
 #include "users/user_admin.h"
@@ -51,6 +53,29 @@ json::object UserAdmin::view_of(const UserRecord& user) const {
   return view;
 }
 
+void UserAdmin::add_role(const UserRecord& user, json::object& view) const {
+  if (parts_.plane == nullptr) return;
+  const admin::ControlPlane& plane = *parts_.plane;
+  const std::string& connector = plane.config().admin.connector;
+  if (std::ranges::count(parts_.ways_to(user.connector), connector) == 0) return;
+  const Result<admin::Caller> caller =
+      admin::caller_of_person(plane,
+                              {connector, user.connector, user.subject,
+                               admin::role_values_of_user(plane, user.connector, user.subject)},
+                              "");
+  if (!caller) return;
+  view["role"] = admin::to_string(caller->team.empty() ? caller->role : admin::Role::none);
+  json::object& teams = view["teams"].emplace_object();
+  for (const auto& [team, role] : caller->teams) teams[team] = admin::to_string(role);
+}
+
+bool UserAdmin::is_in_group(const UserRecord& listed, const std::string& folded) const {
+  const UserRecord user = parts_.records.record(listed.connector, listed.subject, true).value_or(listed);
+  const auto is_it = [&folded](const std::string& group) { return fold_case(group) == folded; };
+  return std::ranges::any_of(user.groups, is_it) ||
+         std::ranges::any_of(parts_.records.provisioned_groups(user), is_it);
+}
+
 // A login is linked at its next use, so one from before the provider spoke may have a record and no link.
 runtime::Task<std::vector<UserRecord>> UserAdmin::find_joiners(std::string connector, std::string text) {
   std::vector<UserRecord> joiners;
@@ -87,10 +112,16 @@ runtime::Task<admin::ControlReply> UserAdmin::list(admin::ControlRequest request
   if (!scim.empty() && scim != "matched" && scim != "missing")
     co_return admin::control_failure(400, "scim: matched or missing");
   const std::string search = fold_case(request.get("search"));
+  const std::string group = fold_case(request.get("group")), order(request.get("order"));
+  if (!order.empty() && order != "name" && order != "active_first")
+    co_return admin::control_failure(400, "order: name or active_first");
   std::vector<Listed> found;
-  const auto add = [&found](const UserRecord& user, const UserRecord* joiner) {
-    found.push_back({lower(user.username.empty() ? user.subject : user.username),
-                     user_key(user.connector, user.subject), joiner});
+  const auto add = [&](const UserRecord& user, const UserRecord* joiner) {
+    if (!group.empty() && !is_in_group(user, group)) return;
+    std::string key = user_key(user.connector, user.subject);
+    const bool comes_last = order == "active_first" && (user.is_gone || !parts_.disabled.of(key).empty());
+    found.push_back({(comes_last ? "1" : "0") + lower(user.username.empty() ? user.subject : user.username),
+                     std::move(key), joiner});
   };
   Visitor collect = [&](const UserRecord& user) {
     if (!has_text(user, search)) return;

@@ -103,6 +103,7 @@ runtime::Task<admin::ControlReply> UserAdmin::show(admin::ControlRequest request
     body["last_check"] = format_rfc3339(std::max(holdings.last_check, row->updated()));
   }
   add_factors(user, body);
+  add_role(user, body);
   body["sessions"] = oldest_first(holdings.sessions);
   body["grants"] = oldest_first(holdings.grants);
   body["mcp_sessions"] = oldest_first(holdings.mcp_sessions);

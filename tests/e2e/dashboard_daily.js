@@ -26,6 +26,7 @@ async function configure(dashboard) {
   await editor.fill(text.replace("routePatterns", "routePattern"));
   await dashboard.button("Check and compare").click();
   await page.getByRole("alert").getByText("routePattern").waitFor();
+  await dashboard.button(`Line ${text.split("routePatterns")[0].split("\n").length}`).click();
   await dashboard.check("configuration-refused");
 
   await editor.fill(text.replace(/(local\.groups[^]*?)admins/, "$1staff"));
@@ -58,6 +59,7 @@ async function disable(dashboard) {
   await page.getByRole("link", { name: "Bob" }).click();
   await page.getByRole("table", { name: "Sessions" }).getByText("127.0.0.1").waitFor();
   await page.getByRole("table", { name: "Keys for models" }).getByText("laptop").waitFor();
+  await page.getByRole("heading", { name: "Spending in 30 days" }).waitFor();
   await dashboard.row("Denied", "/payroll").first().waitFor();
   await dashboard.checkEverywhere("user");
   assert.equal(await ask("bob", "/echo"), 200);

@@ -17,6 +17,7 @@ import { Overview } from "./pages/Overview";
 import { Sessions } from "./pages/Sessions";
 import { RoutingSettings, Settings } from "./pages/Settings";
 import { TOKENS } from "./pages/tokens";
+import type { UserPart } from "./pages/User";
 import { Users } from "./pages/Users";
 import { Rows } from "./rows/Rows";
 
@@ -38,6 +39,8 @@ export interface ModePages {
   routes: Route[];
   /** Its part of the overview, and all of the overview of a team. */
   overview?: { isInUse: (use: InUse) => boolean; summary: ReactNode };
+  /** Its part of a user's page. */
+  ofUser?: UserPart;
 }
 
 const MODES: ModePages[] = Object.values(modes);
@@ -66,7 +69,14 @@ export const ROUTES: Route[] = [
     isInUse: (use) => use.caches,
     page: <Caches />,
   },
-  { path: "/users", title: "Users", group: "Identity", needs: "GET /users", isInUse: hasUsers, page: <Users /> },
+  {
+    path: "/users",
+    title: "Users",
+    group: "Identity",
+    needs: "GET /users",
+    isInUse: hasUsers,
+    page: <Users parts={MODES.flatMap((mode) => mode.ofUser ?? [])} />,
+  },
   { path: "/sessions", title: "Sessions", under: "/users", needs: "GET /sessions", page: <Sessions /> },
   { path: "/logins", title: "Logins and denials", group: "Identity", needs: "GET /logins", page: <Logins /> },
   {

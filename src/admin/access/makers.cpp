@@ -131,14 +131,18 @@ std::string_view maker_refusal(const ControlPlane& plane, const Person& person, 
   return has_role ? std::string_view() : kMakerLostRole;
 }
 
-Role role_of_user(const ControlPlane& plane, std::string_view provider, std::string_view subject) {
+std::vector<std::string> role_values_of_user(const ControlPlane& plane, std::string_view provider,
+                                             std::string_view subject) {
   std::optional<KnownUsers::Maker> user =
       plane.users() != nullptr ? plane.users()->maker(provider, subject) : std::nullopt;
-  if (!user) return Role::none;
+  if (!user) return {};
   const identity::Decision decision =
       plane.users()->decide(user->identity, {identity::Credential::admin_token});
-  return role_of(plane, role_values_in(plane, decision.claims ? *decision.claims : user->identity.claims),
-                 "");
+  return role_values_in(plane, decision.claims ? *decision.claims : user->identity.claims);
+}
+
+Role role_of_user(const ControlPlane& plane, std::string_view provider, std::string_view subject) {
+  return role_of(plane, role_values_of_user(plane, provider, subject), "");
 }
 
 runtime::Task<Result<void>> check_maker(const ControlPlane& plane, const Caller& caller,

@@ -424,6 +424,8 @@ paths:
       parameters:
         - {name: search, in: query, schema: {type: string}}
         - {name: status, in: query, schema: {type: string, enum: [active, disabled, gone, provisioned]}}
+        - {name: group, in: query, description: "The whole name, in any case.", schema: {type: string}}
+        - {name: order, in: query, schema: {type: string, enum: [name, active_first]}}
         - {name: scim, in: query, description: "Whether a SCIM user stands for the login.", schema: {type: string, enum: [matched, missing]}}
         - {name: limit, in: query, schema: {type: integer}}
         - {name: offset, in: query, schema: {type: integer}}

@@ -7,6 +7,7 @@
 #include "admin/losses.h"
 #include "base/codec.h"
 #include "base/text.h"
+#include "gateway/config.h"
 
 namespace kith::admin {
 namespace {
@@ -197,9 +198,13 @@ void serve_status(RouteTable& table, ControlPlane& plane) {
            [](const ControlRequest& request) { return reply_now(describe_caller(request.caller)); });
   table.on("GET /v1/auth/methods", [&plane](const ControlRequest&) {
     const std::string& connector = plane.config().admin.connector;
-    return reply_now({200,
-                      {{"master_key", !plane.config().server.master_key.empty()},
-                       {"connector", connector.empty() ? json::value() : json::value(connector)}}});
+    ControlReply reply{200,
+                       {{"master_key", !plane.config().server.master_key.empty()},
+                        {"connector", connector.empty() ? json::value() : json::value(connector)}}};
+    if (const auto routes = plane.routes();
+        routes && routes->config.pages.connector_names.contains(connector))
+      reply.body["connector_name"] = routes->config.pages.connector_names.at(connector);
+    return reply_now(std::move(reply));
   });
 }
 

@@ -6,6 +6,7 @@ import type { Caller } from "../api/types";
 import { Card, Notice } from "../ui/basics";
 import { Modal, useAction } from "../ui/dialogs";
 import { announceVersion, Checked } from "./Differences";
+import { Source } from "./Source";
 import type { Content, Outcome } from "./types";
 
 /** An edit outlasts a visit to another page, but not the sign-in. */
@@ -147,15 +148,7 @@ export function Editor({ current, onApplied }: { current: number; onApplied: () 
           base !== current &&
           `Version ${current} has been applied since you began. Copy what you need, then discard your edit.`}
       </Notice>
-      <textarea
-        className="code source"
-        aria-label={file || "The configuration"}
-        spellCheck={false}
-        wrap="off"
-        value={file ? files[file] : text}
-        onChange={(event) => type(event.target.value)}
-      />
-      <Notice>{error?.message}</Notice>
+      <Source file={file} text={file ? files[file]! : text} errors={error?.message} onChange={type} />
       <div className="card-head">
         <small>
           Name secrets, as <code>{"<name>"}</code> or <code>{"{{ env.NAME }}"}</code>. Comments are not kept.

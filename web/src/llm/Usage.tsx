@@ -32,7 +32,14 @@ const GROUPINGS = {
 
 function nameOf(row: UsageGroup): string {
   if (row.model !== undefined) return `${row.provider_name}/${row.model}`;
-  return row.user_path ?? row.end_user ?? row.tag ?? row.name ?? (row.auth_key_id || "Master key or bearer token");
+  return (
+    row.user_path ??
+    row.end_user ??
+    row.tag ??
+    row.name ??
+    row.personal_key ??
+    (row.auth_key_id || "Master key or bearer token")
+  );
 }
 
 function Breakdown({ days, by, total }: { days: string; by: keyof typeof GROUPINGS; total: number }) {

@@ -3,6 +3,7 @@ import type { ModePages, Route } from "../routes";
 import { Rows } from "../rows/Rows";
 import { KINDS } from "./kinds";
 import { PersonalKeys } from "./PersonalKeys";
+import { PersonalSpending } from "./PersonalSpending";
 import { Playground } from "./Playground";
 import { Requests } from "./Requests";
 import { Summary } from "./Summary";
@@ -41,5 +42,6 @@ export const llm: ModePages = {
     rows("/guardrails"),
     rows("/workflows", { under: "/guardrails" }),
   ],
+  ofUser: PersonalSpending,
   overview: { isInUse, summary: <Summary /> },
 };

@@ -21,6 +21,7 @@ export interface UsageGroup {
   tag?: string;
   auth_key_id?: string;
   name?: string | null;
+  personal_key?: string | null;
   requests: number;
   input_tokens: number;
   output_tokens: number;

@@ -8,6 +8,7 @@ import { Badge, Card, Notice, PageHead, Search, When } from "../ui/basics";
 import { announce, Confirm } from "../ui/dialogs";
 import { count, text } from "../ui/format";
 import { type Column, PagedTable } from "../ui/Table";
+import { clientOf } from "./User";
 
 const LIMIT = 500;
 // Each query walks through all grants.
@@ -26,6 +27,7 @@ interface Client {
 interface Grant {
   id: string;
   client_id: string;
+  agent?: string;
   connector: string;
   user: string;
   scopes: string[] | string;
@@ -46,8 +48,8 @@ const CLIENT_COLUMNS: Column<Client>[] = [
 const GRANT_COLUMNS: Column<Grant>[] = [
   { name: "User", cell: (grant) => <b>{text(grant.user)}</b> },
   { name: "Connector", cell: (grant) => text(grant.connector) },
-  { name: "Client ID", style: "code", cell: (grant) => grant.client_id },
-  { name: "Scopes", cell: (grant) => text(grant.scopes) },
+  { name: "Client", cell: clientOf },
+  { name: "Scopes", style: "wide", cell: (grant) => text(grant.scopes) },
   { name: "Refresh token", cell: (grant) => (grant.refresh_token ? "Yes" : "No") },
   { name: "Created", cell: (grant) => <When time={grant.created} /> },
   { name: "Expires", cell: (grant) => <When time={grant.expires} /> },

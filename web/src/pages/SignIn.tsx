@@ -6,7 +6,7 @@ import { useAction } from "../ui/dialogs";
 import { BASE } from "../ui/router";
 
 export function SignIn({ refusal, onKey }: { refusal: string; onKey: () => Promise<void> }) {
-  const methods = usePoll<{ master_key: boolean; connector: string | null }>("/auth/methods");
+  const methods = usePoll<{ master_key: boolean; connector: string | null; connector_name?: string }>("/auth/methods");
   const [key, setKey] = useState("");
   const [remember, setRemember] = useState(false);
   const { busy, error, run } = useAction();
@@ -30,7 +30,7 @@ export function SignIn({ refusal, onKey }: { refusal: string; onKey: () => Promi
       <Notice>{failure ?? methods.error?.message ?? refusal}</Notice>
       {methods.data?.connector && (
         <a className="button primary" href={`${API}/auth/login`}>
-          Sign in with {methods.data.connector}
+          Sign in with {methods.data.connector_name ?? methods.data.connector}
         </a>
       )}
       {methods.data?.master_key && (

@@ -1,5 +1,5 @@
 // One user: who they are, what they hold on all nodes, and their latest logins.
-import { useState } from "react";
+import { type ComponentType, useState } from "react";
 import { useMay } from "../api/access";
 import { call, itemPath, withQuery } from "../api/client";
 import { usePoll } from "../api/hooks";
@@ -10,6 +10,7 @@ import { announce, Confirm, useAction } from "../ui/dialogs";
 import { label, relative, some, text } from "../ui/format";
 import { Link } from "../ui/router";
 import { type Column, PagedTable } from "../ui/Table";
+import { type Factor, FactorsCard } from "./Factors";
 import { LoginTable } from "./Logins";
 
 export interface User {
@@ -24,7 +25,17 @@ export interface User {
   scim?: "matched" | "missing";
 }
 
-type Details = User & Fields & { missing_nodes: string[]; other_accounts?: Fields[]; made_keys?: Fields[] };
+type Details = User &
+  Fields & {
+    missing_nodes: string[];
+    other_accounts?: Fields[];
+    made_keys?: Fields[];
+    factors?: Factor[];
+    role?: string;
+    teams?: Record<string, string>;
+  };
+
+export type UserPart = ComponentType<{ user: User }>;
 
 export const nameOf = (user: User) => user.name || user.username || user.email || user.subject;
 
@@ -48,6 +59,9 @@ const plain = (name: string, field: string, style?: "code" | "wide"): Column<Fie
 });
 const time = (name: string, field: string): Column<Fields> => ({ name, cell: (item) => <When time={item[field]} /> });
 
+/** The ID of an agent that registered itself says nothing. */
+export const clientOf = (item: { agent?: unknown; client_id?: unknown }) => text(item.agent ?? item.client_id);
+
 const HOLDINGS: Holding[] = [
   {
     field: "sessions",
@@ -55,7 +69,10 @@ const HOLDINGS: Holding[] = [
     title: "Sessions",
     columns: [
       plain("From", "client_ip", "code"),
-      plain("Browser", "user_agent"),
+      {
+        name: "Browser",
+        cell: (session) => <span title={text(session.user_agent)}>{text(session.browser ?? session.user_agent)}</span>,
+      },
       time("Created", "created"),
       time("Last seen", "last_seen"),
       time("Expires", "expires"),
@@ -72,7 +89,7 @@ const HOLDINGS: Holding[] = [
     id: "id",
     title: "Grants to clients",
     columns: [
-      plain("Client", "client_id"),
+      { name: "Client", cell: clientOf },
       plain("Scopes", "scopes", "wide"),
       time("Created", "created"),
       time("Expires", "expires"),
@@ -80,7 +97,7 @@ const HOLDINGS: Holding[] = [
     end: {
       path: "/grants",
       verb: "Revoke",
-      object: (grant) => `the grant to ${grant.client_id}`,
+      object: (grant) => `the grant to ${clientOf(grant)}`,
       consequence: "The client can no longer refresh or introspect these tokens, on any node.",
     },
   },
@@ -142,7 +159,11 @@ const HOLDINGS: Holding[] = [
     field: "mcp_sessions",
     id: "ref",
     title: "Sessions of agents",
-    columns: [plain("Client", "client_id"), plain("Reference", "ref", "code"), plain("Calls in flight", "in_flight")],
+    columns: [
+      { name: "Client", cell: clientOf },
+      plain("Reference", "ref", "code"),
+      plain("Calls in flight", "in_flight"),
+    ],
   },
   {
     field: "saml_apps",
@@ -179,7 +200,7 @@ function HoldingCard({ holding, items, onChange }: { holding: Holding; items: Fi
   );
 }
 
-export function UserPage({ id, connector }: { id: string; connector: string }) {
+export function UserPage({ id, connector, parts }: { id: string; connector: string; parts: UserPart[] }) {
   const { data: user, error, refresh } = usePoll<Details>(withQuery(itemPath("/users", id), { connector }), 15_000);
   const [warnings, setWarnings] = useState<string[]>([]);
   const [reason, setReason] = useState("");
@@ -208,9 +229,12 @@ export function UserPage({ id, connector }: { id: string; connector: string }) {
   const hasRemains =
     (user.made_keys ?? []).length > 0 ||
     (user.other_accounts ?? []).some((account) => account.same_person && account.status !== "disabled");
-  const held = HOLDINGS.map((holding) => ({ holding, items: (user[holding.field] ?? []) as Fields[] })).filter(
-    ({ items }) => items.length > 0,
-  );
+  const agentOf = (item: Fields) =>
+    (user.grants as Fields[]).find((grant) => grant.client_id === item.client_id)?.agent;
+  const held = HOLDINGS.map((holding) => ({
+    holding,
+    items: ((user[holding.field] ?? []) as Fields[]).map((item) => ({ ...item, agent: agentOf(item) })),
+  })).filter(({ items }) => items.length > 0);
   return (
     <>
       <PageHead title={name} about={`Logs in with the connector ${user.connector}.`}>
@@ -261,12 +285,20 @@ export function UserPage({ id, connector }: { id: string; connector: string }) {
           <Facts
             facts={{
               Groups: text([user.groups ?? [], user.scim_groups ?? []].flat()),
+              ...(user.role && {
+                Role: label(user.role),
+                Teams: text(Object.entries(user.teams ?? {}).map(([team, role]) => `${team} (${role})`)),
+              }),
               "First seen": <When time={user.first_seen} />,
               "Last checked": <When time={user.last_check} />,
             }}
           />
         </Card>
       </div>
+      {user.factors && <FactorsCard id={user.id} factors={user.factors} onChange={refresh} />}
+      {parts.map((Part, index) => (
+        <Part key={index} user={user} />
+      ))}
       {held.length === 0 && <p className="card empty">They hold no sessions, grants, keys or accounts.</p>}
       {held.map((each) => (
         <HoldingCard key={each.holding.field} {...each} onChange={refresh} />

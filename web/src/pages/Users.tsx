@@ -2,12 +2,13 @@
 import { useCallback, useState } from "react";
 import { withQuery } from "../api/client";
 import { usePoll } from "../api/hooks";
+import type { Connectors } from "../api/types";
 import { Card, Choice, Notice, PageHead, Search } from "../ui/basics";
 import { text } from "../ui/format";
 import { Link, useQuery } from "../ui/router";
 import { type Column, PAGE_SIZE, Pager, Table } from "../ui/Table";
 import { ProvisioningCard, useProvisioned } from "./Provisioning";
-import { nameOf, type User, UserPage, UserStatus } from "./User";
+import { nameOf, type User, UserPage, type UserPart, UserStatus } from "./User";
 
 const COLUMNS: Column<User>[] = [
   {
@@ -33,16 +34,23 @@ function filterOf(status: string) {
 
 function UserList() {
   const provisioned = useProvisioned();
-  const [query, setQuery] = useState({ search: "", status: "all", offset: 0 });
+  const [query, setQuery] = useState({ search: "", group: "", connector: "", status: "all", offset: 0 });
   const { data, error } = usePoll<{ users: User[]; matched: number }>(
-    withQuery("/users", { ...query, ...filterOf(query.status), limit: PAGE_SIZE }),
+    withQuery("/users", { ...query, ...filterOf(query.status), order: "active_first", limit: PAGE_SIZE }),
     15_000,
   );
   const search = useCallback(
     (search: string) => setQuery((old) => (old.search === search ? old : { ...old, search, offset: 0 })),
     [],
   );
-  const isFiltered = query.search !== "" || query.status !== "all";
+  const searchGroup = useCallback(
+    (group: string) => setQuery((old) => (old.group === group ? old : { ...old, group, offset: 0 })),
+    [],
+  );
+  const connectors = (usePoll<Connectors>("/connectors", 60_000).data?.connectors ?? []).filter(
+    ({ type }) => type !== "continuity",
+  );
+  const isFiltered = query.group !== "" || query.connector !== "" || query.search !== "" || query.status !== "all";
   return (
     <>
       <PageHead title="Users" about="Everybody who has logged in, or whom SCIM has provisioned.">
@@ -53,6 +61,19 @@ function UserList() {
           onChange={(status) => setQuery({ ...query, status, offset: 0 })}
         />
         <Search name="Name or e-mail" onSearch={search} />
+        <Search name="Exact group" onSearch={searchGroup} />
+        {connectors.length > 1 && (
+          <select
+            aria-label="Connector"
+            value={query.connector}
+            onChange={(event) => setQuery({ ...query, connector: event.target.value, offset: 0 })}
+          >
+            <option value="">All connectors</option>
+            {connectors.map(({ name }) => (
+              <option key={name}>{name}</option>
+            ))}
+          </select>
+        )}
       </PageHead>
       <Notice>{error?.message}</Notice>
       <Card>
@@ -72,8 +93,12 @@ function UserList() {
   );
 }
 
-export function Users() {
+export function Users({ parts }: { parts: UserPart[] }) {
   const query = useQuery();
   const id = query.get("id");
-  return id ? <UserPage key={String(query)} id={id} connector={query.get("connector") ?? ""} /> : <UserList />;
+  return id ? (
+    <UserPage key={String(query)} id={id} parts={parts} connector={query.get("connector") ?? ""} />
+  ) : (
+    <UserList />
+  );
 }

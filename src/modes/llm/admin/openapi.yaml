@@ -293,7 +293,7 @@ paths:
   /usage/auth-keys:
     get:
       operationId: getUsageByAuthKey
-      summary: The same for each auth key, dearest first.
+      summary: The same for each auth key, dearest first. `personal_key` names a personal key and its holder.
       x-role: viewer
       x-teams: true
       parameters:
@@ -604,6 +604,18 @@ paths:
           description: OK
           headers: {X-Total-Count: {$ref: "#/components/headers/Total"}}
           content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/PersonalKey"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /personal-spending/{id}:
+    get:
+      operationId: getPersonalSpending
+      summary: The budgets of CONNECTOR:SUBJECT, and their usage in 30 days. Without access to models, `user_path` is null.
+      x-role: viewer
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
         default: {$ref: "#/components/responses/Error"}
   /personal-keys/{id}:
     delete:

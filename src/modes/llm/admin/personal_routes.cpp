@@ -1,9 +1,13 @@
 
 #include <algorithm>
 
+#include "admin/access/known_users.h"
 #include "base/text.h"
 #include "base/text_search.h"
 #include "base/utf8.h"
+#include "gateway/config.h"
+#include "gateway/user_apps.h"
+#include "identity/factors/settings.h"
 #include "modes/llm/admin/budget_gate.h"
 #include "modes/llm/admin/personal_routes.h"
 #include "modes/llm/personal/key_rows.h"
@@ -11,6 +15,7 @@
 #include "modes/llm/personal/person.h"
 #include "modes/llm/prices/price.h"
 #include "modes/llm/rows/refunds.h"
+#include "modes/llm/self_service/overview.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -106,6 +111,47 @@ runtime::Task<json::array> count_personal_spending(Metering& meter, std::string 
   co_return counts;
 }
 
+// By the claims that the user's keys go by, or else by those of their record.
+std::optional<Person> find_person(const ControlPlane& plane, identity::Identity recorded) {
+  const std::shared_ptr<const gateway::Routes> routes = plane.routes();
+  const gateway::GatewayConfig& config = routes->config;
+  const gateway::AccountPage* page = gateway::find_account_page(config);
+  const auto block = config.blocks.find(LlmConfig::kType);
+  if (page == nullptr || block == config.blocks.end()) return std::nullopt;
+  const SelfServiceConfig& service = gateway::find_mode<LlmConfig>(block->second)->self_service;
+  const std::string provider = recorded.connector;
+  recorded.claims[std::string(identity::kProviderClaim)].values.assign(1, provider);
+  for (const identity::ConnectorConfig& way : config.connectors) {
+    const auto providers = identity::providers_of(config.connectors, way->name);
+    if (!service.enabled || !page->serves_users_of(way->name) ||
+        std::ranges::count(providers, provider, &identity::ConnectorSettings::name) == 0)
+      continue;
+    recorded.connector = way->name;
+    const rows::RowPtr row =
+        plane.store().find(kPersonalKeyKind, KeyHolder::id_of(owner_name(way->name, recorded.subject)));
+    const std::optional<KeyHolder> holder = row ? KeyHolder::of(*row) : std::nullopt;
+    identity::Identity who = holder ? holder->identities.front() : recorded;
+    if (auto present = plane.users()->decide(who, {identity::Credential::admin_token}).claims)
+      who.claims = *std::move(present);
+    if (Result<Person> person = person_of(service, std::move(who), &plane.store(), plane.now()))
+      return *std::move(person);
+  }
+  return std::nullopt;
+}
+
+runtime::Task<ControlReply> show_personal_spending(Metering& meter, ControlRequest request) {
+  const std::string& name = request.argument;
+  const size_t colon = name.find(':');
+  const auto user = meter.plane().users()->maker(name.substr(0, colon), name.substr(colon + 1));
+  if (!user)
+    co_return control_failure(404, "there is no user " + printable(name) + ": name one as CONNECTOR:SUBJECT");
+  const std::optional<Person> person = find_person(meter.plane(), user->identity);
+  ControlReply reply;
+  reply.body["user_path"] = nullptr;
+  if (person) reply.body = co_await describe_spending(meter, person->caller);
+  co_return reply;
+}
+
 // Else a misspelt name would seem to have spent nothing, or to have been reset.
 ControlReply nothing_counted_for(const std::string& user) {
   return control_failure(
@@ -192,6 +238,14 @@ runtime::Task<ControlReply> delete_own_amount(Metering& meter, ControlRequest re
 
 }  // namespace
 
+json::value personal_key_name(const state::Rows& all, std::string_view id) {
+  const rows::RowPtr row = all.find(kPersonalKeyKind, id);
+  if (!row || !PersonalKey::is_id(id)) return nullptr;
+  const PersonalKey key(row);
+  return json::string(std::string(find_string(key.fields, "name")) + " of " +
+                      user_of_owner(all, key.owner()));
+}
+
 void serve_personal(RouteTable& table, Metering& meter) {
   using Handler = runtime::Task<ControlReply> (*)(Metering&, ControlRequest);
   const auto on = [&](std::string_view route, Handler handler, admin::RouteOptions options = {}) {
@@ -203,6 +257,7 @@ void serve_personal(RouteTable& table, Metering& meter) {
   on("GET /v1/personal-keys", list_personal_keys);
   on("DELETE /v1/personal-keys/{id}", delete_personal_key, {.audits_itself = true});
   on("GET /v1/personal-budgets", list_own_amounts);
+  on("GET /v1/personal-spending/{id}", show_personal_spending);
   on("PUT /v1/personal-budgets/{id}", set_own_amount, {.max_body_bytes = 1 << 10, .audits_itself = true});
   on("DELETE /v1/personal-budgets/{id}", delete_own_amount, {.audits_itself = true});
   on("GET /v1/personal-budgets/{id}", show_personal_budgets);

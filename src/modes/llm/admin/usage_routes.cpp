@@ -1,6 +1,7 @@
 // Usage as sums: overall, by time, model, path, key, end user and tag, of the cache, and of one key.
 
 #include "base/text.h"
+#include "modes/llm/admin/personal_routes.h"
 #include "modes/llm/admin/routes.h"
 #include "modes/llm/admin/teams.h"
 #include "modes/llm/rows/auth_key.h"
@@ -110,6 +111,7 @@ runtime::Task<ControlReply> usage_by(Metering& metering, ControlRequest request,
       const rows::RowPtr key = metering.plane().store().find(kAuthKeyKind, values.front());
       item["name"] =
           key && reaches_key(request.caller, *key) ? state::fields_of(*key)["name"] : json::value();
+      if (!key) item["personal_key"] = personal_key_name(metering.plane().store(), values.front());
     }
     sums.describe(item);
     sorted.emplace(std::pair(sums[Sum::input_cost] + sums[Sum::output_cost], sums[Sum::metered]),

@@ -10,11 +10,24 @@ namespace {
 
 constexpr std::string_view kKeyPlaceholder = "YOUR_KEY";
 
-// On the control loop.
+std::string gateway_address(const LlmConfig& llm, const gateway::RequestContext& context) {
+  std::string address = llm.self_service.url;
+  const bool has_host = !llm.hosts.empty() && !llm.hosts.front().empty();
+  if (address.empty())
+    address = (has_host ? context.client.scheme + "://" + llm.hosts.front() : context.client.origin()) +
+              llm.base_path;
+  return address.substr(0, address.find_last_not_of('/') + 1);
+}
+
+}  // namespace
+
 runtime::Task<json::object> describe_spending(Metering& meter, const Caller& caller) {
   json::object shown;
   shown["user_path"] = caller.user_path;
   json::array budgets = co_await budget_status_of(meter, caller, caller.user_path);
+  for (json::value& budget : budgets)
+    budget.as_object()["personal"] =
+        find_string(budget.as_object(), "id").starts_with(caller.user_path + "/");
   shown["budgets"] = std::move(budgets);
   ControlRequest request;
   request.query["cache_mode"] = "uncached";
@@ -35,17 +48,6 @@ runtime::Task<json::object> describe_spending(Metering& meter, const Caller& cal
   shown["usage_is_partial"] = !totals.missing_nodes.empty();
   co_return shown;
 }
-
-std::string gateway_address(const LlmConfig& llm, const gateway::RequestContext& context) {
-  std::string address = llm.self_service.url;
-  const bool has_host = !llm.hosts.empty() && !llm.hosts.front().empty();
-  if (address.empty())
-    address = (has_host ? context.client.scheme + "://" + llm.hosts.front() : context.client.origin()) +
-              llm.base_path;
-  return address.substr(0, address.find_last_not_of('/') + 1);
-}
-
-}  // namespace
 
 runtime::Task<json::object> describe_person(const gateway::AccountUser& user, const NodeServices& node,
                                             Metering& meter, const Person& person) {

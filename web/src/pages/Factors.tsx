@@ -1,0 +1,92 @@
+// A user's second factors, and what an administrator does when they are lost.
+import { useState } from "react";
+import { useMay } from "../api/access";
+import { call, itemPath } from "../api/client";
+import type { Confirmation } from "../api/types";
+import { Badge, Card, Notice, When } from "../ui/basics";
+import { announce, Confirm, Modal, useAction } from "../ui/dialogs";
+import { plural, relative, text } from "../ui/format";
+import { type Column, Table } from "../ui/Table";
+
+export interface Factor {
+  kind: string;
+  name: string;
+  created: string;
+  last_used: string | null;
+  may_be_cloned?: boolean;
+}
+
+type Reply = Confirmation & { url?: string; expires_at: string };
+
+const KINDS: Record<string, string> = {
+  passkey: "Passkey",
+  totp: "Authenticator app",
+  application_password: "Application password",
+  enrollment_link: "Unused enrollment link",
+  elsewhere: "A factor in another region",
+};
+
+const COLUMNS: Column<Factor>[] = [
+  {
+    name: "Kind",
+    cell: (factor) => (
+      <>
+        <b>{KINDS[factor.kind]}</b> {factor.may_be_cloned && <Badge tone="warn">May be copied</Badge>}
+      </>
+    ),
+  },
+  { name: "Name", cell: (factor) => text(factor.name) },
+  { name: "Added", cell: (factor) => <When time={factor.created} /> },
+  { name: "Last used", cell: (factor) => <When time={factor.last_used} /> },
+];
+
+export function FactorsCard({ id, factors, onChange }: { id: string; factors: Factor[]; onChange: () => void }) {
+  const [reply, setReply] = useState<Reply>();
+  const { busy, error, run } = useAction();
+  const listed = factors.filter(({ kind }) => kind !== "recovery_code");
+  const isEnrolled = factors.some(({ kind }) => kind === "passkey" || kind === "totp");
+  const change = async (action: string, done: string) => {
+    const changed = await call<Reply>("POST", `${itemPath("/users", id)}/${action}`);
+    announce(done, changed);
+    setReply(changed);
+    onChange();
+  };
+  const actions = useMay()("POST /users/{id}/reset-factors") && (
+    <>
+      {!isEnrolled && (
+        <button aria-busy={busy} onClick={() => run(() => change("enrollment-link", "The link is made."))}>
+          Make an enrollment link
+        </button>
+      )}
+      {factors.length > 0 && (
+        <Confirm
+          verb="Reset"
+          object="the factors"
+          consequence="Their factors, the logins made with them and their keys end. Make sure that the request is really theirs."
+          action={() => change("reset-factors", "The factors are reset.")}
+        />
+      )}
+    </>
+  );
+  return (
+    <Card title="Second factors" aside={actions}>
+      <Notice>{error?.message}</Notice>
+      <Table
+        name="Second factors"
+        columns={COLUMNS}
+        rows={listed}
+        rowKey={(row) => row.kind + row.created}
+        empty="None."
+      />
+      {isEnrolled && <small>{plural(factors.length - listed.length, "recovery code")} left.</small>}
+      {reply?.url && (
+        <Modal title="Enrollment link" onClose={() => setReply(undefined)}>
+          <label className="field">
+            Pass it on to the user. It works once, and ends {relative(reply.expires_at)}.
+            <input readOnly value={reply.url} onFocus={(event) => event.target.select()} />
+          </label>
+        </Modal>
+      )}
+    </Card>
+  );
+}
