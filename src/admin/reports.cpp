@@ -13,20 +13,6 @@ namespace {
 
 constexpr size_t kMaxQueryBytes = cluster::Calls::kMaxRequest;  // one may carry a page of a backup
 
-json::object change_entry(const storage::AuditEntry& change) {
-  json::object entry;
-  entry["id"] = change.id;
-  entry["timestamp"] = format_rfc3339(from_unix_ms(change.time_ms));
-  entry["kind"] = "change";
-  entry["actor"] = change.actor;
-  entry["client_ip"] = change.client_ip;
-  entry["action"] = change.action;
-  entry["target"] = change.target;
-  if (!change.node_id.empty()) entry["node_id"] = change.node_id;
-  if (auto changes = parse_json(change.changes)) entry["changes"] = std::move(*changes);
-  return entry;
-}
-
 runtime::Task<void> collect_report(runtime::Task<Result<Bytes>> asking, std::string node_id,
                                    Reports& reports) {
   const Result<Bytes> response = co_await std::move(asking);
@@ -41,6 +27,20 @@ runtime::Task<void> collect_report(runtime::Task<Result<Bytes>> asking, std::str
 }
 
 }  // namespace
+
+json::object change_entry(const storage::AuditEntry& change) {
+  json::object entry;
+  entry["id"] = change.id;
+  entry["timestamp"] = format_rfc3339(from_unix_ms(change.time_ms));
+  entry["kind"] = "change";
+  entry["actor"] = change.actor;
+  entry["client_ip"] = change.client_ip;
+  entry["action"] = change.action;
+  entry["target"] = change.target;
+  if (!change.node_id.empty()) entry["node_id"] = change.node_id;
+  if (auto changes = parse_json(change.changes)) entry["changes"] = std::move(*changes);
+  return entry;
+}
 
 runtime::Task<Reports> ControlPlane::gather(json::object query, Duration patience) {
   const Bytes message = to_bytes(json::serialize(query));

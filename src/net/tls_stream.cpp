@@ -53,7 +53,8 @@ class EngineStream final : public TlsStream {
       }
       if (failed_) continue;
       KITH_CO_TRY(bool more, co_await fill(deadline));
-      if (!more) co_return Error(Code::reset, "the stream ended without TLS close_notify");
+      if (!more)
+        co_return Error(Code::reset, "the stream ended without TLS close_notify").because(kNoCloseNotify);
     }
   }
 

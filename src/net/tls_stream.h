@@ -10,6 +10,8 @@
 
 namespace kith::net {
 
+inline constexpr Cause kNoCloseNotify{"the stream ended without TLS close_notify"};
+
 class TlsStream : public runtime::Stream {
  public:
   virtual std::string peer_subject() const = 0;          // of a verified client certificate, or ""

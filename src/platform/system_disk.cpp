@@ -73,6 +73,19 @@ class FileLock final : public runtime::DiskLock {
 
 }  // namespace
 
+Result<void> append_synced(const std::string& path, std::string_view text) {
+  const int opened = ::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, 0640);
+  if (opened < 0) return system_error(errno, "opening " + path);
+  FileWriter file{Fd(opened), path};
+  std::error_code failed;
+  const uintmax_t size = fs::file_size(path, failed);
+  if (failed) return Error(Code::io, path + " is no regular file");
+  Result<void> written = file.write(as_bytes(text));
+  if (written) return file.sync();
+  fs::resize_file(path, size, failed);
+  return written;
+}
+
 Result<Fd> lock_folder(const std::string& folder) {
   std::error_code failed;
   const bool made = fs::create_directories(folder, failed);

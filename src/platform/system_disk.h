@@ -9,6 +9,9 @@ namespace kith::platform {
 // As runtime::Disk::lock; the lock lasts while the descriptor or a copy of it is open.
 Result<Fd> lock_folder(const std::string& folder);
 
+// Adds all of the text or none of it, and blocks. The file is opened each time, so it can be rotated.
+Result<void> append_synced(const std::string& path, std::string_view text);
+
 class SystemDisk final : public runtime::Disk {
  public:
   explicit SystemDisk(runtime::Pool& pool) : pool_(pool) {}

@@ -4,11 +4,27 @@
 #include "http/message.h"
 #include "telemetry/collector_tls.h"
 #include "telemetry/keys.h"
+#include "telemetry/syslog.h"
 
 namespace kith::telemetry {
 namespace {
 
 constexpr uint16_t kGrpcPort = 4317;
+
+Result<void> complete_collector_tls(OtlpConfig& otlp, config::Reader& reader) {
+  const auto read = [&reader](const std::string& file) -> Result<std::string> {
+    if (file.empty()) return std::string();
+    return reader.around().files->read(reader.absolute(file));
+  };
+  if (otlp.client_certificate.empty() != otlp.client_key.empty())
+    return Error(Code::invalid, "the client's certificate and its key are given together");
+  KITH_TRY(otlp.ca_pem, read(otlp.certificate));
+  KITH_TRY(otlp.client_certificate_pem, read(otlp.client_certificate));
+  KITH_TRY(const std::string key_pem, read(otlp.client_key));
+  otlp.client_key_pem = crypto::Secret(std::string_view(key_pem));
+  KITH_TRY_VOID(make_collector_tls(otlp));
+  return {};
+}
 
 // path_of_signal: for a URL without a path.
 Result<void> complete_exporter(OtlpConfig& otlp, const std::string& path_of_signal, config::Reader& reader) {
@@ -23,18 +39,7 @@ Result<void> complete_exporter(OtlpConfig& otlp, const std::string& path_of_sign
         !http::chars::all_value(value.reveal_text()))
       return Error(Code::invalid, "the header \"" + printable(name, 40) + "\" cannot be sent");
   }
-  const auto read = [&reader](const std::string& file) -> Result<std::string> {
-    if (file.empty()) return std::string();
-    return reader.around().files->read(reader.absolute(file));
-  };
-  if (otlp.client_certificate.empty() != otlp.client_key.empty())
-    return Error(Code::invalid, "the client's certificate and its key are given together");
-  KITH_TRY(otlp.ca_pem, read(otlp.certificate));
-  KITH_TRY(otlp.client_certificate_pem, read(otlp.client_certificate));
-  KITH_TRY(const std::string key_pem, read(otlp.client_key));
-  otlp.client_key_pem = crypto::Secret(std::string_view(key_pem));
-  KITH_TRY_VOID(make_collector_tls(otlp));
-  return {};
+  return complete_collector_tls(otlp, reader);
 }
 
 class Variables {
@@ -170,11 +175,23 @@ void complete_entries(std::vector<Entry>& entries, const std::string& signal, co
   }
 }
 
+void complete_audit_outputs(AuditOutputsConfig& audit, config::Reader& reader) {
+  if (!audit.file.empty()) audit.file = reader.absolute(audit.file);
+  if (!audit.otlp.endpoint.empty())
+    if (const auto done = complete_exporter(audit.otlp, "/v1/logs", reader); !done)
+      reader.error_at("telemetry.audit.otlp", done.error().message());
+  if (audit.syslog.endpoint.empty()) return;
+  const Result<void> read = complete_collector_tls(audit.syslog, reader);
+  if (const auto server = read ? SyslogServer::of(audit.syslog) : Result<SyslogServer>(read.error()); !server)
+    reader.error_at("telemetry.audit.syslog", server.error().message());
+}
+
 }  // namespace
 
 void complete(TelemetryConfig& telemetry, config::Reader& reader) {
   complete_entries(telemetry.readers, "metrics", "readers", reader);
   complete_entries(telemetry.processors, "traces", "processors", reader);
+  complete_audit_outputs(telemetry.audit, reader);
   const Variables variables(reader);
   MetricReaderConfig periodic;
   periodic.interval = 60s;  // the default of every SDK that is set up by variables

@@ -41,11 +41,20 @@ struct Sampler {
   bool is_parent_based = true;  // a caller's decision holds
 };
 
+// Where the audit log of changes goes besides. An output without its path or endpoint is off.
+struct AuditOutputsConfig {
+  std::string file;
+  OtlpConfig syslog;  // of which only the endpoint, the timeout and the certificates count
+  OtlpConfig otlp;
+  bool is_on() const { return !file.empty() || !syslog.endpoint.empty() || !otlp.endpoint.empty(); }
+};
+
 struct TelemetryConfig {
   std::map<std::string, std::string> resource;  // attributes beside the node's own
   std::vector<MetricReaderConfig> readers;
   std::vector<SpanProcessorConfig> processors;
   Sampler sampler;
+  AuditOutputsConfig audit;
 };
 
 }  // namespace kith::telemetry

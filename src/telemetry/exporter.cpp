@@ -38,6 +38,8 @@ Result<std::unique_ptr<Exporter>> Exporter::make(runtime::Ports& ports, std::uni
     KITH_TRY_VOID(made->add_collector("metrics", reader.otlp));
   for (const SpanProcessorConfig& processor : made->config_.processors)
     KITH_TRY_VOID(made->add_collector("traces", processor.otlp));
+  if (!made->config_.audit.otlp.endpoint.empty())
+    KITH_TRY_VOID(made->add_collector("logs", made->config_.audit.otlp));
   return made;
 }
 
@@ -102,6 +104,16 @@ runtime::Task<void> Exporter::export_spans(Collector& to, const SpanProcessorCon
   }
 }
 
+runtime::Task<Result<uint64_t>> Exporter::send_logs(const std::vector<LogEvent>& events) {
+  Collector& to = collectors_.back();
+  if (ports_.loop.now() < to.throttled_until) co_return Error(Code::unavailable, to.failure);
+  const uint64_t rejected_before = to.rejected_items;
+  runtime::Task<Outcome> sending = send(to, encode_logs(resource_, events));
+  const Outcome outcome = co_await std::move(sending);
+  if (outcome != Outcome::accepted) co_return Error(Code::unavailable, to.failure);
+  co_return to.rejected_items - rejected_before;
+}
+
 runtime::Task<Exporter::Outcome> Exporter::send(Collector& to, std::string body) {
   http::ClientRequest request;
   request.url = to.url;
@@ -131,11 +143,10 @@ runtime::Task<Exporter::Outcome> Exporter::send(Collector& to, std::string body)
   if (response && (status == 429 || status == 503))
     to.throttled_until = ports_.loop.now() +
                          http::retry_after(response->head.headers, ports_.loop.wall_now(), kLongestThrottle);
+  to.failure = response ? "status " + std::to_string(status) : response.error().message();
   if (!was_failing)
     log_.warn("an export failed",
-              {{"signal", to.signal},
-               {"collector", to.url.origin()},
-               {"error", response ? "status " + std::to_string(status) : response.error().message()}});
+              {{"signal", to.signal}, {"collector", to.url.origin()}, {"error", to.failure}});
   // OTLP/HTTP, "Retryable Response Codes".
   const bool is_retryable = status == 0 || status == 429 || (status >= 502 && status <= 504);
   co_return is_retryable ? Outcome::try_again : Outcome::rejected;

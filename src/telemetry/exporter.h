@@ -19,6 +19,9 @@ class Exporter final : public part::Part {
                                                 TelemetryConfig config, Resource own, Scrape scrape, Log log);
 
   Tracer* tracer() { return config_.processors.empty() ? nullptr : &tracer_; }
+  // To audit.otlp, which is set, and before stop(). Returns how many of them the collector has rejected for
+  // good. The events outlive the task.
+  runtime::Task<Result<uint64_t>> send_logs(const std::vector<LogEvent>& events);
   void start() override;
   // Sends what is left, once and briefly.
   runtime::Task<void> stop() override;
@@ -35,6 +38,7 @@ class Exporter final : public part::Part {
     uint64_t rejected_items = 0;
     bool is_failing = false, has_complained = false;
     MonoTime throttled_until{};  // by its Retry-After
+    std::string failure{};       // of the last export that failed
   };
   enum class Outcome : uint8_t { accepted, rejected, try_again };
 
@@ -54,7 +58,7 @@ class Exporter final : public part::Part {
   Log log_;
   const WallTime started_ = ports_.loop.wall_now();
   Tracer tracer_{config_};
-  std::deque<Collector> collectors_;  // of the readers, then of the processors
+  std::deque<Collector> collectors_;  // of the readers, then of the processors, then of the audit log
   runtime::Scope scope_;
   std::stop_source give_up_;  // ends the exports in flight
 };

@@ -19,26 +19,34 @@ Codec<Duration> milliseconds() {
       [](const Duration& value) { return json::value(value / 1ms); });
 }
 
-template <class T>
-Key<T> exporter_key() {
+Keys<OtlpConfig> collector_tls_keys() {
+  return {
+      key("certificate", &OtlpConfig::certificate, text("the path of a PEM file"),
+          "The authorities that the collector's certificate is checked against, in place of the system's."),
+      key("client_certificate", &OtlpConfig::client_certificate, text("the path of a PEM file"),
+          "The certificate chain that Kith shows a collector which asks for one."),
+      key("client_key", &OtlpConfig::client_key, text("the path of a PEM file"), "Its private key.")};
+}
+
+Keys<OtlpConfig> otlp_keys() {
   Keys<OtlpConfig> otlp = {
       fixed_word<OtlpConfig>("protocol", "http/protobuf", "The protocol. gRPC and JSON are not supported."),
       key("endpoint", &OtlpConfig::endpoint, text("a URL such as http://collector:4318"),
-          "The collector's URL. Without a path it gets /v1/metrics or /v1/traces.")
+          "The collector's URL. Without a path it gets /v1/metrics, /v1/traces or /v1/logs.")
           .required(),
       key("insecure", &OtlpConfig::insecure, flag(), "Uses plain HTTP for an endpoint that has no scheme."),
       key("timeout", &OtlpConfig::timeout, milliseconds(), "How long one export may take, in milliseconds."),
       key("headers", &OtlpConfig::headers, map_of(secret("a header's value"), "a map of headers"),
           "Headers that are sent with each export, such as Authorization."),
-      key("certificate", &OtlpConfig::certificate, text("the path of a PEM file"),
-          "The authorities that the collector's certificate is checked against, in place of the system's."),
-      key("client_certificate", &OtlpConfig::client_certificate, text("the path of a PEM file"),
-          "The certificate chain that Kith shows a collector which asks for one."),
-      key("client_key", &OtlpConfig::client_key, text("the path of a PEM file"), "Its private key."),
       key("compression", &OtlpConfig::is_compressed, choice<bool>({{"none", false}, {"gzip", true}}),
           "How exports are compressed.")};
+  return std::move(otlp) + collector_tls_keys();
+}
+
+template <class T>
+Key<T> exporter_key() {
   return group<T>("exporter", "Where the data is sent.",
-                  {group<T>("otlp", "OTLP over HTTP.", of(&T::otlp, std::move(otlp))).required()})
+                  {group<T>("otlp", "OTLP over HTTP.", of(&T::otlp, otlp_keys())).required()})
       .required();
 }
 
@@ -78,6 +86,32 @@ Codec<SpanProcessorConfig> processor_codec() {
       "a map with the one key simple or batch");
 }
 
+Key<AuditOutputsConfig> audit_output_key(std::string name, std::string doc,
+                                         OtlpConfig AuditOutputsConfig::*output, Keys<OtlpConfig> keys) {
+  Key<AuditOutputsConfig> base =
+      group<AuditOutputsConfig>(std::move(name), std::move(doc), of(output, std::move(keys)));
+  base.show = [show = base.show, output](const AuditOutputsConfig& value) {
+    return (value.*output).endpoint.empty() ? std::nullopt : show(value);
+  };
+  return base;
+}
+
+Keys<AuditOutputsConfig> audit_output_keys() {
+  using T = AuditOutputsConfig;
+  Keys<OtlpConfig> syslog = {
+      key("endpoint", &OtlpConfig::endpoint, text("an address such as tls://logs.example.com:6514"),
+          "The server, as tls://HOST:PORT or tcp://HOST:PORT.")
+          .required(),
+      key("timeout", &OtlpConfig::timeout, milliseconds(),
+          "How long one delivery may take, in milliseconds.")};
+  return {key("file", &T::file, text("the path of a file"),
+              "Each entry is appended to this file as a line of JSON."),
+          audit_output_key("syslog", "Each entry is sent as a message of RFC 5424.", &T::syslog,
+                           std::move(syslog) + collector_tls_keys()),
+          audit_output_key("otlp", "Each entry is sent as a log record, by OTLP over HTTP.", &T::otlp,
+                           otlp_keys())};
+}
+
 Key<TelemetryConfig> ratio_key() {
   return key_with<TelemetryConfig>(
       "sampleRatio", {Shape::Kind::any, "a number from 0 to 1"},
@@ -112,6 +146,8 @@ Keys<TelemetryConfig> telemetry_keys() {
       group<T>("resource", "What this node is called in metrics and traces.",
                {key("attributes", &T::resource, map_of(text(), "a map of attributes"),
                     "Resource attributes, such as deployment.environment.name.")}),
+      group<T>("audit", "Outputs for the audit log of changes. Each catches up after a failure.",
+               of(&T::audit, audit_output_keys())),
       group<T>("metrics", "Metrics that are sent to a collector.",
                {key("readers", &T::readers, list(reader_codec()), "One entry for each collector.")}),
       group<T>("traces", "Traces that are sent to a collector.",

@@ -50,10 +50,11 @@ enum HistogramField : uint8_t {
   kBounds = 7,
   kHistogramAttribute = 9
 };
+enum LogField : uint8_t { kLogTime = 1, kSeverity = 2, kLogBody = 5, kLogAttribute = 6 };
 enum ResponseField : uint8_t { kPartialSuccess = 1 };
 enum PartialSuccessField : uint8_t { kRejected = 1, kErrorMessage = 2 };
 constexpr int kResourceAttribute = 1, kScopeName = 1, kStatusCode = 3;
-constexpr int kKindServer = 2, kStatusError = 2, kCumulative = 2;
+constexpr int kKindServer = 2, kStatusError = 2, kCumulative = 2, kSeverityInfo = 9;
 
 // Metrics that the semantic conventions define are sent under that name too.
 struct ConventionalName {
@@ -182,6 +183,20 @@ std::string encode_span(const Span& span) {
   for (const Field& attribute : span.attributes) add_attribute(message, kSpanAttribute, attribute);
   if (span.is_error) Message(message, kStatus).add_enum(kStatusCode, kStatusError);
   return out;
+}
+
+std::string encode_logs(const Resource& resource, const std::vector<LogEvent>& events) {
+  return encode_request(resource, [&events](Message& of_scope) {
+    for (const LogEvent& event : events) {
+      Message record(of_scope, kItem);
+      record.add_fixed64(kLogTime, nanoseconds(event.time));
+      record.add_enum(kSeverity, kSeverityInfo);
+      add_attribute(record, kLogAttribute, {"log.record.uid", event.id});
+      add_attribute(record, kLogAttribute, {"kith.audit.action", event.name});
+      Message body(record, kLogBody);
+      add_text(body, kStringValue, event.body);
+    }
+  });
 }
 
 std::string encode_traces(const Resource& resource, const std::vector<std::string>& spans) {

@@ -8,6 +8,15 @@ namespace kith::telemetry {
 
 using Resource = std::map<std::string, std::string>;
 
+struct LogEvent {
+  WallTime time;
+  std::string id;    // the same each time that the event is sent
+  std::string name;  // "budget.updated"
+  std::string body;  // a line of JSON
+};
+
+// An ExportLogsServiceRequest.
+std::string encode_logs(const Resource& resource, const std::vector<LogEvent>& events);
 std::string encode_span(const Span& span);
 // An ExportTraceServiceRequest of spans from encode_span().
 std::string encode_traces(const Resource& resource, const std::vector<std::string>& spans);

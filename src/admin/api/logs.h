@@ -18,6 +18,7 @@ struct LogKind {
 
 // The audit log where it holds nothing but changes.
 extern const LogKind kChangeLog;
+json::object change_entry(const storage::AuditEntry& change);  // as the API shows it
 
 // GET /v1/NAME/log, and /v1/NAME/log/export for CSV. The kind outlives the table.
 void serve_log(RouteTable& table, ControlPlane& plane, const LogKind& log);

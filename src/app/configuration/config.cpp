@@ -101,6 +101,9 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
     check_level(loaded.config, reader);
     note_cluster_changes(loaded.config, reader);
     telemetry::complete(loaded.config.telemetry, reader);
+    if (loaded.config.telemetry.audit.is_on() && !loaded.config.control_plane.enabled)
+      reader.error_at("telemetry.audit",
+                      "only a node with a database has an audit log: set server.master_key");
     blame_variables(overrides, loaded.problems);
     loaded.changes = reader.changes();
     for (const BehaviorChange& change : loaded.changes)

@@ -14,6 +14,7 @@
 #include "app/records/identity_part.h"
 #include "app/serving/left_sessions.h"
 #include "app/serving/node_stores.h"
+#include "app/status/audit_outputs.h"
 #include "app/version.h"
 #include "cluster/links/node_key.h"
 #include "platform/limits.h"
@@ -285,6 +286,10 @@ Result<void> Node::build() {
   offer_services(*stores);
   share_counts();
   KITH_TRY_VOID(build_telemetry());
+  if (plane_ && config_.telemetry.audit.is_on()) {
+    KITH_TRY(auto outputs, make_audit_outputs(config_.telemetry.audit, *plane_, telemetry_.get()));
+    plane_->keep(std::move(outputs));
+  }
   KITH_TRY_VOID(build_workers());
   KITH_TRY_VOID(build_acme());
   KITH_TRY_VOID(build_mode_listeners());

@@ -69,7 +69,7 @@ runtime::Task<std::string> Node::scrape() {
 
 Result<void> Node::build_telemetry() {
   const telemetry::TelemetryConfig& config = config_.telemetry;
-  if (config.readers.empty() && config.processors.empty()) return {};
+  if (config.readers.empty() && config.processors.empty() && config.audit.otlp.endpoint.empty()) return {};
   telemetry::Resource own = {
       {"service.name", "kith"}, {"service.version", std::string(version())}, {"service.instance.id", name_}};
   if (!config_.node.region.empty()) own["cloud.region"] = config_.node.region;

@@ -7,6 +7,7 @@ const { collector } = require(path.join(folder, "generated", "root.js")).opentel
 const types = {
   traces: collector.trace.v1.ExportTraceServiceRequest,
   metrics: collector.metrics.v1.ExportMetricsServiceRequest,
+  logs: collector.logs.v1.ExportLogsServiceRequest,
 };
 
 const decoded = JSON.parse(fs.readFileSync(0, "utf8")).map(([signal, body]) => {
