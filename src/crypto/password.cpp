@@ -1,6 +1,10 @@
 #include "crypto/password.h"
 
+#include <argon2.h>
+#include <crypt.h>
 #include <openssl/evp.h>
+
+#include <memory>
 
 #include "base/text.h"
 #include "crypto/openssl.h"
@@ -53,7 +57,7 @@ Result<Parsed> parse(std::string_view text) {
   if (text.size() > kMaxText) return malformed("too long");
   std::vector<std::string_view> parts = split(text, '$');
   if (parts.size() != 5 || !parts[0].empty() || parts[1] != "scrypt") {
-    return malformed("must have the form $scrypt$ln=15,r=8,p=1$<salt>$<hash>");
+    return malformed("must have the form $scrypt$ln=15,r=8,p=1$<salt>$<hash>, or be of bcrypt or Argon2");
   }
   std::vector<std::string_view> parameters = split(parts[2], ',');
   if (parameters.size() != 3) return malformed("must have the parameters ln, r and p, in this order");
@@ -83,6 +87,59 @@ bool scrypt(const Secret& password, ByteView salt, uint64_t ln, uint64_t r, uint
   return good;
 }
 
+bool is_bcrypt(std::string_view hash) {
+  return hash.starts_with("$2a$") || hash.starts_with("$2b$") || hash.starts_with("$2y$");
+}
+
+Result<void> check_bcrypt(std::string_view hash) {
+  constexpr std::string_view kAlphabet = "./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+  constexpr int kMinCost = 4, kMaxCost = 16;  // the last takes about four seconds
+  if (hash.size() != 60 || !is_digit(hash[4]) || !is_digit(hash[5]) || hash[6] != '$' ||
+      hash.find_first_not_of(kAlphabet, 7) != hash.npos)
+    return malformed("must have the form $2y$10$<53 characters>");
+  const int cost = ((hash[4] - '0') * 10) + (hash[5] - '0');
+  if (cost < kMinCost || cost > kMaxCost) return malformed("the cost of bcrypt must be from 4 to 16");
+  return {};
+}
+
+// bcrypt reads 72 bytes of a password, and would take a zero byte for its end.
+bool verify_bcrypt(const Secret& password, const std::string& hash) {
+  const std::string_view text = password.reveal_text();
+  if (!check_bcrypt(hash) || text.find('\0') != text.npos) return false;
+  const auto work = std::make_unique<crypt_data>();
+  text.copy(work->input, 72);
+  const char* computed = crypt_rn(work->input, hash.c_str(), work.get(), sizeof(crypt_data));
+  const bool is_right =
+      computed != nullptr && equal_constant_time(as_bytes(std::string_view(computed)), as_bytes(hash));
+  OPENSSL_cleanse(work.get(), sizeof(crypt_data));
+  return is_right;
+}
+
+bool is_argon2(std::string_view hash) { return hash.starts_with("$argon2"); }
+
+Result<argon2_type> check_argon2(std::string_view hash) {
+  constexpr uint64_t kMaxKibibytes = 2 << 20, kMaxPasses = 32, kMaxLanes = 16;  // as much memory as scrypt
+  if (hash.size() > kMaxText) return malformed("too long");
+  const std::vector<std::string_view> parts = split(hash, '$');
+  if (parts.size() != 6 || parts[2] != "v=19" || split(parts[3], ',').size() != 3)
+    return malformed("must have the form $argon2id$v=19$m=65536,t=3,p=4$<salt>$<hash>");
+  const std::vector<std::string_view> parameters = split(parts[3], ',');
+  KITH_TRY(const uint64_t lanes, parameter(parameters[2], "p", 1, kMaxLanes));
+  KITH_TRY(const uint64_t memory, parameter(parameters[0], "m", 8 * lanes, kMaxKibibytes));
+  KITH_TRY_VOID(parameter(parameters[1], "t", 1, std::min(kMaxPasses, 2 * kMaxKibibytes / memory)));
+  if (from_unpadded(parts[4]).value_or(Bytes()).size() < kMinSalt ||
+      from_unpadded(parts[5]).value_or(Bytes()).size() < kMinHash)
+    return malformed("salt and hash must be at least 8 and 16 bytes in base64 without padding");
+  for (const argon2_type type : {Argon2_id, Argon2_i, Argon2_d})
+    if (parts[1] == argon2_type2string(type, 0)) return type;
+  return malformed("the variant must be argon2id, argon2i or argon2d");
+}
+
+bool verify_argon2(const Secret& password, const std::string& hash) {
+  const Result<argon2_type> type = check_argon2(hash);
+  return type && argon2_verify(hash.c_str(), password.reveal().data(), password.size(), *type) == ARGON2_OK;
+}
+
 }  // namespace
 
 std::string hash_password(const Secret& password, ByteView salt16) {
@@ -94,11 +151,18 @@ std::string hash_password(const Secret& password, ByteView salt16) {
 }
 
 Result<void> check_password_hash(std::string_view hash) {
+  if (is_bcrypt(hash)) return check_bcrypt(hash);
+  if (is_argon2(hash)) {
+    KITH_TRY_VOID(check_argon2(hash));
+    return {};
+  }
   KITH_TRY([[maybe_unused]] auto parsed, parse(hash));
   return {};
 }
 
 bool verify_password(const Secret& password, std::string_view hash) {
+  if (is_bcrypt(hash)) return verify_bcrypt(password, std::string(hash));
+  if (is_argon2(hash)) return verify_argon2(password, std::string(hash));
   Result<Parsed> parsed = parse(hash);
   if (!parsed) return false;
   Bytes computed(parsed->hash.size());

@@ -1,5 +1,6 @@
 // Password hashes for the local connector: scrypt (RFC 7914) in the PHC string form
 //   $scrypt$ln=15,r=8,p=1$<salt, base64 without padding>$<hash, base64 without padding>
+// Hashes that other programs made with bcrypt or Argon2 (RFC 9106) are verified too.
 // Slow by intention (about 50 to 100 ms): run it in the pool.
 #pragma once
 

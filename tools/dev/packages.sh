@@ -5,7 +5,7 @@
 # shellcheck disable=SC2034,SC2191  # the lists are used by ./dev and tests.sh
 {
   build_packages=(g++ cmake=cmake ninja=ninja-build ccache=ccache ld.lld=lld pkg-config=pkg-config node=nodejs npm=npm
-    libprotozero-dev
+    libprotozero-dev libargon2-dev libcrypt-dev
     libboost1.81-dev libboost-json1.81-dev libssl-dev zlib1g-dev libyaml-cpp-dev libspdlog-dev libcli11-dev libsqlite3-dev
     liblua5.4-dev libxml2-dev libxmlsec1-dev libqrcodegen-dev
     libcjose-dev libldap-dev libjansson-dev libc-ares-dev libnghttp2-dev liburing-dev libre2-dev)

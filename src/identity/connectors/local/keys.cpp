@@ -64,7 +64,8 @@ Keys<LocalConnectorConfig> local_keys() {
   Keys<LocalUser> user = {
       key("username", &LocalUser::username, text("a user name", 200), "The name with which the user logs in.")
           .required(),
-      key("passwordHash", &LocalUser::password_hash, password_hash(), "The output of `kith hash-password`.")
+      key("passwordHash", &LocalUser::password_hash, password_hash(),
+          "The output of `kith hash-password`, or a hash of bcrypt or Argon2.")
           .required(),
       key("claims", &LocalUser::claims, map_of<Claim, std::less<>>(claim_value(), "a map of claims"),
           "The user's claims, such as email, name and groups. Each is a text or a list of texts."),
@@ -80,7 +81,7 @@ Keys<LocalConnectorConfig> local_keys() {
                  list(object<LocalUser>(std::move(user)), "a list of users"), "The users who may log in."),
              key("usersFile", &LocalConnectorConfig::file, users_file(),
                  "A file of further users. Each line is a JSON object with username, passwordHash and "
-                 "claims."),
+                 "claims, or a line of an htpasswd file."),
          } +
          scim_keys<LocalConnectorConfig>() + second_factor_keys<LocalConnectorConfig>() +
          password_change_keys<LocalConnectorConfig>();

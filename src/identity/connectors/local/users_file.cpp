@@ -1,9 +1,10 @@
-// `usersFile`: more users than a configuration file has room for, as JSON Lines.
+// `usersFile`: more users than a configuration file has room for, as JSON Lines or as htpasswd writes them.
 
 #include <algorithm>
 
 #include "base/json.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "crypto/password.h"
 #include "identity/connectors/local/config.h"
 #include "identity/password_connector.h"
@@ -32,7 +33,19 @@ Result<Claim> claim_in_file(const json::value& value) {
   return claim;
 }
 
+// NAME:HASH, and for nginx a comment behind a second colon.
+Result<LocalUser> user_of_htpasswd(std::string_view line) {
+  const std::vector<std::string_view> fields = split(line.substr(0, line.find('\r')), ':');
+  if (fields.size() < 2 || fields[0].empty() || fields[0].size() > kMaxUsernameBytes || !is_utf8(fields[0]))
+    return bad_user_line("the username is missing, longer than 256 bytes or not in UTF-8");
+  KITH_TRY_VOID(crypto::check_password_hash(trim(fields[1])));
+  return LocalUser{std::string(fields[0]), std::string(trim(fields[1])), {}};
+}
+
 Result<LocalUser> user_in_file(std::string_view line) {
+  if (const size_t colon = line.find(':');
+      colon != std::string_view::npos && line.find_first_of("{[\"") > colon)
+    return user_of_htpasswd(line);
   const Result<json::value> parsed = parse_json(line);
   if (!parsed || !parsed->is_object()) return bad_user_line("expected a JSON object on one line");
   LocalUser user;
@@ -68,7 +81,7 @@ Result<std::vector<LocalUser>> parse_local_users(std::string_view text) {
   for (size_t number = 1; !text.empty(); ++number) {
     const std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(line.size() + 1, text.size()));
-    if (line.find_first_not_of(" \t\r") == std::string_view::npos) continue;
+    if (line.find_first_not_of(" \t\r") == std::string_view::npos || line.starts_with('#')) continue;
     Result<LocalUser> user = user_in_file(line);
     if (!user) return std::move(user).error().within("line " + std::to_string(number));
     users.push_back(std::move(*user));
