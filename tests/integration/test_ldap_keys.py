@@ -63,6 +63,7 @@ def whole_config(run):
         "allowAnonymousSearch": True,
         "baseDN": BASE,
         "serviceAccounts": [{"dn": SERVICE, "password": "s3cret"}],
+        "usersOU": "people",
         "bindByName": True,
         "bindByMail": True,
         "posix": {"groups": {"staff": 5000}, "gidNumber": 5000, "homeBase": "/users", "loginShell": "/bin/sh"},

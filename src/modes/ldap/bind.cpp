@@ -100,6 +100,10 @@ std::optional<protocol::Dn> Service::dn_of_name(const std::string& name) const {
 runtime::Task<Result<void>> Service::authenticate(Bind& bind) {
   if (const auto account = provider_.accounts.find(bind.dn.normalized); account != provider_.accounts.end())
     co_return bind_service_account(bind, account->second);
+  // Clients that were set up for lldap or authentik bind so. A hook has its own idea of names.
+  if (const std::string* common = layout().user_name(bind.dn, "cn");
+      common != nullptr && config().binds_by_uid && !config().bind_hook)
+    bind.dn = protocol::parse_dn(layout().user_dn(*common)).value_or(bind.dn);
   const std::string* user = layout().user_name(bind.dn);
   std::string name = user != nullptr ? *user : "";
   if (gateway::OneTimeCredentials::is_credential(bind.request.password.reveal_text()))

@@ -42,6 +42,7 @@ struct ProviderConfig final : gateway::ModeConfig {
   bool allow_anonymous = false;       // allowAnonymousSearch
   Duration idle_timeout = 1h;         // idleTimeout
   std::string base_dn;                // baseDN
+  std::string users_ou = "users";     // usersOU
   std::vector<ServiceAccount> service_accounts;
   std::string connector;
   bool binds_by_uid = false, binds_by_mail = false;  // bindByName, bindByMail

@@ -82,11 +82,14 @@ Keys<ProviderConfig> content_keys() {
       key("baseDN", &C::base_dn, protocol::dn_codec(),
           "The naming context. Users are below ou=users, and groups below ou=groups.")
           .required(),
+      key("usersOU", &C::users_ou, name("the name of an organizational unit", false),
+          "Another name for ou=users, such as `people`. It is a part of each user's DN and entryUUID."),
       key("serviceAccounts", &C::service_accounts,
           list(object<ServiceAccount>(std::move(account)), "a list of accounts"),
           "The accounts of applications. They may read all entries unless they are limited, and a user only "
           "their own."),
-      key("bindByName", &C::binds_by_uid, flag(), "Lets a user bind with their name in place of their DN."),
+      key("bindByName", &C::binds_by_uid, flag(),
+          "Lets a user bind with their name in place of their DN, or with cn= in place of uid=."),
       key("bindByMail", &C::binds_by_mail, flag(),
           "Lets a user bind with a mail address that no other user has. Only for addresses that users cannot "
           "choose."),
@@ -292,6 +295,8 @@ void ProviderConfig::check(const gateway::Checks& checks, const std::string& pat
   check_accounts(checks, path, *this);
   check_limits(checks.reader, path, *this);
   check_posix(checks.reader, path + ".posix", posix);
+  if (protocol::fold_case(users_ou) == "groups")
+    checks.reader.error_at(path + ".usersOU", "the groups have this name");
   check_users(checks, path + ".connector", *this);
   if (!gateway::facade_store_name(cache).empty() &&
       std::ranges::find(checks.caches, cache) == checks.caches.end())

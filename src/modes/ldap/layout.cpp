@@ -93,7 +93,7 @@ Layout::Layout(const ProviderConfig& config)
       if (schema.find(attribute) == type) mapping.claims = {claim};
     mappings_.push_back(std::move(mapping));
   }
-  make_containers(config.base_dn);
+  make_containers(config.base_dn, config.users_ou);
   make_service_entries(!config.tls.empty());
   for (const auto& [name, number] : posix_.groups) group_numbers_.emplace(group_dn(name).key, number);
 }
@@ -123,7 +123,7 @@ Entry Layout::make_entry(std::string dn, std::string key, const std::vector<std:
   return entry;
 }
 
-void Layout::make_containers(const std::string& base) {
+void Layout::make_containers(const std::string& base, const std::string& users_ou) {
   const protocol::Dn parsed = *protocol::parse_dn(base);
   // Applications compare DNs as text, so all get one spelling.
   std::string dn;
@@ -141,9 +141,10 @@ void Layout::make_containers(const std::string& base) {
                                             : "extensibleObject";
   containers_.push_back(make_entry(dn, parsed.normalized, {"top", object_class}));
   set(containers_.back(), type, {own.value});
-  for (const char* name : {"users", "groups"}) {
+  for (const std::string& name : {users_ou, std::string("groups")}) {
     const std::string rdn = std::string("ou=").append(name).append(",");
-    containers_.push_back(make_entry(rdn + dn, rdn + parsed.normalized, {"top", "organizationalUnit"}));
+    containers_.push_back(
+        make_entry(rdn + dn, lower(rdn) + parsed.normalized, {"top", "organizationalUnit"}));
     set(containers_.back(), "ou", {name});
   }
 }
@@ -280,9 +281,9 @@ std::optional<Entry> Layout::limit(const Entry& user, const Reach& reach) const 
   return seen;
 }
 
-const std::string* Layout::user_name(const protocol::Dn& dn) const {
+const std::string* Layout::user_name(const protocol::Dn& dn, std::string_view attribute) const {
   const bool is_user = protocol::parent_dn(dn.normalized) == users().key && dn.rdns.front().size() == 1 &&
-                       iequals(dn.rdns.front().front().type, "uid");
+                       iequals(dn.rdns.front().front().type, attribute);
   return is_user ? &dn.rdns.front().front().value : nullptr;
 }
 

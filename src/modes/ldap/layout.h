@@ -69,7 +69,7 @@ class Layout {
   // A user as such an account sees them, without a time of ours. nullopt: it does not.
   std::optional<Entry> limit(const Entry& user, const Reach& reach) const;
   // The NAME of uid=NAME,ou=users,BASE. Null for any other DN.
-  const std::string* user_name(const protocol::Dn& dn) const;
+  const std::string* user_name(const protocol::Dn& dn, std::string_view attribute = "uid") const;
   std::string user_dn(std::string_view name) const;
   std::string user_key(std::string_view name) const;
 
@@ -83,7 +83,7 @@ class Layout {
   void set(Entry& entry, std::string_view attribute, const std::vector<std::string>& values) const;
   void add_posix_class(Entry& user, const std::string& name) const;
   Value group_dn(std::string_view name) const;
-  void make_containers(const std::string& base);
+  void make_containers(const std::string& base, const std::string& users_ou);
   void make_service_entries(bool has_tls);
   const Entry& users() const { return containers_[1]; }
   const Entry& groups() const { return containers_[2]; }

@@ -81,8 +81,9 @@ void find_users(Provider& provider, const gateway::GatewayConfig& gateway, const
 }
 
 bool has_same_layout(const ProviderConfig& one, const ProviderConfig& other) {
-  return one.base_dn == other.base_dn && one.attributes == other.attributes &&
-         one.groups_claim == other.groups_claim && one.tls == other.tls && one.posix == other.posix;
+  return one.base_dn == other.base_dn && one.users_ou == other.users_ou &&
+         one.attributes == other.attributes && one.groups_claim == other.groups_claim &&
+         one.tls == other.tls && one.posix == other.posix;
 }
 
 }  // namespace

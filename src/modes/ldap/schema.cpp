@@ -68,6 +68,44 @@ constexpr KnownType kKnownTypes[] = {
     {"ldapSyntaxes", "1.3.6.1.4.1.1466.101.120.16", Usage::operational},
 };
 
+// The other attributes of inetOrgPerson (RFC 2798) and groupOfNames. No entry has one unless the
+// configuration maps it. A filter on an attribute that the schema lacks would be undefined, and so would its
+// negation.
+constexpr std::pair<const char*, const char*> kUnfilledTypes[] = {
+    {"audio", "0.9.2342.19200300.100.1.55"},
+    {"businessCategory", "2.5.4.15"},
+    {"carLicense", "2.16.840.1.113730.3.1.1"},
+    {"destinationIndicator", "2.5.4.27"},
+    {"facsimileTelephoneNumber", "2.5.4.23"},
+    {"homePhone", "0.9.2342.19200300.100.1.20"},
+    {"homePostalAddress", "0.9.2342.19200300.100.1.39"},
+    {"initials", "2.5.4.43"},
+    {"internationalISDNNumber", "2.5.4.25"},
+    {"jpegPhoto", "0.9.2342.19200300.100.1.60"},
+    {"labeledURI", "1.3.6.1.4.1.250.1.57"},
+    {"manager", "0.9.2342.19200300.100.1.10"},
+    {"pager", "0.9.2342.19200300.100.1.42"},
+    {"photo", "0.9.2342.19200300.100.1.7"},
+    {"physicalDeliveryOfficeName", "2.5.4.19"},
+    {"postalAddress", "2.5.4.16"},
+    {"postalCode", "2.5.4.17"},
+    {"postOfficeBox", "2.5.4.18"},
+    {"preferredDeliveryMethod", "2.5.4.28"},
+    {"registeredAddress", "2.5.4.26"},
+    {"roomNumber", "0.9.2342.19200300.100.1.6"},
+    {"secretary", "0.9.2342.19200300.100.1.21"},
+    {"seeAlso", "2.5.4.34"},
+    {"street", "2.5.4.9"},
+    {"teletexTerminalIdentifier", "2.5.4.22"},
+    {"telexNumber", "2.5.4.21"},
+    {"userCertificate", "2.5.4.36"},
+    {"userPKCS12", "2.16.840.1.113730.3.1.216"},
+    {"userSMIMECertificate", "2.16.840.1.113730.3.1.40"},
+    {"x121Address", "2.5.4.24"},
+    {"x500UniqueIdentifier", "2.5.4.45"},
+    {"owner", "2.5.4.32"},
+};
+
 struct KnownClass {
   std::string_view name, oid, definition;
 };
@@ -211,6 +249,8 @@ Schema::Schema(const std::vector<std::string>& extra) {
       user_types_.push_back(find(name));
     }
   }
+  for (const auto& [name, oid] : kUnfilledTypes)
+    if (find(name) == nullptr) add({.name = name, .oid = oid});
 }
 
 const AttributeType* Schema::add(AttributeType type) {
