@@ -11,6 +11,11 @@ void note_user_changes(config::Reader& reader, const ConnectorSettings& connecto
                         "earlier changes count too.",
                         "Set it to false to keep them."});
   }
+  if (connector.type == "saml" && reader.has("samlProvider")) {
+    reader.note_change({Compatibility::v0_4, true, path,
+                        "A ProxyRestriction of this provider limits the assertions of samlProvider.",
+                        "If the log warns of one, have the provider lift it."});
+  }
   if (!connector.scim) return;
   if (const std::string key = path + ".scim.removalsBindLaterLogins"; !reader.has(key)) {
     reader.note_change(

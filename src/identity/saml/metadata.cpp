@@ -101,6 +101,7 @@ Result<std::string> read_location(Element service, std::string_view attribute) {
 }
 
 Result<void> read_services(Element descriptor, Entity& entity) {
+  std::optional<size_t> first_unmarked;
   for (const Element service : descriptor.children()) {
     if (service.is(kMetadataNs, "NameIDFormat")) entity.name_id_formats.push_back(service.text());
     const std::optional<Binding> binding = binding_named(config::trim_space(service.attribute("Binding")));
@@ -110,6 +111,8 @@ Result<void> read_services(Element descriptor, Entity& entity) {
       entity.login_services.push_back({*binding, std::move(url)});
     } else if (service.is(kMetadataNs, "AssertionConsumerService") && binding == Binding::post) {
       KITH_TRY(std::string url, read_location(service, "Location"));
+      if (!first_unmarked && service.attribute("isDefault").empty())
+        first_unmarked = entity.consumer_services.size();
       entity.consumer_services.push_back(
           {std::move(url), service.flag("isDefault"), parse_u64(service.attribute("index"))});
     } else if (service.is(kMetadataNs, "SingleLogoutService")) {
@@ -119,6 +122,11 @@ Result<void> read_services(Element descriptor, Entity& entity) {
       entity.logout_services.push_back({*binding, std::move(url), std::move(response_url)});
     }
   }
+  // Section 2.2.3: without a default, it is the first that does not decline to be one.
+  auto& consumers = entity.consumer_services;
+  if (first_unmarked.value_or(0) > 0 &&
+      std::ranges::none_of(consumers, [](const auto& one) { return one.is_default; }))
+    consumers[*first_unmarked].is_default = true;
   return {};
 }
 

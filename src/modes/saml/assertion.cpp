@@ -84,6 +84,7 @@ std::string write_assertion(const App& app, const MessageHead& head, const State
   out.open("saml:AudienceRestriction");
   out.element("saml:Audience", {}, app.registration->entity_id);
   out.close();
+  if (statement.restriction) statement.restriction->write_for_next(out);
   out.close();
   out.open("saml:AuthnStatement", {{"AuthnInstant", format_instant(statement.authenticated)},
                                    {"SessionIndex", statement.session_index},

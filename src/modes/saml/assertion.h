@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "gateway/policy/claims.h"
+#include "identity/saml/proxy_restriction.h"
 #include "modes/saml/provider.h"
 
 namespace kith::modes::saml {
@@ -25,6 +26,7 @@ struct Statement {
   WallTime session_ends;
   std::string context_class;
   std::vector<Attribute> attributes;
+  std::optional<identity::saml::ProxyRestriction> restriction{};  // of the assertion behind the login
 };
 
 // The format for a request that asks for `requested`, which may be "". nullopt: we cannot give that one.

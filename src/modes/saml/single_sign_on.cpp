@@ -4,6 +4,7 @@
 
 #include "gateway/answers.h"
 #include "gateway/attributes/attributes.h"
+#include "gateway/config.h"
 #include "gateway/hooks/hooks.h"
 #include "gateway/login/login.h"
 #include "gateway/policy/factor_demand.h"
@@ -246,6 +247,15 @@ class SignOn {
     std::optional<std::string> context_class = choose_context_class(*app_, context_, user, login_.demands);
     if (!context_class) return Error(Code::denied, "a hook has changed the login", Side::client);
     statement.context_class = *std::move(context_class);
+    auto restriction = identity::saml::proxy_restriction_of(user.claims);
+    const bool is_heeded = context_.routes.config.compatibility >= Compatibility::v0_4;
+    if (restriction && !restriction->allows(registration_->entity_id)) {
+      constexpr const char* kRestricted = "the identity provider's ProxyRestriction forbids this assertion";
+      if (is_heeded) return Error(Code::denied, kRestricted, Side::client);
+      services_.node.log.warn(
+          kRestricted, {{"connector", user.connector}, {"hint", "compatibility level 0.4 refuses it"}});
+    }
+    if (is_heeded) statement.restriction = std::move(restriction);
     return statement;
   }
 

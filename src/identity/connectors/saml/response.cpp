@@ -6,6 +6,7 @@
 #include "identity/connectors/saml/attributes.h"
 #include "identity/saml/encryption.h"
 #include "identity/saml/logout_messages.h"
+#include "identity/saml/proxy_restriction.h"
 #include "identity/saml/signature.h"
 
 namespace kith::identity::saml {
@@ -148,6 +149,7 @@ Result<Assertion> read_assertion(Element assertion, bool is_answer, const Respon
   }
   KITH_TRY_VOID(read_authentication(assertion, terms, out));
   KITH_TRY(out.claims, read_attributes(assertion, out.name, terms.list_attributes, terms.decryption_key));
+  keep_proxy_restriction(assertion.child(kAssertionNs, "Conditions"), out.claims);
   if (!has_name) {
     KITH_TRY(out.name, name_from_attribute(out.claims, terms.id_attribute));
   }
