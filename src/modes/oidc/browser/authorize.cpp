@@ -256,8 +256,9 @@ class Authorizer {
     if (!request_.connector.empty()) login.connectors.assign(1, request_.connector);
     login.return_url = login.failure_url = own_target();
     login.interactive = true;
-    const bool is_for_another = user.identity != nullptr && (contains(request_.prompts, "select_account") ||
-                                                             !is_hinted_user(*user.identity));
+    // Some providers refuse select_account, and a new login lets the user choose at all of them.
+    const bool is_for_another = contains(request_.prompts, "select_account") ||
+                                (user.identity != nullptr && !is_hinted_user(*user.identity));
     if (contains(request_.prompts, "login") || is_for_another) login.options.prompt = identity::Prompt::login;
     login.options.max_age = request_.max_age;
     // For this an OpenID provider must tell auth_time.
