@@ -43,9 +43,10 @@ void write_access_log(const Log& log, Level level, const RequestContext& context
   add("served_by", context.forwarded_to.empty() ? facts.node_name : std::string_view(context.forwarded_to));
   add("forwarded_to", context.forwarded_to);
   add("forwarded_by", context.forwarded_by());
+  add("user_id", cut(context.logged_in));
   if (context.session.holds) {
     const Identities& identities = context.session.identities();
-    if (!identities.empty()) add("user_id", cut(identities.front().subject));
+    if (!identities.empty() && context.logged_in.empty()) add("user_id", cut(identities.front().subject));
     if (context.session.live) add("session_ref", context.session.known->reference());
   }
   add("decision", context.decision);

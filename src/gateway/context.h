@@ -105,6 +105,7 @@ struct RequestContext {
   std::string forwarded_to;
   std::optional<Duration> upstream_time;  // until the head of its response
   mutable std::unique_ptr<ModeFacts> mode_facts;
+  mutable std::string logged_in;  // the subject whose session this request has made
 
   const http::RequestHead& request() const { return exchange.request(); }
   const std::string& forwarded_by() const { return exchange.origin().forwarded_by; }

@@ -48,6 +48,7 @@ LoginLog::Facts login_facts(const identity::Identity& who) {
 
 void note_login(const RequestContext& context, LoginLog::Facts facts) {
   facts.outcome = LoginLog::Outcome::login;
+  context.logged_in = facts.subject;
   note_request(context, std::move(facts));
 }
 
