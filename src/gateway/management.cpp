@@ -6,6 +6,7 @@
 #include "gateway/config.h"
 #include "gateway/gateway.h"
 #include "gateway/login/login.h"
+#include "gateway/logout/logout.h"
 #include "gateway/recheck/user_checks.h"
 #include "gateway/session/session_phase.h"
 #include "gateway/tokens/refresh_phase.h"
@@ -40,8 +41,10 @@ runtime::Task<void> Gateway::serve_management(RequestContext& context, bool is_t
   if (is_taken && refresh_phase_->is_due(context)) co_await refresh_phase_->run(context);
   if (is_taken && !user_checks_->recognize(context)) co_await user_checks_->run(context, Patience::request);
 
+  const std::string_view after_logout = is_taken ? services_.management->after_logout(context) : "";
   // An event stream ends with the session that opened it.
-  const bool is_watched = is_taken && context.session.live && context.is_safe_method();
+  const bool is_watched =
+      is_taken && after_logout.empty() && context.session.live && context.is_safe_method();
   const SessionWatch watch = is_watched
                                  ? sessions_->watch(context.session, [&context] { context.exchange.abort(); })
                                  : SessionWatch();
@@ -52,6 +55,10 @@ runtime::Task<void> Gateway::serve_management(RequestContext& context, bool is_t
     if (!answer) answer = answer_error(context, 404, "There is nothing here.");
   } else if (auto* connector = find_connector(std::string(services_.management->login_connector(context)))) {
     answer = login_->begin(context, *connector);
+  } else if (!after_logout.empty()) {
+    LogoutRequest logout;
+    logout.return_url = context.client.origin().append(after_logout);
+    answer = logout_->begin(context, std::move(logout));
   } else {
     answer = services_.management->serve(context, services_.ports.loop);
   }

@@ -21,6 +21,8 @@ class Management {
   virtual bool takes(const http::RequestHead& request, ListenerKind listener) const = 0;
   // The connector to log in with instead of serving the request; empty: none. The session is loaded.
   virtual std::string_view login_connector(const RequestContext& context) const = 0;
+  // For a request to sign out, the local path where the browser goes afterwards; otherwise empty.
+  virtual std::string_view after_logout(const RequestContext& /*context*/) const { return ""; }
   virtual runtime::Task<void> serve(RequestContext& context, runtime::Loop& loop) = 0;
 };
 

@@ -135,6 +135,9 @@ function useShortcuts(openGoTo: (open: boolean) => void) {
   }, [openGoTo]);
 }
 
+/** A navigation, since the browser may have to visit the identity provider. */
+const endSession = () => location.assign("/admin/api/v1/auth/logout");
+
 export function Shell({ onSignOut, ...teams }: ShellProps) {
   const caller = useCaller();
   const may = useMay();
@@ -189,7 +192,7 @@ export function Shell({ onSignOut, ...teams }: ShellProps) {
         <span className="muted">
           {caller.name} · {caller.role}
         </span>
-        {caller.method !== "session" && <button onClick={onSignOut}>Sign out</button>}
+        <button onClick={caller.method === "session" ? endSession : onSignOut}>Sign out</button>
       </header>
       <main id="main" ref={main} tabIndex={-1}>
         {live.error && (

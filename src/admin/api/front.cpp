@@ -17,6 +17,7 @@ namespace {
 
 constexpr std::string_view kHealthPath = "/health";
 constexpr std::string_view kLoginPath = "/admin/api/v1/auth/login";
+constexpr std::string_view kLogoutPath = "/admin/api/v1/auth/logout";
 constexpr std::string_view kTeamHeader = "X-Kith-Team";
 
 bool is_under(std::string_view path, std::string_view prefix) {
@@ -105,6 +106,11 @@ std::string_view Front::login_connector(const gateway::RequestContext& context) 
   if (!plane_.config().admin.serves_api) return "";
   if (context.request().target.path != kLoginPath || context.claims().authenticated(connector)) return "";
   return connector;
+}
+
+std::string_view Front::after_logout(const gateway::RequestContext& context) const {
+  return plane_.config().admin.serves_api && context.request().target.path == kLogoutPath ? kDashboardPath
+                                                                                          : "";
 }
 
 runtime::Task<void> Front::serve(gateway::RequestContext& context, runtime::Loop& loop) {

@@ -22,6 +22,7 @@ class Front final : public gateway::Management {
         bool has_own_listener, Dashboard dashboard = nullptr);
 
   bool takes(const http::RequestHead& request, gateway::ListenerKind listener) const override;
+  std::string_view after_logout(const gateway::RequestContext& context) const override;
   std::string_view login_connector(const gateway::RequestContext& context) const override;
   runtime::Task<void> serve(gateway::RequestContext& context, runtime::Loop& loop) override;
 

@@ -46,6 +46,15 @@ paths:
         "302":
           description: Redirect
         default: {$ref: "#/components/responses/Error"}
+  /auth/logout:
+    post:
+      operationId: logout
+      summary: Ends the browser's session, also at its provider, then redirects to the dashboard.
+      x-role: none
+      responses:
+        "302":
+          description: Redirect
+        default: {$ref: "#/components/responses/Error"}
   /openapi.json:
     get:
       operationId: getOpenApi
