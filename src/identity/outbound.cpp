@@ -58,7 +58,10 @@ runtime::Task<Result<Answer>> exchange(runtime::Loop& loop, http::Client& client
   answer.content_type = std::string(response->head().headers.get("Content-Type"));
   answer.location = response->head().headers.get("Location");
   answer.cache_control = response->head().headers.get("Cache-Control");
-  answer.link = response->head().headers.get("Link");
+  for (const http::Header& header : response->head().headers)
+    if (header.is("Link")) answer.link.append(answer.link.empty() ? "" : ", ").append(header.value);
+  answer.retry_after = response->head().headers.get("Retry-After");
+  answer.github_sso = response->head().headers.get("X-GitHub-SSO");
   answer.body = std::move(*body);
   co_return answer;
 }

@@ -19,6 +19,8 @@ struct Answer {
   std::string location;
   std::string cache_control;
   std::string link{};
+  std::string retry_after{};
+  std::string github_sso{};  // X-GitHub-SSO
 };
 
 struct Call {

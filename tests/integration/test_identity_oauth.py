@@ -37,7 +37,13 @@ class Logins(ProcessTest):
             plain["claimsMapping"] = {"preferred_username": "data.handle", "groups": "teams.name"}
             config["connectors"] += [
                 cls.github.connector("hub", origin, organizations=["acme"], recheck=QUICK),
-                cls.github.connector("open", origin, groupMapping={"exclude": ["Acme.*"]}, recheck={"enabled": False}),
+                cls.github.connector(
+                    "open",
+                    origin,
+                    trustUnverifiedEmail=True,
+                    groupMapping={"exclude": ["Acme.*"]},
+                    recheck={"enabled": False},
+                ),
                 {**plain, "recheck": QUICK, "freshLoginParams": {"force": "yes"}},
             ]
 
@@ -91,6 +97,17 @@ class Logins(ProcessTest):
     def test_an_address_that_is_not_verified_is_left_out(self):
         self.github.emails[1]["verified"] = False
         self.assertNotIn("email", self.log_in("hub"))
+        self.assertEqual(self.log_in("open")["email"], "octo@example.test")
+
+    def test_a_list_that_github_calls_partial_gives_no_groups(self):
+        replies, path = self.github.realm.replies, "api/v3/user/orgs"
+        self.addCleanup(replies.update, {path: replies[path]})
+        replies[path] = lambda _: (200, [{"login": "acme"}], {"X-GitHub-SSO": "partial-results; organizations=1"})
+        self.assertNotIn("groups", self.log_in("hub"))
+
+    def test_a_user_without_a_session_chooses_an_account_when_the_client_asks(self):
+        self.log_in("hub", prompt="select_account")
+        self.assertEqual(self.github.realm.seen("login/oauth/authorize")[-1]["prompt"], "select_account")
 
     def test_all_pages_of_teams_are_read_and_too_many_give_no_groups_at_all(self):
         self.github.teams = [f"Acme:t{number}" for number in range(250)]
@@ -179,6 +196,7 @@ COMMON = {
     "recheck": {"enabled": False, "interval": "10m"},
 }
 GITHUB = {"organizations": ["acme"], "baseURL": "https://git.example.test", "apiURL": "https://api.example.test"}
+GITHUB["trustUnverifiedEmail"] = False
 PLAIN = {
     "endpoints": {name: f"https://p.example.test/{name}" for name in ("authorization", "token", "userinfo")},
     "issuer": "https://p.example.test/",

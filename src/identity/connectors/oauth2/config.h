@@ -27,6 +27,7 @@ struct OauthConnectorConfig final : ConnectorSettings {
   std::string base_url = "https://github.com";  // baseURL
   std::string api_url;                          // apiURL; "" = it follows from baseURL
   std::vector<std::string> organizations;       // none: anybody
+  bool trusts_unverified_email = false;         // trustUnverifiedEmail
 
   std::string client_id;                            // oauthClientID
   crypto::Secret client_secret;                     // oauthClientSecret

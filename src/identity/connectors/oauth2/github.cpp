@@ -23,6 +23,7 @@ struct GithubList {
 runtime::Task<Result<GithubList>> read_github_list(const UserApi& api, const char* path) {
   const std::string first = api.config.effective_endpoints().userinfo + path + "?per_page=100&page=";
   GithubList list;
+  bool is_partial = false;
   for (size_t number = 1; number <= kMaxGithubPages && !list.is_whole; ++number) {
     auto getting = api.get(first + std::to_string(number));
     KITH_CO_TRY(UserApi::Document page, co_await std::move(getting));
@@ -31,7 +32,9 @@ runtime::Task<Result<GithubList>> read_github_list(const UserApi& api, const cha
     for (json::value& item : page.content.get_array())
       if (item.is_object()) list.items.push_back(std::move(item.get_object()));
     list.is_whole = !page.has_next_page;
+    is_partial = is_partial || page.is_partial;
   }
+  list.is_whole = list.is_whole && !is_partial;
   co_return list;
 }
 
@@ -81,8 +84,9 @@ runtime::Task<Result<ClaimMap>> read_github_user(const UserApi& api) {
   // Anybody can add any address to an account, so one that is not verified is left out.
   KITH_CO_TRY(const GithubList emails, co_await read_github_list(api, "/user/emails"));
   for (const json::object& entry : emails.items) {
-    if (!find_bool(entry, "primary").value_or(false) || !find_bool(entry, "verified").value_or(false) ||
-        find_string(entry, "email").empty())
+    const bool is_trusted =
+        api.config.trusts_unverified_email || find_bool(entry, "verified").value_or(false);
+    if (!find_bool(entry, "primary").value_or(false) || !is_trusted || find_string(entry, "email").empty())
       continue;
     known["email"] = find_string(entry, "email");
     known["email_verified"] = true;

@@ -92,6 +92,9 @@ Keys<Oauth> github_keys() {
           "Only their members can log in, and only they and their teams become groups."),
       key("baseURL", &Oauth::base_url, http::url(),
           "The address of GitHub Enterprise, in place of github.com."),
+      key("trustUnverifiedEmail", &Oauth::trusts_unverified_email, flag(),
+          "Takes the primary address although it is not verified, as none is at GitHub Enterprise Server. "
+          "Only for a server whose users cannot choose their addresses."),
       key("apiURL", &Oauth::api_url, http::url(),
           "The root of the REST API, if it does not follow from `baseURL`."),
   };
@@ -150,6 +153,9 @@ void OauthConnectorConfig::check_keys(const ConnectorChecks& checks, const std::
   if (reader.failed(path)) return;
   if (is_github() && organizations.empty() && oauth2::without_closing_slash(base_url) == "https://github.com")
     reader.warn_at(path, "without `organizations` anybody with a GitHub account can log in");
+  if (trusts_unverified_email && oauth2::without_closing_slash(base_url) == "https://github.com")
+    reader.error_at(path + ".trustUnverifiedEmail",
+                    "at github.com anybody can add any address to an account");
   const oidc::Endpoints urls = effective_endpoints();
   for (const std::string& text : {urls.token, urls.userinfo}) {
     const Result<http::Url> url = http::parse_url(text);

@@ -67,6 +67,7 @@ runtime::Task<Result<UserApi::Document>> UserApi::get(std::string url) const {
   Document document;
   document.content = std::move(*content);
   document.has_next_page = answer->link.find("rel=\"next\"") != std::string::npos;
+  document.is_partial = answer->github_sso.starts_with("partial-results");
   co_return document;
 }
 

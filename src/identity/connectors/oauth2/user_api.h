@@ -22,6 +22,7 @@ struct UserApi {
   struct Document {
     json::value content;
     bool has_next_page = false;  // RFC 8288
+    bool is_partial = false;     // GitHub has left out organizations that the token is not authorized for
   };
   // Fails with denied when the token is refused. Any other failure says nothing about the user.
   runtime::Task<Result<Document>> get(std::string url) const;
