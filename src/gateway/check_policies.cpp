@@ -135,6 +135,11 @@ class PolicyChecker {
       const std::string& idp = policy.idps[i];
       if (idp.empty()) continue;
       identity::check_reference(reader_, gateway_.connectors, item(path + ".authentication.idps", i), idp);
+      for (const identity::ConnectorConfig& one : gateway_.connectors) {
+        if (one && one->name == idp && !one->has_logins() && one->bearer_max_age() == Duration(0))
+          reader_.error_at(item(path + ".authentication.idps", i),
+                           "this connector only provides attributes, since it has no oauthLoginRedirect");
+      }
     }
     if (policy.allow_unauthenticated && (policy.is_authenticated || policy.authenticate))
       reader_.warn_at(path + ".authentication", "with allowUnauthenticated these hooks never run");

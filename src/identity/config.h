@@ -48,6 +48,9 @@ struct ConnectorSettings {
   virtual bool has_directory() const { return false; }
   // Whether the connector has a Rechecker.
   virtual bool rechecks_users() const { return false; }
+  // Whether it can look up a single user, as an attribute provider does. Some can do nothing else.
+  virtual bool has_attributes() const { return has_directory(); }
+  virtual bool has_logins() const { return true; }
   // For how long after its issue a bearer token is accepted at most, which a revocation has to outlast.
   // Zero: the connector accepts none.
   virtual Duration bearer_max_age() const { return Duration(0); }

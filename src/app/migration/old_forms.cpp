@@ -212,9 +212,9 @@ class Migrator {
     for (json::value& one : connectors->get_array()) {
       if (!one.is_object()) continue;
       const std::string name(find_string(one.get_object(), "name"));
-      for (const std::string key : {"graphURL", "apiToken"})
-        if (take_key(one.get_object(), key))
-          note(name, key + " is left out: Kith does not manage the provider's users");
+      for (const auto& [key, type] : {std::pair("graphURL", "azure"), std::pair("apiToken", "okta")})
+        if (!iequals(find_string(one.get_object(), "type"), type) && take_key(one.get_object(), key))
+          note(name, std::string(key).append(" is left out: it needs the type ").append(type));
       if (take_key(one.get_object(), "connection"))
         note(name, "connection is left out: to choose one for logins, put it in oauthExtraParams");
     }

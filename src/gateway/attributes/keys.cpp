@@ -13,7 +13,8 @@ Key<AppConfig> attr_providers_key() {
   using C = AttrProviderConfig;
   Keys<C> provider = {
       key("connector", &C::connector, name("the name of a connector", false),
-          "The directory to query: a connector of the type ldap, activedirectory or local.")
+          "The directory to query: a connector of the type ldap, activedirectory or local, or one with "
+          "graphURL or apiToken.")
           .required(),
       key("usernameMapping", &C::username, claim_or_template(),
           "The user's name in the directory, such as \"{{ corp.email }}\". It is compared with the "
@@ -54,7 +55,7 @@ void check_attr_providers(const Checks& checks, const std::string& path, const A
     if (!is_good(checks.reader, reference)) continue;
     identity::check_reference(checks.reader, checks.gateway.connectors, reference, provider.connector);
     for (const identity::ConnectorConfig& connector : checks.gateway.connectors) {
-      if (connector && connector->name == provider.connector && !connector->has_directory())
+      if (connector && connector->name == provider.connector && !connector->has_attributes())
         checks.reader.error_at(reference, "a connector of the type " + connector->type +
                                               " cannot be queried: expected ldap, activedirectory or local");
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "identity/connectors/oidc/directory_api.h"
 #include "identity/group_mapping.h"
 
 namespace kith::identity::oidc {
@@ -69,6 +70,7 @@ runtime::Task<Result<AcceptedToken>> OidcBearerVerifier::accept(std::string_view
   expected_.now = provider_.now();
   KITH_CO_TRY(accepted.access, check_access_token(*verified, expected_));
   accepted.claims = std::move(verified->claims);
+  if (DirectoryApi* directory = provider_.directory()) co_await directory->complete_token(accepted.claims);
   drop_incomplete_claims(accepted.claims);
   const auto believed =
       std::chrono::duration_cast<std::chrono::milliseconds>(std::min(kBelievedFor, keys->max_age));

@@ -20,6 +20,7 @@ std::vector<std::pair<std::string, std::string>> provider_urls(const OidcConnect
       {"endpoints.token", endpoints.token},
       {"endpoints.jwks", endpoints.jwks},
       {"endpoints.userinfo", endpoints.userinfo},
+      {"graphURL", config.graph_url},
       {"logoutURL", endpoints.end_session}};
   std::erase_if(urls, [](const auto& url) { return url.second.empty(); });
   return urls;
@@ -53,7 +54,8 @@ Result<void> check_provider(const OidcConnectorConfig& config) {
 
 Result<void> check_credentials(const OidcConnectorConfig& config) {
   using oidc::ClientAuth;
-  if (config.client_id.empty()) return misconfigured("oauthClientID is missing");
+  const bool is_client = config.has_logins() || config.api_token.empty() || config.bearer_tokens.enabled;
+  if (is_client && config.client_id.empty()) return misconfigured("oauthClientID is missing");
   const ClientAuth method = config.client_auth;
   if ((method == ClientAuth::client_secret_basic || method == ClientAuth::client_secret_post) &&
       config.client_secret.empty())
@@ -65,6 +67,25 @@ Result<void> check_credentials(const OidcConnectorConfig& config) {
   }
   const Result<oidc::ClientAssertion> assertion = oidc::ClientAssertion::make(config.client_assertion);
   if (!assertion) return misconfigured("clientAssertion: " + assertion.error().message());
+  return {};
+}
+
+Result<void> check_directory(const OidcConnectorConfig& config) {
+  const oidc::Habits& habits = oidc::habits_of(config);
+  if (!config.api_token.empty() && habits.type != "okta")
+    return misconfigured("apiToken needs the type okta");
+  if (config.graph_url.empty()) {
+    if (config.always_asks_graph || config.wants_group_names)
+      return misconfigured("graphGroups needs graphURL");
+    return {};
+  }
+  if (!habits.is_entra) return misconfigured("graphURL needs the type azure");
+  if (config.client_secret.empty() && config.client_assertion.private_key.empty())
+    return misconfigured("graphURL needs oauthClientSecret or clientAssertion");
+  const std::string discovery = oidc::discovery_url(config);
+  if (discovery.find("/common/") != std::string::npos ||
+      discovery.find("/organizations/") != std::string::npos)
+    return misconfigured("graphURL needs the discovery document of one tenant");
   return {};
 }
 
@@ -107,7 +128,7 @@ void OidcConnectorConfig::check_keys(const ConnectorChecks& checks, const std::s
       !reader.has(path + ".issuer"))
     reader.error_at(path + ".oidcWellKnownURL",
                     "expected the URL of the provider's discovery document, found nothing");
-  if (login_redirect_urls.empty() && !reader.failed(path + ".oauthLoginRedirect") &&
+  if (has_logins() && login_redirect_urls.empty() && !reader.failed(path + ".oauthLoginRedirect") &&
       !reader.has(path + ".oauthRedirectURL")) {
     reader.error_at(path + ".oauthLoginRedirect.urls", "expected at least one URL, found none");
   }
@@ -126,7 +147,7 @@ std::string OidcConnectorConfig::why_no_groups(const ConnectorChecks& checks, co
   if (provider == "google") return is_needed ? "Google sends none" : "";
   if (provider == "cognito") return is_needed ? "Cognito names them cognito:groups" : "";
   const bool needs_scope = provider == "oidc" || provider == "okta";
-  if (!needs_scope || checks.reader.has(path + ".scopes")) return "";
+  if (!needs_scope || has_attributes() || checks.reader.has(path + ".scopes")) return "";
   return "it does not ask for them. Set its `scopes` to \"openid profile email groups\", or to the first "
          "three "
          "if the provider sends groups anyway";
@@ -135,7 +156,7 @@ std::string OidcConnectorConfig::why_no_groups(const ConnectorChecks& checks, co
 // Google has no logout, and Cognito has a warning of its own.
 std::string OidcConnectorConfig::why_no_logout() const {
   const std::string_view provider = oidc::habits_of(*this).type;
-  if (disable_provider_logout || !logout_redirect_urls.empty() || !logout_params.empty() ||
+  if (!has_logins() || disable_provider_logout || !logout_redirect_urls.empty() || !logout_params.empty() ||
       provider == "google" || provider == "cognito")
     return "";
   return "a logout leaves the browser at this provider: set oauthLogoutRedirect.urls, or "
@@ -145,7 +166,8 @@ std::string OidcConnectorConfig::why_no_logout() const {
 Result<void> OidcConnectorConfig::check() const {
   KITH_TRY_VOID(check_provider(*this));
   KITH_TRY_VOID(check_credentials(*this));
-  if (login_redirect_urls.empty()) return misconfigured("oauthLoginRedirect.urls is empty");
+  KITH_TRY_VOID(check_directory(*this));
+  if (has_logins() && login_redirect_urls.empty()) return misconfigured("oauthLoginRedirect.urls is empty");
   KITH_TRY_VOID(check_own_urls(login_redirect_urls, "oauthLoginRedirect.urls"));
   KITH_TRY_VOID(check_own_urls(logout_redirect_urls, "oauthLogoutRedirect.urls"));
   const Result<jose::AlgorithmSet> algorithms = jose::AlgorithmSet::named(signing_algorithms);

@@ -63,8 +63,15 @@ struct OidcConnectorConfig final : ConnectorSettings {
   bool offline_access = false;     // offlineAccess.enabled
   Duration refresh_interval = 1h;  // offlineAccess.refreshInterval
   BearerTokensConfig bearer_tokens;
-  std::string domain;  // accepted for Auth0, and not used
+  std::string domain;  // of Okta's API, where nothing else names it; accepted for Auth0
 
+  std::string graph_url;           // graphURL; "" = Graph is not asked
+  bool always_asks_graph = false;  // graphGroups.always
+  bool wants_group_names = false;  // graphGroups.names
+  crypto::Secret api_token;        // apiToken, of Okta
+
+  bool has_attributes() const override { return !graph_url.empty() || !api_token.empty(); }
+  bool has_logins() const override { return !has_attributes() || !login_redirect_urls.empty(); }
   void check_keys(const ConnectorChecks& checks, const std::string& path) const override;
   std::string why_no_groups(const ConnectorChecks& checks, const std::string& path,
                             bool is_needed) const override;

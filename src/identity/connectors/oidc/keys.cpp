@@ -152,11 +152,11 @@ Keys<ClientAssertionConfig> assertion_keys() {
   };
 }
 
-Keys<Oidc> client_keys() {
+Keys<Oidc> client_keys(bool needs_id) {
+  auto id = key("oauthClientID", &Oidc::client_id, text("a client id", 500),
+                "The client id that is registered at the provider.");
   return {
-      key("oauthClientID", &Oidc::client_id, text("a client id", 500),
-          "The client id that is registered at the provider.")
-          .required(),
+      needs_id ? std::move(id).required() : std::move(id),
       key("oauthClientSecret", &Oidc::client_secret, secret("a client secret"),
           "The client secret, preferably as a secret reference. Without it or `clientAssertion` Kith is a "
           "public client."),
@@ -260,6 +260,23 @@ Keys<Oidc> token_keys() {
   };
 }
 
+Keys<Oidc> directory_keys() {
+  return {
+      key("graphURL", &Oidc::graph_url, http::url(),
+          "Microsoft Graph, such as `https://graph.microsoft.com`. It is asked for the groups that a token "
+          "leaves out, and makes the connector an attribute provider."),
+      group<Oidc>("graphGroups", "How groups are read from Microsoft Graph.",
+                  {key("always", &Oidc::always_asks_graph, flag(),
+                       "Asks for every user, also when the token does not say that groups were left out."),
+                   key("names", &Oidc::wants_group_names, flag(),
+                       "Gives security groups by their display names, which are not unique. It implies "
+                       "`always`.")}),
+      key("apiToken", &Oidc::api_token, secret("an API token"),
+          "A token for Okta's API, which then gives each user's groups, and makes the connector an attribute "
+          "provider. Without logins such a connector needs no `oauthClientID`."),
+  };
+}
+
 // Spellings of the product family.
 Keys<Oidc> other_keys() {
   return {
@@ -268,7 +285,8 @@ Keys<Oidc> other_keys() {
       old_url_key("oidcLogoutCallbackURL", &Oidc::logout_redirect_urls,
                   "oauthLogoutRedirect.urls with one URL"),
       old_url_key("logoutCallbackURL", &Oidc::logout_redirect_urls, "oauthLogoutRedirect.urls with one URL"),
-      key("domain", &Oidc::domain, text("a host name", 253), "Has no effect. Accepted for Auth0 connectors."),
+      key("domain", &Oidc::domain, text("a host name", 253),
+          "With `apiToken` and no other URL, the host of the Okta organization. Otherwise it has no effect."),
   };
 }
 
@@ -277,13 +295,18 @@ Keys<Oidc> other_keys() {
 std::vector<ConnectorType> connector_types() {
   std::vector<std::string> names;
   for (const Habits& habits : named_providers()) names.emplace_back(habits.type);
-  Codec<Oidc> codec =
-      object(connector_keys<Oidc>(names, "An OpenID Connect provider. A provider's name brings its habits.") +
-             provider_keys() + client_keys() + login_keys() + logout_keys() + token_keys() +
-             group_mapping_keys<Oidc>() + scim_keys<Oidc>() + second_factor_keys<Oidc>() +
-             password_change_keys<Oidc>() + other_keys());
-  codec.read = [read = codec.read](config::Reader& reader, const config::Node& node, Oidc& out) {
+  const auto make_codec = [names](bool needs_client) {
+    return object(
+        connector_keys<Oidc>(names, "An OpenID Connect provider. A provider's name brings its habits.") +
+        provider_keys() + client_keys(needs_client) + login_keys() + logout_keys() + token_keys() +
+        directory_keys() + group_mapping_keys<Oidc>() + scim_keys<Oidc>() + second_factor_keys<Oidc>() +
+        password_change_keys<Oidc>() + other_keys());
+  };
+  Codec<Oidc> codec = make_codec(true);
+  codec.read = [read = codec.read, make_codec](config::Reader& reader, const config::Node& node, Oidc& out) {
     out.assume_fresh_login = reader.around().compatibility == Compatibility::v0_2;
+    if (std::ranges::count(node.entries, std::string_view("apiToken"), &Entry::key) > 0)
+      return make_codec(false).read(reader, node, out);
     read(reader, node, out);
   };
   std::vector<ConnectorType> types;

@@ -46,6 +46,8 @@ std::vector<Connector::Place> OidcConnector::logout_callbacks() const { return l
 
 runtime::Task<Result<LoginStart>> OidcConnector::start_login(std::string state, std::string origin,
                                                              LoginOptions options) {
+  if (!config_.has_logins())
+    co_return Error(Code::invalid, "this connector has no oauthLoginRedirect", Side::config);
   KITH_CO_TRY(MetadataPtr metadata, co_await provider_.metadata());
   AuthorizationRequest request;
   request.client_id = config_.client_id;
@@ -131,6 +133,7 @@ runtime::Task<Result<LoginResult>> OidcConnector::redeem_code(Callback callback,
   map_groups(config_.group_mapping.get(), identity.claims);
   if (remembered.contains(kFresh) && !authentication_time(identity)) settle_authentication_time(identity);
   KITH_CO_TRY_VOID(provider_.take_user_id(identity));
+  if (DirectoryApi* directory = provider_.directory()) co_await directory->complete_login(identity);
   KITH_CO_TRY_VOID(admit_user(users_, identity, Proof::login));
   warn_of_gaps(identity);
   co_return LoginResult(std::move(identity));
@@ -150,11 +153,11 @@ void OidcConnector::settle_authentication_time(Identity& identity) const {
 
 // The login works, and later something would fail without a word.
 void OidcConnector::warn_of_gaps(const Identity& identity) const {
-  if (is_incomplete(identity.claims, "groups")) {
+  if (is_incomplete(identity.claims, "groups") && !config_.has_attributes()) {
     log_.warn("group overage: the user has too many groups, and the provider left the claim `groups` out",
               {{"connector", config_.name},
                {"user_id", identity.subject},
-               {"hint", "let the provider send only the groups assigned to the application, or use roles"}});
+               {"hint", "set graphURL, or let the provider send only the groups assigned to the application"}});
   }
   if (config_.offline_access && identity.tokens.refresh_token.empty()) {
     log_.warn("the provider sent no refresh token, so this session is never refreshed",
@@ -204,6 +207,11 @@ runtime::Task<Result<void>> OidcConnector::probe(Duration timeout, std::stop_tok
 
 // A provider that works refuses the code. One that refuses the client lets nobody in.
 runtime::Task<Result<void>> OidcConnector::probe_back_channel(Duration timeout, std::stop_token stop) {
+  if (!config_.has_logins()) {
+    auto finding = provider_.directory()->find_user(kProbeName);
+    KITH_CO_TRY_VOID(co_await std::move(finding));
+    co_return Result<void>();
+  }
   KITH_CO_TRY(const MetadataPtr metadata, co_await provider_.metadata());
   Grant grant = code_grant(kProbeName, login_urls_.choose(""), random_text(ports_.entropy));
   auto redeeming = provider_.request_tokens(metadata, std::move(grant));

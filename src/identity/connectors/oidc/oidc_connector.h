@@ -10,6 +10,7 @@
 #include "identity/connectors/oidc/provider.h"
 #include "identity/connectors/oidc/refresher.h"
 #include "identity/redirect_urls.h"
+#include "identity/connectors/oidc/directory_api.h"
 
 namespace kith::identity::oidc {
 
@@ -29,6 +30,8 @@ class OidcConnector final : public Connector {
                                                         std::string origin) override;
   runtime::Task<Result<void>> probe(Duration timeout, std::stop_token stop) override;
   runtime::Task<Result<void>> probe_back_channel(Duration timeout, std::stop_token stop) override;
+  bool has_logins() const override { return config_.has_logins(); }
+  UserDirectory* user_directory() override { return provider_.directory(); }
   Refresher* refresher() override { return config_.offline_access ? &refresher_ : nullptr; }
   BearerVerifier* bearer_verifier() override {
     return config_.bearer_tokens.enabled ? &bearer_verifier_ : nullptr;

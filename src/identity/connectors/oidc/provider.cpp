@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/text.h"
+#include "identity/connectors/oidc/directory_api.h"
 #include "identity/jose/strict_json.h"
 #include "identity/users.h"
 
@@ -63,6 +64,8 @@ Result<http::Url> redirect_target(const http::Url& from, const std::string& loca
 
 std::string discovery_url(const OidcConnectorConfig& config) {
   if (!config.well_known_url.empty()) return config.well_known_url;
+  if (config.issuer.empty() && !config.api_token.empty() && !config.domain.empty())
+    return "https://" + config.domain + std::string(kWellKnownSuffix);
   if (config.issuer.empty()) return std::string(habits_of(config.type, "").well_known_url);
   std::string_view issuer = config.issuer;
   if (issuer.ends_with('/')) issuer.remove_suffix(1);
@@ -112,7 +115,10 @@ Provider::Provider(const OidcConnectorConfig& config, runtime::Ports& ports, htt
       config.client_auth == ClientAuth::automatic || config.client_auth == ClientAuth::private_key_jwt;
   if (may_sign && !config.client_assertion.private_key.empty())
     assertion_ = ClientAssertion::make(config.client_assertion).value();
+  if (config.has_attributes()) directory_ = std::make_unique<DirectoryApi>(*this, ports.loop, client);
 }
+
+Provider::~Provider() = default;
 
 Call Provider::call_to(http::Url url, size_t max_bytes) const {
   Call call;

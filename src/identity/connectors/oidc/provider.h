@@ -16,6 +16,8 @@
 
 namespace kith::identity::oidc {
 
+class DirectoryApi;
+
 // What follows from the keys together. "" when the configuration names no provider.
 std::string discovery_url(const OidcConnectorConfig& config);
 const Habits& habits_of(const OidcConnectorConfig& config);
@@ -45,6 +47,7 @@ class Provider {
   // config has passed check() and outlives this. tls may be null: the system's CAs.
   Provider(const OidcConnectorConfig& config, runtime::Ports& ports, http::Client& client, Log log,
            std::shared_ptr<const crypto::TlsSlot> tls, ProviderOptions options = {});
+  ~Provider();
 
   const OidcConnectorConfig& config() const { return config_; }
   const Habits& habits() const { return habits_; }
@@ -70,6 +73,8 @@ class Provider {
   ProviderTokens tokens_to_keep(const Tokens& tokens, const json::object* id_claims) const;
   // identity::take_user_id with idClaim. An id is unique only within its tenant.
   Result<void> take_user_id(Identity& identity) const;
+  Call call_to(http::Url url, size_t max_bytes) const;
+  DirectoryApi* directory() const { return directory_.get(); }  // null without graphURL or apiToken
 
  private:
   runtime::Task<Result<Metadata>> fetch_metadata();
@@ -78,7 +83,6 @@ class Provider {
   runtime::Task<Result<std::string>> sign_assertion(std::string audience);
   runtime::Task<Result<json::object>> read_signed_userinfo(MetadataPtr metadata, std::string text,
                                                            std::string subject);
-  Call call_to(http::Url url, size_t max_bytes) const;
 
   const OidcConnectorConfig& config_;
   const Habits& habits_;
@@ -91,6 +95,7 @@ class Provider {
   const ProviderOptions options_;
   Cached<Metadata> metadata_;
   Cached<Keys> keys_;
+  std::unique_ptr<DirectoryApi> directory_;
   bool has_read_document_ = false;
   MonoTime next_userinfo_warning_ = MonoTime::min();
 };

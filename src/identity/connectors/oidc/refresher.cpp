@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "identity/connectors/oidc/directory_api.h"
 #include "identity/factors/proof.h"
 #include "identity/group_mapping.h"
 #include "identity/users.h"
@@ -101,6 +102,7 @@ runtime::Task<Result<Identity>> OidcRefresher::refresh(Identity identity) {
   }
   keep_authentication(before, identity.claims);
   keep_user(before, identity);
+  if (DirectoryApi* directory = provider_.directory()) co_await directory->complete_login(identity);
   if (incomplete) note_incomplete(identity, *incomplete);
   co_return identity;
 }

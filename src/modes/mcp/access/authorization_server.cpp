@@ -29,6 +29,14 @@ OidcConnectorConfig provider_config(const AuthorizationServerConfig& server,
   config.name = connector->name;
   config.id_claim = connector->id_claim;
   config.tenants = connector->tenants;
+  // The connector's credentials go to its own provider alone.
+  if (connector->has_attributes() && identity::oidc::discovery_url(config) == identity::oidc::discovery_url(*connector)) {
+    OidcConnectorConfig whole = *connector;
+    whole.bearer_tokens = config.bearer_tokens;
+    whole.issuer = config.issuer;
+    whole.group_mapping = nullptr;
+    config = std::move(whole);
+  }
   if (connector->bearer_tokens.enabled) config.bearer_tokens.issuers = connector->bearer_tokens.issuers;
   return config;
 }
