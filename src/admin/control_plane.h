@@ -81,6 +81,9 @@ class ControlPlane final : public part::Group {
   // `waiting_for` of the response. Fails as RowStore::write, unless it takes access away.
   runtime::Task<Result<json::object>> write(std::vector<rows::RowPtr> rows, Caller caller, std::string action,
                                             std::string target);
+  // Counts the restores and imports at this node, which may have brought back what was erased.
+  void note_transfer() { ++transfers_; }
+  uint64_t transfers() const { return transfers_; }
   // Records a change that is no row's and has happened already.
   runtime::Task<void> audit(Caller caller, std::string action, std::string target);
 
@@ -122,6 +125,7 @@ class ControlPlane final : public part::Group {
   std::atomic<bool> is_restoring_{false};
   const KnownUsers* users_ = nullptr;
   bool is_restarting_ = false;
+  uint64_t transfers_ = 0;
   PresentRoutes routes_;
   std::function<uint64_t()> requests_;
   std::function<std::string()> members_concern_;

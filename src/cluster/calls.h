@@ -41,6 +41,7 @@ enum class Service : uint8_t {
   all_counts = 17,     // asked: shared_counters.h
   users = 18,          // asked: src/users/user_store.h
   user_reports = 19,   // asked: src/users/user_control.h
+  personal_data = 44,  // asked: src/users/erasure/erasure.h
   configuration = 20,  // told: src/app/status/config_digests.h
   compatibility = 31,  // told: src/app/upgrade/member_levels.h
 };

@@ -52,6 +52,13 @@ LoginLog::Outage LoginLog::outage_of(const std::string& connector) const {
   return found == outages_.end() ? Outage() : found->second;
 }
 
+void LoginLog::forget(const std::function<bool(const Entry&)>& is_erased) {
+  for (std::deque<Entry>& kept : entries_) {
+    const std::scoped_lock lock(mutex_);
+    std::erase_if(kept, is_erased);
+  }
+}
+
 std::vector<LoginLog::Entry> LoginLog::find(const std::function<bool(const Facts&)>& wanted,
                                             size_t limit) const {
   std::vector<Entry> found;

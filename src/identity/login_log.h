@@ -44,6 +44,7 @@ class LoginLog {
   void note(Facts facts, WallTime time, std::string request_id = "");
   // The newest first. `wanted` runs under the lock.
   std::vector<Entry> find(const std::function<bool(const Facts&)>& wanted, size_t limit) const;
+  void forget(const std::function<bool(const Entry&)>& is_erased);  // likewise under the lock
 
   // The logins in a row that a connector has failed through no fault of the users.
   struct Outage {

@@ -98,6 +98,11 @@ std::vector<Event> EventLog::since(WallTime from) const {
   return out;
 }
 
+void EventLog::rewrite(const std::function<std::string(const Event&)>& text_of) {
+  for (auto& [key, text] : events_)
+    if (std::string changed = text_of({key, text}); changed != text && is_event(changed)) text = std::move(changed);
+}
+
 size_t EventLog::bytes() const {
   constexpr size_t kNode = 48 + sizeof(EntryMap::value_type);
   size_t sum = 0;

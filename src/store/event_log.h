@@ -60,6 +60,8 @@ class EventLog {
 
   // Those that happened then or later, in the order of their times.
   std::vector<Event> since(WallTime from) const;
+  // Replaces the texts on this node alone, for an erasure. The keys stay, so no member brings one back.
+  void rewrite(const std::function<std::string(const Event&)>& text_of);
 
   // As replication::Source has it.
   bool walk(replication::SnapshotCursor& cursor, size_t max_bytes, std::vector<replication::StateEntry>& out,

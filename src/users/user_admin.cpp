@@ -64,7 +64,7 @@ runtime::Task<void> UserAdmin::visit(std::string connector, std::string text, Vi
   for (size_t leaf = 0; leaf < rows::kLeafCount; ++leaf) {
     for (const rows::Table::Slot& slot : table.leaf(kUserRecords, static_cast<uint16_t>(leaf))) {
       ++count;
-      if (!may_contain(slot.row->body, text)) continue;
+      if (!may_contain(slot.row->body, text) || parts_.records.markers().has_key(slot.row->id)) continue;
       std::optional<UserRecord> user = decode_user(slot.row->body, false);
       if (user && !parts_.records.is_stray(*user)) offer(std::move(*user));
     }
@@ -83,10 +83,11 @@ runtime::Task<void> UserAdmin::visit(std::string connector, std::string text, Vi
 }
 
 std::optional<UserRecord> UserAdmin::find_by_key(const std::string& key) const {
+  if (parts_.records.markers().has_key(key)) return std::nullopt;
   if (const rows::RowPtr row = parts_.store.table().find(kUserRecords, key).row)
     return decode_user(row->body);
   const std::vector<DisabledUsers::Entry> entries = parts_.disabled.of(key);
-  if (entries.empty()) return std::nullopt;
+  if (entries.empty() || key_of_stand_in(entries.front().status.subject)) return std::nullopt;
   const UserStatus& status = entries.front().status;
   return UserRecord{.connector = status.connector, .subject = status.subject, .username = status.subject};
 }

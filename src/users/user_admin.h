@@ -34,12 +34,17 @@ class UserAdmin final : public UserControl {
 
   runtime::Task<std::vector<UserRecord>> find_named(std::string connector, std::string name) override;
   bool has_record(const UserRecord& user) const override;
+  bool is_erased(std::string_view connector, std::string_view subject) const override {
+    return parts_.records.markers().has_key(user_key(connector, subject));
+  }
   runtime::Task<Result<admin::Confirmation>> set_status(UserStatus status, DisableCause cause) override;
   // A bar on a name reaches sessions by a search, which has missed those that this node made while it had
   // not heard of the bar. To be called when the statuses have changed. are_new: not what it had at its start.
   runtime::Task<void> end_under_late_bars(bool are_new);
 
  private:
+  friend class Erasure;
+
   struct Target {
     UserRecord user;
     bool is_by_name = false;

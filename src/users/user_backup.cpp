@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "base/text.h"
+#include "users/user_kinds.h"
 
 namespace kith::users {
 namespace {
@@ -99,6 +100,12 @@ class UserPart final : public admin::BackupPart {
 
 void add_user_parts(part::BackupParts& out, UserStore& store) {
   const bool is_replicated = !store.clusters().empty();
+  out.push_back(
+      std::make_unique<UserPart>(admin::BackupPart::Traits{.name = "erasures",
+                                                           .stage = admin::BackupPart::Stage::sealed,
+                                                           .may_be_clear = true,
+                                                           .is_replicated = is_replicated},
+                                 store, std::vector{kErasures}));
   out.push_back(std::make_unique<UserPart>(
       admin::BackupPart::Traits{.name = "user_statuses", .is_replicated = is_replicated}, store,
       std::vector{kUserStatuses}));

@@ -72,11 +72,17 @@ identity::FactorStore* UserRecords::factors() const { return factors_; }
 uint64_t UserRecords::revision() const {
   const gateway::Provisioning* provisioning = provisioning_.load();
   return consulted_.load() + store_.table().revision(kUserStatuses) + store_.table().revision(kFactorMarks) +
+         store_.table().revision(kErasures) +
          (provisioning != nullptr ? provisioning->revision() : 0);
 }
 
 DisabledUsers::Bars UserRecords::bars_of(const identity::Identity& user, bool with_names) const {
   DisabledUsers::Bars bars;
+  // An erased subject is refused for good, also after its holder was readmitted.
+  bars.is_disabled =
+      store_.table().count(kErasures) > 0 &&
+      markers_.has_key(
+          key_of_stand_in(user.subject).value_or(user_key(identity::provider_of(user), user.subject)));
   if (store_.table().count(kUserStatuses) == 0) return bars;
   const std::string& connector = identity::provider_of(user);
   const WallTime latest = clock_.wall_now() + kMembersClockError;
@@ -166,7 +172,8 @@ identity::Identity identity_of(const UserRecord& user) {
   add("sub", user.subject);
   add(identity::kIdClaim, user.immutable_id);
   // The subject of a user with an immutable id may be a name of long ago.
-  if (!user.immutable_id.empty() && user.username != user.subject)
+  if (user.immutable_id.empty() ? user.subject.starts_with(user.username + "~")
+                                : user.username != user.subject)
     add(identity::kProviderSubjectClaim, user.username);
   add("username", user.username);
   add("email", user.email);

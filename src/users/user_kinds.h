@@ -10,12 +10,14 @@
 namespace kith::users {
 
 inline constexpr rows::Kind kHashedStatuses{45}, kSealedSubjects{46}, kWithdrawals{47};
+inline constexpr rows::Kind kErasures{48};
 
 // These reach every region as they are, so neither their ids nor their bodies may name a person or a group.
 inline constexpr rows::Kind kKindsOfAllRegions[] = {
     kFactorMarks,     // factor_kinds.h
     kSealedSubjects,  // sealed_subjects.h
     kWithdrawals,     // scim/withdrawals.h
+    kErasures,        // erasure/markers.h
 };
 
 }  // namespace kith::users

@@ -148,9 +148,13 @@ Result<UserRecords::Choice> UserRecords::choose_subject(const Identity& identity
       holder->immutable_id == id || (!are_two_people(holder->immutable_id, id) &&
                                      !link(SubjectLink::reused_name, connector, holder->subject));
   if (is_free) return Choice{holder->immutable_id.empty() ? identity.subject : holder->subject};
-  // It follows from the id, so nodes that have not heard of each other choose the same.
-  const std::string hash = subject_row_id(SubjectLink::immutable_id, connector, id);
-  return Choice{identity.subject + "~" + hex(as_bytes(hash).first(kSuffixBytes)), false, holder->subject};
+  return Choice{later_subject(identity, id), false, holder->subject};
+}
+
+// It follows from the id, so nodes that have not heard of each other choose the same.
+std::string UserRecords::later_subject(const Identity& identity, const std::string& id) {
+  const std::string hash = subject_row_id(SubjectLink::immutable_id, identity.connector, id);
+  return identity.subject + "~" + hex(as_bytes(hash).first(kSuffixBytes));
 }
 
 UserRecords::Standing UserRecords::standing_of(const Identity& entry) const {
@@ -221,6 +225,7 @@ void UserRecords::write(rows::Kind kind, std::string id, std::string body) {
 
 void UserRecords::write_record(const UserRecord& user, bool is_in_directory) {
   std::string key = user_key(user.connector, user.subject);
+  if (markers_.has_key(key)) return;
   const rows::RowPtr former = store_.table().find(kUserRecords, key).row;
   if (former && decode_user(former->body) == user) return;
   write(kUserRecords, std::move(key), encode_user(user));
@@ -282,7 +287,8 @@ Result<void> UserRecords::admit(Identity& identity, Proof proof) {
     return Error(Code::unavailable, "this node has lost who is disabled");
   std::string id = immutable_id_of(identity);
   const std::lock_guard lock(mutex_);
-  KITH_TRY(const Choice choice, choose_subject(identity, id));
+  KITH_TRY(const Choice choice, choose_unerased(identity, id));
+  if (proof != Proof::none && key_of_stand_in(choice.subject)) return identity::disabled_user();
   if (!choice.id.empty()) id = choice.id;
   give_subject(identity, choice.subject);
   gateway::Provisioned verdict = gateway::Provisioned::allowed;

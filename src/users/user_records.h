@@ -9,6 +9,7 @@
 #include "gateway/provisioning.h"
 #include "identity/directory_ids.h"
 #include "users/disabled_users.h"
+#include "users/erasure/markers.h"
 
 namespace kith::users {
 
@@ -54,6 +55,7 @@ class UserRecords final : public admin::KnownUsers, private identity::DirectoryI
   WallTime last_check(const std::string& key) const;
   // A record that a node made for somebody who had one elsewhere already. Its subject is issued no more.
   bool is_stray(const UserRecord& user) const;
+  const PresentMarkers& markers() const { return markers_; }
 
  private:
   struct Choice {
@@ -72,6 +74,9 @@ class UserRecords final : public admin::KnownUsers, private identity::DirectoryI
   std::optional<UserRecord> holder_of_name(const identity::Identity& identity) const;
   std::optional<UserRecord> renamed_to(const identity::Identity& identity) const;
   Result<Choice> choose_subject(const identity::Identity& identity, const std::string& id) const;
+  static std::string later_subject(const identity::Identity& identity, const std::string& id);
+  // erasure/subjects.cpp. For an erased person who is not readmitted, the subject is the stand-in.
+  Result<Choice> choose_unerased(const identity::Identity& identity, const std::string& id) const;
   void keep_choice(const identity::Identity& identity, const std::string& id, const Choice& choice);
   void write(rows::Kind kind, std::string id, std::string body);
   void write_record(const UserRecord& user, bool is_in_directory);
@@ -88,6 +93,7 @@ class UserRecords final : public admin::KnownUsers, private identity::DirectoryI
   UserRecord continued(UserRecord user, const identity::Identity& identity) const;
 
   UserStore& store_;
+  const PresentMarkers markers_{store_.table()};
   const DisabledUsers& disabled_;
   const runtime::Clock& clock_;
   const Log log_;

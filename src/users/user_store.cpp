@@ -18,7 +18,9 @@ std::unique_ptr<storage::RowStore> open_users(const UserStore::Options& options,
   file.file_key = options.key.value_or(crypto::Secret());
   file.pool = options.pool;
   file.is_quiet = true;
-  file.guarding_kinds = storage::bit_of(kUserStatuses);
+  file.guarding_kinds = storage::bit_of(kErasures) | storage::bit_of(kOwnSecrets) |
+                        storage::bit_of(kUserStatuses) | storage::bit_of(kFactors) |
+                        storage::bit_of(kFactorMarks);
   file.marker = options.marker;
   file.kinds = kUserKinds;
   Opened opened =

@@ -62,6 +62,14 @@ class BesideRelease030(Beside, unittest.TestCase):
             first.ask("users", "enable", "erin", "--connector", "people")
             wait_until(lambda: second.can_log_in("erin"), 60, "a login", every=0.2)
 
+    def test_the_release_refuses_an_erased_user_and_is_named(self):
+        cookies = cookies_of(self.old.login("heidi"))
+        wait_until(lambda: self.new.admin.send("GET", "/users/heidi").status == 200, 60, "the record")
+        self.assertEqual(self.new.admin.call("DELETE", "/users/heidi")["waiting_for"], [self.old.name])
+        for node in (self.old, self.new):
+            self.assertEqual((node.who(cookies), node.can_log_in("heidi")), (None, False))
+            self.assertNotIn("heidi", str(node.admin.get("/users")))
+
     def test_a_deactivation_by_scim(self):
         for (first, second), name in zip(self.directions, ("frank", "grace")):
             cookies = cookies_of(second.login(name))

@@ -13,5 +13,6 @@ runtime::Task<ControlReply> reply_of_every_node(ControlPlane& plane, json::objec
 void serve_every_node(RouteTable& table, ControlPlane& plane);
 // GET /v1/logins, from the logs of all nodes (login_routes.cpp).
 void serve_logins(RouteTable& table, ControlPlane& plane, const identity::LoginLog& log);
+json::object describe_login(const identity::LoginLog::Entry& entry);
 
 }  // namespace kith::admin

@@ -22,24 +22,6 @@ std::string_view name_of_outcome(LoginLog::Outcome outcome) {
   return kLoginOutcomes.at(static_cast<size_t>(outcome));
 }
 
-json::object describe_login(const LoginLog::Entry& entry) {
-  const LoginLog::Facts& facts = entry.facts;
-  return {{"time", format_rfc3339(entry.time)},
-          {"outcome", name_of_outcome(facts.outcome)},
-          {"count", entry.count},
-          {"connector", facts.connector},
-          {"subject", config::as_utf8(facts.subject)},
-          {"user", config::as_utf8(facts.user)},
-          {"client_ip", facts.client_ip},
-          {"app", facts.app},
-          {"method", facts.method},
-          {"host", config::as_utf8(facts.host)},
-          {"path", config::as_utf8(facts.path)},
-          {"status", facts.status == 0 ? json::value() : json::value(facts.status)},
-          {"cause", config::as_utf8(facts.cause)},
-          {"request_id", config::as_utf8(entry.request_id)}};
-}
-
 runtime::Task<Report> report_logins(const LoginLog& log, const json::object& query) {
   const std::string_view outcome = find_string(query, "outcome"), connector = find_string(query, "connector");
   const std::string_view subject = find_string(query, "subject"), search = find_string(query, "search");
@@ -97,6 +79,24 @@ runtime::Task<ControlReply> list_logins(ControlPlane& plane, ControlRequest requ
 }
 
 }  // namespace
+
+json::object describe_login(const LoginLog::Entry& entry) {
+  const LoginLog::Facts& facts = entry.facts;
+  return {{"time", format_rfc3339(entry.time)},
+          {"outcome", name_of_outcome(facts.outcome)},
+          {"count", entry.count},
+          {"connector", facts.connector},
+          {"subject", config::as_utf8(facts.subject)},
+          {"user", config::as_utf8(facts.user)},
+          {"client_ip", facts.client_ip},
+          {"app", facts.app},
+          {"method", facts.method},
+          {"host", config::as_utf8(facts.host)},
+          {"path", config::as_utf8(facts.path)},
+          {"status", facts.status == 0 ? json::value() : json::value(facts.status)},
+          {"cause", config::as_utf8(facts.cause)},
+          {"request_id", config::as_utf8(entry.request_id)}};
+}
 
 void serve_logins(RouteTable& table, ControlPlane& plane, const LoginLog& log) {
   plane.on_report("logins", [&log](const json::object& query) { return report_logins(log, query); });

@@ -286,6 +286,7 @@ runtime::Task<Report> Backups::merge_here(std::string part, json::array items) {
     runtime::Task<Result<size_t>> merging = taker->merge(items);
     KITH_CO_TRY(const size_t count, co_await std::move(merging));
     added = std::max(added, count);
+    if (count > 0) plane_.note_transfer();
     runtime::Task<std::vector<std::string>> confirming = taker->confirm();
     const std::vector<std::string> lacking = co_await std::move(confirming);
     waiting_for.insert(waiting_for.end(), lacking.begin(), lacking.end());

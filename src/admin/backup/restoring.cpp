@@ -188,6 +188,7 @@ class Restoring {
     runtime::Task<Result<json::object>> writing =
         plane_.write(std::move(plan.rows), caller_, "backup.restored", std::to_string(count) + " rows");
     KITH_CO_TRY(json::object confirmation, co_await std::move(writing));
+    plane_.note_transfer();
     if (!options_.only) plane_.store().note_restored(rows_);
     if (is_continued) plane_.identity().adopt(origin);
     for (const json::value& node : confirmation["waiting_for"].as_array())

@@ -124,6 +124,7 @@ runtime::Task<ControlReply> carry_out(ControlPlane& plane, std::function<Plan()>
       plane.write(std::move(plan.rows), std::move(caller), action, std::to_string(count) + " rows");
   Result<json::object> confirmation = co_await std::move(writing);
   if (!confirmation) co_return failure_of(confirmation.error());
+  plane.note_transfer();
   ControlReply reply;
   reply.body = std::move(*confirmation);
   reply.body["written"] = count;

@@ -380,6 +380,12 @@ void declare_user_commands(CLI::App& app, const Declare& command, NodeOptions& o
               [&] { return node.change_user("enrollment-link"); });
   CLI::App* enable =
       command(*users, "enable", "Let a disabled user log in again", [&] { return node.change_user("enable"); });
+  CLI::App* erase =
+      command(*users, "erase", "Remove a person's data from all nodes, for good", [&] { return node.erase_user(); });
+  CLI::App* readmit = command(*users, "readmit", "Let an erased person log in again, as a new user",
+                              [&] { return node.readmit_user(); });
+  CLI::App* exporting =
+      command(*users, "export", "Print a person's data as JSON", [&] { return node.export_user(); });
   disable->add_flag("--everything", options.everything,
                     "Also end the person's other accounts, and the keys that they made");
   for (CLI::App* sub : {disable, enable})
@@ -387,11 +393,11 @@ void declare_user_commands(CLI::App& app, const Declare& command, NodeOptions& o
   CLI::App* scim = command(*users, "scim", "Show how provisioning goes", [&] { return node.show_scim(); });
   add_format(*scim, options.format, {"text", "json"});
   add_node_options(*scim, options);
-  for (CLI::App* sub : {show, disable, enable, reset, enroll})
+  for (CLI::App* sub : {show, disable, enable, reset, enroll, erase, readmit, exporting})
     sub->add_option("user", options.user, "The user's id, subject, user name or e-mail address")
         ->required()
         ->check([](const std::string& user) { return std::string(user.empty() ? "is empty" : ""); });
-  for (CLI::App* sub : {list, show, disable, enable, reset, enroll}) {
+  for (CLI::App* sub : {list, show, disable, enable, reset, enroll, erase, readmit, exporting}) {
     sub->add_option("--connector", options.connector, "Select by the user's connector");
     add_format(*sub, options.format, {"text", "json"});
     add_node_options(*sub, options);

@@ -80,6 +80,9 @@ class NodeCommands {
   int list_users();  // cli_users.cpp
   int show_scim();
   int show_user();
+  int erase_user();
+  int readmit_user();
+  int export_user();
   int change_user(const std::string& action);  // disable or enable
   int show_caches();
   int get_from_cache();

@@ -1,4 +1,6 @@
-// `kith users`: list, show, disable, enable and scim (docs/guides/users.md).
+// `kith users` (docs/guides/users.md).
+#include <boost/json/serialize.hpp>
+
 #include "app/cli/cli_node.h"
 #include "app/cli/cli_table.h"
 #include "http/message.h"
@@ -46,6 +48,11 @@ std::string remains_of(const json::object& user) {
                             {"id", "kind", "name", "active", "expires_at"}, "  ");
   }
   return text;
+}
+
+void print_warnings_of(const json::object& body, std::ostream& err) {
+  for (const json::value& warning : list_of(body, "warnings"))
+    if (warning.is_string()) err << "warning: " << printable(warning.get_string(), 400) << '\n';
 }
 
 }  // namespace
@@ -129,13 +136,45 @@ int NodeCommands::change_user(const std::string& action) {
                  << remains_of(*body);
     if (body->contains("url")) shell_.out << find_string(*body, "url") << '\n';
   }
-  for (const json::value& warning : list_of(*body, "warnings"))
-    if (warning.is_string()) shell_.err << "warning: " << printable(warning.get_string(), 400) << '\n';
+  print_warnings_of(*body, shell_.err);
   if (options_.everything && !body->contains("made_keys")) {
     shell_.err << "error: the node is of an earlier release, and has disabled only this account\n";
     return kFailed;
   }
   return confirmed(*body);
+}
+
+int NodeCommands::erase_user() {
+  const auto body = ask("DELETE", user_path(options_, ""));
+  if (!body) return kFailed;
+  if (!print_json(*body)) {
+    shell_.out << "erased: " << cell(*body, "id") << '\n' << remains_of(*body);
+    if (const json::array& backups = list_of(*body, "older_backups"); !backups.empty())
+      shell_.out << "older backups that may have the data:\n"
+                 << table_of_fields(backups, {"BACKUP", "NODE"}, {"name", "node_id"}, "  ");
+    if (const json::array& naming = list_of(*body, "naming_rows"); !naming.empty())
+      shell_.out << "rows in which an administrator has named the user:\n"
+                 << table_of_fields(naming, {"KIND", "ID"}, {"kind", "id"}, "  ");
+  }
+  print_warnings_of(*body, shell_.err);
+  return confirmed(*body);
+}
+
+int NodeCommands::readmit_user() {
+  const auto body = ask("POST", user_path(options_, "/readmit"));
+  if (!body) return kFailed;
+  if (!print_json(*body)) shell_.out << "readmitted: " << cell(*body, "id") << '\n';
+  return confirmed(*body);
+}
+
+int NodeCommands::export_user() {
+  const auto body = ask("GET", user_path(options_, "/export"));
+  if (!body) return kFailed;
+  shell_.out << json::serialize(*body) << '\n';
+  const json::array& missing = list_of(*body, "missing_nodes");
+  if (missing.empty()) return kDone;
+  shell_.err << "warning: the export lacks what only these nodes have: " << joined_texts(missing) << '\n';
+  return kUnconfirmed;
 }
 
 int NodeCommands::show_scim() {

@@ -53,6 +53,7 @@ struct Config {
   admin::ControlPlaneConfig control_plane;
   // storage.sqlite.path or its default, also on a node without rows. The node's other files are PATH.SUFFIX.
   std::string state_path;
+  Duration erase_users_after{};  // users.eraseAfter; zero: never
   admin::ListenerConfig admin;
   gateway::GatewayConfig gateway;
   std::vector<cluster::ClusterConfig> clusters;  // empty unless clusters_enabled; may hold disabled ones

@@ -20,6 +20,7 @@
 #include "platform/keys.h"
 #include "redis/keys.h"
 #include "telemetry/keys.h"
+#include "users/extensions.h"
 #include "users/scim/extension.h"
 
 namespace kith::app {
@@ -239,6 +240,7 @@ struct Tables {
       if (mode.admin != nullptr) extensions.push_back(mode.admin);
     }
     extensions.push_back(&users::scim::extension());
+    extensions.push_back(&users::erasure_extension());
     extensions.push_back(&admin::failover_extension());
     extensions.push_back(&admin::token_extension());
     keys = make_top_keys(modes);

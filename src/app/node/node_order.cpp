@@ -4,6 +4,7 @@
 #include "app/node/node_users.h"
 #include "app/records/identity_part.h"
 #include "runtime/sync.h"
+#include "users/erasure/erasure.h"
 
 namespace kith::app {
 namespace {
@@ -49,6 +50,10 @@ void Node::list_parts() {
   parts_.add(users_.get());
   parts_.add(plane_.get());
   for (part::Part* of_a_mode : mode_parts_.parts()) parts_.add(of_a_mode);
+  parts_
+      .keep(std::make_unique<users::Erasure>(*users_->control, parts_, login_log_, runtime_.control_ports(),
+                                             [this] { return config_.erase_users_after; }))
+      .serve(*control_);
   step([this] { control_->start(); },
        [this] { return control_->stop(runtime_.control().now() + kLeaveTimeout); });
   if (admin_)

@@ -31,6 +31,17 @@ void Activity::note(const std::string& connector, Heard heard) {
   if (known.problems.size() > kMaxProblems) known.problems.pop_back();
 }
 
+void Activity::redact(const part::Persons& erased) {
+  const auto redact_one = [&erased](Heard& heard) {
+    heard.detail = erased.redact(heard.detail, heard.time).value_or(heard.detail);
+  };
+  const std::lock_guard lock(mutex_);
+  for (auto& [name, connector] : connectors_) {
+    if (connector.last) redact_one(*connector.last);
+    for (Heard& heard : connector.problems) redact_one(heard);
+  }
+}
+
 json::object Activity::report() const {
   const std::lock_guard lock(mutex_);
   json::object made;

@@ -6,6 +6,7 @@
 #include <map>
 #include <mutex>
 
+#include "part/persons.h"
 #include "users/scim/protocol.h"
 
 namespace kith::users::scim {
@@ -21,6 +22,7 @@ class Activity {
     std::string detail{};  // "": all went well
   };
   void note(const std::string& connector, Heard heard);
+  void redact(const part::Persons& erased);
   // By connector: `last_request`, and `problems` with the latest first.
   json::object report() const;
 

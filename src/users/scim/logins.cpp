@@ -135,7 +135,11 @@ bool lay_groups(const identity::ConnectorSettings& connector, const Match& match
 
 runtime::Task<Result<void>> settle_statuses(Directory& directory, UserControl& control, Settling settling) {
   Namesakes namesakes = directory.namesakes(settling.connector, settling.user);
-  if (!namesakes.were_disabled) co_return Result<void>();
+  // The bar on an erased leaver's name is lifted for a newcomer, as it would have been before the erasure.
+  const bool was_erased =
+      !namesakes.names.empty() &&
+      control.is_erased(settling.connector, identity::ldap::fold_case(namesakes.names.front()));
+  if (!namesakes.were_disabled && !was_erased) co_return Result<void>();
   const By by = matched_by(*settling.settings);
   const std::vector<std::string>& names = by == By::name ? namesakes.names : namesakes.external_ids;
   const auto is_disabled = [&](const Login& login) {

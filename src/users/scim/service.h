@@ -9,6 +9,7 @@
 #include "gateway/provisioning.h"
 #include "identity/scim_settings.h"
 #include "users/scim/activity.h"
+#include "users/user_rows.h"
 
 namespace kith::users::scim {
 
@@ -19,6 +20,12 @@ class ScimService final : public part::Part, public gateway::Provisioning {
   void start() override;
   runtime::Task<void> stop() override { return scope_.close(); }
   void collect(metrics::Samples& out) const override;
+  // personal_data.cpp
+  runtime::Task<Result<void>> erase(part::PersonsPtr erased) override;
+  runtime::Task<Result<void>> export_data(part::PersonsPtr person, json::object& out) override;
+  // Adds the names and addresses of the user's SCIM users, in lower case. has_left: SCIM has disabled the
+  // user. For any thread.
+  void complete_names(const UserRecord& user, bool has_left, std::set<std::string>& names) const;
 
   uint64_t revision() const override;
   gateway::Provisioned judge(const identity::ConnectorSettings& connector, const identity::Identity& user,

@@ -82,7 +82,7 @@ function Nodes() {
   );
 }
 
-async function download(path: string, fileName: string) {
+export async function download(path: string, fileName: string) {
   const link = document.createElement("a");
   link.href = URL.createObjectURL(await (await send("GET", path)).blob());
   link.download = fileName;

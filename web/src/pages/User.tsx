@@ -12,6 +12,7 @@ import { Link } from "../ui/router";
 import { type Column, PagedTable } from "../ui/Table";
 import { type Factor, FactorsCard } from "./Factors";
 import { LoginTable } from "./Logins";
+import { PersonalData } from "./PersonalData";
 
 export interface User {
   id: string;
@@ -263,6 +264,7 @@ export function UserPage({ id, connector, parts }: { id: string; connector: stri
             )}
           </Confirm>
         )}
+        <PersonalData id={user.id} name={name} />
       </PageHead>
       <Notice>{(enabling.error ?? error)?.message}</Notice>
       <Notice tone="warn">{warnings.map(label).join("\n")}</Notice>

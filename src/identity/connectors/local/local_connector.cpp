@@ -106,7 +106,8 @@ runtime::Task<Result<std::vector<Identity>>> LocalConnector::list_users() {
 
 runtime::Task<Result<std::optional<ClaimMap>>> LocalConnector::recheck(Identity identity) {
   std::optional<ClaimMap> claims;
-  if (const LocalUser* user = find(identity.subject)) {
+  // Whoever has the name of an erased user has another subject.
+  if (const LocalUser* user = find(provider_subject(identity))) {
     claims = identity_of(config_.name, *user).claims;
     add_password_stamp(config_, *user, *claims);
   }

@@ -84,8 +84,9 @@ Result<Identity> OidcBearerVerifier::identify(const AcceptedToken& accepted) con
   map_groups(provider_.config().group_mapping.get(), user.claims);
   // A client's own token has no such claim, and goes by its subject.
   (void)provider_.take_user_id(user);
-  if (provider_.config().scim) note_stated(user, accepted.access.issued);
+  note_stated(user, accepted.access.issued);
   const Result<void> admitted = admit_user(users_, user, Proof::token);
+  if (!provider_.config().scim) user.claims.erase(std::string(kStatedClaim));
   if (admitted) return user;
   return is_disabled_user(admitted.error()) ? disabled_user(Code::unauthenticated) : admitted.error();
 }

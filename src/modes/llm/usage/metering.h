@@ -20,6 +20,9 @@ class Metering final : public part::Part, private metering::QuotaPorts {
   void collect(metrics::Samples& out) const override;
   void add_warnings(metrics::Warnings& out) const override;
   void add_backup_parts(part::BackupParts& out) override;  // in backup_parts.cpp
+  // These two are in personal_usage.cpp.
+  runtime::Task<Result<void>> erase(part::PersonsPtr erased) override;
+  runtime::Task<Result<void>> export_data(part::PersonsPtr person, json::object& out) override;
 
   // After a backup of that time has been merged into the quotas.
   void note_restored(int64_t backup_ms);

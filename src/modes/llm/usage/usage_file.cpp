@@ -1,5 +1,7 @@
 #include "modes/llm/usage/usage_file.h"
 
+#include <sqlite3.h>
+
 #include <array>
 #include <bit>
 #include <span>
@@ -9,6 +11,7 @@
 #include "modes/llm/dialects/json_writer.h"
 #include "modes/llm/prices/biller.h"
 #include "modes/llm/usage/books.h"
+#include "modes/llm/usage/personal_usage.h"
 #include "modes/llm/usage/rollups.h"
 #include "storage/salvage.h"
 #include "storage/sweeps.h"
@@ -406,6 +409,30 @@ Result<bool> UsageFile::roll_up(WallTime now) {
   };
   KITH_TRY_VOID(file_.load(work, now));
   return has_more;
+}
+
+Result<bool> UsageFile::erase(const part::Persons& erased, int64_t& after_id, WallTime now) {
+  const int64_t after = after_id;
+  const auto work = [&](sqlite3* connection) -> Result<void> {
+    KITH_TRY(after_id, end_of_chunk(connection, after, INT64_MAX));
+    if (after_id == after) return erase_sums(connection, erased);
+    KITH_TRY(const std::vector<PersonalCall> calls, find_calls(connection, erased, after, after_id));
+    if (calls.empty()) return {};
+    KITH_TRY_VOID(add_to_sums(connection, -1, calls.front().id - 1, calls.back().id));
+    KITH_TRY_VOID(erase_calls(connection, calls));
+    if (!is_copy_) KITH_TRY_VOID(revise_stretches(connection, calls.front().id - 1, calls.back().id));
+    return add_to_sums(connection, 1, calls.front().id - 1, calls.back().id);
+  };
+  KITH_TRY_VOID(file_.load(work, now));
+  if (after_id != after || !file_.exists()) return after_id != after;
+  // The write-ahead log has the former pages.
+  KITH_TRY(const storage::Database::Connection other,
+           storage::connect_to(file_.path(), SQLITE_OPEN_READWRITE));
+  KITH_TRY_VOID(
+      storage::has_table(other.get(), "requests"));  // a connection opens the log with its first read
+  KITH_TRY(const bool is_empty, storage::empty_log(other.get()));
+  if (!is_empty) return Error(Code::unavailable, "a report is reading the usage database");
+  return false;
 }
 
 Result<bool> UsageFile::reprice(Repricing& job, WallTime now) {

@@ -5,6 +5,7 @@
 #include "modes/llm/prices/biller.h"
 #include "modes/llm/traits/traits.h"
 #include "modes/llm/usage/record.h"
+#include "part/persons.h"
 #include "storage/side_file.h"
 
 namespace kith::modes::llm {
@@ -50,6 +51,8 @@ class UsageFile {
     std::map<std::string, traits::Table> rules{};  // by provider
   };
   Result<bool> reprice(Repricing& job, WallTime now);
+  // Likewise. after_id: 0 at first, and then as the last call has left it.
+  Result<bool> erase(const part::Persons& erased, int64_t& after_id, WallTime now);
 
   const storage::SideFile& file() const { return file_; }
   storage::SideFile& file() { return file_; }

@@ -135,6 +135,17 @@ runtime::Task<UsageStore::Report> UsageStore::read(std::function<Report(const st
   co_return std::move(*report);
 }
 
+runtime::Task<Result<void>> UsageStore::erase(const part::Persons& erased) {
+  co_await flush();
+  int64_t after_id = 0;
+  for (bool has_more = true; has_more && !scope_.stopping();) {
+    runtime::Task<Result<bool>> erasing = on_writer(
+        [this, &erased, &after_id, now = loop_.wall_now()] { return file_.erase(erased, after_id, now); });
+    KITH_CO_TRY(has_more, co_await std::move(erasing));
+  }
+  co_return Result<void>();
+}
+
 runtime::Task<Result<void>> UsageStore::reprice(UsageFile::Repricing& job) {
   if (std::exchange(is_repricing_, true))
     co_return Error(Code::conflict, "prices are being recalculated already");

@@ -33,6 +33,7 @@ class UsageStore {
                              Reading reading = Reading::records);
   // Prices the recorded calls again. One at a time; fails with conflict.
   runtime::Task<Result<void>> reprice(UsageFile::Repricing& job);
+  runtime::Task<Result<void>> erase(const part::Persons& erased);   // which outlives the task
   runtime::Task<Result<bool>> restore(const json::array& records);  // as UsageFile::restore
   // In a transaction on the writer's thread, once all that was recorded has been written.
   runtime::Task<Result<bool>> transact(storage::SideFile::Work work);

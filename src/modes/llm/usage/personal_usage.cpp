@@ -1,0 +1,193 @@
+#include "modes/llm/usage/personal_usage.h"
+
+#include <sqlite3.h>
+
+#include <boost/json/serialize.hpp>
+
+#include "admin/erased_rows.h"
+#include "base/text.h"
+#include "modes/llm/rows/kinds.h"
+#include "modes/llm/usage/metering.h"
+#include "modes/llm/usage/rollups.h"
+
+namespace kith::modes::llm {
+namespace {
+
+constexpr size_t kMaxExportedCallBytes = 300 << 10;  // of a node, so that its answer fits into one call
+
+// user: CONNECTOR:SUBJECT.
+bool is_one_of(const part::Persons& persons, std::string_view user) {
+  const size_t colon = user.find(':');
+  return colon != std::string_view::npos && persons.has(user.substr(0, colon), user.substr(colon + 1));
+}
+
+// A template may have made any segment of the person's own path from a name.
+std::string without_names(const part::Persons& persons, std::string_view connector, std::string_view path,
+                          WallTime time) {
+  std::string kept;
+  for (const std::string_view segment : split(path, '/'))
+    kept.append(persons.has_name(connector, segment, time) ? part::kErasedName : segment).append("/");
+  if (!kept.empty()) kept.pop_back();
+  return kept;
+}
+
+struct MonthOfModel {
+  int64_t requests = 0, input_tokens = 0, output_tokens = 0;
+  double cost = 0;
+};
+
+Result<json::object> export_calls(const std::string& path, const part::Persons& person,
+                                  const std::string& node) {
+  KITH_TRY(const storage::Database::Connection connection, storage::connect_to(path, SQLITE_OPEN_READONLY));
+  KITH_TRY(const std::vector<PersonalCall> found, find_calls(connection.get(), person, 0, INT64_MAX));
+  KITH_TRY(storage::Statement select, storage::Statement::prepare(connection.get(), R"(
+    SELECT model, input_tokens, output_tokens, input_cost + output_cost AS cost, request_id, status, path, key_id,
+      user_path, provider_name, client_ip, user_agent, request_body, response_body FROM requests WHERE id = ?)"));
+  json::array calls, sums;
+  std::map<std::pair<std::string, std::string>, MonthOfModel> months;
+  size_t bytes = 0;
+  for (size_t i = found.size(); i > 0; --i) {
+    select.bind(found[i - 1].id);
+    KITH_TRY(const bool is_there, select.step());
+    if (!is_there) continue;
+    const std::string time = format_rfc3339(from_unix_ms(found[i - 1].id >> kRequestIdShift));
+    json::object call;
+    call["time"] = time;
+    for (int column = 0; column < select.columns(); ++column)
+      call[select.name(column)] = select.value(column);
+    MonthOfModel& month = months[{time.substr(0, 7), std::string(find_string(call, "model"))}];
+    ++month.requests;
+    month.input_tokens += select.number(1);
+    month.output_tokens += select.number(2);
+    month.cost += find_double(call, "cost").value_or(0);
+    if (bytes <= kMaxExportedCallBytes) bytes += json::serialize(call).size();
+    if (bytes <= kMaxExportedCallBytes) calls.push_back(std::move(call));
+  }
+  for (const auto& [key, sum] : months) {
+    sums.push_back(json::object{{"month", key.first},
+                                {"model", key.second},
+                                {"node_id", node},
+                                {"requests", sum.requests},
+                                {"input_tokens", sum.input_tokens},
+                                {"output_tokens", sum.output_tokens},
+                                {"cost", sum.cost}});
+  }
+  return json::object{
+      {"calls", std::move(calls)}, {"sums", std::move(sums)}, {"truncated", bytes > kMaxExportedCallBytes}};
+}
+
+// A disable has deleted the keys, unless selfService was off by then. A batch keeps its row for its bill.
+std::vector<rows::RowPtr> erased_gateway_rows(const state::Rows& all, const part::Persons& erased) {
+  constexpr std::string_view kHolder = "holder ";
+  std::vector<rows::RowPtr> versions;
+  for (const rows::RowPtr& row : all.list(kPersonalKeyKind)) {
+    const json::object fields = state::fields_of(*row);
+    const std::string_view owner = row->id.starts_with(kHolder)
+                                       ? std::string_view(row->id).substr(kHolder.size())
+                                       : find_string(fields, "owner");
+    if (erased.has_key(as_text(unhex(owner).value_or(Bytes()))) ||
+        is_one_of(erased, find_string(fields, "user")))
+      versions.push_back(admin::erased_version(*row, ""));
+  }
+  for (const rows::RowPtr& row : all.list(kObjectKind))
+    if (std::optional<std::string> body = erased.redact(row->body, from_unix_ms(row->created_ms)))
+      versions.push_back(admin::erased_version(*row, std::move(*body)));
+  return versions;
+}
+
+}  // namespace
+
+Result<std::vector<PersonalCall>> find_calls(sqlite3* connection, const part::Persons& persons, int64_t after,
+                                             int64_t last) {
+  const std::string sql = "SELECT id, subject, user_path, tenant, json_extract(" + labels_sql("") +
+                          ", '$.end_user') FROM requests WHERE id > ? AND id <= ? ORDER BY id";
+  KITH_TRY(storage::Statement select, storage::Statement::prepare(connection, sql.c_str()));
+  select.bind(after, last);
+  std::vector<PersonalCall> found;
+  for (;;) {
+    KITH_TRY(const bool has_row, select.step());
+    if (!has_row) return found;
+    const WallTime time = from_unix_ms(select.number(0) >> kRequestIdShift);
+    const std::string user = select.text(1), path = select.text(2);
+    const std::optional<std::string> redacted = persons.redact(path, time);
+    const bool is_own = is_one_of(persons, user);
+    if (!is_own && !redacted && !persons.has_name("", select.text(4), time)) continue;
+    const std::string connector = is_own ? user.substr(0, user.find(':')) : "";
+    found.push_back({select.number(0), redacted ? *redacted : without_names(persons, connector, path, time),
+                     without_names(persons, connector, select.text(3), time)});
+  }
+}
+
+// The labels are in response_id.
+Result<void> erase_calls(sqlite3* connection, std::span<const PersonalCall> calls) {
+  KITH_TRY(storage::Statement update, storage::Statement::prepare(connection, R"(
+    UPDATE requests SET user_path = ?, tenant = ?, subject = '', client_ip = '', user_agent = '', response_id = '',
+      error_message = '', request_body = '', response_body = '' WHERE id = ?)"));
+  for (const PersonalCall& call : calls) {
+    update.bind(call.user_path, call.tenant, call.id);
+    KITH_TRY_VOID(update.step());
+  }
+  return {};
+}
+
+Result<void> erase_sums(sqlite3* connection, const part::Persons& erased) {
+  KITH_TRY_VOID(storage::execute(connection, "DELETE FROM usage_hours WHERE requests <= 0"));
+  KITH_TRY(
+      storage::Statement select,
+      storage::Statement::prepare(connection, "SELECT user_path, max(last_ms) FROM usage_hours GROUP BY 1"));
+  std::vector<std::string> paths;
+  for (;;) {
+    KITH_TRY(const bool has_row, select.step());
+    if (!has_row) break;
+    if (erased.redact(select.text(0), from_unix_ms(select.number(1)))) paths.push_back(select.text(0));
+  }
+  for (const std::string& path : paths)
+    KITH_TRY_VOID(storage::execute_with(connection, "DELETE FROM usage_hours WHERE user_path = ?", path));
+  return storage::execute(connection, "DELETE FROM usage_sums WHERE requests <= 0");
+}
+
+runtime::Task<Result<void>> Metering::erase(part::PersonsPtr erased) {
+  auto finding = admin::search_in_pool<std::vector<rows::RowPtr>>(
+      plane_.ports(), [this, &erased] { return erased_gateway_rows(plane_.store(), *erased); });
+  KITH_CO_TRY(std::vector<rows::RowPtr> versions, co_await std::move(finding));
+  auto writing = admin::write_erased(plane_, std::move(versions));
+  KITH_CO_TRY_VOID(co_await std::move(writing));
+  KITH_CO_TRY_VOID(co_await usage_.erase(*erased));
+  const std::vector<Book> books = copies_.shelf().list();
+  for (const Book& book : books) {
+    int64_t after_id = 0;
+    auto changing =
+        copies_.shelf().change(book.id, [&erased, &after_id, now = plane_.now()](UsageFile& copy) {
+          return copy.erase(*erased, after_id, now);
+        });
+    KITH_CO_TRY_VOID(co_await std::move(changing));
+  }
+  co_return Result<void>();
+}
+
+runtime::Task<Result<void>> Metering::export_data(part::PersonsPtr person, json::object& out) {
+  json::array sums, calls;
+  // This node's own book, and then those of nodes that are gone.
+  std::string book;
+  do {
+    json::object query;
+    if (!book.empty()) query["book"] = book;
+    const auto copy = copies_.shelf().books().find(book);
+    const std::string node = copy != copies_.shelf().books().end() ? copy->second.node_id : plane_.node_id();
+    auto reading =
+        copies_.read(query, [&](const std::string& path) { return export_calls(path, *person, node); });
+    KITH_CO_TRY(const json::object found, co_await std::move(reading));
+    for (const json::value& sum : array_at(found, "sums")) sums.push_back(sum);
+    const bool has_room = json::serialize(calls).size() < kMaxExportedCallBytes;
+    if (has_room) calls.insert(calls.end(), array_at(found, "calls").begin(), array_at(found, "calls").end());
+    if (!has_room || find_bool(found, "truncated").value_or(false))
+      out["truncated"].as_array().emplace_back("llm_calls");
+    runtime::Task<std::string> finding = copies_.next_orphan(book);
+    book = co_await std::move(finding);
+  } while (!book.empty());
+  out["llm_usage"] = std::move(sums);
+  out["llm_calls"] = std::move(calls);
+  co_return Result<void>();
+}
+
+}  // namespace kith::modes::llm

@@ -1,0 +1,24 @@
+// A person's calls in the usage file (docs/guides/erasure.md). An erasure keeps the tokens and the cost of
+// each, so that the sums of teams and models stay right. Every call blocks.
+#pragma once
+
+#include "part/persons.h"
+#include "storage/sqlite.h"
+
+namespace kith::modes::llm {
+
+// With the texts that remain after an erasure.
+struct PersonalCall {
+  int64_t id = 0;
+  std::string user_path, tenant;
+};
+
+// Those with ids above `after` and up to `last`.
+Result<std::vector<PersonalCall>> find_calls(sqlite3* connection, const part::Persons& persons, int64_t after,
+                                             int64_t last);
+// The caller takes the calls out of the sums before, and adds them again afterwards.
+Result<void> erase_calls(sqlite3* connection, std::span<const PersonalCall> calls);
+// After all calls: the sums that have become empty, and those of failed calls whose records have expired.
+Result<void> erase_sums(sqlite3* connection, const part::Persons& erased);
+
+}  // namespace kith::modes::llm

@@ -1,0 +1,268 @@
+// DELETE /v1/users/{id}, the same act after users.eraseAfter, and POST /v1/users/{id}/readmit.
+
+#include <algorithm>
+
+#include "admin/backup/backups.h"
+#include "admin/erased_rows.h"
+#include "base/text.h"
+#include "identity/ldap/names.h"
+#include "users/erasure/erasure.h"
+#include "users/erasure/traces.h"
+#include "users/scim/service.h"
+#include "users/sealed_subjects.h"
+
+namespace kith::users {
+namespace {
+
+using identity::ldap::fold_case;
+
+constexpr size_t kMaxErasedAtOnce = 500;  // by the retention, which goes on in its next round
+
+std::set<std::string> names_in(const UserRecord& user) {
+  return {fold_case(user.subject), fold_case(user.username), fold_case(user.email)};
+}
+
+rows::RowPtr shared_row(rows::Row row) { return std::make_shared<const rows::Row>(std::move(row)); }
+
+// Release 0.3.0 follows a link to the stand-in, and has to refuse that subject too.
+rows::RowPtr bar_on_stand_in(const Marker& marker) {
+  const UserStatus status{
+      .connector = marker.connectors.front(), .subject = stand_in_for(marker.key), .is_disabled = true};
+  std::string id = status_id(user_key(status.connector, status.subject), DisableCause::administrator);
+  return shared_row(rows::next_version(nullptr, kUserStatuses, std::move(id), rows::State::live,
+                                       encode_status(status), marker.time));
+}
+
+}  // namespace
+
+// A name that another user of the connector has by now is left out, since its traces may be theirs.
+runtime::Task<Result<Marker>> Erasure::make_marker(const UserRecord& user, std::string hash_key) {
+  Marker marker;
+  marker.key = user_key(user.connector, user.subject);
+  marker.connectors = parts_.ways_to(user.connector);
+  std::erase(marker.connectors, user.connector);
+  marker.connectors.insert(marker.connectors.begin(), user.connector);
+  std::set<std::string> names = names_in(user);
+  if (const scim::ScimService* scim = parts_.plane != nullptr ? scim::service_of(*parts_.plane) : nullptr) {
+    const bool has_left = parts_.disabled.has(marker.key, DisableCause::provisioning);
+    auto completing = admin::search_in_pool<bool>(ports_, [&] {
+      scim->complete_names(user, has_left, names);
+      return true;
+    });
+    KITH_CO_TRY_VOID(co_await std::move(completing));
+  }
+  names.erase("");
+  for (const std::string& name : names) {
+    auto finding = users_.find_named(user.connector, name);
+    const std::vector<UserRecord> namesakes = co_await std::move(finding);
+    const auto is_another = [&](const UserRecord& one) {
+      return one.subject != user.subject && users_.has_record(one);
+    };
+    if (std::ranges::none_of(namesakes, is_another)) marker.hashes.push_back(hash_of_name(hash_key, name));
+  }
+  if (!user.immutable_id.empty()) marker.hashes.push_back(hash_of_id(hash_key, user.immutable_id));
+  std::ranges::sort(marker.hashes);
+  marker.id_attribute = user.immutable_id.substr(0, user.immutable_id.find('='));
+  marker.time = parts_.loop.wall_now();
+  co_return marker;
+}
+
+runtime::Task<Result<void>> Erasure::mark(const UserAdmin::Target& target, const admin::Caller& caller) {
+  const UserRecord& user = target.user;
+  const std::string key = user_key(user.connector, user.subject), id = hex(as_bytes(key));
+  UserStatus status{user.connector, user.subject, true, target.is_by_name, caller.name};
+  admin::Confirmation unheeded;  // the members are asked afterwards
+  // Whom the directory has dropped, the directory may bring back.
+  if (user.is_gone || !parts_.disabled.of(key).empty()) {
+    auto ending = users_.end_holdings(std::move(status), unheeded);
+    KITH_CO_TRY_VOID(co_await std::move(ending));
+  } else {
+    auto disabling = users_.set_status(std::move(status), DisableCause::administrator);
+    KITH_CO_TRY_VOID(co_await std::move(disabling));
+  }
+  std::vector<rows::RowPtr> versions;
+  std::vector<std::string> hash_keys = parts_.records.markers().get()->hash_keys();
+  if (hash_keys.empty()) {
+    std::array<uint8_t, 32> random{};
+    ports_.entropy.fill(random);
+    hash_keys.push_back(hex(random));
+    versions.push_back(shared_row(hash_key_row(random, parts_.loop.wall_now())));
+  }
+  auto making = make_marker(user, hash_keys.front());
+  KITH_CO_TRY(const Marker marker, co_await std::move(making));
+  if (parts_.records.markers().has_key(key)) co_return Result<void>();  // a member was quicker
+  versions.push_back(shared_row(first_version(kErasures, key, encode_marker(marker), marker.time)));
+  if (!user.immutable_id.empty()) versions.push_back(bar_on_stand_in(marker));
+  // It holds in memory and at the members if the disk refuses, and the sweep reports that.
+  auto writing = write(std::move(versions), caller.name, "user.erased", id, unheeded);
+  (void)co_await std::move(writing);
+  parts_.log.info("user erased", {{"id", id}, {"actor", caller.name}});
+  if (parts_.plane != nullptr) {
+    runtime::Task<void> auditing = parts_.plane->audit(caller, "user.erased", id);
+    co_await std::move(auditing);
+  }
+  co_return Result<void>();
+}
+
+// Another region, or a node that was away, may know names that the erasing node did not.
+runtime::Task<Result<void>> Erasure::complete_markers() {
+  const rows::Table& table = parts_.store.table();
+  const std::shared_ptr<const Markers> erased = parts_.records.markers().get();
+  if (erased->hash_keys().empty()) co_return Result<void>();
+  for (const auto& entry : erased->by_key()) {
+    const rows::RowPtr held = table.find(kUserRecords, entry.first).row;
+    const std::optional<UserRecord> user = held ? decode_user(held->body, false) : std::nullopt;
+    if (!user || key_of_stand_in(user->subject)) continue;
+    erase_sealed_subject(parts_.store, *user, parts_.loop.wall_now());
+    auto making = make_marker(*user, erased->hash_keys().front());
+    KITH_CO_TRY(const Marker known_here, co_await std::move(making));
+    Marker whole = entry.second;
+    whole.hashes.clear();
+    std::ranges::set_union(entry.second.hashes, known_here.hashes, std::back_inserter(whole.hashes));
+    if (whole.id_attribute.empty()) whole.id_attribute = known_here.id_attribute;
+    if (whole.hashes != entry.second.hashes)
+      parts_.store.write_soon(
+          *admin::erased_version(*table.find(kErasures, entry.first).row, encode_marker(whole)));
+  }
+  co_return Result<void>();
+}
+
+// Nothing brings a person back, so a node waits while it may have missed an `enable` or doubts its clock.
+runtime::Task<void> Erasure::apply_retention() {
+  const auto is_whole = [](cluster::Cluster* cluster) { return cluster->former_members().absent().empty(); };
+  if (node_.readiness().health != part::Health::up || parts_.store.is_degraded() || parts_.store.loss() ||
+      (parts_.store.redis() != nullptr && !parts_.store.redis()->failure().empty()) ||
+      !std::ranges::all_of(clusters_, is_whole))
+    co_return;
+  const WallTime before =
+      parts_.loop.wall_now() - std::chrono::duration_cast<std::chrono::milliseconds>(retention_());
+  const auto is_due = [&](const UserRecord& user) {
+    const std::string key = user_key(user.connector, user.subject);
+    // A user who is gone by this region's record may be at work in another.
+    const rows::RowPtr gone = user.is_gone && parts_.store.border() == nullptr
+                                  ? parts_.store.table().find(kUserRecords, key).row
+                                  : nullptr;
+    const auto is_old = [before](const DisabledUsers::Entry& entry) { return entry.since < before; };
+    return !parts_.records.markers().has_key(key) &&
+           ((gone && gone->updated() < before) || std::ranges::any_of(parts_.disabled.of(key), is_old));
+  };
+  std::vector<UserAdmin::Target> due;
+  runtime::Task<void> visiting = users_.visit("", "", [&](UserRecord user) {
+    if (due.size() < kMaxErasedAtOnce && is_due(user)) due.push_back({std::move(user)});
+  });
+  co_await std::move(visiting);
+  admin::Caller caller;
+  caller.name = "users.eraseAfter";
+  for (const UserAdmin::Target& target : due) {
+    if (scope_.stopping() || !is_due(target.user)) continue;
+    const Result<void> marked = co_await mark(target, caller);
+    if (!marked) parts_.log.warn("a user was not erased", {{"error", marked.error().message()}});
+  }
+}
+
+std::optional<Marker> Erasure::marker_of(const admin::ControlRequest& request) const {
+  const std::shared_ptr<const Markers> erased = parts_.records.markers().get();
+  const auto by_id = erased->by_key().find(parse_user_id(request.argument).value_or(""));
+  if (by_id != erased->by_key().end()) return by_id->second;
+  const Marker* named = erased->find_named(request.get("connector"), request.argument, WallTime());
+  return named != nullptr ? std::optional(*named) : std::nullopt;
+}
+
+runtime::Task<void> Erasure::add_remains(const Marker& marker, json::object& body) {
+  json::array backups, naming;
+  if (admin::ControlPlane* plane = parts_.plane) {
+    const std::vector<std::string> hash_keys = parts_.records.markers().get()->hash_keys();
+    auto listing = admin::search_in_pool<json::array>(ports_, [&] {
+      for (const std::string& hash_key : hash_keys)
+        for (json::value& row : rows_that_name(*plane, Markers(marker, hash_key)))
+          if (std::ranges::count(naming, row) == 0) naming.push_back(std::move(row));
+      return plane->backups().folder().list();
+    });
+    const Result<json::array> listed = co_await std::move(listing);
+    for (const json::value& one : listed.value_or(json::array())) {
+      if (find_string(one.as_object(), "created_at") > format_rfc3339(marker.time)) continue;
+      json::object& backup = backups.emplace_back(json::object()).get_object();
+      backup["name"] = find_string(one.as_object(), "name");
+      backup["node_id"] = plane->node_id();
+    }
+  }
+  body["older_backups"] = std::move(backups);
+  body["naming_rows"] = std::move(naming);
+}
+
+// For somebody who is erased already it sweeps and reports once more.
+runtime::Task<admin::ControlReply> Erasure::erase_user(admin::ControlRequest request) {
+  if (!parts_.store.is_ready()) co_return admin::control_failure(503, "this node has yet to get the users");
+  auto finding = users_.find_target(request.argument, std::string(request.get("connector")), false);
+  const Result<UserAdmin::Target> target = co_await std::move(finding);
+  if (!target && target.error().code() != Code::not_found) co_return admin::failure_of(target.error());
+  json::array accounts, warnings;
+  if (target) {
+    const UserRecord& user = target->user;
+    if (parts_.store.border() != nullptr && !users_.has_record(user) &&
+        !users_.provisioned_.knows(user).value_or(false))
+      co_return admin::control_failure(
+          409, "this region has no record of the user: erase them where they have logged in");
+    const std::vector<UserRecord> others = co_await users_.find_other_accounts(target->user);
+    for (const UserRecord& other : others) accounts.push_back(users_.view_of(other));
+    if (const size_t keys = users_.keys_made_by(target->user).size(); keys > 0)
+      warnings.emplace_back("keys that this person made and that still work: " + std::to_string(keys));
+    const Result<void> marked = co_await mark(*target, request.caller);
+    if (!marked) co_return admin::control_failure(503, "nothing was erased: " + marked.error().message());
+    request.argument = hex(as_bytes(user_key(target->user.connector, target->user.subject)));
+  }
+  const std::optional<Marker> marker = marker_of(request);
+  if (!marker) co_return admin::control_failure(404, "there is no user " + printable(request.argument));
+
+  const Result<void> swept = co_await await_sweep();
+  json::object question;
+  question["op"] = "erase";
+  question["id"] = hex(as_bytes(marker->key));
+  auto asking = ask_members(question);
+  const Asked asked = co_await std::move(asking);
+  admin::ControlReply reply;
+  reply.body["id"] = question["id"];
+  reply.body["status"] = "erased";
+  reply.body["other_accounts"] = std::move(accounts);
+  co_await add_remains(*marker, reply.body);
+  asked.add_lists_to(reply.body);
+  const admin::Confirmation confirmation{asked.silent, swept.has_value()};
+  confirmation.add_to(reply.body);
+  if (!swept) warnings.emplace_back(swept.error().message());
+  if (!parts_.unreached.empty()) warnings.emplace_back(parts_.unreached + ": repeat this on each of them");
+  if (parts_.store.redis() != nullptr)
+    warnings.emplace_back(
+        "nodes that share only Redis erase by themselves: repeat this on each to see its backups");
+  reply.body["warnings"] = std::move(warnings);
+  co_return reply;
+}
+
+runtime::Task<admin::ControlReply> Erasure::readmit(admin::ControlRequest request) {
+  const std::optional<Marker> marker = marker_of(request);
+  if (!marker) co_return admin::control_failure(404, "nobody was erased under this name or id");
+  const std::string stand_in = stand_in_for(marker->key), id = hex(as_bytes(marker->key));
+  const std::string alias = user_key(marker->connectors.front(), stand_in);
+  std::vector<rows::RowPtr> versions;
+  for (const rows::RowPtr& row : parts_.store.table().all(kUserStatuses)) {
+    const bool is_theirs = row->id.starts_with(marker->key) || row->id.starts_with(alias) ||
+                           row->body.find(stand_in) != std::string::npos;
+    std::optional<UserStatus> status = is_theirs ? decode_status(row->body) : std::nullopt;
+    if (!status || !std::exchange(status->is_disabled, false)) continue;
+    versions.push_back(shared_row(rows::next_version(row.get(), row->kind, row->id, row->state,
+                                                     encode_status(*status), parts_.loop.wall_now())));
+  }
+  admin::Confirmation confirmation;
+  auto writing = write(std::move(versions), request.caller.name, "user.readmitted", id, confirmation);
+  (void)co_await std::move(writing);  // the confirmation says it
+  if (parts_.plane != nullptr) {
+    runtime::Task<void> auditing = parts_.plane->audit(request.caller, "user.readmitted", id);
+    co_await std::move(auditing);
+  }
+  admin::ControlReply reply;
+  reply.body["id"] = id;
+  reply.body["status"] = "readmitted";
+  confirmation.add_to(reply.body);
+  co_return reply;
+}
+
+}  // namespace kith::users

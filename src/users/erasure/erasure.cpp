@@ -1,0 +1,272 @@
+#include "users/erasure/erasure.h"
+
+#include <boost/json/serialize.hpp>
+
+#include "admin/erased_rows.h"
+#include "storage/sweeps.h"
+#include "users/border.h"
+#include "users/erasure/traces.h"
+#include "users/extensions.h"
+
+namespace kith::users {
+namespace {
+
+constexpr Duration kLookForErasuresEvery = 500ms;
+constexpr Duration kSweepAgainAfter = 1min;  // for requests that were under way, and what a member hands over
+constexpr Duration kSweepEvery = 24h, kRetrySweepAfter = 10s;
+constexpr Duration kSweepPatience = 10s;  // of a caller; the sweep goes on
+constexpr Duration kApplyRetentionEvery = 1h;
+constexpr size_t kMaxAnswerBytes = 4 << 20;
+constexpr metrics::WarningKind kErasureIncomplete{
+    "erasure_incomplete", metrics::Severity::warning,
+    "Make room on the disk, or make it writable. The node tries again by itself."};
+
+constexpr const char* kErasureOperations = R"(
+paths:
+  /users/{id}:
+    delete:
+      operationId: eraseUser
+      summary: Removes a person's data from all nodes for good, and names what still has some.
+      x-role: admin
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - {name: connector, in: query, schema: {type: string}}
+      responses:
+        "200": {description: OK, content: {application/json: {schema: {type: object}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /users/{id}/export:
+    get:
+      operationId: exportUser
+      summary: The data that all nodes hold of a person.
+      x-role: admin
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - {name: connector, in: query, schema: {type: string}}
+      responses:
+        "200": {description: OK, content: {application/json: {schema: {type: object}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /users/{id}/readmit:
+    post:
+      operationId: readmitUser
+      summary: Lets a person whose data was removed log in again, as a new user.
+      x-role: admin
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - {name: connector, in: query, schema: {type: string}}
+      responses:
+        "200": {description: OK, content: {application/json: {schema: {type: object}}}}
+        default: {$ref: "#/components/responses/Error"}
+)";
+
+// A node without members has only its file to tell it that its clock has jumped ahead.
+runtime::Task<bool> believes_clock(storage::RowStore& file, WallTime now, Duration since_last) {
+  bool is_believed = true;  // without a file
+  runtime::Task<Result<void>> asking = file.with_audit([&](sqlite3* connection) -> Result<void> {
+    const char* newest = "SELECT coalesce(max(time_ms), strftime('%s') * 1000) FROM audit_log";
+    KITH_TRY(is_believed, storage::may_sweep(connection, newest, now, since_last));
+    return {};
+  });
+  const Result<void> asked = co_await std::move(asking);
+  co_return asked.has_value() && is_believed;
+}
+
+}  // namespace
+
+const admin::Extension& erasure_extension() {
+  static const admin::Extension kExtension{.openapi = {kErasureOperations}};
+  return kExtension;
+}
+
+Erasure::Erasure(UserAdmin& users, part::Part& node, identity::LoginLog& logins, runtime::Ports& ports,
+                 std::function<Duration()> retention)
+    : users_(users),
+      parts_(users.parts_),
+      node_(node),
+      logins_(logins),
+      ports_(ports),
+      retention_(std::move(retention)) {
+  if (Border* border = parts_.store.border()) clusters_.push_back(&border->cluster());
+  for (cluster::Cluster* cluster : clusters_)
+    cluster->calls().answer(cluster::Service::personal_data,
+                            [this](NodeId, Bytes question) { return answer(std::move(question)); });
+}
+
+// The usual audit entry would have the name that was typed.
+void Erasure::serve(admin::RouteTable& table) {
+  table.on("DELETE /v1/users/", std::bind_front(&Erasure::erase_user, this), {.audits_itself = true});
+  table.on("POST /v1/users/{id}/readmit", std::bind_front(&Erasure::readmit, this), {.audits_itself = true});
+  table.on("GET /v1/users/{id}/export", std::bind_front(&Erasure::export_user, this));
+}
+
+void Erasure::start() { scope_.spawn(watch()); }
+
+runtime::Task<void> Erasure::leave(MonoTime /*deadline*/) { return scope_.close(); }
+
+void Erasure::add_warnings(metrics::Warnings& out) const {
+  if (!outcome_)
+    out.push_back(
+        {kErasureIncomplete, "This node may still have data of erased users: " + outcome_.error().message()});
+}
+
+size_t Erasure::member_count() const {
+  size_t count = 0;
+  for (cluster::Cluster* cluster : clusters_) count += cluster->replication().present().size();
+  return count;
+}
+
+runtime::Task<void> Erasure::watch() {
+  runtime::Loop& loop = parts_.loop;
+  const std::stop_token stop = scope_.stop_token();
+  const rows::Table& table = parts_.store.table();
+  uint64_t swept = 0;
+  size_t members = 0;
+  MonoTime due = kNever, retained = loop.now();
+  while (true) {
+    if (wanted_ == done_ || !parts_.store.is_ready())
+      (void)co_await is_wanted_.wait_until(loop, loop.now() + kLookForErasuresEvery, stop);
+    if (stop.stop_requested()) co_return;
+    if (!parts_.store.is_ready()) continue;
+    if (const Duration kept = retention_();
+        kept > Duration::zero() && loop.now() >= retained + std::min(kept, kApplyRetentionEvery)) {
+      const Duration since_last = loop.now() - std::exchange(retained, loop.now());
+      const bool is_believed = co_await believes_clock(parts_.store.rows(), loop.wall_now(), since_last);
+      if (is_believed) co_await apply_retention();
+    }
+    if (table.count(kErasures) == 0 && wanted_ == done_) continue;
+    if (const size_t present = member_count(); std::exchange(members, present) < present)
+      due = std::min(due, loop.now() + kSweepAgainAfter);
+    const uint64_t revision =
+        table.revision(kErasures) + (parts_.plane != nullptr ? parts_.plane->transfers() : 0);
+    const bool has_news = std::exchange(swept, revision) != revision || wanted_ != done_;
+    if (!has_news && loop.now() < due) continue;
+    const uint64_t wanted = wanted_;
+    outcome_ = co_await sweep();
+    done_ = wanted;
+    is_done_.notify_all();
+    const Duration pause = has_news ? kSweepAgainAfter : kSweepEvery;
+    due = loop.now() + (outcome_ ? pause : kRetrySweepAfter);
+  }
+}
+
+// A step that fails holds up no other. The audit logs come last, since that empties the write-ahead logs.
+runtime::Task<Result<void>> Erasure::sweep() {
+  using Versions = std::vector<rows::RowPtr>;
+  KITH_CO_TRY_VOID(co_await complete_markers());
+  const std::shared_ptr<const Markers> erased = parts_.records.markers().get();
+  logins_.forget([&erased](const identity::LoginLog::Entry& entry) { return is_of(entry, *erased); });
+  std::set<cluster::Cluster*> with_events(clusters_.begin(), clusters_.end());
+  if (parts_.plane != nullptr && parts_.plane->cluster() != nullptr)
+    with_events.insert(parts_.plane->cluster());
+  for (cluster::Cluster* cluster : with_events)
+    cluster->tables().events().rewrite(
+        [&erased](const store::Event& event) { return redacted_event(event, *erased); });
+  Versions of_makers;
+  auto finding = admin::search_in_pool<Versions>(ports_, [&] {
+    if (parts_.plane != nullptr) of_makers = erased_makers(*parts_.plane, *erased);
+    return erased_user_rows(parts_.store.table(), *erased);
+  });
+  KITH_CO_TRY(Versions of_users, co_await std::move(finding));
+  const std::function<bool(storage::AuditEntry&)> redact = [erased](storage::AuditEntry& entry) {
+    return redact_entry(entry, *erased);
+  };
+  admin::Confirmation unheeded;  // each member sweeps for itself
+  std::vector<runtime::Task<Result<void>>> steps;
+  if (!of_users.empty()) steps.push_back(write(std::move(of_users), "users", "rows.erased", "", unheeded));
+  if (parts_.plane != nullptr) steps.push_back(admin::write_erased(*parts_.plane, std::move(of_makers)));
+  steps.push_back(node_.erase(erased));
+  steps.push_back(parts_.store.rows().rewrite_audit(redact));
+  if (parts_.plane != nullptr) steps.push_back(parts_.plane->store().rewrite_audit(redact));
+  Result<void> outcome;
+  for (runtime::Task<Result<void>>& step : steps) {
+    Result<void> done = co_await std::move(step);
+    if (!done) outcome = std::move(done);
+  }
+  co_return outcome;
+}
+
+runtime::Task<Result<void>> Erasure::await_sweep() {
+  const uint64_t wanted = ++wanted_;
+  is_wanted_.notify_all();
+  const MonoTime deadline = parts_.loop.now() + kSweepPatience;
+  const std::stop_token stop = scope_.stop_token();
+  while (done_ < wanted) {
+    const bool was_woken = co_await is_done_.wait_until(parts_.loop, deadline, stop);
+    if (!was_woken) co_return Error(Code::timeout, "this node is still erasing");
+  }
+  co_return outcome_;
+}
+
+runtime::Task<Result<void>> Erasure::write(std::vector<rows::RowPtr> versions, std::string actor,
+                                           std::string action, std::string target,
+                                           admin::Confirmation& confirmation) {
+  storage::AuditEntry entry =
+      parts_.store.rows().audit_entry(std::move(actor), "", std::move(action), std::move(target));
+  runtime::Task<void> writing = parts_.store.write(std::move(versions), std::move(entry), confirmation);
+  co_await std::move(writing);
+  if (!confirmation.is_at_level) co_return Error(Code::io, "the users cannot be saved");
+  co_return Result<void>();
+}
+
+// ---------------------------------------------------------------- between members
+
+runtime::Task<Result<Bytes>> Erasure::answer(Bytes question) {
+  KITH_CO_TRY(const json::value parsed, parse_json(as_text(question)));
+  if (!parsed.is_object()) co_return Error(Code::protocol, "the question is no JSON object", Side::peer);
+  const json::object& asked = parsed.get_object();
+  json::object made;
+  if (find_string(asked, "op") == "export") {
+    auto exporting = export_here(asked);
+    KITH_CO_TRY(made, co_await std::move(exporting));
+    co_return to_bytes(json::serialize(made));
+  }
+  const std::shared_ptr<const Markers> erased = parts_.records.markers().get();
+  const auto marker = erased->by_key().find(parse_user_id(find_string(asked, "id")).value_or(""));
+  if (marker == erased->by_key().end()) co_return Error(Code::unavailable, "the marker has not arrived");
+  KITH_CO_TRY_VOID(co_await await_sweep());
+  co_await add_remains(marker->second, made);
+  co_return to_bytes(json::serialize(made));
+}
+
+runtime::Task<Erasure::Asked> Erasure::ask_members(json::object question) {
+  Asked asked;
+  std::set<NodeId> seen;
+  runtime::Scope askers;
+  for (cluster::Cluster* cluster : clusters_) {
+    for (const auto& absent : cluster->former_members().absent()) asked.silent.insert(absent.member.name);
+    for (const membership::Member& member : cluster->membership().members())
+      if (!member.self && seen.insert(member.record.id).second)
+        askers.spawn(ask(*cluster, member.record, to_bytes(json::serialize(question)), asked));
+  }
+  co_await askers.close();
+  co_return asked;
+}
+
+runtime::Task<void> Erasure::ask(cluster::Cluster& cluster, membership::NodeRecord member, Bytes question,
+                                 Asked& asked) {
+  runtime::Task<Result<Bytes>> asking = cluster.calls().ask(
+      member.id, cluster::Service::personal_data, std::move(question), parts_.loop.now() + kSweepPatience);
+  const Result<Bytes> response = co_await std::move(asking);
+  Result<json::value> parsed = response ? parse_json(as_text(*response), {.max_bytes = kMaxAnswerBytes})
+                                        : Result<json::value>(response.error());
+  if (parsed && parsed->is_object()) {
+    asked.answers.push_back(std::move(parsed->get_object()));
+  } else {
+    asked.silent.insert(member.name);
+  }
+}
+
+void Erasure::Asked::add_lists_to(json::object& body) const {
+  for (const json::object& answer : answers) {
+    for (const auto& member : answer) {
+      if (!member.value().is_array()) continue;
+      json::value& place = body[member.key()];
+      json::array& list = place.is_array() ? place.get_array() : place.emplace_array();
+      std::set<std::string> seen;
+      for (const json::value& item : list) seen.insert(json::serialize(item));
+      for (const json::value& item : member.value().get_array())
+        if (!seen.contains(json::serialize(item))) list.push_back(item);
+    }
+  }
+}
+
+}  // namespace kith::users

@@ -1,0 +1,70 @@
+// Erases people and exports their data (docs/decisions/0097-erasure.md). On the control loop.
+//
+// Problem: a person's data lies in many stores on many nodes, and some nodes are away or restored later.
+// Idea: an erasure only writes a marker. Each node sweeps its own stores by all markers, whenever something
+// may have brought data back. erasure.cpp has the sweep, erasing.cpp the act, and exporting.cpp the export.
+#pragma once
+
+#include "identity/login_log.h"
+#include "users/user_admin.h"
+
+namespace kith::users {
+
+class Erasure final : public part::Part {
+ public:
+  // Before the clusters start. node: all parts, with this one. All outlive it. retention: users.eraseAfter as
+  // it is now; zero: for ever.
+  Erasure(UserAdmin& users, part::Part& node, identity::LoginLog& logins, runtime::Ports& ports,
+          std::function<Duration()> retention);
+  void serve(admin::RouteTable& table);
+
+  void start() override;
+  void add_warnings(metrics::Warnings& out) const override;
+  runtime::Task<void> leave(MonoTime deadline) override;
+
+ private:
+  struct Asked {
+    std::vector<json::object> answers;
+    std::set<std::string> silent;  // names of nodes, absent ones too
+
+    void add_lists_to(json::object& body) const;  // an item that several nodes have counts once
+  };
+
+  // References outlive the tasks.
+  runtime::Task<void> watch();
+  size_t member_count() const;
+  runtime::Task<Result<void>> sweep();
+  runtime::Task<Result<void>> await_sweep();  // one that begins after this call
+  runtime::Task<Result<void>> write(std::vector<rows::RowPtr> versions, std::string actor, std::string action,
+                                    std::string target, admin::Confirmation& confirmation);
+  runtime::Task<Result<Bytes>> answer(Bytes question);
+  runtime::Task<Asked> ask_members(json::object question);
+  runtime::Task<void> ask(cluster::Cluster& cluster, membership::NodeRecord member, Bytes question,
+                          Asked& asked);
+
+  runtime::Task<Result<Marker>> make_marker(const UserRecord& user, std::string hash_key);
+  runtime::Task<Result<void>> mark(const UserAdmin::Target& target, const admin::Caller& caller);
+  runtime::Task<Result<void>> complete_markers();
+  runtime::Task<void> apply_retention();
+  std::optional<Marker> marker_of(const admin::ControlRequest& request) const;
+  runtime::Task<admin::ControlReply> erase_user(admin::ControlRequest request);
+  runtime::Task<void> add_remains(const Marker& marker, json::object& body);
+  runtime::Task<admin::ControlReply> readmit(admin::ControlRequest request);
+
+  runtime::Task<Result<json::object>> export_here(json::object question);
+  runtime::Task<admin::ControlReply> export_user(admin::ControlRequest request);
+
+  UserAdmin& users_;
+  const UserAdmin::Parts& parts_;
+  std::vector<cluster::Cluster*> clusters_ = parts_.store.clusters();  // and that of all regions
+  part::Part& node_;
+  identity::LoginLog& logins_;
+  runtime::Ports& ports_;
+  const std::function<Duration()> retention_;
+  uint64_t wanted_ = 0, done_ = 0;  // sweeps
+  Result<void> outcome_;            // of the last one
+  runtime::Event is_wanted_, is_done_;
+  runtime::Scope scope_;
+};
+
+}  // namespace kith::users

@@ -1,0 +1,115 @@
+// GET /v1/users/{id}/export. It finds a person's data as an erasure does, by a marker that is never stored.
+
+#include "admin/api/every_node.h"
+#include "base/text.h"
+#include "config/typing.h"
+#include "users/erasure/erasure.h"
+#include "users/erasure/traces.h"
+
+namespace kith::users {
+namespace {
+
+constexpr size_t kAuditPage = 1000;
+constexpr size_t kMaxExportedEntries = 500;  // of each log and node, so that an answer fits into one call
+
+// Another actor's name and address are that person's data.
+json::object exported_change(const storage::AuditEntry& entry, bool is_own) {
+  json::object change{{"id", entry.id},
+                      {"time", format_rfc3339(from_unix_ms(entry.time_ms))},
+                      {"action", entry.action},
+                      {"target", config::as_utf8(entry.target)},
+                      {"by_this_user", is_own}};
+  if (is_own) change["client_ip"] = entry.client_ip;
+  return change;
+}
+
+runtime::Task<Result<json::array>> export_changes(storage::RowStore& store, const Markers& person) {
+  json::array changes;
+  storage::AuditQuery query;
+  query.limit = kAuditPage;
+  while (changes.size() <= kMaxExportedEntries) {
+    auto reading = store.read_audit(query);
+    KITH_CO_TRY(const std::vector<storage::AuditEntry> entries, co_await std::move(reading));
+    for (const storage::AuditEntry& entry : entries) {
+      storage::AuditEntry redacted = entry;
+      if (redact_entry(redacted, person) || person.has_key(parse_user_id(entry.target).value_or("")))
+        changes.push_back(exported_change(entry, redacted.actor != entry.actor));
+    }
+    if (entries.size() < kAuditPage) break;
+    query.before = entries.back().id;
+  }
+  co_return changes;
+}
+
+void add_latest(json::object& out, std::string_view name, json::array entries) {
+  if (entries.size() > kMaxExportedEntries) {
+    entries.resize(kMaxExportedEntries);
+    out["truncated"].as_array().emplace_back(name);
+  }
+  out[name] = std::move(entries);
+}
+
+}  // namespace
+
+runtime::Task<Result<json::object>> Erasure::export_here(json::object question) {
+  std::optional<Marker> marker =
+      decode_marker(parse_user_id(find_string(question, "id")).value_or(""), find_string(question, "marker"));
+  const std::string hash_key(find_string(question, "key"));
+  if (!marker || hash_key.empty()) co_return Error(Code::protocol, "the question names nobody", Side::peer);
+  const auto person = std::make_shared<const Markers>(std::move(*marker), hash_key);
+  json::object out;
+  out["truncated"].emplace_array();
+  json::array logins;
+  for (const auto& entry : logins_.find([](const auto&) { return true; }, 3 * identity::LoginLog::kKept))
+    if (is_of(entry, *person)) logins.push_back(admin::describe_login(entry));
+  add_latest(out, "logins", std::move(logins));
+  if (parts_.plane != nullptr) {
+    KITH_CO_TRY(json::array changes, co_await export_changes(parts_.plane->store(), *person));
+    add_latest(out, "changes", std::move(changes));
+  }
+  auto exporting = node_.export_data(person, out);
+  KITH_CO_TRY_VOID(co_await std::move(exporting));
+  co_return out;
+}
+
+runtime::Task<admin::ControlReply> Erasure::export_user(admin::ControlRequest request) {
+  auto finding = users_.find_target(request.argument, std::string(request.get("connector")), false);
+  const Result<UserAdmin::Target> target = co_await std::move(finding);
+  if (!target) co_return admin::failure_of(target.error());
+  auto showing = users_.show(request);
+  admin::ControlReply shown = co_await std::move(showing);
+  if (shown.status != 200) co_return shown;
+  shown.body.erase("other_accounts");  // they may be other people's
+  shown.body.erase("missing_nodes");
+
+  std::array<uint8_t, 32> random{};
+  ports_.entropy.fill(random);
+  auto making = make_marker(target->user, hex(random));
+  const Result<Marker> marker = co_await std::move(making);
+  if (!marker) co_return admin::control_failure(503, marker.error().message());
+  const std::string id = hex(as_bytes(marker->key));
+  json::object question;
+  question["op"] = "export";
+  question["id"] = id;
+  question["marker"] = encode_marker(*marker);
+  question["key"] = hex(random);
+  auto exporting = export_here(question);
+  Result<json::object> own = co_await std::move(exporting);
+  if (!own) co_return admin::control_failure(503, own.error().message());
+  auto asking = ask_members(std::move(question));
+  Asked asked = co_await std::move(asking);
+  asked.answers.insert(asked.answers.begin(), std::move(*own));
+
+  admin::ControlReply reply;
+  reply.body["exported_at"] = format_rfc3339(marker->time);
+  reply.body["user"] = std::move(shown.body);
+  asked.add_lists_to(reply.body);
+  reply.body["missing_nodes"] = json::array(asked.silent.begin(), asked.silent.end());
+  if (parts_.plane != nullptr) {
+    runtime::Task<void> auditing = parts_.plane->audit(request.caller, "user.exported", id);
+    co_await std::move(auditing);
+  }
+  co_return reply;
+}
+
+}  // namespace kith::users

@@ -1,0 +1,80 @@
+// What remains of an erased person (docs/formats/users.md): a marker under the user's key, with keyed hashes
+// of their names. The hashes' key is a row beside the markers, so no rotation of a secret touches it.
+#pragma once
+
+#include <map>
+#include <mutex>
+
+#include "part/persons.h"
+#include "rows/table.h"
+#include "users/user_kinds.h"
+
+namespace kith::users {
+
+// The subject in an erased user's record, links and statuses, which release 0.3.0 needs as live rows.
+std::string stand_in_for(std::string_view key);
+std::optional<std::string> key_of_stand_in(std::string_view subject);
+
+struct Marker {
+  std::string key;
+  std::vector<std::string> connectors;  // the user's own first
+  std::vector<std::string> hashes{};    // of names, addresses and the immutable id
+  std::string id_attribute{};           // "": the subject was that id
+  WallTime time{};
+};
+std::string encode_marker(const Marker& marker);
+std::optional<Marker> decode_marker(std::string key, std::string_view body);
+
+rows::Row hash_key_row(ByteView random, WallTime now);
+std::string hash_of_name(std::string_view hash_key, std::string_view name);
+std::string hash_of_id(std::string_view hash_key, std::string_view immutable_id);
+
+class Markers final : public part::Persons {
+ public:
+  explicit Markers(const rows::Table& table);
+  Markers(Marker one, std::string hash_key);
+  Markers(const Markers&) = delete;
+
+  const std::map<std::string, Marker, std::less<>>& by_key() const { return by_key_; }
+  // Nodes that did not hear of each other have made one each.
+  const std::vector<std::string>& hash_keys() const { return hash_keys_; }
+
+  const Marker* find(std::string_view connector, std::string_view subject) const;  // also by a stand-in
+  // connector: "" = any. Of several, the one that was erased last.
+  const Marker* find_named(std::string_view connector, std::string_view name, WallTime written) const;
+  const Marker* find_by_id(std::string_view connector, std::string_view immutable_id) const;
+
+  bool has(std::string_view connector, std::string_view subject) const override;
+  bool has_key(std::string_view bytes) const override;
+  bool has_name(std::string_view connector, std::string_view name, WallTime written) const override;
+  std::optional<std::string> redact(std::string_view text, WallTime written) const override;  // redaction.cpp
+
+ private:
+  using Hash = std::string (*)(std::string_view hash_key, std::string_view text);
+  void add(Marker marker);
+  const Marker* find_hashed(Hash hash, std::string_view connector, std::string_view text) const;
+
+  std::map<std::string, Marker, std::less<>> by_key_;
+  std::multimap<std::string, const Marker*> by_hash_;
+  std::map<std::string, std::vector<std::string>, std::less<>> own_connectors_;  // by any way to them
+  std::vector<std::string> hash_keys_;
+};
+
+// From any thread.
+class PresentMarkers {
+ public:
+  explicit PresentMarkers(const rows::Table& table) : table_(table) {}  // which outlives this
+
+  std::shared_ptr<const Markers> get() const;
+  bool has_key(std::string_view key) const {
+    return table_.count(kErasures) > 0 && table_.find(kErasures, key).row;
+  }
+
+ private:
+  const rows::Table& table_;
+  mutable std::mutex mutex_;
+  mutable uint64_t revision_ = 0;
+  mutable std::shared_ptr<const Markers> markers_;
+};
+
+}  // namespace kith::users

@@ -1,0 +1,36 @@
+// The part of UserRecords that keeps an erased subject from being issued again, and its holder out.
+
+#include "base/text.h"
+#include "users/user_records.h"
+
+namespace kith::users {
+
+Result<UserRecords::Choice> UserRecords::choose_unerased(const identity::Identity& identity,
+                                                         const std::string& id) const {
+  if (store_.table().count(kErasures) == 0) return choose_subject(identity, id);
+  const std::shared_ptr<const Markers> erased = markers_.get();
+  const std::string& connector = identity.connector;
+  // A readmission brings back no token from before the erasure.
+  const WallTime issued =
+      identity.claims.contains(identity::kStatedClaim) ? stated_at(identity) : WallTime::max();
+  const auto is_barred = [this, issued](const Marker* marker) {
+    return marker != nullptr && (issued < marker->time || !disabled_.of(marker->key).empty());
+  };
+  const Marker* own = erased->find_by_id(connector, id);
+  if (const rows::RowPtr former = link(SubjectLink::former_id, connector, id); former && own == nullptr)
+    own = erased->find(connector, former->body);
+  if (is_barred(own)) return Choice{stand_in_for(own->key), true};
+
+  KITH_TRY(Choice choice, choose_subject(identity, id));
+  const std::string_view attribute = std::string_view(id).substr(0, id.find('='));
+  while (const Marker* holder = erased->find(connector, choice.subject)) {
+    const std::string stand_in = stand_in_for(holder->key);
+    // Only another id of the same attribute shows that this is somebody else.
+    if (is_barred(holder) && (id.empty() || !iequals(attribute, holder->id_attribute)))
+      return Choice{stand_in, true};
+    choice = Choice{later_subject(identity, id + stand_in), false, stand_in};
+  }
+  return choice;
+}
+
+}  // namespace kith::users

@@ -1,0 +1,198 @@
+#include "users/erasure/traces.h"
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <limits>
+#include <set>
+
+#include "admin/access/makers.h"
+#include "admin/erased_rows.h"
+
+namespace kith::users {
+namespace {
+
+using admin::erased_version;
+using RowList = std::vector<rows::RowPtr>;
+
+constexpr uint8_t kFirstPersonalKind = 49, kLastPersonalKind = 59;
+constexpr size_t kMaxNamingRows = 100;
+
+// Its generation wins over any record that a backup or an absent node has. Its id tells release 0.3.0 that a
+// newcomer of that name is somebody else.
+rows::RowPtr record_in_place_of(const Marker& marker) {
+  UserRecord user{
+      .connector = marker.connectors.front(), .subject = stand_in_for(marker.key), .is_gone = true};
+  if (!marker.id_attribute.empty()) user.immutable_id = (marker.id_attribute + "=").append(part::kErasedName);
+  rows::Row row = first_version(kUserRecords, marker.key, encode_user(user), marker.time);
+  row.generation = std::numeric_limits<uint32_t>::max();
+  return std::make_shared<const rows::Row>(std::move(row));
+}
+
+void erase_records(const rows::Table& table, const Markers& erased, RowList& out) {
+  for (const auto& [key, marker] : erased.by_key()) {
+    const rows::RowPtr held = table.find(kUserRecords, key).row;
+    if (!held || held->body.find(stand_in_for(key)) != std::string::npos) continue;
+    const rows::RowPtr nameless = record_in_place_of(marker);
+    out.push_back(rows::wins(*nameless, *held) ? nameless : erased_version(*held, nameless->body));
+  }
+}
+
+// A status goes on barring, since its id is all that a login looks for.
+void erase_statuses(const rows::Table& table, const Markers& erased, RowList& out) {
+  for (const rows::RowPtr& row : table.all(kUserStatuses)) {
+    std::optional<UserStatus> status = decode_status(row->body);
+    if (!status) continue;
+    const Marker* marker = erased.find(status->connector, status->subject);
+    if (marker == nullptr && status->is_by_name)
+      marker = erased.find_named(status->connector, status->subject, row->updated());
+    const std::string before = encode_status(*status);
+    if (marker != nullptr) {
+      status->subject = stand_in_for(marker->key);
+      status->reason.clear();
+    }
+    status->actor = erased.redact(status->actor, row->updated()).value_or(status->actor);
+    if (std::string after = encode_status(*status); after != before)
+      out.push_back(erased_version(*row, std::move(after)));
+  }
+}
+
+// A link does not say which connector it is of. So it stays while another connector has a user of that
+// subject.
+void erase_links(const rows::Table& table, const Markers& erased, RowList& out) {
+  std::set<std::string> connectors;
+  for (const auto& [key, marker] : erased.by_key()) connectors.insert(marker.connectors.front());
+  std::multimap<std::string, std::pair<rows::RowPtr, const Marker*>> found;  // by subject
+  for (const rows::RowPtr& row : table.all(kUserSubjects)) {
+    if (key_of_stand_in(row->body)) continue;
+    for (const std::string& connector : connectors) {
+      const Marker* marker = erased.find(connector, row->body);
+      if (marker == nullptr) continue;
+      found.emplace(row->body, std::pair(row, marker));
+      if (row->id != subject_row_id(SubjectLink::reused_name, connector, row->body)) continue;
+      // The name's later holder is let in by this link, which is looked up by the subject in the status.
+      const std::string stand_in = stand_in_for(marker->key);
+      std::string id = subject_row_id(SubjectLink::reused_name, connector, stand_in);
+      if (!table.find(kUserSubjects, id).row)
+        out.push_back(std::make_shared<const rows::Row>(
+            first_version(kUserSubjects, std::move(id), stand_in, marker->time)));
+    }
+  }
+  if (found.empty()) return;
+  for (const rows::RowPtr& row : table.all(kUserRecords)) {
+    const std::optional<UserRecord> user =
+        erased.has_key(row->id) ? std::nullopt : decode_user(row->body, false);
+    if (user) found.erase(user->subject);
+  }
+  for (const auto& [subject, link] : found)
+    out.push_back(erased_version(*link.first, stand_in_for(link.second->key)));
+}
+
+// Of a target such as "ann lee connector=corp reason=left": what stands before the next parameter.
+std::string_view before_parameters(std::string_view text) {
+  const size_t sign = text.find('=', text.find(' '));
+  return sign == std::string_view::npos ? text : text.substr(0, text.rfind(' ', sign));
+}
+
+std::string_view parameter_in(std::string_view target, std::string_view name_and_sign) {
+  const size_t at = target.find(name_and_sign);
+  if (at == std::string_view::npos || (at > 0 && target[at - 1] != ' ')) return "";
+  return before_parameters(target.substr(at + name_and_sign.size()));
+}
+
+// The whole target goes, since a reason is free text about the person.
+std::optional<std::string> redact_target(const storage::AuditEntry& entry, const Markers& erased) {
+  const std::string_view target = entry.target, id = target.substr(0, 2 * kUserKeyBytes);
+  if (erased.has_key(parse_user_id(id).value_or(""))) return std::string(id);
+  const bool names_user = entry.action.find("users/{id}") != std::string::npos;
+  const std::string_view name = names_user ? before_parameters(target) : parameter_in(target, "user=");
+  const WallTime written = from_unix_ms(entry.time_ms);
+  if (const Marker* marker = erased.find_named(parameter_in(target, "connector="), name, written))
+    return hex(as_bytes(marker->key));
+  return erased.redact(target, written);
+}
+
+}  // namespace
+
+RowList erased_user_rows(const rows::Table& table, const Markers& erased) {
+  RowList out;
+  erase_links(table, erased, out);
+  erase_records(table, erased, out);
+  erase_statuses(table, erased, out);
+  for (uint8_t kind = kFirstPersonalKind; kind <= kLastPersonalKind; ++kind) {
+    for (const rows::RowPtr& row : table.all(rows::Kind{kind}))
+      if (row->state != rows::State::deleted && erased.has_key(row->id))
+        out.push_back(erased_version(*row, ""));
+  }
+  return out;
+}
+
+RowList erased_makers(const admin::ControlPlane& plane, const Markers& erased) {
+  RowList out;
+  for (const admin::RowKind* kind : plane.kinds().all()) {
+    if (!kind->makes_ids()) continue;
+    for (const rows::RowPtr& row : plane.store().list(kind->kind)) {
+      if (row->body.find("\"created_by\"") == std::string::npos) continue;
+      json::object fields = state::fields_of(*row);
+      const auto person = row->kind == admin::kTokenKind ? admin::person_of_token(fields) : std::nullopt;
+      if (person && erased.has(person->provider, person->subject)) {
+        out.push_back(erased_version(*row, ""));
+      } else if (const auto maker =
+                     erased.redact(find_string(fields, "created_by"), from_unix_ms(row->created_ms))) {
+        fields["created_by"] = *maker;
+        out.push_back(erased_version(*row, admin::stored_text(fields)));
+      }
+    }
+  }
+  return out;
+}
+
+json::array rows_that_name(const admin::ControlPlane& plane, const Markers& persons) {
+  json::array found;
+  for (const admin::RowKind* kind : plane.kinds().all()) {
+    for (const rows::RowPtr& row : plane.store().list(kind->kind)) {
+      if (found.size() < kMaxNamingRows &&
+          (persons.redact(row->id, WallTime()) || persons.redact(row->body, WallTime())))
+        found.push_back(json::object{{"kind", kind->name}, {"id", row->id}});
+    }
+  }
+  return found;
+}
+
+bool redact_entry(storage::AuditEntry& entry, const Markers& erased) {
+  const std::optional<std::string> actor = erased.redact(entry.actor, from_unix_ms(entry.time_ms));
+  std::string target = redact_target(entry, erased).value_or(entry.target);
+  const std::optional<std::string> changes = erased.redact(entry.changes, from_unix_ms(entry.time_ms));
+  if (!actor && !changes && target == entry.target) return false;
+  if (changes) entry.changes = *changes;
+  entry.target = std::move(target);
+  if (actor) {
+    entry.actor = *actor;
+    entry.client_ip.clear();
+  }
+  return true;
+}
+
+std::string redacted_event(const store::Event& event, const Markers& erased) {
+  Result<json::value> parsed = parse_json(event.text);
+  if (!parsed || !parsed->is_object()) return event.text;
+  json::object& fields = parsed->get_object();
+  const auto text = [&fields](std::string_view name) { return std::string(find_string(fields, name)); };
+  storage::AuditEntry entry{"", unix_ms(event.time()), text("actor"), "", text("action"), text("target")};
+  // A revocation by name leaves an event also for each connector at which it found nobody.
+  const std::string connector = find_int(fields, "sessions") == 0 ? "" : text("connector");
+  const bool is_theirs = erased.has(text("connector"), text("subject")) ||
+                         erased.find_named(connector, text("subject"), event.time()) != nullptr;
+  if (!redact_entry(entry, erased) && !is_theirs) return event.text;
+  if (fields.contains("actor")) fields["actor"] = entry.actor;
+  if (fields.contains("target")) fields["target"] = entry.target;
+  if (is_theirs) fields["subject"] = part::kErasedName;
+  return json::serialize(fields);
+}
+
+bool is_of(const identity::LoginLog::Entry& entry, const Markers& persons) {
+  const identity::LoginLog::Facts& facts = entry.facts;
+  if (!facts.subject.empty()) return persons.has(facts.connector, facts.subject);
+  return persons.has_name(facts.connector, facts.user, entry.time) || persons.redact(facts.user, entry.time);
+}
+
+}  // namespace kith::users

@@ -1,0 +1,23 @@
+// Finds people in the users' table, the control plane's rows and the audit log. The versions that take the
+// place of what is found are the same on every node, so nodes that erase at once agree.
+#pragma once
+
+#include "admin/control_plane.h"
+#include "identity/login_log.h"
+#include "store/event_log.h"
+#include "users/erasure/markers.h"
+
+namespace kith::users {
+
+// Records, statuses, links, and the rows of further kinds whose ids begin with a user's key.
+std::vector<rows::RowPtr> erased_user_rows(const rows::Table& table, const Markers& erased);
+// Admin tokens, and who has made a key.
+std::vector<rows::RowPtr> erased_makers(const admin::ControlPlane& plane, const Markers& erased);
+// The rows in which an administrator has named them, such as a budget on their path: `kind` and `id` of each.
+json::array rows_that_name(const admin::ControlPlane& plane, const Markers& persons);
+
+bool redact_entry(storage::AuditEntry& entry, const Markers& erased);  // true: it has changed
+std::string redacted_event(const store::Event& event, const Markers& erased);
+bool is_of(const identity::LoginLog::Entry& entry, const Markers& persons);
+
+}  // namespace kith::users
