@@ -20,6 +20,7 @@
 #include "gateway/login_notes.h"
 #include "gateway/logout/logout.h"
 #include "gateway/mode.h"
+#include "gateway/password_pages.h"
 #include "gateway/policy/access.h"
 #include "gateway/policy/factor_demand.h"
 #include "gateway/policy/rate_limits.h"
@@ -282,6 +283,9 @@ runtime::Task<void> Gateway::run_phases(RequestContext& context, ListenerKind li
     if (!answer && !is_passed_logout) answer = endpoint_phase(context);
     if (!answer && refresh_phase_->is_due(context)) co_await refresh_phase_->run(context);
     if (!answer && !user_checks_->recognize(context)) co_await user_checks_->run(context, Patience::request);
+  }
+  if (!answer && context.request().target.path == kPasswordPath) {
+    if (auto* pages = services_.stores.service<PasswordPages>()) answer = pages->serve_page(context, services_);
   }
   if (!answer && !interceptors_.empty()) answer = intercept_phase(context);
   if (!answer && !is_passed_logout && bearer_phase_->applies(context) && !bearer_phase_->recognize(context))

@@ -8,5 +8,6 @@ struct Extension;
 namespace kith::users {
 
 const admin::Extension& erasure_extension();
+const admin::Extension& own_users_extension();
 
 }  // namespace kith::users

@@ -31,6 +31,7 @@ class UserAdmin final : public UserControl {
   };
   explicit UserAdmin(Parts parts);  // before the clusters start
   void serve(admin::RouteTable& table, admin::UserSessions sessions);
+  const Parts& parts() const { return parts_; }
 
   runtime::Task<std::vector<UserRecord>> find_named(std::string connector, std::string name) override;
   bool has_record(const UserRecord& user) const override;

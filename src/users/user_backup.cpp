@@ -106,6 +106,12 @@ void add_user_parts(part::BackupParts& out, UserStore& store) {
                                                            .may_be_clear = true,
                                                            .is_replicated = is_replicated},
                                  store, std::vector{kErasures}));
+  out.push_back(
+      std::make_unique<UserPart>(admin::BackupPart::Traits{.name = "own_users",
+                                                           .stage = admin::BackupPart::Stage::sealed,
+                                                           .may_be_clear = true,
+                                                           .is_replicated = is_replicated},
+                                 store, std::vector{kOwnUsers, kOwnSecrets}));
   out.push_back(std::make_unique<UserPart>(
       admin::BackupPart::Traits{.name = "user_statuses", .is_replicated = is_replicated}, store,
       std::vector{kUserStatuses}));

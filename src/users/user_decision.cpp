@@ -72,7 +72,7 @@ identity::FactorStore* UserRecords::factors() const { return factors_; }
 uint64_t UserRecords::revision() const {
   const gateway::Provisioning* provisioning = provisioning_.load();
   return consulted_.load() + store_.table().revision(kUserStatuses) + store_.table().revision(kFactorMarks) +
-         store_.table().revision(kErasures) +
+         store_.table().revision(kErasures) + store_.table().revision(kOwnUsers) +
          (provisioning != nullptr ? provisioning->revision() : 0);
 }
 

@@ -9,6 +9,7 @@
 #include "gateway/policy/claim_paths.h"
 #include "identity/group_mapping.h"
 #include "identity/ldap/names.h"
+#include "identity/own_users.h"
 #include "identity/user_names.h"
 #include "users/factor_rows.h"
 
@@ -290,7 +291,7 @@ Result<void> UserRecords::admit(Identity& identity, Proof proof) {
   KITH_TRY(const Choice choice, choose_unerased(identity, id));
   if (proof != Proof::none && key_of_stand_in(choice.subject)) return identity::disabled_user();
   if (!choice.id.empty()) id = choice.id;
-  give_subject(identity, choice.subject);
+  if (!is_own_user(identity)) give_subject(identity, choice.subject);
   gateway::Provisioned verdict = gateway::Provisioned::allowed;
   if (proof != Proof::none)
     verdict = is_disabled(identity) ? gateway::Provisioned::disabled : provisioned(identity, proof);

@@ -209,6 +209,11 @@ class Crossing:
         self.admin.call("POST", "/users/disabled/enable")
         self.assertEqual(working(), set())
 
+    def test_an_administrator_erases_the_user_and_readmits_them(self):
+        working = self.cross("forgotten", lambda: self.admin.call("DELETE", "/users/forgotten"))
+        self.admin.call("POST", "/users/forgotten/readmit")
+        self.assertEqual(working(), set())
+
     def test_scim_deactivates_the_user_and_activates_them_again(self):
         user = self.provision("inactive")
         working = self.cross("inactive", lambda: self.patch(user, op="replace", path="active", value=False))
@@ -231,7 +236,7 @@ class Crossing:
 
 class AtADirectory(Crossing, recheck.Directory):
     kinds = [kind for kind in KINDS if kind != "bearer_token"]
-    names = "stayer disabled inactive deleted removed orphan leaver mover robbed careful".split()
+    names = "stayer disabled forgotten inactive deleted removed orphan leaver mover robbed careful".split()
 
     @classmethod
     def prepare(cls):
@@ -285,7 +290,7 @@ class WithLocalUsers(Crossing, recheck.Scene):
 
     @classmethod
     def prepare(cls):
-        names = "disabled inactive deleted removed orphan robbed".split()
+        names = "disabled forgotten inactive deleted removed orphan robbed cached".split()
         template = {**oidc.users()[0], "claims": {"groups": ["staff"]}}
         cls.users = {name: {**template, "username": name} for name in names}
 
@@ -293,12 +298,41 @@ class WithLocalUsers(Crossing, recheck.Scene):
     def connector(cls):
         return {"type": "local", "enabled": True, "users": list(cls.users.values())}
 
+    def test_a_cached_password_binds_no_erased_user(self):
+        person = recheck.Person(self, "cached")
+        person.open_bind()
+        self.admin.call("DELETE", "/users/cached")
+        self.assertEqual(person.directory.bind(user_dn("cached"), self.password), 49)
+
     def test_the_hash_is_replaced(self):
         def replace():
             self.users["robbed"]["passwordHash"] = password_hash("another password")
             recheck.reload(self)
 
         self.cross("robbed", replace)
+
+
+class WithOwnUsers(Crossing, recheck.Scene):
+    kinds = AtADirectory.kinds
+
+    @classmethod
+    def prepare(cls):
+        pass
+
+    @classmethod
+    def connector(cls):
+        return {"type": "local", "enabled": True, "ownUsers": {"origin": cls.provider.issuer}}
+
+    def cross(self, name, lose, spared=()):
+        user = {"username": name, "groups": ["staff"], "password_hash": password_hash(self.password)}
+        self.admin.call("POST", "/own-users", user)
+        return super().cross(name, lose, spared)
+
+    def test_the_password_is_reset(self):
+        self.cross("robbed", lambda: self.admin.call("POST", "/own-users/robbed/reset"))
+
+    def test_an_administrator_removes_the_user_from_the_group(self):
+        self.cross("mover", lambda: self.admin.call("PUT", "/own-users/mover", {"groups": []}), WITHOUT_GROUP)
 
 
 class WithoutChecks(recheck.Directory):

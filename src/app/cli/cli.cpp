@@ -386,6 +386,26 @@ void declare_user_commands(CLI::App& app, const Declare& command, NodeOptions& o
                               [&] { return node.readmit_user(); });
   CLI::App* exporting =
       command(*users, "export", "Print a person's data as JSON", [&] { return node.export_user(); });
+  CLI::App* invite = command(*users, "invite", "Create a user, and print the link that sets their password",
+                             [&] { return node.change_own_user("invite"); });
+  CLI::App* edit = command(*users, "edit", "Change an invited user", [&] { return node.change_own_user("edit"); });
+  CLI::App* reset_password =
+      command(*users, "reset-password", "End an invited user's password and logins, and print a new link",
+              [&] { return node.change_own_user("reset"); });
+  const auto add_field = [&options](CLI::App* sub, const char* flag, const char* field, const char* help) {
+    sub->add_option_function<std::string>(
+        flag, [&options, field](const std::string& value) { options.own_user[field] = value; }, help);
+  };
+  invite->add_option("user", options.user, "The name with which the user logs in")->required();
+  for (CLI::App* sub : {invite, edit}) {
+    add_field(sub, "--name", "name", "The full name");
+    add_field(sub, "--email", "email", "The e-mail address");
+    add_field(sub, "--groups", "groups", "All groups of the user, with commas between them");
+  }
+  add_field(invite, "--password-hash", "password_hash", "A hash of scrypt, bcrypt or Argon2, in place of a link");
+  add_field(edit, "--username", "username", "A new name to log in with");
+  for (CLI::App* sub : {edit, reset_password})
+    sub->add_option("user", options.user, "The user's id, subject or user name")->required();
   disable->add_flag("--everything", options.everything,
                     "Also end the person's other accounts, and the keys that they made");
   for (CLI::App* sub : {disable, enable})
@@ -397,7 +417,8 @@ void declare_user_commands(CLI::App& app, const Declare& command, NodeOptions& o
     sub->add_option("user", options.user, "The user's id, subject, user name or e-mail address")
         ->required()
         ->check([](const std::string& user) { return std::string(user.empty() ? "is empty" : ""); });
-  for (CLI::App* sub : {list, show, disable, enable, reset, enroll, erase, readmit, exporting}) {
+  for (CLI::App* sub : {list, show, disable, enable, reset, enroll, erase, readmit, exporting, invite, edit,
+                        reset_password}) {
     sub->add_option("--connector", options.connector, "Select by the user's connector");
     add_format(*sub, options.format, {"text", "json"});
     add_node_options(*sub, options);
@@ -677,6 +698,8 @@ void declare_first_steps(CLI::App& app, const Declare& command, Options& all, Co
   init->add_option("--hosts", all.init.hosts, "The names or addresses of several machines, with commas")
       ->delimiter(',')
       ->allow_extra_args(false);
+  init->add_option("--own-users", all.init.own_users,
+                   "Log in invited users, with no other provider, at an origin such as http://localhost:8080");
   init->add_flag("--force", all.init.force, "Replace existing configurations (secrets are always kept)");
 }
 

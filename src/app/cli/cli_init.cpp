@@ -11,6 +11,7 @@
 #include "app/configuration/keys.h"
 #include "base/text.h"
 #include "crypto/secret.h"
+#include "http/message.h"
 
 namespace kith::app {
 namespace {
@@ -92,6 +93,22 @@ constexpr std::string_view kInitExample = R"yaml(
 #         authorization: { allowAll: true }
 )yaml";
 
+constexpr std::string_view kInitOwnUsers = R"yaml(
+# `kith users invite NAME` adds a user. The groups admin, operator and viewer have those roles in the dashboard.
+connectors:
+  - name: staff
+    type: local
+    enabled: true
+    ownUsers: { origin: "@ORIGIN@" }
+
+account:                           # the users' own page
+  host: "@HOST@"
+  authentication: { idps: [staff] }
+
+# To put an application behind the login, remove the comment signs below and fill in your values.
+#
+)yaml";
+
 struct FirstFile {
   std::string path, text;
 };
@@ -99,6 +116,21 @@ struct FirstFile {
 void fill_mark(std::string& text, std::string_view mark, const std::string& value) {
   for (size_t at = text.find(mark); at != std::string::npos; at = text.find(mark, at + value.size()))
     text.replace(at, mark.size(), value);
+}
+
+// Takes the place of the example's connector.
+void add_own_users(std::string& text, const http::Url& origin) {
+  std::string app(kInitExample.substr(kInitExample.find("# apps:")));
+  fill_mark(app, "corp.sub", "staff.username");
+  fill_mark(app, "[corp]", "[staff]");
+  fill_mark(text, kInitExample, std::string(kInitOwnUsers) + app);
+  fill_mark(text, "@ADMIN@", "@ADMIN@\n  connector: staff\n  roleClaim: groups");
+  fill_mark(text, "@ORIGIN@", origin.origin());
+  fill_mark(text, "@HOST@", origin.host);
+  if (origin.scheme == "https") return;
+  if (text.find("\nsession:\n") == std::string::npos) text += "\nsession:\n";
+  fill_mark(text, "\nsession:\n",
+            "\nsession:\n  cookie: { disableSecure: true }  # only while there is no TLS\n");
 }
 
 // As multiaddrs.
@@ -132,6 +164,7 @@ std::string first_config(const InitOptions& options, const std::vector<std::stri
   if (is_spread || index >= 0) text += kInitCluster;
   for (const gateway::ModeType& mode : mode_types()) text += mode.first_config;
   text += kInitExample;
+  if (const Result<http::Url> origin = http::parse_url(options.own_users)) add_own_users(text, *origin);
 
   std::string seed_lines;
   bool has_ipv6 = false;
@@ -216,6 +249,11 @@ int write_first_config(Shell& shell, const InitOptions& options) {
     shell.err << "kith: " << seeds.error().message() << '\n';
     return 2;
   }
+  if (const auto origin = http::parse_url(options.own_users);
+      !options.own_users.empty() && (!origin || origin->text() != origin->origin() + "/")) {
+    shell.err << "kith: --own-users: expected an origin, such as https://login.example.com\n";
+    return 2;
+  }
   std::error_code failed;
   const std::filesystem::path folder = options.folder;
   const bool is_system =
@@ -248,6 +286,9 @@ int write_first_config(Shell& shell, const InitOptions& options) {
   }
   shell.out
       << "The dashboard is then at http://127.0.0.1:9900/admin/dashboard; sign in with kith.master-key.\n";
+  if (!options.own_users.empty())
+    shell.out << "To add the first user:\n  kith users invite NAME --groups admin -c "
+              << shell_word(files.front().path) << '\n';
   return 0;
 }
 

@@ -14,6 +14,7 @@ struct InitOptions {
   std::string folder = ".";
   int nodes = 0;                   // 0: not given, so one node or as many as there are hosts
   std::vector<std::string> hosts;  // empty: all nodes are on this machine
+  std::string own_users;           // the origin at which invited users log in; "": there are none
   bool force = false;
 };
 

@@ -38,6 +38,7 @@ struct NodeOptions {
   bool without_scim = false;       // likewise
   std::string reason;              // users disable
   bool everything = false;         // likewise
+  std::map<std::string, std::string> own_user;  // users invite, edit: the fields that were given
   bool everybody = false;          // revoke
   int limit = 100;                 // list
   std::string cache, key;          // cache: its name, and a key in it
@@ -83,6 +84,7 @@ class NodeCommands {
   int erase_user();
   int readmit_user();
   int export_user();
+  int change_own_user(const std::string& action);  // invite, edit or reset; cli_own_users.cpp
   int change_user(const std::string& action);  // disable or enable
   int show_caches();
   int get_from_cache();

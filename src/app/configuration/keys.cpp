@@ -241,6 +241,7 @@ struct Tables {
     }
     extensions.push_back(&users::scim::extension());
     extensions.push_back(&users::erasure_extension());
+    extensions.push_back(&users::own_users_extension());
     extensions.push_back(&admin::failover_extension());
     extensions.push_back(&admin::token_extension());
     keys = make_top_keys(modes);

@@ -48,6 +48,7 @@ void Node::list_parts() {
   step([this] { journals_.carry_state(); });
   parts_.add(roots_part_.get());
   parts_.add(users_.get());
+  parts_.add(&*users_->own);
   parts_.add(plane_.get());
   for (part::Part* of_a_mode : mode_parts_.parts()) parts_.add(of_a_mode);
   parts_

@@ -132,6 +132,8 @@ state::SessionStore& Node::build_users(state::SessionStore& sessions) {
       .log = log,
       .plane = plane_.get()});
   if (plane_) plane_->set_users(users_->records);
+  users_->factors.audit_in(plane_.get());
+  users_->own.emplace(users_->control->parts(), runtime_.control_ports().entropy).serve(*control_);
   watch_lost_users();
   return users_->sessions.emplace(sessions, users_->disabled);
 }
@@ -159,6 +161,9 @@ void Node::offer_services(state::Stores& stores) {
   services[typeid(identity::PasswordPool)] = &password_pool_;
   services[typeid(http::BodyBudget)] = &body_budget_;
   services[typeid(identity::LoginLog)] = &login_log_;
+  services[typeid(identity::OwnUsers)] = static_cast<identity::OwnUsers*>(&users_->own->directory());
+  services[typeid(gateway::PasswordPages)] = static_cast<gateway::PasswordPages*>(&*users_->own);
+  services[typeid(gateway::AccountSection)] = static_cast<gateway::AccountSection*>(&*users_->own);
   services[typeid(identity::Users)] = static_cast<identity::Users*>(&users_->records);
   services[typeid(users::UserControl)] = static_cast<users::UserControl*>(&*users_->control);
   stores.set_rows(stores.rows(), std::move(services));

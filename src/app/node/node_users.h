@@ -3,6 +3,7 @@
 
 #include "part/part.h"
 #include "users/factor_rows.h"
+#include "users/own/own_service.h"
 #include "users/user_admin.h"
 
 namespace kith::app {
@@ -31,6 +32,7 @@ struct NodeUsers final : part::Part {
   users::FactorRows factors;
   std::optional<users::WithoutDisabledUsers> sessions;
   std::optional<users::UserAdmin> control;
+  std::optional<users::OwnService> own;
   runtime::Loop& loop;
   bool reports_loss = false;  // no control plane does
   runtime::Scope scope;

@@ -5,6 +5,7 @@
 #include "gateway/recheck/present_claims.h"
 #include "gateway/session/session_manager.h"
 #include "identity/connector.h"
+#include "identity/own_users.h"
 #include "identity/users.h"
 #include "metrics/cells.h"
 
@@ -119,7 +120,7 @@ runtime::Task<DirectoryChecks::Found> DirectoryChecks::check_configured(const id
                                                                         identity::Rechecker& rechecker) {
   Found found;
   const bool is_earlier = identity.authenticated < configured_;
-  if (!is_earlier && loop_.wall_now() < identity.authenticated + kReloadSpread) {
+  if (!is_earlier && !is_own_user(identity) && loop_.wall_now() < identity.authenticated + kReloadSpread) {
     found.checked.until = identity.authenticated + kReloadSpread;
     co_return found;
   }

@@ -105,7 +105,8 @@ Keys<ProviderConfig> content_keys() {
       key("groupsClaim", &C::groups_claim, text("the name of a claim", 200),
           "The claim that lists a user's groups."),
       key("refreshInterval", &C::refresh_interval, duration(1s, 24h),
-          "How often each node reads all users from a connector of another type than local."),
+          "How often each node reads all users from a connector of another type than local, or with "
+          "ownUsers."),
       key("passwordCacheTTL", &C::password_cache_ttl, duration(0s, 24h),
           "How long a node remembers a keyed hash of a local user's correct password, so that further binds "
           "need no scrypt. 0 switches that off."),
@@ -269,7 +270,8 @@ void check_users(const gateway::Checks& checks, const std::string& path, const P
     }
     const auto* local = dynamic_cast<const identity::LocalConnectorConfig*>(connector.get());
     if (local != nullptr) warn_of_unix_numbers(checks.reader, path, config, *local);
-    if (local != nullptr && !local->scim) warn_of_unknown_groups(checks.reader, path, config, *local);
+    if (local != nullptr && !local->scim && !local->own_users)
+      warn_of_unknown_groups(checks.reader, path, config, *local);
     std::set<std::string> seen;
     for (size_t i = 0; local != nullptr && i < local->user_count(); ++i) {
       const std::string& user = local->user(i).username;

@@ -67,6 +67,10 @@ std::string oidc(const std::string& with) {
   return connector("name: corp, type: oidc, oauthClientID: me, " + kWellKnown + ", " + kRedirect + ", " +
                    with);
 }
+std::string graph(const std::string& with) {
+  return connector("name: corp, type: azure, oauthClientID: me, oauthClientSecret: hush, " + kWellKnown +
+                   ", graphURL: 'https://graph.test', graphGroups: " + with);
+}
 std::string local_with(const std::string& with) { return connector("name: people, type: local, " + with); }
 std::string user(const std::string& with) { return local_with("enabled: true, users: [{" + with + "}]"); }
 const std::string kUser = "username: ann, passwordHash: '" + kHash + "'";
@@ -904,6 +908,36 @@ std::vector<Row> connector_rows() {
       {"connectors[].authType", oidc("authType: oidc"),
        [](const Config& c) { return first_oidc(c).type == "oidc"; }, oidc("authType: saml"),
        "connectors[0].authType: expected oidc"},
+      {"connectors[].graphURL", graph("{}"),
+       [](const Config& c) { return !first_oidc(c).has_logins(); },
+       oidc("graphURL: graph"), "graphURL: expected"},
+      {"connectors[].graphGroups", graph("{}"),
+       [](const Config& c) { return !first_oidc(c).always_asks_graph; },
+       graph("on"), "graphGroups: expected a map"},
+      {"connectors[].graphGroups.always", graph("{always: true}"),
+       [](const Config& c) { return first_oidc(c).always_asks_graph; },
+       graph("{always: maybe}"), "always: expected true or false"},
+      {"connectors[].graphGroups.names", graph("{names: true}"),
+       [](const Config& c) { return first_oidc(c).wants_group_names; },
+       graph("{names: maybe}"), "names: expected true or false"},
+      {"connectors[].apiToken", connector("name: corp, type: okta, domain: okta.test, apiToken: hush"),
+       [](const Config& c) { return first_oidc(c).has_attributes(); },
+       oidc("apiToken: [a]"), "apiToken: expected an API token"},
+      {"connectors[].ownUsers", local("ownUsers: {origin: 'https://a.test'}"),
+       [](const Config& c) { return first_local(c).own_users.has_value(); },
+       local("ownUsers: true"), "ownUsers: expected a map"},
+      {"connectors[].ownUsers.origin", local("ownUsers: {origin: 'https://a.test'}"),
+       [](const Config& c) { return first_local(c).own_users->origin == "https://a.test"; },
+       local("ownUsers: {origin: 'https://a.test/in'}"), "without a path"},
+      {"connectors[].ownUsers.linkLifetime", local("ownUsers: {origin: 'https://a.test', linkLifetime: 1h}"),
+       [](const Config& c) { return first_local(c).own_users->link_lifetime == 1h; },
+       local("ownUsers: {origin: 'https://a.test', linkLifetime: 0s}"), "linkLifetime: expected"},
+      {"connectors[].ownUsers.minPasswordLength", local("ownUsers: {origin: 'https://a.test', minPasswordLength: 20}"),
+       [](const Config& c) { return first_local(c).own_users->min_password_length == 20; },
+       local("ownUsers: {origin: 'https://a.test', minPasswordLength: 7}"), "minPasswordLength: expected"},
+      {"users.eraseAfter", "users: {eraseAfter: 48h}",
+       [](const Config& c) { return c.erase_users_after == 48h; },
+       "users: {eraseAfter: soon}", "users.eraseAfter: expected"},
       {"connectors[].domain", oidc("domain: a.test"),
        [](const Config& c) { return first_oidc(c).domain == "a.test"; }, oidc("domain: [a]"),
        "connectors[0].domain: expected a host name"},

@@ -16,7 +16,7 @@ type Dialog = { is: "editor"; row?: Row; schemas: Schemas } | { is: "details" | 
 
 const nameOf = (row: Row) => row.name || row.id;
 
-function Secret({ noun, value, onClose }: { noun: string; value: string; onClose: () => void }) {
+export function Secret({ noun, value, onClose }: { noun: string; value: string; onClose: () => void }) {
   const copy = () => navigator.clipboard.writeText(value).then(() => toast("Copied."));
   return (
     <Modal title={`Copy the ${noun} now`} onClose={onClose}>

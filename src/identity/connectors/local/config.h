@@ -22,11 +22,18 @@ struct LocalUsersFile {  // usersFile
 // Of a file with one JSON object on each line. A failure names the line.
 Result<std::vector<LocalUser>> parse_local_users(std::string_view text);
 
+struct OwnUsersConfig {  // ownUsers
+  std::string origin;
+  Duration link_lifetime = 72h;
+  size_t min_password_length = 12;
+};
+
 struct LocalConnectorConfig final : ConnectorSettings {  // type: local, built in, for demos and emergencies
   bool enabled = false;                     // off by default: must be switched on by `enabled: true`
   std::string login_path = "/.kith/login";  // loginPath
   std::vector<LocalUser> users;
   LocalUsersFile file;
+  std::optional<OwnUsersConfig> own_users;
 
   // Of `users` and the file together.
   size_t user_count() const { return users.size() + (file.users ? file.users->size() : 0); }

@@ -60,6 +60,18 @@ Codec<LocalUsersFile> users_file() {
   return {shape, read, [](const LocalUsersFile& file) { return json::value(file.path); }};
 }
 
+Keys<OwnUsersConfig> own_users_keys() {
+  return {
+      key("origin", &OwnUsersConfig::origin, http::url(),
+          "Where the links of invitations lead, such as `https://login.example.com`.")
+          .required(),
+      key("linkLifetime", &OwnUsersConfig::link_lifetime, duration(1s, 24h * 30),
+          "How long the link of an invitation or a reset works."),
+      key("minPasswordLength", &OwnUsersConfig::min_password_length, number<size_t>(8, 64),
+          "The fewest characters that a new password may have."),
+  };
+}
+
 Keys<LocalConnectorConfig> local_keys() {
   Keys<LocalUser> user = {
       key("username", &LocalUser::username, text("a user name", 200), "The name with which the user logs in.")
@@ -70,8 +82,7 @@ Keys<LocalConnectorConfig> local_keys() {
       key("claims", &LocalUser::claims, map_of<Claim, std::less<>>(claim_value(), "a map of claims"),
           "The user's claims, such as email, name and groups. Each is a text or a list of texts."),
   };
-  return connector_keys<LocalConnectorConfig>(
-             {"local"}, "Users listed in this file, for demonstrations and emergencies.") +
+  return connector_keys<LocalConnectorConfig>({"local"}, "Users who are listed in this file, or invited.") +
          Keys<LocalConnectorConfig>{
              key("enabled", &LocalConnectorConfig::enabled, flag(),
                  "Nobody can log in through this connector unless this is true."),
@@ -79,6 +90,9 @@ Keys<LocalConnectorConfig> local_keys() {
                  "The path of the login page."),
              key("users", &LocalConnectorConfig::users,
                  list(object<LocalUser>(std::move(user)), "a list of users"), "The users who may log in."),
+             optional_key("ownUsers", &LocalConnectorConfig::own_users,
+                          object<OwnUsersConfig>(own_users_keys()),
+                          "Lets administrators invite further users, who set their own passwords."),
              key("usersFile", &LocalConnectorConfig::file, users_file(),
                  "A file of further users. Each line is a JSON object with username, passwordHash and "
                  "claims, or a line of an htpasswd file."),
@@ -93,6 +107,9 @@ void LocalConnectorConfig::check_keys(const ConnectorChecks& checks, const std::
   config::Reader& reader = checks.reader;
   if (!enabled && !reader.failed(path + ".enabled"))
     reader.error_at(path + ".enabled", "a connector of the type local has to be switched on: enabled: true");
+  if (const auto url = http::parse_url(own_users ? own_users->origin : "");
+      url && url->text() != url->origin() + "/")
+    reader.error_at(path + ".ownUsers.origin", "expected a scheme and a host, without a path");
   std::set<std::string> seen;
   for (size_t i = 0; i < users.size(); ++i) {
     const std::string& user = users[i].username;

@@ -7,6 +7,7 @@
 #include "crypto/hash.h"
 #include "crypto/password.h"
 #include "identity/connectors.h"
+#include "identity/ldap/names.h"
 #include "identity/password_pool.h"
 #include "identity/users.h"
 #include "runtime/sync.h"
@@ -22,11 +23,12 @@ const LocalUser* find_sorted(const std::vector<LocalUser>& users, const std::str
   return found != users.end() && found->username == username ? &*found : nullptr;
 }
 
-// The salt is not in it, so it is of no use for guessing the password.
-void add_password_stamp(const LocalConnectorConfig& config, const LocalUser& user, ClaimMap& claims) {
-  if (!config.password_change_ends_logins) return;
+// The salt is not in it, so it is of no use for guessing the password. An own user's logins end where the
+// password is written.
+void add_password_stamp(const LocalConnectorConfig& config, OwnUsers::Found& user) {
+  if (!config.password_change_ends_logins || is_own_user(user.identity)) return;
   const crypto::Digest digest = crypto::sha256(as_bytes(user.password_hash));
-  claims[std::string(kPasswordClaim)].values.assign(1, hex(ByteView(digest).first(8)));
+  user.identity.claims[std::string(kPasswordClaim)].values.assign(1, hex(ByteView(digest).first(8)));
 }
 
 }  // namespace
@@ -37,7 +39,7 @@ Result<void> check(const LocalConnectorConfig& config) {
   if (!target || target->has_query || target->path != config.login_path) {
     return wrong("loginPath '" + printable(config.login_path) + "' is not a plain path");
   }
-  if (config.user_count() == 0) return wrong("the local connector has no users");
+  if (config.user_count() == 0 && !config.own_users) return wrong("the local connector has no users");
   std::set<std::string> seen;
   for (const LocalUser& user : config.users) {
     if (user.username.empty() || user.username.size() > kMaxUsernameBytes) {
@@ -66,39 +68,48 @@ Identity identity_of(const std::string& connector, const LocalUser& user) {
 }
 
 LocalConnector::LocalConnector(LocalConnectorConfig config, runtime::Ports& ports, runtime::Pool& pool,
-                               AttemptLimiter& attempts, Log log)
+                               AttemptLimiter& attempts, Log log, const state::Stores* stores)
     : PasswordConnector(config.name, {"", config.login_path}, ports.loop, attempts, std::move(log)),
       config_(std::move(config)),
       ports_(ports),
-      pool_(pool) {
+      pool_(pool),
+      own_(config_.own_users && stores != nullptr ? stores->service<OwnUsers>() : nullptr),
+      records_(users_of(stores)) {
   std::ranges::sort(config_.users, {}, &LocalUser::username);
 }
 
 runtime::Task<Result<Identity>> LocalConnector::check_password(std::string username, crypto::Secret password,
                                                                Attempt& /*attempt*/) {
-  std::function<bool()> verify = [secret = std::move(password), hash = hash_for(username)] {
+  KITH_CO_TRY(std::optional<OwnUsers::Found> user, look_up(username));
+  const std::string hash = user && !user->password_hash.empty() ? user->password_hash : decoy_for(username);
+  std::function<bool()> verify = [secret = std::move(password), hash] {
     return crypto::verify_password(secret, hash);
   };
   std::optional<bool> right =
       co_await runtime::run_in_pool<bool>(ports_.loop, pool_, std::move(verify));
   if (!right) co_return Error(Code::unavailable, "too many passwords are being checked");
-  const LocalUser* user = find(username);
-  if (!*right || user == nullptr) co_return wrong_password();
-  Identity identity = identity_of(config_.name, *user);
-  add_password_stamp(config_, *user, identity.claims);
-  identity.authenticated = ports_.loop.wall_now();
-  co_return identity;
+  KITH_CO_TRY(user, look_up(username));  // the password may have been changed meanwhile
+  if (!*right || !user || user->password_hash != hash) co_return wrong_password();
+  add_password_stamp(config_, *user);
+  user->identity.authenticated = ports_.loop.wall_now();
+  co_return std::move(user->identity);
 }
 
 runtime::Task<Result<std::optional<Identity>>> LocalConnector::find_user(std::string username) {
+  KITH_CO_TRY(std::optional<OwnUsers::Found> user, look_up(username));
   std::optional<Identity> found;
-  if (const LocalUser* user = find(username)) found = identity_of(config_.name, *user);
+  if (!user) co_return found;
+  (void)admit_user(records_, user->identity, Proof::none);  // only after an erasure is the subject another
+  found = std::move(user->identity);
   co_return found;
 }
 
 runtime::Task<Result<std::vector<Identity>>> LocalConnector::list_users() {
   std::vector<Identity> users;
-  users.reserve(config_.user_count());
+  if (own_ != nullptr) {
+    KITH_CO_TRY(users, own_->list(config_.name));
+  }
+  users.reserve(users.size() + config_.user_count());
   for (size_t i = 0; i < config_.user_count(); ++i)
     users.push_back(identity_of(config_.name, config_.user(i)));
   co_return users;
@@ -106,10 +117,14 @@ runtime::Task<Result<std::vector<Identity>>> LocalConnector::list_users() {
 
 runtime::Task<Result<std::optional<ClaimMap>>> LocalConnector::recheck(Identity identity) {
   std::optional<ClaimMap> claims;
-  // Whoever has the name of an erased user has another subject.
-  if (const LocalUser* user = find(provider_subject(identity))) {
-    claims = identity_of(config_.name, *user).claims;
-    add_password_stamp(config_, *user, *claims);
+  // An own user can be renamed, and whoever has the name of an erased user has another subject.
+  KITH_CO_TRY(std::optional<OwnUsers::Found> user, look_up(identity.subject));
+  if (!user && !is_own_user(identity)) {
+    KITH_CO_TRY(user, look_up(provider_subject(identity)));
+  }
+  if (user && (!is_own_user(user->identity) || user->identity.subject == identity.subject)) {
+    add_password_stamp(config_, *user);
+    claims = std::move(user->identity.claims);
   }
   co_return claims;
 }
@@ -119,8 +134,22 @@ const LocalUser* LocalConnector::find(const std::string& username) const {
   return user != nullptr || !config_.file.users ? user : find_sorted(*config_.file.users, username);
 }
 
-const std::string& LocalConnector::hash_for(const std::string& username) const {
-  if (const LocalUser* user = find(username)) return user->password_hash;
+Result<std::optional<OwnUsers::Found>> LocalConnector::look_up(const std::string& name) const {
+  std::optional<OwnUsers::Found> found;
+  if (const LocalUser* user = find(name)) found = {identity_of(config_.name, *user), user->password_hash};
+  if (found || own_ == nullptr) return found;
+  return own_->find(config_.name, name);
+}
+
+// All spellings of an unknown name count together too, or the limit would tell who exists.
+std::string LocalConnector::account_of(const std::string& username) const {
+  if (own_ == nullptr) return username;
+  const auto user = look_up(username).value_or(std::nullopt);
+  return ldap::fold_case(user ? provider_subject(user->identity) : username);
+}
+
+std::string LocalConnector::decoy_for(const std::string& username) const {
+  if (config_.own_users) return "$scrypt$ln=15,r=8,p=1$" + std::string(22, 'A') + "$" + std::string(43, 'A');
   return config_.user(crypto::sha256(as_bytes(username))[0] % config_.user_count()).password_hash;
 }
 
@@ -134,7 +163,8 @@ Result<std::unique_ptr<Connector>> LocalConnectorConfig::make(const ConnectorSer
   const PasswordPool* own = services.stores != nullptr ? services.stores->service<PasswordPool>() : nullptr;
   runtime::Pool& pool = own != nullptr ? own->pool : services.ports.pool;
   return std::unique_ptr<Connector>(
-      std::make_unique<local::LocalConnector>(*this, services.ports, pool, services.attempts, services.log));
+      std::make_unique<local::LocalConnector>(*this, services.ports, pool, services.attempts, services.log,
+                                              services.stores));
 }
 
 }  // namespace kith::identity

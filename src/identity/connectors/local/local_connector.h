@@ -7,6 +7,7 @@
 #pragma once
 
 #include "identity/connectors/local/config.h"
+#include "identity/own_users.h"
 #include "identity/password_connector.h"
 #include "identity/rechecker.h"
 #include "identity/user_directory.h"
@@ -21,7 +22,7 @@ class LocalConnector final : public PasswordConnector, public UserDirectory, pub
  public:
   // config has passed check(). Ports, the pool for hashes and attempts outlive the connector.
   LocalConnector(LocalConnectorConfig config, runtime::Ports& ports, runtime::Pool& pool,
-                 AttemptLimiter& attempts, Log log);
+                 AttemptLimiter& attempts, Log log, const state::Stores* stores = nullptr);
 
   UserDirectory* user_directory() override { return this; }
   runtime::Task<Result<std::optional<Identity>>> find_user(std::string username) override;
@@ -36,13 +37,18 @@ class LocalConnector final : public PasswordConnector, public UserDirectory, pub
  private:
   runtime::Task<Result<Identity>> check_password(std::string username, crypto::Secret password,
                                                  Attempt& attempt) override;
+  std::string account_of(const std::string& username) const override;
+  // A configured user, or else one of Kith's own.
+  Result<std::optional<OwnUsers::Found>> look_up(const std::string& name) const;
   const LocalUser* find(const std::string& username) const;
-  // The hash to check for a name: the user's own, or for an unknown name always the same other one.
-  const std::string& hash_for(const std::string& username) const;
+  // The hash to check for a name that has none: always the same.
+  std::string decoy_for(const std::string& username) const;
 
   LocalConnectorConfig config_;  // with its users sorted by name
   runtime::Ports& ports_;
   runtime::Pool& pool_;
+  const OwnUsers* const own_;  // null without ownUsers
+  Users* const records_;       // may be null
 };
 
 }  // namespace kith::identity::local

@@ -1,0 +1,29 @@
+// Users of Kith's own, as a connector of the type local sees them (docs/decisions/0098-own-users.md). A
+// service of the node, for any loop.
+#pragma once
+
+#include <optional>
+
+#include "base/result.h"
+#include "identity/identity.h"
+
+namespace kith::identity {
+
+// Such an identity comes with the subject that it keeps.
+inline constexpr std::string_view kOwnUserClaim = "kith.own";
+inline bool is_own_user(const Identity& identity) { return identity.claims.contains(kOwnUserClaim); }
+
+class OwnUsers {
+ public:
+  struct Found {
+    Identity identity;
+    std::string password_hash;  // "": the user has none
+  };
+
+  virtual ~OwnUsers() = default;
+  // By the subject, or by the user name in any case. Both fail with unavailable after damage.
+  virtual Result<std::optional<Found>> find(std::string_view connector, std::string_view name) const = 0;
+  virtual Result<std::vector<Identity>> list(std::string_view connector) const = 0;
+};
+
+}  // namespace kith::identity

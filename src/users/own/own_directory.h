@@ -1,0 +1,69 @@
+// Kith's own users as rows (docs/formats/users.md), with an index of their names. For any thread.
+//
+// The profile, the password and the link of a user are three rows, so that an edit on one node cannot undo a
+// new password on another.
+#pragma once
+
+#include <map>
+#include <mutex>
+
+#include "identity/own_users.h"
+#include "users/user_kinds.h"
+#include "users/user_store.h"
+
+namespace kith::users {
+
+struct OwnUser {
+  std::string connector, subject, username;
+  std::string name{}, email{};
+  std::vector<std::string> groups{};
+
+  std::string key() const { return user_key(connector, subject); }
+  json::object fields() const;
+  identity::Identity to_identity() const;
+};
+
+struct OwnLink {
+  std::string hash;  // of its token, in hex
+  WallTime expires;
+  WallTime made{};  // a disable after that ends it
+};
+
+class OwnDirectory final : public identity::OwnUsers {
+ public:
+  explicit OwnDirectory(const UserStore& store) : store_(store) {}  // which outlives this
+
+  Result<std::optional<Found>> find(std::string_view connector, std::string_view name) const override;
+  Result<std::vector<identity::Identity>> list(std::string_view connector) const override;
+
+  Result<void> check_whole() const;  // fails with unavailable
+  std::optional<OwnUser> by_key(std::string_view key) const;
+  std::optional<OwnUser> by_name(std::string_view connector, std::string_view name) const;
+  std::vector<OwnUser> all() const;  // by connector and name
+  // The keys of those whose name an earlier user has, since two nodes gave it away without hearing of each
+  // other.
+  std::vector<std::string> namesakes() const;
+  std::string password_hash(const std::string& key) const;
+  std::optional<OwnLink> link(const std::string& key) const;
+
+  // The next versions. An empty hash takes the password or the link away.
+  rows::RowPtr profile_row(const OwnUser& user, WallTime now) const;
+  rows::RowPtr password_row(const std::string& key, const std::string& hash, WallTime now) const;
+  rows::RowPtr link_row(const std::string& key, const OwnLink& link, WallTime now) const;
+  rows::RowPtr end_of_logins_row(const OwnUser& user, WallTime now) const;
+
+ private:
+  using Name = std::pair<std::string, std::string>;  // the connector, and the user name in lower case
+
+  std::unique_lock<std::mutex> current() const;
+  json::object fields_at(rows::Kind kind, std::string_view id) const;
+  rows::RowPtr next(rows::Kind kind, const std::string& id, std::string body, WallTime now) const;
+
+  const UserStore& store_;
+  mutable std::mutex mutex_;
+  mutable uint64_t revision_ = 0;
+  mutable std::map<rows::RowPtr, Name> names_;  // so that a change parses one row
+  mutable std::map<Name, rows::RowPtr> holders_;
+};
+
+}  // namespace kith::users

@@ -1,0 +1,67 @@
+// Users of Kith's own (docs/guides/own-users.md). own_routes.cpp has what administrators do, on the control
+// loop, and password_page.cpp what the users do, on the loops of their requests.
+#pragma once
+
+#include "gateway/account_section.h"
+#include "gateway/password_pages.h"
+#include "identity/connectors/local/config.h"
+#include "users/own/own_directory.h"
+#include "users/user_admin.h"
+
+namespace kith::users {
+
+// Those with `ownUsers`. name: "" = any.
+std::vector<const identity::LocalConnectorConfig*> own_connectors(const gateway::Routes& routes,
+                                                                  std::string_view name);
+std::string hash_of_token(std::string_view token);
+
+class OwnService final : public part::Part, public gateway::PasswordPages, public gateway::AccountSection {
+ public:
+  // Both outlive this.
+  OwnService(const UserAdmin::Parts& parts, runtime::Entropy& entropy) : parts_(parts), entropy_(entropy) {}
+  void serve(admin::RouteTable& table);
+  OwnDirectory& directory() { return directory_; }
+
+  void add_warnings(metrics::Warnings& out) const override;
+  std::optional<runtime::Task<void>> serve_page(gateway::RequestContext& context,
+                                                const gateway::Services& node) override;
+  runtime::Task<Result<Content>> describe_section(gateway::AccountUser user) override;
+
+  struct NewPassword {
+    OwnUser user;
+    std::string hash;   // "": the user has chosen a passkey
+    std::string proof;  // the hash of the link or of the password that allows it
+    std::string client_ip;
+  };
+  // From any loop. Ends the user's link and logins, and returns when. Fails with conflict if the proof is
+  // outdated.
+  runtime::Task<Result<WallTime>> set_password(runtime::Loop& here, NewPassword change);
+
+ private:
+  using Settings = identity::LocalConnectorConfig;
+  struct Change {
+    OwnUser user;
+    admin::Caller caller;
+    std::string action;
+    std::vector<rows::RowPtr> versions{};
+    std::string link{};
+  };
+
+  json::object view_of(const OwnUser& user) const;
+  Result<const Settings*> settings_for_change(std::string_view connector) const;
+  Result<OwnUser> find_target(const admin::ControlRequest& request) const;
+  Result<void> check_name(const Settings& settings, const OwnUser& user) const;
+  void add_link(const Settings& settings, Change& change);
+  Result<Change> plan_creation(const admin::ControlRequest& request);
+  Result<Change> plan_edit(const admin::ControlRequest& request) const;
+  Result<Change> plan_reset(const admin::ControlRequest& request);
+  runtime::Task<admin::ControlReply> apply(Result<Change> change, int status);
+  runtime::Task<Result<WallTime>> apply_password(const NewPassword& wanted);
+  admin::ControlReply list() const;
+
+  const UserAdmin::Parts& parts_;
+  runtime::Entropy& entropy_;
+  OwnDirectory directory_{parts_.store};
+};
+
+}  // namespace kith::users

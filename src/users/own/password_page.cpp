@@ -1,0 +1,263 @@
+// The page on which an own user sets a password, with the token of a link or with the present password.
+//
+// Mail scanners and chat previews open links, so only the form's POST uses one up.
+
+#include <algorithm>
+
+#include "base/html.h"
+#include "base/text.h"
+#include "crypto/password.h"
+#include "gateway/config.h"
+#include "gateway/gateway.h"
+#include "gateway/login/login.h"
+#include "gateway/login/return_target.h"
+#include "gateway/logout/logout.h"
+#include "http/read_body.h"
+#include "identity/authentication.h"
+#include "identity/factors/settings.h"
+#include "identity/ldap/names.h"
+#include "identity/password_connector.h"
+#include "identity/password_pool.h"
+#include "state/login_keys.h"
+#include "users/own/own_service.h"
+
+namespace kith::users {
+namespace {
+
+using runtime::Task;
+
+constexpr size_t kMaxPasswordForm = 16 << 10;
+constexpr std::chrono::milliseconds kLinkClaimedFor = 10min;  // by then its row has reached the members
+
+Error refused_form(std::string words) { return {Code::invalid, std::move(words), Side::client}; }
+
+// The same for a link that is wrong, used or expired, and for a user who is unknown or disabled.
+Error dead_link() {
+  return {Code::not_found, "It has expired or has been used. Ask your administrator for a new one.",
+          Side::client};
+}
+
+std::string password_field(const std::string& name, const std::string& label, const std::string& attributes) {
+  return "<label for=\"" + name + "\">" + label + "</label>\n<input id=\"" + name + "\" name=\"" + name +
+         R"(" type="password" maxlength="1024" required )" + attributes + ">\n";
+}
+
+class PasswordVisit {
+ public:
+  PasswordVisit(OwnService& service, gateway::RequestContext& context, const gateway::Services& node)
+      : service_(service), context_(context), node_(node), loop_(node.ports.loop) {}
+
+  Task<void> run() {
+    context_.decision = "login";
+    const std::string& method = context_.request().method;
+    Result<void> outcome = take_fields(context_.request().target.query);
+    if (outcome) outcome = find_user();
+    if (outcome && method == "POST") outcome = co_await change();
+    Task<void> responding = respond(outcome);
+    co_await std::move(responding);
+  }
+
+ private:
+  bool has_link() const { return !link_hash_.empty(); }
+  bool offers_passkey() const {
+    return has_link() && settings_->second_factor && settings_->second_factor->passkey_login;
+  }
+
+  Result<void> take_fields(std::string_view text) {
+    auto fields = http::parse_form(text);
+    if (!fields) return refused_form("The request cannot be read.");
+    fields_ = {fields->begin(), fields->end()};
+    return {};
+  }
+
+  Result<void> find_user() {
+    const OwnDirectory& directory = service_.directory();
+    KITH_TRY_VOID(directory.check_whole());
+    std::optional<OwnUser> user;
+    if (const auto token = fields_.find("token"); token != fields_.end()) {
+      const std::string key = parse_user_id(token->second.substr(0, 2 * kUserKeyBytes)).value_or("");
+      const std::optional<OwnLink> link = directory.link(key);
+      link_hash_ = hash_of_token(token->second);
+      if (link && link->hash == link_hash_ && context_.now < link->expires) user = directory.by_key(key);
+      const identity::Holding holding{identity::Credential::bearer_token, link ? link->made : WallTime()};
+      if (!user ||
+          !identity::decide_user(identity::users_of(&node_.stores), user->to_identity(), holding).lets_in())
+        return dead_link();
+    } else {
+      if (!context_.session.live) return Error(Code::unauthenticated, "nobody is logged in");
+      for (const identity::Identity& one : context_.session.identities())
+        if (identity::is_own_user(one))
+          user = directory.by_key(user_key(identity::provider_of(one), one.subject));
+      if (!user) return Error(Code::not_found, "Your password is not kept here.", Side::client);
+    }
+    const auto connectors = own_connectors(context_.routes, user->connector);
+    if (connectors.empty()) return dead_link();
+    settings_ = connectors.front();
+    user_ = std::move(*user);
+    return {};
+  }
+
+  // NIST SP 800-63B asks for a length, and for no rules of composition.
+  Result<void> check_new_password() {
+    const std::string& password = fields_["password"];
+    const auto characters =
+        static_cast<size_t>(std::ranges::count_if(password, [](char c) { return (c & 0xc0) != 0x80; }));
+    const size_t least = settings_->own_users->min_password_length;
+    if (characters < least) return refused_form("The password is too short.");
+    if (password.size() > identity::kMaxPasswordBytes) return refused_form("The password is too long.");
+    if (password != fields_["again"]) return refused_form("The two passwords differ.");
+    if (iequals(password, user_.username) || iequals(password, user_.email) ||
+        iequals(password, user_.name) || password.find_first_not_of(password.front()) == std::string::npos)
+      return refused_form("This password is too easy to guess.");
+    return {};
+  }
+
+  // Guesses here count with those at the login form.
+  Task<Result<std::string>> hash_new_password(std::string former_hash) {
+    identity::AttemptLimiter attempts(node_.limits);
+    const std::string account = user_.connector + '\0' + identity::ldap::fold_case(user_.username);
+    if (!has_link() && !attempts.take(account, context_.client.address, context_.now))
+      co_return refused_form("Too many attempts. Wait a minute, then try again.");
+    std::array<uint8_t, 16> salt{};
+    node_.ports.entropy.fill(salt);
+    const crypto::Secret current{std::string_view(fields_["current"])},
+        password{std::string_view(fields_["password"])};
+    const std::function<std::string()> work = [&] {
+      return has_link() || crypto::verify_password(current, former_hash)
+                 ? crypto::hash_password(password, salt)
+                 : "";
+    };
+    runtime::Pool& pool = node_.stores.service<identity::PasswordPool>()->pool;
+    std::optional<std::string> hash = co_await runtime::run_in_pool<std::string>(loop_, pool, work);
+    if (!hash) co_return Error(Code::unavailable, "too many passwords are being checked");
+    if (hash->empty()) co_return refused_form("The current password is wrong.");
+    co_return std::move(*hash);
+  }
+
+  Task<Result<void>> change() {
+    if (!gateway::is_from_here(context_.request(), context_.client))
+      co_return refused_form("The form came from another site. Fill it in here.");
+    const Result<std::string> form = co_await http::read_form(context_.exchange, kMaxPasswordForm);
+    if (!form) co_return refused_form("The request cannot be read.");
+    KITH_CO_TRY_VOID(take_fields(*form));
+    OwnService::NewPassword wanted;
+    wanted.user = user_;
+    wanted.proof = has_link() ? link_hash_ : service_.directory().password_hash(user_.key());
+    wanted.client_ip = context_.client.address.text();
+    wants_passkey_ = offers_passkey() && fields_.contains("passkey");
+    if (!wants_passkey_) {
+      KITH_CO_TRY_VOID(check_new_password());
+      auto hashing = hash_new_password(wanted.proof);
+      KITH_CO_TRY(wanted.hash, co_await std::move(hashing));
+    }
+    if (has_link()) {
+      auto claiming = state::login_store(node_.stores)
+                          .seen_ids.claim(loop_, "users/link", user_.connector, link_hash_,
+                                          context_.now + kLinkClaimedFor, context_.endpoint_deadline);
+      const state::Claim claim = co_await std::move(claiming);
+      if (claim == state::Claim::seen) co_return dead_link();
+      if (claim != state::Claim::first) co_return Error(Code::unavailable, "the link cannot be claimed");
+    }
+    auto setting = service_.set_password(loop_, std::move(wanted));
+    KITH_CO_TRY(const WallTime changed, co_await std::move(setting));
+    identity::Identity user = user_.to_identity();
+    user.authenticated = changed;
+    user.acr = identity::kPasswordContext;
+    KITH_CO_TRY_VOID(identity::admit_user(identity::users_of(&node_.stores), user, identity::Proof::login));
+    proven_ = std::move(user);
+    co_return Result<void>();
+  }
+
+  // Without an action a form posts to the page's own address, which has the token.
+  std::string form_html(const std::string& error) const {
+    const std::string least = std::to_string(settings_->own_users->min_password_length);
+    const std::string is_new = R"(autocomplete="new-password" minlength=")" + least + "\"";
+    std::string html =
+        error.empty() ? "" : R"(<p class="error" role="alert">)" + escape_html(error) + "</p>\n";
+    html += R"(<form method="post"><label for="username">Username</label>)"
+            R"(<input id="username" autocomplete="username" readonly value=")" +
+            escape_html(user_.username) + "\">\n";
+    if (!has_link())
+      html += password_field("current", "Current password", R"(autocomplete="current-password")");
+    html += password_field("password", "New password", is_new) +
+            password_field("again", "New password again", is_new);
+    html += "<p><span>Minimum length:</span> " + least + "</p>\n";
+    html += "<button type=\"submit\">Save the password</button>\n</form>\n";
+    if (offers_passkey())
+      html +=
+          R"(<form method="post"><button class="plain" name="passkey" value="1">Use a passkey instead</button></form>)";
+    return html;
+  }
+
+  Task<void> respond(const Result<void>& outcome) {
+    const std::string path(gateway::kPasswordPath);
+    if (proven_)
+      return context_.login->sign_in(context_, std::move(*proven_), path + "?done=1", wants_passkey_);
+    if (!outcome && outcome.error().code() == Code::unauthenticated) {
+      gateway::LoginRequest login;
+      for (const auto* connector : own_connectors(context_.routes, ""))
+        login.connectors.push_back(connector->name);
+      return context_.login->begin(context_, std::move(login));
+    }
+    if (!outcome && outcome.error().side() != Side::client)
+      return gateway::answer_error(context_, 503, "The server is busy. Try again in a moment.");
+    if (!outcome && has_link() && outcome.error().code() == Code::not_found)
+      return gateway::answer_notice(
+          context_,
+          {.status = 404, .title = "This link no longer works", .message = outcome.error().message()});
+    if (!outcome && (outcome.error().code() != Code::invalid || settings_ == nullptr))
+      return gateway::answer_error(context_, outcome.error().code() == Code::not_found ? 404 : 400,
+                                   outcome.error().message());
+    gateway::Notice notice{.kind = gateway::PageKind::login, .status = outcome ? 200 : 400};
+    if (outcome && fields_.contains("done")) {
+      notice.title = "Your account is ready";
+      notice.message = "You are signed in here, and signed out everywhere else.";
+      notice.links.push_back({.text = "Continue", .url = gateway::home_url(context_)});
+    } else {
+      notice.title = has_link() ? "Choose a password" : "Change your password";
+      notice.form_html = form_html(outcome ? "" : outcome.error().message());
+    }
+    return gateway::answer_notice(context_, std::move(notice));
+  }
+
+  OwnService& service_;
+  gateway::RequestContext& context_;
+  const gateway::Services& node_;
+  runtime::Loop& loop_;
+  std::map<std::string, std::string> fields_;  // of the query, and then of the form
+  std::string link_hash_;
+  OwnUser user_;
+  const identity::LocalConnectorConfig* settings_ = nullptr;  // once the user is known
+  bool wants_passkey_ = false;
+  std::optional<identity::Identity> proven_;
+};
+
+Task<void> visit_password_page(OwnService& service, gateway::RequestContext& context,
+                               const gateway::Services& node) {
+  PasswordVisit visit(service, context, node);
+  co_await visit.run();
+}
+
+}  // namespace
+
+std::optional<Task<void>> OwnService::serve_page(gateway::RequestContext& context,
+                                                 const gateway::Services& node) {
+  if (own_connectors(context.routes, "").empty()) return std::nullopt;
+  return visit_password_page(*this, context, node);
+}
+
+Task<Result<OwnService::Content>> OwnService::describe_section(gateway::AccountUser user) {
+  Content content;
+  content.heading = "Security";
+  if (directory_.password_hash(user_key(identity::provider_of(user.who), user.who.subject)).empty())
+    co_return content;
+  Item& item = content.items.emplace_back();
+  item.title = "Password";
+  item.detail = "A new password ends your other sessions and your keys.";
+  Button& button = item.buttons.emplace_back();
+  button.text = "Change";
+  button.url = gateway::kPasswordPath;
+  co_return content;
+}
+
+}  // namespace kith::users

@@ -1,0 +1,50 @@
+"""Users of Kith's own: their links and passwords, and their erasure."""
+
+import json
+import secrets
+from typing import Optional
+
+from harness.cluster import PASSWORD, password_hash
+
+from ..model import Fact, Store, of
+from ..node import ORIGIN, Node, verdict
+from ..parts import Part
+from ..world import World
+
+# Release 0.3.0 refuses the key.
+part = Part(excludes=["releases"], fits=lambda topology: topology.is_one_cluster)
+
+
+@part.hook
+def prepare(world: World) -> None:
+    connector = {"name": "staff", "type": "local", "enabled": True, "loginPath": "/staff-login"}
+    connector["ownUsers"] = {"origin": ORIGIN, "linkLifetime": "720h"}
+    world.settings["connectors"].append(connector)
+
+
+def try_password(name: str, node: Node) -> Optional[bool]:
+    with node.visitor() as browser:
+        page = browser.open("/.kith/password")
+        if page.status == 200:
+            page = browser.follow(browser.submit(page, username=name, password=PASSWORD))
+        return False if page.status == 429 else verdict(page)  # only wrong passwords count
+
+
+@part.act(proof=["link", "password"])
+def invite(world: World, proof: str, via: Node) -> None:
+    """The operator adds a user with a {proof} at {via}."""
+    name = f"guest-{secrets.token_hex(4)}"
+    words = ["--password-hash", password_hash(PASSWORD)] if proof == "password" else []
+    user = json.loads(via.command("users", "invite", name, *words, "-o", "json").stdout)
+
+    def works(node: Node) -> Optional[bool]:
+        return verdict(node.send("GET", user["link"])) if proof == "link" else try_password(name, node)
+
+    world.give(Fact(f"own {proof}", works, name, user["id"]), via, world.write(Store.USERS, via, user["confirmed"]))
+
+
+@part.act(command=["reset-password", "erase"])
+def end_invitation(world: World, command: str, via: Node) -> None:
+    """The operator runs `kith users {command}` for an invited user at {via}."""
+    held = world.held(of("own link", "own password"), via)
+    world.take(held, world.write(Store.USERS, via, via.command("users", command, held.data).returncode == 0))
