@@ -95,6 +95,8 @@ Codec<std::string> public_url() {
 Keys<ClusterBlock> cluster_block_keys() {
   using config::key;
   using Mode = cluster::FailoverConfig::Mode;
+  const Keys<ClusterBlock> primary = config::of(
+      &ClusterBlock::primary, cluster::primary_keys("failover_priority", "failback", "failover_overlap"));
   const auto port = config::number<uint16_t>(1, 65'535);
   const auto modes = config::choice<Mode>({{"single_node", Mode::single_node},
                                            {"active_passive", Mode::active_passive},
@@ -122,6 +124,10 @@ Keys<ClusterBlock> cluster_block_keys() {
       key("failover_mode", &ClusterBlock::failover_mode, modes,
           "single_node: every node serves and no leader is elected. active_passive: only the leader serves "
           "apps. active_active: every node serves and one is the leader."),
+      primary.at(0),
+      primary.at(1),
+      primary.at(2),
+      key("forget_after", &ClusterBlock::forget_after, cluster::forget_after(), cluster::kForgetAfterDoc),
       key("quorum", &ClusterBlock::quorum, config::number<size_t>(1, lease::kMaxVoters),
           "How many nodes must agree on a leader. Above 1, an active_passive node without a majority stands "
           "by. With more than half of the nodes, those that start apart "
@@ -310,6 +316,8 @@ cluster::ClusterConfig cluster_of(const ControlPlaneConfig& config) {
   out.node_key_file = config.storage.path + ".node-key";
   out.journal = block.journal;
   out.expected_nodes = block.expected_nodes;
+  out.forget_after = block.forget_after;
+  out.failover = block.primary;
   out.failover.mode = block.failover_mode;
   out.failover.quorum = block.quorum;
   // The survivor of a pair has no majority, and taking over is what a standby is for. Rows merge afterwards.

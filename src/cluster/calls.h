@@ -34,6 +34,7 @@ enum class Service : uint8_t {
   rows = 9,            // asked: src/storage/replicator.h
   audit = 10,          // asked: src/admin/api/audit_routes.cpp
   audit_copies = 35,   // asked: src/admin/audit_copies.h
+  succession = 38,     // asked: succession.h
   members = 12,        // told: former_members.h
   revocations = 13,    // asked: src/admin/confirmation.h
   roots = 14,          // asked: src/roots/root_holders.h

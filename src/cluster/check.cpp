@@ -46,6 +46,10 @@ class ClusterChecker {
       check_admission(path + ".admission", one.admission);
       check_discovery(path + ".discovery", one);
       check_journal(folders, path + ".journal", one);
+      if (one.failover.has_primary() && one.failover.mode == FailoverConfig::Mode::single_node)
+        reader_.error_at(path + ".failover.priority", "needs a leader, and single_node elects none");
+      if (!one.failover.has_primary() && reader_.has(path + ".failover.failback"))
+        reader_.warn_at(path + ".failover.failback", "has no effect without a priority");
       if (one.failover.fresh_for() <= one.failover.lease && !reader_.failed(path + ".failover"))
         reader_.error_at(path + ".failover",
                          "freshness has to be above the lease: a leader is heard of that often");

@@ -187,6 +187,8 @@ Cluster::Cluster(ClusterConfig config, ClusterOptions options, runtime::Ports& p
   names_[self_.node] = options_.node_name;
   for (const NodeId& node : former_.take_news()) show_member(node);
   note_roster();
+  for (const FormerMembers::Known& one : former_.absent())
+    if (one.fate == FormerMembers::Fate::former) note_absent(one.member.id);
   calls_.hear(Service::members, [this](NodeId from, ByteView words) { hear_members_gone(from, words); });
   calls_.hear(Service::forget, [this](NodeId by, ByteView words) {
     const auto node = NodeId::from(words);

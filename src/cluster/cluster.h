@@ -137,6 +137,8 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   const replication::Core& replication() const { return replication_; }
   const LinkCounters& link_counters() const { return links_.counters(); }
   const Leadership& leadership() const { return leadership_; }
+  Leadership& leadership() { return leadership_; }
+  bool keeps_rows() const { return options_.keeps_rows; }
   const Absences& absences() const { return absences_; }
   const FormerMembers& former_members() const { return former_; }
   // For a node that holds, outside of this cluster, what its former members may have revoked. Before start().
@@ -261,6 +263,9 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   FormerMembers recover_members();
   void note_members();
   void note_roster();
+  void retire_voters();
+  void note_absent(const NodeId& node);
+  void forget_long_absent();
   void tend_members();
   void record_members();
   void show_member(const NodeId& node);
@@ -317,6 +322,11 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
     MonoTime next_save{};  // kNever while it is being written
   };
   MembersFile members_file_;
+  struct Absent {                      // for forgetAfter
+    MonoTime since;                    // a majority has been without it
+    std::set<std::string> electors{};  // the roster when it went; none: this node was not on it
+  };
+  std::map<NodeId, Absent> absent_;
   MonoTime caught_up_at_{};  // when this node became ready, or ceased to be degraded
   JournalGaps gaps_;            // until this node is ready
   bool found_running_ = false;  // a member was ready when this node first saw it

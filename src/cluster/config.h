@@ -29,6 +29,12 @@ struct FailoverConfig {
   // How long after its last word of a majority a node knows what the cluster knows; by default 10 s, or three
   // leases when that is more.
   std::optional<Duration> freshness;
+  // Names of nodes or of regions. The first member that is named leads, if it can.
+  std::vector<std::string> priority{};
+  bool prefers_first_label = false;  // without a priority: the members rank by their node_id
+  bool failback = true;              // a primary that has recovered takes over again
+  Duration overlap = 5s;             // for which a leader that has handed over still reports that it is up
+  bool has_primary() const { return !priority.empty() || prefers_first_label; }
   Duration fresh_for() const { return freshness.value_or(std::max<Duration>(10s, 3 * lease)); }
   bool serves_in_minority() const {
     return minority.value_or(mode == Mode::active_passive ? Minority::standby : Minority::serve) ==
@@ -73,6 +79,7 @@ struct ClusterConfig {
   size_t max_members = 1024;      // replication talks with every member: what it costs grows with them
   std::optional<size_t> expected_nodes{};  // that a node needs to found the cluster, itself included
   FailoverConfig failover;
+  Duration forget_after{};  // forgetAfter; 0: never
   JournalConfig journal;
 };
 

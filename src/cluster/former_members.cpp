@@ -29,6 +29,8 @@ bool is_later_news(const Known& told, const Known& held) {
   const auto is_final = [](const Known& one) { return one.fate == Fate::left || one.fate == Fate::replaced; };
   if (is_final(told) && held.is_absent()) return true;
   if (is_final(held) && told.is_absent()) return false;
+  const bool is_forgotten_twice = told.fate == Fate::forgotten && held.fate == Fate::forgotten;
+  if (is_forgotten_twice && told.is_timed_out != held.is_timed_out) return held.is_timed_out;
   return std::pair(told.since, told.fate) > std::pair(held.since, held.fate);
 }
 
@@ -49,15 +51,20 @@ std::optional<Known> known_from(const json::value& value) {
   if (!id || fate == kFateWords.end() || !incarnation || !since ||
       std::max(name.size(), label.size()) > FormerMembers::kMaxText)
     return std::nullopt;
-  const json::value* listed = find(*node, "listed");
+  const auto is_set = [node](std::string_view key) {
+    const json::value* flag = find(*node, key);
+    return flag != nullptr && *flag == true;
+  };
   return Known{.member = {*id, std::string(name), address ? *address : Multiaddr()},
                .label = std::string(label),
                .incarnation = *incarnation,
                .fate = static_cast<Fate>(fate - kFateWords.begin()),
                .since = from_unix_ms(*since),
-               .is_listed = listed != nullptr && *listed == true,
+               .is_listed = is_set("listed"),
                .version = static_cast<uint16_t>(
-                   std::clamp<int64_t>(find_int(*node, "protocol").value_or(0), 0, UINT16_MAX))};
+                   std::clamp<int64_t>(find_int(*node, "protocol").value_or(0), 0, UINT16_MAX)),
+               .is_outvoted = is_set("outvoted"),
+               .is_timed_out = is_set("timed_out")};
 }
 
 }  // namespace
@@ -82,6 +89,8 @@ Bytes FormerMembers::encode(const std::vector<Known>& nodes) {
                                 {"since_ms", std::clamp<int64_t>(unix_ms(one.since), 0, store::kMaxTimeMs)},
                                 {"listed", one.is_listed}});
     if (one.version > 1) list.back().as_object()["protocol"] = one.version;
+    if (one.is_outvoted) list.back().as_object()["outvoted"] = true;
+    if (one.is_timed_out) list.back().as_object()["timed_out"] = true;
   }
   json::object whole;
   whole["nodes"] = std::move(list);
@@ -244,6 +253,7 @@ void FormerMembers::member_up(const membership::NodeRecord& record, WallTime wal
   one.member = {record.id, record.name, record.membership};
   one.incarnation = record.incarnation;
   one.version = record.max_version;
+  one.is_outvoted = one.is_timed_out = false;
   one.fate = Fate::member;
   one.since = wall;
   list(record.id, kNever);
@@ -288,9 +298,20 @@ void FormerMembers::forget(const NodeId& node, WallTime wall) {
   const auto at = known_.find(node);
   if (at == known_.end()) return;
   at->second.fate = Fate::forgotten;
+  at->second.is_timed_out = false;
   at->second.since = std::max<WallTime>(wall, at->second.since + 1ms);
   stop_awaiting(node);
   unlist(node);
+}
+
+void FormerMembers::outvote(const NodeId& node) {
+  known_.at(node).is_outvoted = true;
+  news_.insert(node);
+}
+
+void FormerMembers::time_out(const NodeId& node, WallTime wall) {
+  forget(node, wall);
+  known_.at(node).is_timed_out = true;
 }
 
 void FormerMembers::set_label(const NodeId& node, std::string_view label) {
@@ -305,12 +326,18 @@ void FormerMembers::merge(const Known& told) {
   const NodeId id = told.member.id;
   const auto [at, is_new] = known_.try_emplace(id, told);
   Known& one = at->second;
+  // Members see the same absence begin at slightly different times.
+  const bool is_outvoted = told.is_absent() && one.is_absent() && told.incarnation == one.incarnation &&
+                           std::chrono::abs(told.since - one.since) <= kSuccessorOverlap &&
+                           (told.is_outvoted || one.is_outvoted);
+  if (is_outvoted && !one.is_outvoted) outvote(id);
   if (!is_new && (one.fate == Fate::member || !is_later_news(told, one))) return;
   const std::string label = told.label.empty() ? one.label : told.label;
   // Earlier releases pass an entry on without its version.
   const uint16_t version = told.incarnation == one.incarnation ? one.version : uint16_t{0};
   one = told;
   one.version = std::max(told.version, version);
+  one.is_outvoted = told.is_outvoted || is_outvoted;
   one.label = label;
   news_.insert(id);
   if (one.fate == Fate::forgotten) stop_awaiting(id);

@@ -47,8 +47,10 @@ class FormerMembers {
     uint64_t incarnation = 0;
     Fate fate = Fate::member;
     WallTime since{};
-    bool is_listed = false;  // a start waits for it
-    uint16_t version = 0;    // the highest of the protocol that this life speaks; 0: unknown
+    bool is_listed = false;     // a start waits for it
+    uint16_t version = 0;       // the highest of the protocol that this life speaks; 0: unknown
+    bool is_outvoted = false;   // absent, and a majority of its roster has gone on without it
+    bool is_timed_out = false;  // forgotten by forgetAfter, and not by an operator
 
     const std::string& label_or_name() const { return label.empty() ? member.name : label; }
     bool is_absent() const { return fate == Fate::former || fate == Fate::crashed || fate == Fate::hung; }
@@ -87,6 +89,8 @@ class FormerMembers {
   void member_up(const membership::NodeRecord& record, WallTime wall);
   void member_down(const NodeId& node, membership::DownReason why, MonoTime now, WallTime wall);
   void forget(const NodeId& node, WallTime wall);
+  void outvote(const NodeId& node);  // these two for a node that is absent
+  void time_out(const NodeId& node, WallTime wall);
   void expire(MonoTime now);
   void set_label(const NodeId& node, std::string_view label);
   // What a member says of a node that is gone. The later news holds, and a member stays one.

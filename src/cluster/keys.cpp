@@ -153,7 +153,7 @@ Key<ClusterConfig> node_key_file() {
 Keys<FailoverConfig> failover_keys() {
   using Mode = FailoverConfig::Mode;
   using Minority = FailoverConfig::Minority;
-  return {
+  Keys<FailoverConfig> keys = {
       key("mode", &FailoverConfig::mode,
           choice<Mode>({{"single_node", Mode::single_node},
                         {"active_passive", Mode::active_passive},
@@ -174,6 +174,9 @@ Keys<FailoverConfig> failover_keys() {
           "The fewest votes that elect a leader. Set it above half of the planned nodes, so that nodes that "
           "start in a partition do not each elect their own."),
   };
+  for (Key<FailoverConfig>& more : primary_keys("priority", "failback", "overlap"))
+    keys.push_back(std::move(more));
+  return keys;
 }
 
 Keys<mesh::RotationConfig> rotation_keys() {
@@ -286,10 +289,29 @@ Keys<ClusterConfig> cluster_keys() {
                            of(&ClusterConfig::journal, journal_keys("waitForMembers"))),
       group<ClusterConfig>("failover", "Leader election, and what nodes serve without a leader.",
                            of(&ClusterConfig::failover, failover_keys())),
+      key("forgetAfter", &ClusterConfig::forget_after, forget_after(), kForgetAfterDoc),
   };
 }
 
 }  // namespace
+
+Keys<FailoverConfig> primary_keys(const char* priority, const char* failback, const char* overlap) {
+  const auto named = text_if("the name of a node or of a region", [](std::string_view value) {
+    return !value.empty() && value.size() <= 255 && value.find(',') == std::string_view::npos;
+  });
+  return {key(priority, &FailoverConfig::priority, list(named, "a list of such names", true),
+              "The nodes that should lead, by name, node_id or region. The first is the primary. With the "
+              "cluster block and active_passive, the default from compatibility level 0.4 is the order of "
+              "the node_ids."),
+          key(failback, &FailoverConfig::failback, flag(),
+              "Whether a primary that has recovered takes over again. Otherwise it stands by until `kith "
+              "failover` names it."),
+          key(overlap, &FailoverConfig::overlap, duration(0s, 10min),
+              "How long a leader that has handed over still reports up at /status, so that a load balancer "
+              "finds its successor first. With 0s, two nodes never serve at once.")};
+}
+
+Codec<Duration> forget_after() { return duration(0s, 24h * 365); }
 
 Keys<JournalConfig> journal_keys(const char* wait_key) {
   Keys<JournalConfig> keys = {

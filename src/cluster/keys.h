@@ -11,6 +11,11 @@
 namespace kith::cluster {
 
 config::Codec<std::vector<ClusterConfig>> clusters_codec();
+// What the `cluster` block has too, under other names.
+config::Keys<FailoverConfig> primary_keys(const char* priority, const char* failback, const char* overlap);
+config::Codec<Duration> forget_after();
+inline constexpr const char* kForgetAfterDoc =
+    "How long a node may be absent before a majority forgets it. With 0s, only `kith forget` does.";
 config::Codec<state::AckLevel> ack_level();
 // wait_key: the name of JournalConfig::wait_for_members, in the spelling of the block around it.
 config::Keys<JournalConfig> journal_keys(const char* wait_key);

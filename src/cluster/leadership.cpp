@@ -5,6 +5,9 @@ namespace {
 
 using Mode = FailoverConfig::Mode;
 
+// Balancers commonly need three checks, ten seconds apart, to take a node out.
+constexpr Duration kLinger = 30s;
+
 lease::Config lease_config(const FailoverConfig& config) {
   return {.lease = config.lease, .quorum = config.quorum};
 }
@@ -45,6 +48,50 @@ void Leadership::resign() {
   pump();
 }
 
+void Leadership::set_ranks(std::map<NodeId, size_t> ranks) {
+  if (!runs() || stopped_) return;
+  core_.set_ranks(std::move(ranks), loop_.now());
+  pump();
+}
+
+void Leadership::set_retired(std::set<NodeId> retired) {
+  if (!runs() || stopped_) return;
+  core_.set_retired(std::move(retired), loop_.now());
+  pump();
+}
+
+bool Leadership::hand_over(const NodeId& to) {
+  if (!runs() || stopped_) return false;
+  const bool has_begun = core_.hand_over(to, loop_.now());
+  if (has_begun) {
+    log_.info("this node hands the lease over", {{"to", names_[to]}});
+    linger(leader_since_);
+  }
+  pump();
+  return has_begun;
+}
+
+// A balancer has to find the successor before it loses this node, and sends requests until it has.
+void Leadership::linger(MonoTime serving_since) {
+  if (config_.overlap == Duration()) return;
+  const MonoTime now = loop_.now();
+  std::lock_guard lock(mutex_);
+  shared_.up_until = now + std::min(config_.overlap, now - serving_since);
+  shared_.lingers_until = shared_.up_until + std::max(kLinger, config_.overlap);
+}
+
+// The survivor of a pair serves without the lease, so its primary returns without a handover.
+void Leadership::note_serving_alone() {
+  if (config_.mode != Mode::active_passive || !config_.has_primary() || !config_.serves_in_minority()) return;
+  const MonoTime now = loop_.now();
+  if (core_.voters() && !core_.has_majority() && !core_.leader(now)) {
+    alone_since_ = std::min(alone_since_, now);
+  } else if (alone_since_ != kNever) {
+    served_alone_until_ = now;
+    linger(std::exchange(alone_since_, kNever));
+  }
+}
+
 void Leadership::stop() {
   stopped_ = true;
   timer_.reset();
@@ -55,16 +102,19 @@ void Leadership::pump() {
   MonoTime now = loop_.now();
   while (auto event = core_.poll_event()) {
     if (event->leader) {
+      leader_since_ = now;
       log_.info(event->self ? "this node leads the cluster" : "the cluster has a leader",
                 {{"leader", names_[*event->leader]}, {"id", event->leader->hex()}, {"epoch", event->epoch}});
     } else {
       log_.warn("the cluster has no leader", {{"majority", core_.has_majority()}});
     }
   }
+  note_serving_alone();
   {
     std::lock_guard lock(mutex_);
     shared_.leads_until = core_.leads_until();
     shared_.other = core_.leads(now) ? std::nullopt : core_.leader(now);
+    if (!shared_.other && !core_.leads(now)) shared_.other = core_.predecessor(now);
     shared_.has_majority = core_.has_majority();
     if (!is_recent(shared_.confirmed, now)) shared_.in_touch_since = now;
     shared_.confirmed = core_.confirmed();
@@ -100,7 +150,8 @@ Standing Leadership::standing(MonoTime now) const {
   if (config_.mode == Mode::active_active || now < shared_.leads_until) return {};
   // Nobody can lead here, and somebody has to serve.
   if (!shared_.has_majority && !shared_.other) return {};
-  return {Standing::Kind::standby, shared_.other};
+  if (now < shared_.up_until) return {};
+  return {Standing::Kind::standby, shared_.other, now < shared_.lingers_until};
 }
 
 }  // namespace kith::cluster

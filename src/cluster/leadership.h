@@ -28,6 +28,17 @@ class Leadership {
   // This node has all that its peers have.
   void note_current();
   void resign();
+  // As in lease::Core.
+  void set_ranks(std::map<NodeId, size_t> ranks);
+  void set_retired(std::set<NodeId> retired);
+  bool hand_over(const NodeId& to);
+  MonoTime leader_since() const { return leader_since_; }
+  // When this node last served in active_passive because nobody could lead.
+  MonoTime served_alone_until() const { return served_alone_until_; }
+  const FailoverConfig& config() const { return config_; }
+  void prefer_first_label(bool prefers) {
+    config_.prefers_first_label = prefers;
+  }  // the level may be reloaded
   void stop();
   const lease::Core& core() const { return core_; }
   bool runs() const { return config_.mode != FailoverConfig::Mode::single_node; }
@@ -47,13 +58,16 @@ class Leadership {
     MonoTime confirmed = MonoTime::min();
     MonoTime in_touch_since = MonoTime::min();  // `confirmed` was never too long ago since
     MonoTime current = MonoTime::min();         // when this node last had all that its peers had
+    MonoTime up_until = MonoTime::min(), lingers_until = MonoTime::min();  // after a handover
   };
   bool is_recent(MonoTime when, MonoTime now) const {
     return when != MonoTime::min() && now - when <= config_.fresh_for();
   }
   void pump();
+  void linger(MonoTime serving_since);
+  void note_serving_alone();
 
-  const FailoverConfig config_;
+  FailoverConfig config_;
   runtime::Loop& loop_;
   Send send_;
   Log log_;
@@ -61,6 +75,8 @@ class Leadership {
   runtime::Timer timer_;
   std::map<NodeId, std::string> names_;  // of the members, for the log
   bool stopped_ = false;
+  MonoTime leader_since_{};
+  MonoTime alone_since_ = kNever, served_alone_until_ = MonoTime::min();
   mutable std::mutex mutex_;
   Shared shared_;
 };

@@ -17,6 +17,7 @@ struct Standing {
   };
   Kind kind = Kind::serves;
   std::optional<NodeId> leader;  // another node, to which a request may be forwarded
+  bool is_lingering = false;     // it has just handed over, and serves what balancers still send
 };
 
 }  // namespace kith::cluster

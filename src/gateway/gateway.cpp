@@ -352,7 +352,7 @@ Gateway::Answer Gateway::readiness_phase(RequestContext& context) {
 // What does not serve hands the request to who does, one hop, or says that it does not.
 Gateway::Answer Gateway::standing_phase(RequestContext& context) {
   cluster::Standing standing = services_.health.standing();
-  if (standing.kind == cluster::Standing::Kind::serves) return std::nullopt;
+  if (standing.kind == cluster::Standing::Kind::serves || standing.is_lingering) return std::nullopt;
   return hand_over(context, standing.leader);
 }
 

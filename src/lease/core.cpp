@@ -34,6 +34,7 @@ void Core::finish() {
   if (known != told_leader_ || (known && under != told_epoch_)) {
     told_leader_ = known;
     told_epoch_ = under;
+    if (known) first_elected_ = std::exchange(awaits_first_leader_, false) ? known : std::nullopt;
     events_.push_back({known, under, known == self_});
   }
   plan_seeking();
@@ -83,6 +84,7 @@ void Core::notice(const NodeId& to) {
 void Core::set_voters(Voters voters) {
   former_.reset();
   voters_ = std::move(voters);
+  if (voters_->epoch == 0) awaits_first_leader_ = true;
   std::erase_if(missing_, [&](const auto& entry) { return !voters_->contains(entry.first); });
   if (claim_) claim_->adopted.clear();
 }
@@ -98,7 +100,7 @@ void Core::adopt(const Voters& voters) {
 }
 
 bool Core::may_found() const {
-  if (voters_ || resigned_ || !is_ready()) return false;
+  if ((voters_ && !lacks_only_retired()) || resigned_ || !is_ready()) return false;
   auto ready = [](const Candidate& one) { return one.ready; };
   auto count = static_cast<size_t>(std::count_if(view_.begin(), view_.end(), ready));
   return count >= config_.quorum && std::find_if(view_.begin(), view_.end(), ready)->id == self_;
@@ -107,10 +109,22 @@ bool Core::may_found() const {
 void Core::found(WallTime wall) {
   Voters voters;
   voters.lineage = {static_cast<uint64_t>(std::max<int64_t>(0, unix_ms(wall))), random_()};
+  if (voters_) {  // a new lineage would lose against the former one, wherever that is remembered
+    greatest_epoch_ = std::max({greatest_epoch_ + 1, voters_->epoch + 1, voters.lineage.founded_ms});
+    voters.epoch = greatest_epoch_;
+    voters.lineage = voters_->lineage;
+    stand_down();
+  }
   voters.nodes = {self_};
   voters.nodes = ideal_voters(self_, voters, view_, {}, config_.quorum);
   set_voters(std::move(voters));
-  seek_at_ = now_;
+  if (ranks_.empty()) {
+    seek_at_ = now_;
+    return;
+  }
+  for (const Candidate& one : view_) {
+    if (one.id != self_) notice(one.id);
+  }
 }
 
 // ---------------------------------------------------------------- seeking and holding
@@ -150,7 +164,8 @@ uint64_t Core::leader_epoch(MonoTime now) const {
 }
 
 bool Core::may_seek() const {
-  return !resigned_ && !claim_ && is_voter() && is_ready() && has_majority() &&
+  const bool is_eligible = is_voter() || ranks_.contains(self_) || is_successor();
+  return !resigned_ && !claim_ && is_eligible && is_ready() && has_majority() &&
          !(heard_ && now_ < heard_->until);
 }
 
@@ -161,13 +176,14 @@ void Core::plan_seeking() {
     return;
   }
   if (seek_at_ != kNever) return;
-  int64_t turn = 0;
-  for (const NodeId& node : voters_->nodes) {
-    if (node == self_) break;
-    if (in_view(node)) ++turn;
+  if (is_successor()) {
+    seek_at_ = now_;
+    return;
   }
+  const int64_t turn = own_turn();
   MonoTime free = granted_ && granted_->node != self_ ? std::max(now_, granted_->until) : now_;
-  if (voters_->nodes.size() > 1) free = std::max(free, withhold_until_);
+  if (voters_->nodes.size() > 1 || !is_voter()) free = std::max(free, withhold_until_);
+  if (handover_) free = std::max(free, handover_->until);
   seek_at_ = free + turn * kTurn + Duration(random_() % static_cast<uint64_t>(Duration(kTurn / 2).count()));
 }
 
@@ -177,21 +193,22 @@ void Core::seek(WallTime wall) {
   claim_ = OwnClaim{};
   claim_->epoch = greatest_epoch_ = std::max(greatest_epoch_ + 1, clock);
   claim_->since = now_;
+  claim_->is_handed_over = is_successor();
   send_round();
 }
 
-void Core::tell_all(Claim::Kind kind) {
-  Bytes payload = Claim{kind, claim_->epoch, stamp_of(now_), *voters_}.encode();
+void Core::tell_all(Claim::Kind kind, std::optional<NodeId> successor) {
+  Bytes payload = Claim{kind, claim_->epoch, stamp_of(now_), *voters_, successor}.encode();
   for (const Candidate& one : view_) {
     if (one.id != self_) transmits_.push_back({one.id, static_cast<uint8_t>(MessageType::claim), payload});
   }
 }
 
 // Whoever granted is told, so that it need not wait for the end of what nobody uses.
-void Core::stand_down() {
+void Core::stand_down(std::optional<NodeId> successor) {
   if (!claim_) return;
   leading_ = false;
-  tell_all(Claim::Kind::release);
+  tell_all(Claim::Kind::release, successor);
   claim_.reset();
   former_.reset();
   seek_at_ = kNever;
@@ -256,7 +273,7 @@ void Core::reform() {
   former_.reset();
   std::vector<NodeId> absent;
   for (const auto& [node, since] : missing_) {
-    if (now_ - since >= config_.absence()) absent.push_back(node);
+    if (now_ - since >= config_.absence() || retired_.contains(node)) absent.push_back(node);
   }
   std::vector<NodeId> next =
       next_voters(*voters_, ideal_voters(self_, *voters_, view_, absent, config_.quorum));
@@ -297,6 +314,7 @@ Result<void> Core::on_claim(NodeId from, const Claim& claim) {
   if (claim.kind == Claim::Kind::release) {
     if (granted_ && granted_->node == from && granted_->epoch == claim.epoch) granted_.reset();
     if (heard_ && heard_->node == from && heard_->epoch == claim.epoch) heard_.reset();
+    if (claim.successor) handover_ = {from, *claim.successor, now_ + config_.handover()};
     seek_at_ = kNever;
     return {};
   }
@@ -366,6 +384,7 @@ MonoTime Core::poll_timeout() const {
   if (claim_ && !leading_) next = std::min(next, claim_->since + config_.lease / 3);
   if (leading_) next = std::min(next, held_until());
   if (heard_ && now_ < heard_->until) next = std::min(next, heard_->until);
+  if (handover_ && now_ < handover_->until) next = std::min(next, handover_->until);
   return next;
 }
 

@@ -26,6 +26,7 @@
 #include <map>
 #include <optional>
 #include <random>
+#include <set>
 #include <variant>
 
 #include "base/time.h"
@@ -41,6 +42,7 @@ struct Config {
   Duration margin() const { return lease / 50; }
   Duration founding() const { return lease * 2 / 3; }  // how long the view is quiet before
   Duration absence() const { return lease * 10 / 3; }  // after which a voter makes room for others
+  Duration handover() const { return lease / 2; }      // for which the others let a successor go first
 };
 
 struct Transmit {
@@ -65,6 +67,13 @@ class Core {
   void set_view(std::vector<Candidate> view, MonoTime now);
   // We go: what we hold is given back at once, and nothing is sought any more.
   void resign(MonoTime now);
+  // These nodes seek the lease before all others, the lowest rank first, and need not be voters.
+  void set_ranks(std::map<NodeId, size_t> ranks, MonoTime now);
+  // Gives the lease back, for that member to seek it. False: this node does not lead, or the other cannot.
+  bool hand_over(const NodeId& to, MonoTime now);
+  // Nodes that are gone for good. If only they are missing for a majority, the members become the voters. So
+  // one that still runs can elect a second leader.
+  void set_retired(std::set<NodeId> retired, MonoTime now);
 
   // wall: for epochs and lineages only.
   void handle_timeout(MonoTime now, WallTime wall);
@@ -88,6 +97,11 @@ class Core {
   // lineage begins.
   bool has_majority() const;
   const std::optional<Voters>& voters() const { return voters_; }
+  // The other node that is handing the lease over at this moment.
+  std::optional<NodeId> predecessor(MonoTime now) const;
+  bool was_handed_over() const { return claim_ && claim_->is_handed_over; }  // the lease that this node holds
+  // The first leader of a lineage whose beginning this node has seen, until there is another.
+  std::optional<NodeId> first_elected() const { return first_elected_; }
   uint64_t greatest_epoch() const { return greatest_epoch_; }
   // When a majority of the voters last was in touch with the leader, and the leader with us, as far as we can
   // tell: later than said, if anything. The past when that never was.
@@ -105,6 +119,11 @@ class Core {
     MonoTime next_round;
     std::map<NodeId, MonoTime> granted;  // until when, by our clock
     std::vector<NodeId> adopted;         // who granted while having our form of the voters
+    bool is_handed_over = false;
+  };
+  struct Handover {
+    NodeId from, to;
+    MonoTime until;
   };
 
   void begin(MonoTime now);
@@ -112,9 +131,9 @@ class Core {
   void found(WallTime wall);
   void adopt(const Voters& voters);
   void seek(WallTime wall);
-  void stand_down();
+  void stand_down(std::optional<NodeId> successor = {});
   void give_way();
-  void tell_all(Claim::Kind kind);
+  void tell_all(Claim::Kind kind, std::optional<NodeId> successor = {});
   void send_round();
   void count_own_grant(uint64_t stamp);
   void take_grant(const NodeId& from, const Answer& answer);
@@ -137,6 +156,9 @@ class Core {
   bool may_seek() const;
   bool may_found() const;
   void plan_seeking();
+  int64_t own_turn() const;
+  bool is_successor() const { return handover_ && handover_->to == self_ && now_ < handover_->until; }
+  bool lacks_only_retired() const;
 
   const Config config_;
   const NodeId self_;
@@ -159,6 +181,11 @@ class Core {
   bool leading_ = false;
   MonoTime seek_at_ = kNever;
   std::map<NodeId, MonoTime> missing_;  // voters that are not in the view, and since when
+  std::map<NodeId, size_t> ranks_;
+  std::set<NodeId> retired_;
+  std::optional<Handover> handover_;
+  bool awaits_first_leader_ = false;
+  std::optional<NodeId> first_elected_;
 
   std::optional<NodeId> told_leader_;
   uint64_t told_epoch_ = 0;

@@ -27,12 +27,20 @@ Result<Message> decode_message(ByteView bytes, Word Message::*word, Word last) {
   out.voters = Voters::read(in);
   if (!in.ok() || out.epoch > kMaxEpoch || out.voters.epoch > kMaxEpoch)
     return Error(Code::protocol, "a malformed message of the lease", Side::peer);
+  if constexpr (std::is_same_v<Message, Claim>) {
+    const NodeId successor = in.id<NodeId>();
+    if (in.ok() && out.kind == Claim::Kind::release) out.successor = successor;
+  }
   return out;
 }
 
 }  // namespace
 
-Bytes Claim::encode() const { return encode_message(*this, kind); }
+Bytes Claim::encode() const {
+  Bytes out = encode_message(*this, kind);
+  if (successor) Writer(out).id(*successor);
+  return out;
+}
 Result<Claim> Claim::decode(ByteView bytes) { return decode_message(bytes, &Claim::kind, Kind::release); }
 Bytes Answer::encode() const { return encode_message(*this, verdict); }
 Result<Answer> Answer::decode(ByteView bytes) {

@@ -3,6 +3,8 @@
 // unavailable for a kind or a verdict that only a later version knows: the whole message says nothing then.
 #pragma once
 
+#include <optional>
+
 #include "base/result.h"
 #include "lease/voters.h"
 
@@ -22,6 +24,7 @@ struct Claim {
   uint64_t epoch = 0;
   uint64_t stamp = 0;  // the sender's clock, echoed unread
   Voters voters;       // as the sender has them
+  std::optional<NodeId> successor{};  // of a release: who is to seek the lease first
   Bytes encode() const;
   static Result<Claim> decode(ByteView bytes);
 };

@@ -22,6 +22,16 @@ Readiness Group::readiness() const {
   return {};
 }
 
+bool Group::is_degraded() const {
+  for (const Part* part : parts_)
+    if (part->is_degraded()) return true;
+  return false;
+}
+
+void Group::add_blocked(std::string_view node, std::vector<std::string>& out) const {
+  for (const Part* part : parts_) part->add_blocked(node, out);
+}
+
 void Group::collect(metrics::Samples& out) const {
   for (const Part* part : parts_) part->collect(out);
 }

@@ -33,6 +33,8 @@ class Group : public Part {
   void add_backup_parts(BackupParts& out) override;
   void start() override;
   Readiness readiness() const override;  // of the first part that is not ready
+  bool is_degraded() const override;
+  void add_blocked(std::string_view node, std::vector<std::string>& out) const override;
   void collect(metrics::Samples& out) const override;
   void add_warnings(metrics::Warnings& out) const override;
   runtime::Task<Result<void>> erase(PersonsPtr erased) override;  // a part that fails holds up no other

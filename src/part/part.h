@@ -36,8 +36,11 @@ class Part {
 
   // From any thread, for every request: read atomics, and nothing else.
   virtual Readiness readiness() const { return {}; }
+  virtual bool is_degraded() const { return false; }  // likewise: the node serves, but refuses some requests
   virtual void collect(metrics::Samples& /*out*/) const {}
   virtual void add_warnings(metrics::Warnings& /*out*/) const {}
+  // For `kith members`: a word for each thing that waits for the missing node with this node_id.
+  virtual void add_blocked(std::string_view /*node*/, std::vector<std::string>& /*out*/) const {}
 
   // Removes or redacts what this node holds of these people, also from its files. Each node calls it with all
   // who were ever erased: after an erasure, a restore and its start, and again after a failure. So it must

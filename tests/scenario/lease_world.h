@@ -57,18 +57,19 @@ class LeaseWorld {
   const std::set<uint64_t>& epochs() const { return epochs_; }
   std::string describe();
 
- private:
   MonoTime now(const Node& node) const { return world_.now(*node.host); }
-  void look_around();  // the membership, as each sees it
-  void pump(Node& node);
-  void deliver(Node& to, NodeId from, const lease::Transmit& transmit);
-  void check();
   template <class Act>
   void act(Node& node, Act act) {
     act(*node.core);
     pump(node);
     check();
   }
+
+ private:
+  void look_around();  // the membership, as each sees it
+  void pump(Node& node);
+  void deliver(Node& to, NodeId from, const lease::Transmit& transmit);
+  void check();
 
   World& world_;
   lease::Config config_;

@@ -160,7 +160,7 @@ KNOWN = [
         ["readiness"],
         topologies=["active-passive"],
         words="no_majority",
-        circumstances=["two-nodes-gone"],
+        circumstances=["previous-release", "two-nodes-gone"],
     ),
     # ACME
     Known(

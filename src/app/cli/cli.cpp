@@ -535,6 +535,9 @@ void declare_node_commands(CLI::App& app, const Declare& command, NodeOptions& o
   CLI::App* forget = command(app, "forget", "Forget a node that is gone for good and stop dialing it",
                              [&] { return node.forget(); });
   forget->add_option("node", options.node, "The node's id, a prefix of its id, or its name")->required();
+  CLI::App* failover = command(app, "failover", "Make a member the leader, without a failed request",
+                               [&] { return node.fail_over(); });
+  failover->add_option("node", options.node, "The member's id, a prefix of its id, or its name")->required();
   CLI::App* health =
       command(app, "health", "Exit with status 0 if the running node is up", [&] { return node.health(); });
   health->add_flag("--standby-ok", options.takes_standby, "Also exit with 0 for a standby");
@@ -544,7 +547,7 @@ void declare_node_commands(CLI::App& app, const Declare& command, NodeOptions& o
   CLI::App* debug =
       command(app, "debug", "Write a bundle for a bug report, without secrets", [&] { return node.debug(); });
   debug->add_option("--out", options.bundle, "The file to create (default: kith-debug-TIME.tar.gz)");
-  for (CLI::App* sub : {members, leave, reload, restart, forget, health, status, debug})
+  for (CLI::App* sub : {members, leave, reload, restart, forget, failover, health, status, debug})
     add_node_options(*sub, options);
 }
 

@@ -92,6 +92,21 @@ std::string why_of(const json::object& row) {
   return out;
 }
 
+std::string blocks_text(const json::object& cluster) {
+  std::string text;
+  for (const std::string_view list : {"members", "not_members"}) {
+    for (const json::value& each : list_of(cluster, list)) {
+      if (!each.is_object()) continue;
+      std::string words;
+      for (const json::value& word : list_of(each.as_object(), "blocks"))
+        if (word.is_string()) words.append(words.empty() ? "" : ", ").append(word.get_string());
+      if (!words.empty())
+        text.append("  ").append(cell(each.as_object(), "name")).append(" blocks: ").append(words) += '\n';
+    }
+  }
+  return text;
+}
+
 std::string absent_text(const json::object& cluster) {
   Table table({"NAME", "ID", "MEMBERSHIP", "SINCE", "WHY"});
   for (const json::value& each : list_of(cluster, "not_members")) {
@@ -176,7 +191,7 @@ int NodeCommands::members() {
                << " members, " << cell(cluster, "phase")
                << (is_true(cluster, "degraded") ? " (degraded)" : "") << journal_text(cluster) << '\n'
                << members_text(cluster) << other_configurations_text(cluster) << absent_text(cluster)
-               << refusals_text(cluster);
+               << blocks_text(cluster) << refusals_text(cluster);
   }
   return kDone;
 }
@@ -280,6 +295,15 @@ int NodeCommands::forget() {
   auto body = ask("DELETE", "/v1/departed/" + http::encode_component(options_.node));
   if (!body) return kFailed;
   shell_.out << "forgotten: " << cell(*body, "id") << '\n';
+  return kDone;
+}
+
+int NodeCommands::fail_over() {
+  auto body = ask("POST", "/v1/failover/" + http::encode_component(options_.node));
+  if (!body) return kFailed;
+  for (const json::value& name : list_of(*body, "clusters"))
+    if (name.is_string())
+      shell_.out << options_.node << " leads cluster " << name.get_string().c_str() << '\n';
   return kDone;
 }
 

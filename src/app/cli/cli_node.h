@@ -74,6 +74,7 @@ class NodeCommands {
   int reload();
   int restart();
   int forget();
+  int fail_over();
   int health();
   int list_sessions();
   int show_session();

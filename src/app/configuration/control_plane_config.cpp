@@ -14,7 +14,7 @@
 namespace kith::app {
 namespace {
 
-constexpr std::array<std::string_view, 19> kClusterVariables = {"enabled",
+constexpr std::array<std::string_view, 23> kClusterVariables = {"enabled",
                                                                 "node_id",
                                                                 "node_name",
                                                                 "region",
@@ -26,6 +26,10 @@ constexpr std::array<std::string_view, 19> kClusterVariables = {"enabled",
                                                                 "seed_nodes",
                                                                 "advertise_url",
                                                                 "failover_mode",
+                                                                "failover_priority",
+                                                                "failback",
+                                                                "failover_overlap",
+                                                                "forget_after",
                                                                 "quorum",
                                                                 "expected_nodes",
                                                                 "psk",
@@ -81,6 +85,20 @@ std::string default_database(const admin::ClusterBlock& block, const std::string
   return (folder == "/etc/kith" ? "/var/lib/kith/" : folder + "/data/") + name + ".db";
 }
 
+void choose_primary(cluster::FailoverConfig& failover, Compatibility level, config::Reader& reader) {
+  using Mode = cluster::FailoverConfig::Mode;
+  if (failover.has_primary() && failover.mode == Mode::single_node)
+    reader.error_at("cluster.failover_priority", "needs a leader: set cluster.failover_mode");
+  if (!failover.has_primary() && failover.mode == Mode::active_passive) {
+    failover.prefers_first_label = level >= Compatibility::v0_4;
+    reader.note_change({Compatibility::v0_4, true, "cluster.failover_priority",
+                        "the node with the first node_id is the primary, and serves whenever it can",
+                        "name the primary in cluster.failover_priority"});
+  }
+  if (!failover.has_primary() && reader.has("cluster.failback"))
+    reader.warn_at("cluster.failback", "has no effect without cluster.failover_priority");
+}
+
 void add_default_cluster(Config& config, config::Reader& reader) {
   const admin::ClusterBlock& block = config.control_plane.cluster;
   cluster::ClusterConfig entry = admin::cluster_of(config.control_plane);
@@ -89,6 +107,7 @@ void add_default_cluster(Config& config, config::Reader& reader) {
         "cluster",
         "the mesh is always encrypted and needs a key: set server.master_key (KITH_MASTER_KEY) or "
         "cluster.psk (CLUSTER_PSK), the same on every node; `kith keygen psk` makes one");
+  choose_primary(entry.failover, config.gateway.compatibility, reader);
   if (entry.psks.size() > mesh::kMaxPsks) reader.error_at("cluster.psk", "expected at most 8 keys");
   if (entry.membership == entry.data)
     reader.error_at("cluster.sync_bind_port", "is taken by cluster.bind_port");

@@ -106,7 +106,7 @@ bool Node::fresh() const {
 }
 
 bool Node::degraded() const {
-  if (identity_->is_degraded()) return true;
+  if (serving_ && parts_.is_degraded()) return true;
   const storage::Replicator* rows = plane_ ? plane_->replicator() : nullptr;
   if (rows != nullptr && rows->is_ready() && rows->is_degraded()) return true;
   return std::any_of(clusters_.all.begin(), clusters_.all.end(), [](const auto& cluster) {

@@ -66,6 +66,10 @@ Result<void> Node::build_clusters() {
     KITH_TRY(auto opened, cluster::Cluster::open(journals_.with_node_key(entry), std::move(options), ports,
                                                  std::move(log)));
     clusters_.digests.push_back(std::make_unique<ConfigDigests>(*opened, digest));
+    clusters_.successions.push_back(std::make_unique<cluster::Succession>(*opened, [this] {
+      const part::Readiness found = readiness();
+      return std::string(found.health == part::Health::standby ? "" : found.reason);
+    }));
     clusters_.all.push_back(std::move(opened));
   }
   return {};
@@ -117,6 +121,8 @@ Result<void> Node::build_control() {
        .loop = runtime_.control(),
        .clusters = clusters_.all,
        .digests = clusters_.digests,
+       .successions = clusters_.successions,
+       .parts = parts_,
        .health = *this,
        .workers = workers_,
        .leave =

@@ -57,6 +57,7 @@ std::vector<std::string> NodeClusters::reconfigure(const std::vector<cluster::Cl
   for (const cluster::ClusterConfig& entry : fresh) {
     cluster::Cluster* running = find(entry.name);
     if (running == nullptr) continue;
+    running->leadership().prefer_first_label(entry.failover.prefers_first_label);
     if (running->reload_admission(entry.admission))
       log_.info("admission reloaded", {{"cluster", entry.name}, {"banned", entry.admission.banned.size()}});
     auto reloaded = running->reload_keys(entry.psks);
@@ -74,6 +75,7 @@ std::vector<std::string> NodeClusters::reconfigure(const std::vector<cluster::Cl
 
 void NodeClusters::start() {
   for (const auto& cluster : all) cluster->start();
+  for (const auto& succession : successions) succession->start();
 }
 
 part::Readiness NodeClusters::readiness() const {

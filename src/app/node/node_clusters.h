@@ -2,6 +2,7 @@
 #pragma once
 
 #include "app/status/config_digests.h"
+#include "cluster/succession.h"
 #include "part/part.h"
 
 namespace kith::app {
@@ -26,11 +27,12 @@ struct NodeClusters final : part::Part {
   runtime::Task<void> disconnect() override;
 
   std::vector<std::unique_ptr<cluster::Cluster>> all;
-  std::vector<std::unique_ptr<ConfigDigests>> digests;     // of each
-  cluster::Cluster* sessions = nullptr;                    // null: sessions are in Redis or local
-  cluster::Cluster* routing = nullptr;                     // null: nothing is forwarded
-  cluster::Cluster* events = nullptr;                      // null: marks go to no other cluster
-  std::function<bool(const cluster::Cluster&)> has_roots;  // those of its members; for any thread
+  std::vector<std::unique_ptr<ConfigDigests>> digests;            // of each
+  std::vector<std::unique_ptr<cluster::Succession>> successions;  // likewise
+  cluster::Cluster* sessions = nullptr;                           // null: sessions are in Redis or local
+  cluster::Cluster* routing = nullptr;                            // null: nothing is forwarded
+  cluster::Cluster* events = nullptr;                             // null: marks go to no other cluster
+  std::function<bool(const cluster::Cluster&)> has_roots;         // those of its members; for any thread
 
  private:
   const Config& config_;

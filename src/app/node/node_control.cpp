@@ -1,7 +1,5 @@
 #include "app/node/node_control.h"
 
-#include <set>
-
 #include "app/version.h"
 #include "cluster/status.h"
 
@@ -28,6 +26,7 @@ admin::ControlReply members(const NodeControl& node) {
       const auto digest = node.digests[i]->of(*id);
       member.as_object()["config"] = digest ? json::value(*digest) : json::value();
     }
+    add_roster(node, i, status);
     clusters.push_back(std::move(status));
   }
   return {200,
@@ -35,27 +34,6 @@ admin::ControlReply members(const NodeControl& node) {
            {"version", "kith/" + std::string(version())},
            {"counters", counters_of(node)},
            {"clusters", std::move(clusters)}}};
-}
-
-// The one node that is gone and has this id, the beginning of it (4 digits at least) or this name.
-admin::ControlReply forget(const NodeControl& node, const std::string& who) {
-  std::set<NodeId> meant;
-  bool is_member = false;
-  for (const auto& cluster : node.clusters) {
-    for (const auto& [id, absent] : cluster->absences().nodes()) {
-      if (absent.name == who || (who.size() >= 4 && id.hex().starts_with(who))) meant.insert(id);
-    }
-    for (const auto& member : cluster->membership().members())
-      is_member = is_member || member.record.name == who ||
-                  (who.size() >= 4 && member.record.id.hex().starts_with(who));
-  }
-  if (meant.empty() && is_member)
-    return admin::control_failure(409, "it is a member: ask itself to leave (kith leave)");
-  if (meant.empty()) return admin::control_failure(404, "no node that is gone has this id or name");
-  if (meant.size() > 1)
-    return admin::control_failure(409, "several nodes that are gone are meant: give more of the id");
-  for (const auto& cluster : node.clusters) cluster->forget(*meant.begin());
-  return {200, {{"id", meant.begin()->hex()}}};
 }
 
 json::array list_of(const std::vector<std::string>& words) { return json::array(words.begin(), words.end()); }
@@ -109,9 +87,7 @@ void serve_node(admin::ControlServer& server, NodeControl node) {
     return restart(node, {.is_forced = request.get("force") == "true",
                           .may_hide_warnings = request.caller.method == "socket"});
   });
-  server.on("DELETE /v1/departed/", [node](const admin::ControlRequest& request) {
-    return admin::reply_now(forget(node, request.argument));
-  });
+  serve_members(server, node);
 }
 
 }  // namespace kith::app

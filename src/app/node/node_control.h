@@ -11,7 +11,9 @@
 #include "app/status/config_digests.h"
 #include "app/upgrade/going_back.h"
 #include "cluster/cluster.h"
+#include "cluster/succession.h"
 #include "gateway/health.h"
+#include "part/part.h"
 
 namespace kith::app {
 
@@ -21,6 +23,8 @@ struct NodeControl {
   runtime::Loop& loop;
   const std::vector<std::unique_ptr<cluster::Cluster>>& clusters;
   const std::vector<std::unique_ptr<ConfigDigests>>& digests;  // as the clusters
+  const std::vector<std::unique_ptr<cluster::Succession>>& successions;  // likewise
+  const part::Part& parts;
   const gateway::HealthSource& health;
   const std::vector<std::unique_ptr<Worker>>& workers;
   std::function<void()> leave;  // begins to drain; returns at once
@@ -30,5 +34,10 @@ struct NodeControl {
 };
 
 void serve_node(admin::ControlServer& server, NodeControl node);
+
+// In node_members.cpp, for serve_node().
+void serve_members(admin::ControlServer& server, const NodeControl& node);
+// To the cluster::status_of() of the cluster with that index.
+void add_roster(const NodeControl& node, size_t index, json::object& status);
 
 }  // namespace kith::app

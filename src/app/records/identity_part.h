@@ -31,7 +31,7 @@ class IdentityPart final : public SharedRecord {
 
   // These two from any thread.
   bool awaits_founders() const;
-  bool is_degraded() const { return is_degraded_; }
+  bool is_degraded() const override { return is_degraded_; }
 
   part::Readiness readiness() const override;
   void add_warnings(metrics::Warnings& out) const override;

@@ -49,6 +49,7 @@ void Cluster::on_event(const membership::Event& event) {
     view_changed_ = now;
     absences_.member_down(down->node, down->why, ports_.loop.wall_now());
     former_.member_down(down->node, down->why, now, ports_.loop.wall_now());
+    note_absent(down->node);
     log_.warn("member is gone", {{"peer", name_of(down->node)},
                                  {"id", down->node.hex()},
                                  {"reason", to_string(down->why)},

@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "cluster/cluster.h"
 #include "cluster/node_name.h"
+#include "cluster/roster.h"
 
 namespace kith::cluster {
 namespace {
@@ -81,7 +82,23 @@ void Cluster::note_roster() {
   is_upgraded_ = options_.max_version >= kRelease04Version && former_.all_speak(kRelease04Version);
 }
 
+// The lease follows the roster. A node that has left may have come back to one that is absent here.
+void Cluster::retire_voters() {
+  const std::optional<lease::Voters>& voters = leadership_.core().voters();
+  if (!voters) return;
+  std::set<NodeId> retired;
+  for (const NodeId& voter : voters->nodes) {
+    const FormerMembers::Known* one = former_.find(voter);
+    if (one == nullptr || one->fate == FormerMembers::Fate::member || one->is_absent()) continue;
+    if (one->fate != FormerMembers::Fate::left || former_.absent().empty()) retired.insert(voter);
+  }
+  if (!retired.empty() && !roster_of(*this).has_majority()) retired.clear();
+  leadership_.set_retired(std::move(retired));
+}
+
 void Cluster::tend_members() {
+  forget_long_absent();
+  retire_voters();
   former_.expire(ports_.loop.now());
   note_members();
   record_members();

@@ -1,4 +1,5 @@
 topology active-passive
+parts releases
 add-node
 forget b
 forget a

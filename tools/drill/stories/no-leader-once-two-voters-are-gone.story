@@ -1,0 +1,5 @@
+topology active-passive
+make-key a
+add-node
+forget b
+forget a
