@@ -104,6 +104,7 @@ LLM = {
         "unpricedModels": "allow",
         "reservations": "sliced",
         "maxWait": "3s",
+        "shares": False,
         "reservedOutputTokens": 100,
     },
     "prices": {"url": "https://prices.example.test/data.json", "refreshInterval": "50s"},

@@ -56,6 +56,7 @@ struct Share {
   std::optional<Amount> margin{};  // added to most, usual and least: the last call's excess over `most`
   Amount taken = 0;
   Amount left = 0;      // afterwards, as far as this node knows
+  Amount withheld = 0;  // the part of that in the shares of regions which are out of reach
   uint64_t second = 0;  // of the table, when it was taken
   Amount grown = 0;     // by Hold::extend
 };

@@ -7,24 +7,39 @@ namespace kith::metering {
 
 // Whatever becomes of the seats that are joining or leaving, the others are no quorum while as many voting
 // seats have heard as seats of any kind have not.
-void Lease::renew(const Roster& roster, VoterId own, MonoTime now) {
-  size_t votes = roster.role_of(own) == Roster::Role::voting ? 1 : 0, silent = 0;
+// Returns since when that holds, by `lead` more, among the seats of the side or of all. kNever: this node's
+// seat is enough. The past: it does not hold.
+MonoTime Lease::heard_since(const Roster& roster, VoterId own, std::optional<SideId> side,
+                            size_t lead) const {
+  size_t votes = 0, silent = 0;
   std::vector<std::pair<MonoTime, bool>> heard;  // when, and whether the seat is voting
   for (const auto& [voter, seat] : roster.seats()) {
-    if (voter == own || seat.role() == Roster::Role::out) continue;
+    if (seat.role() == Roster::Role::out || (side && roster.side_of(voter) != side)) continue;
+    const bool is_voting = seat.role() == Roster::Role::voting;
+    if (voter == own) {
+      votes += is_voting ? 1 : 0;
+      continue;
+    }
     ++silent;
     if (const auto found = heard_.find(voter); found != heard_.end())
-      heard.emplace_back(found->second, seat.role() == Roster::Role::voting);
+      heard.emplace_back(found->second, is_voting);
   }
-  const bool is_needed = votes >= silent;
-  MonoTime since = now;
-  for (std::ranges::sort(heard); votes < silent && !heard.empty(); heard.pop_back()) {
+  MonoTime since = kNever;
+  for (std::ranges::sort(heard); votes < silent + lead && !heard.empty(); heard.pop_back()) {
     since = heard.back().first;
     votes += heard.back().second ? 1 : 0;
     --silent;
   }
-  if (votes >= silent) until_ = std::max(until_, since + kLength);
-  ends_ = is_needed ? kNever : until_;
+  return votes >= silent + lead ? since : MonoTime::min();
+}
+
+void Lease::renew(const Roster& roster, VoterId own, MonoTime now, uint64_t life) {
+  MonoTime since = heard_since(roster, own, std::nullopt, 0);
+  // Half of a side is its quorum only together with a majority of all.
+  if (const SideId side = roster.division().side_of(life); roster.division().has(side))
+    since = std::max(heard_since(roster, own, side, 1), std::min(since, heard_since(roster, own, side, 0)));
+  until_ = std::max(until_, std::min(since, now) + kLength);
+  ends_ = since == kNever ? kNever : until_;
   std::erase_if(heard_, [now](const auto& each) { return each.second + kLength <= now; });
 }
 

@@ -23,7 +23,7 @@ class Lease {
 
   // These two on the loop of the quotas. The voter has saved all that this node knew at that time.
   void note_heard(VoterId voter, MonoTime time) { heard_[voter] = time; }
-  void renew(const Roster& roster, VoterId own, MonoTime now);
+  void renew(const Roster& roster, VoterId own, MonoTime now, uint64_t life = 0);
 
   // From any loop, after a strict call was taken. False: the lease has run out, and the call must not begin.
   // If it runs out before the hold is settled, `end` is called on that loop. Destroying the timer ends the
@@ -31,6 +31,7 @@ class Lease {
   bool watch(runtime::Loop& here, Hold& hold, runtime::Timer& timer, std::function<void()> end) const;
 
  private:
+  MonoTime heard_since(const Roster& roster, VoterId own, std::optional<SideId> side, size_t lead) const;
   void look_again(runtime::Loop& here, Hold& hold, runtime::Timer& timer, std::function<void()> end) const;
 
   std::map<VoterId, MonoTime> heard_;

@@ -35,7 +35,8 @@ void QuotaTable::write_off(const std::set<Life>& live) {
   if (std::exchange(written_off_second_, seconds_) == seconds_) return;
   for (auto at = unsettled_.begin(); at != unsettled_.end();) {
     const auto [window, life] = *at++;
-    if (live.contains(life)) continue;
+    // A side that is cut off runs on, and gives up its own lives.
+    if (live.contains(life) || is_out_of_reach(sharing_.division.side_of(life))) continue;
     Account& account = accounts_.at(window);
     Known& known = slot_of(account, life);
     if (!is_of_same_node(life, life_) && seconds_ - known.second < kGivenUpAfterSeconds) continue;

@@ -4,7 +4,7 @@ namespace kith::metering {
 namespace {
 
 constexpr uint8_t kQuotaFormat = 1;
-constexpr uint8_t kHasRoster = 1, kHasMore = 2, kHasClock = 4;
+constexpr uint8_t kHasRoster = 1, kHasMore = 2, kHasClock = 4, kHasSides = 8, kWantsShares = 16;
 
 void write_window(Writer& out, const Window& window) {
   out.varint(static_cast<uint64_t>(window.ends_ms));
@@ -36,7 +36,8 @@ Bytes encode(const QuotaMessage& message) {
   Writer out(bytes);
   out.u8(kQuotaFormat);
   out.u8(static_cast<uint8_t>((message.roster ? kHasRoster : 0) | (message.has_more ? kHasMore : 0) |
-                              (message.wall_ms ? kHasClock : 0)));
+                              (message.wall_ms ? kHasClock : 0) | (message.sides_digest ? kHasSides : 0) |
+                              (message.wants_shares ? kWantsShares : 0)));
   for (const uint64_t id : {message.life, message.voter, message.roster_digest, message.cursor_life})
     out.u64(id);
   out.varint(message.cursor);
@@ -51,6 +52,8 @@ Bytes encode(const QuotaMessage& message) {
       out.varint(number);
   }
   if (message.wall_ms) out.varint(static_cast<uint64_t>(*message.wall_ms));
+  if (message.sides_digest) out.u64(*message.sides_digest);
+  if (message.sides_digest && message.roster) message.roster->write_sides(out);
   return bytes;
 }
 
@@ -75,6 +78,9 @@ Result<QuotaMessage> decode_quota_message(ByteView bytes) {
     if (!entry.is_valid()) in.fail();
   }
   if ((flags & kHasClock) != 0) message.wall_ms = static_cast<int64_t>(read_count(in, kMaxAmount));
+  if ((flags & kHasSides) != 0) message.sides_digest = in.u64();
+  if (message.sides_digest && message.roster) message.roster->read_sides(in);
+  message.wants_shares = (flags & kWantsShares) != 0;
   if (!in.ok() || message.life == 0 || message.voter == 0)
     return Error(Code::protocol, "malformed quota message", Side::peer);
   return message;

@@ -13,7 +13,7 @@ namespace kith::metering {
 // One run of a node's process. Never zero. It begins as the node's voter id does, and the rest is random, so
 // a node knows its own former lives.
 using Life = uint64_t;
-inline constexpr int kRandomLifeBits = 40;
+inline constexpr int kRandomLifeBits = kNodeShift;
 constexpr Life new_life(VoterId voter, uint64_t random) {
   return (voter >> kRandomLifeBits << kRandomLifeBits) | (random >> (64 - kRandomLifeBits)) | 1;
 }
@@ -47,7 +47,9 @@ struct QuotaMessage {
   bool has_more = false;
   std::vector<Window> reclaims;  // of a request: give up what is claimed here and not held
   std::vector<SlotEntry> entries;
-  std::optional<int64_t> wall_ms;  // the sender's clock; release 0.2.0 does not tell it
+  std::optional<int64_t> wall_ms;        // the sender's clock; release 0.2.0 does not tell it
+  std::optional<uint64_t> sides_digest;  // of its roster; releases before 0.4.0 have none
+  bool wants_shares = false;
 };
 
 Bytes encode(const QuotaMessage& message);

@@ -23,7 +23,8 @@ Quotas::Quotas(runtime::Loop& loop, QuotaPorts& ports, std::string name, Life li
       ports_(ports),
       name_(std::move(name)),
       table_(life),
-      sync_(loop, ports, filled(table_, saved), saved.voter, saved.roster) {
+      sync_(loop, ports, filled(table_, saved), saved.voter, saved.roster),
+      jitter_(static_cast<uint32_t>(life)) {
   table_.on_overrun([this] { loop_.post([this] { sync_.push(); }); });
 }
 
@@ -31,6 +32,7 @@ void Quotas::start() {
   scope_.spawn(tend_loop());
   scope_.spawn(roster_loop());
   scope_.spawn(claim_loop());
+  scope_.spawn(balance_loop());
 }
 
 // A node keeps its seat, so that it counts again as soon as it is back, unless the others would have no
@@ -40,13 +42,22 @@ runtime::Task<void> Quotas::leave(MonoTime deadline) {
   is_leaving_ = true;
   table_.release_all();
   const Roster& roster = sync_.roster();
+  const QuotaSync::Quorum of_all = [&roster](const std::set<VoterId>& votes) {
+    return roster.is_quorum_of_all(votes);
+  };
   for (int step = 0;; ++step) {
-    runtime::Task<bool> telling = sync_.round(deadline);
+    co_await hand_back_share(deadline);
+    runtime::Task<bool> telling = sync_.round_with(of_all, deadline);
     const bool has_votes = co_await std::move(telling);
     std::set<VoterId> others = sync_.live_voters();
     others.erase(sync_.voter());
     const auto is_voting = [&roster](VoterId voter) { return roster.role_of(voter) == Role::voting; };
-    if (step == 2 || !has_votes || roster.is_quorum(others) || std::ranges::none_of(others, is_voting))
+    if (!roster.division().is_whole()) {  // another node may have begun to divide just now
+      if (step >= 2 || !has_votes || (roster.division().is_divided() && roster.is_quorum_of_all(others)))
+        co_return;
+      continue;
+    }
+    if (step >= 2 || !has_votes || roster.is_quorum(others) || std::ranges::none_of(others, is_voting))
       co_return;
     std::vector<VoterId> unseated;
     for (const auto& [voter, seat] : roster.seats())
@@ -162,7 +173,9 @@ runtime::Task<bool> Quotas::claim_once() {
   const MonoTime begun = loop_.now();
   QuotaTable::Plan plan;
   std::set<Life> answered;
-  bool has_votes = sync_.roster().is_quorum(sync_.maybe_voters());
+  share_out();
+  const uint64_t division = sync_.roster().division().id;
+  bool has_votes = sync_.roster().confirms(table_.life(), sync_.maybe_voters());
   if (has_votes) {
     std::vector<const Hold*> holds;
     holds.reserve(waiters_.size());
@@ -170,7 +183,9 @@ runtime::Task<bool> Quotas::claim_once() {
     plan = table_.plan(holds, sync_.live_lives());
   }
   if (!plan.claims.empty()) {
-    runtime::Task<bool> writing = sync_.round(begun + kPatience / 2);
+    runtime::Task<void> drawing = draw(table_.draw_for(plan));
+    co_await std::move(drawing);
+    runtime::Task<bool> writing = sync_.round(loop_.now() + kPatience / 2);
     has_votes = co_await std::move(writing);
   }
   if (has_votes && (!plan.claims.empty() || !plan.reclaims.empty())) {
@@ -178,6 +193,8 @@ runtime::Task<bool> Quotas::claim_once() {
     has_votes = co_await std::move(reading);
     if (has_votes) silent_since_.reset();
   }
+  if (sync_.roster().division().id != division) co_return false;  // the rounds had different quorums
+  share_out();
   if (has_votes) {
     sync_.renew_lease();
     table_.confirm(plan);
@@ -219,6 +236,7 @@ runtime::Task<void> Quotas::tend_loop() {
   const MonoTime joining_until = loop_.now() + kJoiningFor;
   for (bool goes_on = true; goes_on;) {
     const std::set<Life> live = sync_.live_lives();
+    share_out();
     runs_low_ = table_.tend(loop_.now(), loop_.wall_now(), live.size() + 1, sync_.is_clock_disputed()) &&
                 !is_leaving_;
     if (!sync_.has_twin()) table_.write_off(live);  // which would pass for a former life
@@ -240,6 +258,15 @@ runtime::Task<void> Quotas::tend_loop() {
 void Quotas::advance(VoterId voter, Roster::Role role) {
   const std::string_view name = voter == sync_.voter() ? std::string_view(name_) : std::string_view();
   sync_.roster().advance(voter, role, name, unix_ms(loop_.wall_now()));
+  const bool takes_seat = role == Roster::Role::joining || sync_.roster().seats().at(voter).region == 0;
+  if (voter == sync_.voter() && takes_seat) sync_.roster().set_region(voter, region_of(table_.life()));
+}
+
+// While the limits are divided, a side's seats change only with its consent, so it never loses the last.
+bool Quotas::may_change(SideId side) const {
+  const Roster& roster = sync_.roster();
+  return roster.division().is_whole() ||
+         (roster.division().is_divided() && roster.is_quorum_of(side, sync_.live_voters()));
 }
 
 runtime::Task<void> Quotas::roster_loop() {
@@ -247,6 +274,8 @@ runtime::Task<void> Quotas::roster_loop() {
     if (!is_leaving_) {
       propose_changes();
       co_await commit_changes(loop_.now() + kPatience);
+      co_await drop_vacant_seats();
+      co_await tend_division(loop_.now() + kPatience);
     }
     const Roster& roster = sync_.roster();
     const bool is_settled =
@@ -267,7 +296,20 @@ void Quotas::propose_changes() {
   }
   if (!roster.is_quorum(live)) return;
   const Role own = roster.role_of(sync_.voter());
-  if (own == Role::leaving || (own == Role::out && roster.size() < Roster::kMaxVoters)) join();
+  const RegionTag region = region_of(table_.life());
+  const RegionTag seated_in = own == Role::out ? region : roster.seats().at(sync_.voter()).region;
+  const bool has_room = roster.size() < Roster::kMaxVoters ||
+                        (sync_.do_all_want_shares() && roster.seats_in(region) < Roster::kVotersOfRegion);
+  if (seated_in == region) {
+    const bool wants_seat = own == Role::leaving || (own == Role::out && has_room);
+    if (wants_seat && may_change(roster.division().side_of(table_.life()))) join();
+  } else if (roster.division().is_whole()) {
+    if (seated_in == 0) sync_.roster().set_region(sync_.voter(), region);
+    if (own == Role::leaving || (seated_in != 0 && sync_.do_all_want_shares())) join();
+  }
+  for (const VoterId voter : vacant_seats(true))
+    if (roster.role_of(voter) == Role::voting && may_change(roster.side_of(voter)))
+      advance(voter, Role::leaving);
   evict_silent();
 }
 
@@ -280,7 +322,7 @@ void Quotas::join() {
   advance(sync_.voter(), Role::joining);
   for (const auto& [voter, seat] : seats)
     if (seat.role() == Role::voting && !live.contains(voter) &&
-        seat.name == name_.substr(0, Roster::kMaxName))
+        seat.name == name_.substr(0, Roster::kMaxName) && may_change(sync_.roster().side_of(voter)))
       advance(voter, Role::leaving);
 }
 
@@ -292,7 +334,7 @@ void Quotas::evict_silent() {
   const size_t voters = roster.count(Role::voting);
   std::map<VoterId, Silence> silences;
   for (const auto& [voter, seat] : roster.seats()) {
-    if (seat.role() != Role::voting || live.contains(voter)) continue;
+    if (seat.role() != Role::voting || live.contains(voter) || !may_change(roster.side_of(voter))) continue;
     const auto known = silences_.find(voter);
     silences[voter] = known != silences_.end() ? known->second : Silence{loop_.now(), last_voters_};
   }
@@ -311,13 +353,19 @@ runtime::Task<void> Quotas::commit_changes(MonoTime deadline) {
   const Roster& roster = sync_.roster();
   std::map<VoterId, uint64_t> pending;
   for (const auto& [voter, seat] : roster.seats())
-    if (seat.is_pending()) pending[voter] = seat.stage;
+    if (seat.is_pending() && may_change(roster.side_of(voter))) pending[voter] = seat.stage;
   if (pending.empty() || !roster.is_quorum(sync_.live_voters())) co_return;
-  for (int i = 0; i < 2; ++i) {
-    runtime::Task<bool> voting = sync_.round(deadline);
-    const bool has_votes = co_await std::move(voting);
-    if (!has_votes) co_return;
-  }
+  const Division division = roster.division();
+  std::set<SideId> sides;
+  for (const auto& [voter, stage] : pending)
+    if (division.is_divided()) sides.insert(roster.side_of(voter));
+  const QuotaSync::Quorum with_sides = [&roster, &sides](const std::set<VoterId>& votes) {
+    return roster.is_quorum(votes) &&
+           std::ranges::all_of(sides, [&](SideId side) { return roster.is_quorum_of(side, votes); });
+  };
+  runtime::Task<bool> voting = two_rounds(deadline, with_sides);
+  const bool has_votes = co_await std::move(voting);
+  if (!has_votes || roster.division().id != division.id) co_return;
   for (const Role role : {Role::joining, Role::leaving}) {
     for (const auto& [voter, stage] : pending) {
       if (roster.role_of(voter) != role || roster.seats().at(voter).stage != stage) continue;
@@ -326,24 +374,6 @@ runtime::Task<void> Quotas::commit_changes(MonoTime deadline) {
     }
   }
   sync_.tend();
-}
-
-runtime::Task<std::vector<std::string>> Quotas::drop_silent_voters() {
-  runtime::Task<bool> asking = sync_.round(loop_.now() + kPatience / 2);
-  const bool has_votes = co_await std::move(asking);
-  std::vector<std::string> names;
-  if (has_votes) co_return names;
-  const std::set<VoterId> live = sync_.live_voters();
-  const std::map<VoterId, Roster::Seat> seats = sync_.roster().seats();
-  for (const auto& [voter, seat] : seats) {
-    if (seat.role() == Roster::Role::out || live.contains(voter)) continue;
-    names.push_back(seat.name);
-    advance(voter, Roster::Role::out);
-  }
-  if (sync_.roster().size() == 0) advance(sync_.voter(), Roster::Role::voting);
-  runtime::Task<bool> telling = sync_.round(loop_.now() + kPatience / 2);
-  (void)co_await std::move(telling);
-  co_return names;
 }
 
 }  // namespace kith::metering

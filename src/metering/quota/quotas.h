@@ -5,11 +5,13 @@
 // concurrent claims the one that reads last sees them all, so the usable parts never add up to more than the
 // limit. Lowering a claim needs nobody's consent. A life that is gone is charged its cover (table.h).
 // Source: O'Neil, "The escrow transactional method" (1986); Attiya, Bar-Noy and Dolev (1995) for the quorums.
+// Where the limits are divided among regions, the quorum is one of the claimant's region (division.h).
 //
 // Everything runs on one loop, unless a method says otherwise.
 #pragma once
 
 #include <list>
+#include <random>
 
 #include "metering/quota/sync.h"
 
@@ -26,6 +28,8 @@ class Quotas {
   // saved: from the disk; its voter is never 0. The ports outlive this.
   Quotas(runtime::Loop& loop, QuotaPorts& ports, std::string name, Life life, const SavedQuotas& saved);
 
+  // Whether this node wants the limits divided (division.h). They are once all nodes do.
+  void want_shares(bool wants) { sync_.want_shares(wants && !is_leaving_); }
   void start();
   // When no call is in flight any more: hands back this life's claims, and leaves the others a quorum.
   runtime::Task<void> leave(MonoTime deadline);
@@ -56,7 +60,9 @@ class Quotas {
   const QuotaTable& table() const { return table_; }
   QuotaSync& sync() { return sync_; }
   const QuotaSync& sync() const { return sync_; }
-  bool has_quorum() const { return !sync_.has_twin() && sync_.roster().is_quorum(sync_.live_voters()); }
+  bool has_quorum() const {
+    return !sync_.has_twin() && sync_.roster().confirms(table_.life(), sync_.live_voters());
+  }
 
  private:
   struct Waiter {
@@ -84,12 +90,30 @@ class Quotas {
   void evict_silent();
   runtime::Task<void> commit_changes(MonoTime deadline);
   void advance(VoterId voter, Roster::Role role);
+  bool may_change(SideId side) const;
+
+  // dividing.cpp
+  void share_out();
+  runtime::Task<bool> two_rounds(MonoTime deadline, QuotaSync::Quorum quorum);
+  runtime::Task<void> draw(std::vector<QuotaTable::Draw> draws);
+  runtime::Task<void> balance_loop();
+  bool suits_everybody(Division::By by) const;
+  std::optional<Roster::Role> next_division() const;
+  runtime::Task<void> tend_division(MonoTime deadline);
+  runtime::Task<void> hand_back_share(MonoTime deadline);
+
+  // vacancies.cpp
+  std::set<VoterId> vacant_seats(bool counts_timed_out) const;
+  Roster roster_without(const std::set<VoterId>& voters) const;
+  std::set<VoterId> seats_in_the_way() const;
+  runtime::Task<void> drop_vacant_seats();
 
   runtime::Loop& loop_;
   QuotaPorts& ports_;
   const std::string name_;
   QuotaTable table_;
   QuotaSync sync_;
+  std::minstd_rand jitter_;
   std::list<Waiter> waiters_;
   uint64_t cycles_ = 0;
   std::optional<MonoTime> silent_since_;  // the majority

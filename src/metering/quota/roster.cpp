@@ -9,8 +9,6 @@ namespace kith::metering {
 namespace {
 
 constexpr size_t kMaxFormerVoters = 1024;
-constexpr size_t kMaxSeats = 2048;
-constexpr uint64_t kMaxStage = uint64_t{1} << 62;
 
 }  // namespace
 
@@ -43,6 +41,18 @@ bool Roster::is_quorum(const std::set<VoterId>& votes) const {
   return digest_ != 0 && (silent == 0 || in_favour > silent);
 }
 
+bool Roster::is_unanimous(const std::set<VoterId>& votes) const {
+  return std::ranges::all_of(seats_, [&](const auto& each) {
+    return each.second.role() == Role::out || votes.contains(each.first);
+  });
+}
+
+size_t Roster::seats_in(RegionTag region) const {
+  return static_cast<size_t>(std::ranges::count_if(seats_, [region](const auto& each) {
+    return each.second.role() != Role::out && each.second.region == region;
+  }));
+}
+
 void Roster::advance(VoterId voter, Role role, std::string_view name, int64_t now_ms) {
   Seat& seat = seats_[voter];
   if (!name.empty()) seat.name = name.substr(0, kMaxName);
@@ -54,11 +64,15 @@ void Roster::advance(VoterId voter, Role role, std::string_view name, int64_t no
 }
 
 void Roster::merge(const Roster& other) {
-  bool is_news = false;
+  bool is_news = other.division_stage_ > division_stage_;
+  if (is_news) division_stage_ = other.division_stage_;
   for (const auto& [voter, seat] : other.seats_) {
     const auto held = seats_.find(voter);
-    if (held == seats_.end() ? seats_.size() >= kMaxSeats : held->second.stage >= seat.stage) continue;
-    seats_[voter] = seat;
+    const auto order = [](const Seat& one) { return std::pair(one.stage, one.region); };
+    if (held == seats_.end() ? seats_.size() >= kMaxSeats : order(held->second) >= order(seat)) continue;
+    // An earlier release passes a seat on without its region.
+    const RegionTag region = seat.region == 0 && held != seats_.end() ? held->second.region : seat.region;
+    (seats_[voter] = seat).region = region;
     is_news = true;
   }
   if (is_news) changed();
@@ -79,6 +93,7 @@ void Roster::changed() {
   for (; former.size() > kMaxFormerVoters; former.erase(former.begin())) seats_.erase(former.begin()->second);
   const crypto::Digest hash = crypto::sha256(present);
   digest_ = present.empty() ? 0 : Reader(hash).u64() | 1;
+  derive_division();
   ++revision_;
 }
 

@@ -7,10 +7,12 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
 #include "base/codec.h"
+#include "metering/quota/division.h"
 
 namespace kith::metering {
 
@@ -19,7 +21,8 @@ using VoterId = uint64_t;
 
 class Roster {
  public:
-  static constexpr size_t kMaxVoters = 7;  // more would only add messages
+  static constexpr size_t kMaxVoters = 7;       // more would only add messages
+  static constexpr size_t kVotersOfRegion = 3;  // that a region with a share gets even beyond that
   static constexpr size_t kMaxName = 64;
 
   enum class Role : uint8_t { out, joining, voting, leaving };
@@ -27,6 +30,7 @@ class Roster {
     uint64_t stage = 0;
     int64_t since_ms = 0;  // orders the seats that are out, of which only the latest are kept
     std::string name;      // for people
+    RegionTag region = 0;  // 0: its node runs an earlier release
     Role role() const { return static_cast<Role>(stage % 4); }
     bool is_pending() const { return stage % 2 == 1; }
   };
@@ -36,6 +40,8 @@ class Roster {
   size_t count(Role role) const;
   size_t size() const { return seats_.size() - count(Role::out); }
   bool is_quorum(const std::set<VoterId>& votes) const;
+  bool is_unanimous(const std::set<VoterId>& votes) const;
+  size_t seats_in(RegionTag region) const;
   // Of the seats that are not out; 0 when there are none.
   uint64_t digest() const { return digest_; }
   uint64_t revision() const { return revision_; }  // grows with each change
@@ -47,11 +53,35 @@ class Roster {
   void write(Writer& out) const;
   static Roster read(Reader& in);  // in.ok() tells whether it was well-formed
 
+  // ---- Sides (division.cpp). The division has a stage and a role as a seat does; voting means divided.
+
+  const Division& division() const { return division_; }
+  Role division_role() const { return static_cast<Role>(division_stage_ % 4); }
+  void advance_division(Role role, Division::By by = {});  // `by` counts for joining
+  std::optional<Division::By> possible_division() const;
+  // These two for a voter that has a seat.
+  void set_region(VoterId voter, RegionTag region);
+  SideId side_of(VoterId voter) const;
+  bool is_quorum_of(SideId side, const std::set<VoterId>& votes) const;
+  bool is_quorum_of_all(const std::set<VoterId>& votes) const;         // of the roster, and of each side
+  bool confirms(uint64_t life, const std::set<VoterId>& votes) const;  // a claim of that life
+  // The stage and the regions have a digest and a form of their own, since earlier releases lack them.
+  uint64_t sides_digest() const { return sides_digest_; }
+  std::pair<uint64_t, uint64_t> digests() const { return {digest_, sides_digest_}; }
+  void write_sides(Writer& out) const;
+  void read_sides(Reader& in);
+
  private:
+  static constexpr size_t kMaxSeats = 2048;
+  static constexpr uint64_t kMaxStage = uint64_t{1} << 62;
+
   void changed();
+  void derive_division();
 
   std::map<VoterId, Seat> seats_;
   uint64_t digest_ = 0, revision_ = 0;
+  uint64_t division_stage_ = 0, sides_digest_ = 0;
+  Division division_;
 };
 
 std::string_view to_string(Roster::Role role);

@@ -32,6 +32,11 @@ bool QuotaSync::may_vote(const Peer& peer) const {
   return peer.is_linked && (!peer.is_live() || roster_.role_of(peer.voter) != Roster::Role::out);
 }
 
+bool QuotaSync::has_our_roster(const Peer& peer) const {
+  return peer.roster_digest == roster_.digest() &&
+         (!peer.sides_digest || peer.sides_digest == roster_.sides_digest());
+}
+
 void QuotaSync::tend() {
   if (scope_.stopping()) return;
   refresh();
@@ -39,7 +44,7 @@ void QuotaSync::tend() {
   const uint64_t sequence = table_.sequence();
   for (auto& [id, peer] : peers_) {
     if (!peer.is_linked || peer.is_running) continue;
-    const bool lacks_roster = peer.is_live() && peer.roster_digest != roster_.digest();
+    const bool lacks_roster = peer.is_live() && !has_our_roster(peer);
     const bool lacks_slots = peer.is_live() && peer.pushed < sequence;
     const bool is_watched = may_vote(peer) || roster_.digest() == 0;
     if (lacks_roster || (is_watched && (lacks_slots || now >= peer.due))) request(id, peer, ++rounds_);
@@ -69,6 +74,13 @@ std::set<VoterId> QuotaSync::live_voters() const {
   return voters;
 }
 
+std::set<VoterId> QuotaSync::seated_voters() const {
+  std::set<VoterId> voters;
+  for (const auto& [voter, seat] : roster_.seats())
+    if (seat.role() != Roster::Role::out) voters.insert(voter);
+  return voters;
+}
+
 std::set<VoterId> QuotaSync::maybe_voters() const {
   std::set<VoterId> voters{voter_};
   for (const NodeId& id : ports_.linked()) {
@@ -81,6 +93,24 @@ std::set<VoterId> QuotaSync::maybe_voters() const {
     break;
   }
   return voters;
+}
+
+std::map<VoterId, RegionTag> QuotaSync::live_regions() const {
+  std::map<VoterId, RegionTag> regions{{voter_, region_of(table_.life())}};
+  for (const auto& [id, peer] : peers_)
+    if (peer.is_live()) regions[peer.voter] = region_of(peer.life);
+  return regions;
+}
+
+bool QuotaSync::do_all_want_shares() const {
+  return wants_shares_ && std::ranges::all_of(peers_, [](const auto& each) {
+           return !each.second.is_live() || each.second.wants_shares;
+         });
+}
+
+bool QuotaSync::has_earlier_release() const {
+  return std::ranges::any_of(
+      peers_, [](const auto& each) { return each.second.is_live() && !each.second.sides_digest; });
 }
 
 bool QuotaSync::has_twin() const {
@@ -135,18 +165,26 @@ QuotaMessage QuotaSync::message() const {
   made.voter = voter_;
   made.roster_digest = roster_.digest();
   made.wall_ms = unix_ms(loop_.wall_now());
+  made.sides_digest = roster_.sides_digest();
+  made.wants_shares = wants_shares_;
   return made;
 }
 
 runtime::Task<Result<Bytes>> QuotaSync::respond(Bytes request) {
   KITH_CO_TRY(const QuotaMessage theirs, decode_quota_message(request));
+  // It would claim from all shares. Its coming makes the limits whole again.
+  if (!theirs.sides_digest && !roster_.division().is_whole())
+    co_return Error(Code::unavailable, "the limits are divided into shares");
+  for (auto& [id, peer] : peers_)
+    if (peer.life == theirs.life) peer.wants_shares = theirs.wants_shares;
   KITH_CO_TRY_VOID(table_.merge(theirs.entries, theirs.life));
   if (theirs.roster) roster_.merge(*theirs.roster);
   table_.release(theirs.reclaims);
   const uint64_t cursor = theirs.cursor_life == table_.life() ? theirs.cursor : 0;
   QuotaTable::Changes changes = table_.changes(cursor, theirs.life, QuotaMessage::kMaxEntries);
   QuotaMessage ours = message();
-  if (theirs.roster_digest != ours.roster_digest) ours.roster = roster_;
+  const bool lacks_sides = theirs.sides_digest && theirs.sides_digest != ours.sides_digest;
+  if (theirs.roster_digest != ours.roster_digest || lacks_sides) ours.roster = roster_;
   ours.cursor = changes.cursor;
   ours.has_more = changes.has_more;
   ours.entries = std::move(changes.entries);
@@ -181,7 +219,7 @@ runtime::Task<Result<void>> QuotaSync::exchange(NodeId id, Peer& peer) {
   std::set<Window> reclaims = std::exchange(peer.reclaims, {});
   for (size_t page = 0; page < kMaxExchangePages && !scope_.stopping(); ++page) {
     QuotaMessage ours = message();
-    if (peer.roster_digest != ours.roster_digest) ours.roster = roster_;
+    if (!has_our_roster(peer)) ours.roster = roster_;
     ours.cursor_life = peer.life;
     ours.cursor = peer.pulled;
     while (!reclaims.empty() && ours.reclaims.size() < QuotaMessage::kMaxReclaims)
@@ -199,45 +237,60 @@ runtime::Task<Result<void>> QuotaSync::exchange(NodeId id, Peer& peer) {
     peer.life = theirs.life;
     peer.voter = theirs.voter;
     peer.roster_digest = theirs.roster_digest;
+    peer.sides_digest = theirs.sides_digest;
+    peer.wants_shares = theirs.wants_shares;
     peer.pulled = theirs.cursor;
     peer.pushed = has_restarted ? 0 : changes.cursor;
     peer.has_other_clock =
         theirs.wall_ms && std::abs(*theirs.wall_ms - unix_ms(loop_.wall_now())) > kMostClockDifferenceMs;
     if (peer.has_other_clock) co_return Error(Code::conflict, "a peer's clock is far from this node's");
     const bool has_more = has_restarted || changes.has_more || theirs.has_more || !reclaims.empty();
-    if (!has_more && theirs.roster_digest == roster_.digest()) co_return Result<void>();
+    if (!has_more && has_our_roster(peer)) co_return Result<void>();
   }
   co_return Error(Code::unavailable, "the exchange of quotas did not end");
 }
 
-QuotaSync::Tally QuotaSync::tally(uint64_t number, uint64_t digest) const {
+QuotaSync::Tally QuotaSync::tally(uint64_t number) const {
   Tally found;
   for (const auto& [id, peer] : peers_) {
     if (peer.wanted >= number && peer.finished < number) found.is_complete = false;
     if (peer.succeeded < number) continue;
     found.lives.insert(peer.life);
-    if (peer.roster_digest == digest) found.votes.insert(peer.voter);
+    // An earlier release would not remember that the division has ended.
+    if (has_our_roster(peer) && (peer.sides_digest || !roster_.division().is_divided()))
+      found.votes.insert(peer.voter);
   }
   return found;
 }
 
 runtime::Task<bool> QuotaSync::round(MonoTime deadline, std::vector<Window> reclaims,
                                      std::set<Life>* answered) {
+  Quorum of_claims = [this](const std::set<VoterId>& votes) {
+    return roster_.confirms(table_.life(), votes);
+  };
+  return round_with(std::move(of_claims), deadline, std::move(reclaims), answered);
+}
+
+runtime::Task<bool> QuotaSync::round_with(Quorum quorum, MonoTime deadline, std::vector<Window> reclaims,
+                                          std::set<Life>* answered) {
   const MonoTime patient_until = reclaims.empty() ? MonoTime() : loop_.now() + kReclaimPatience;
   // Votes count for one roster, so a change of it starts the round over.
   while (!scope_.stopping() && loop_.now() < deadline) {
     refresh();
-    const uint64_t number = ++rounds_, digest = roster_.digest();
+    const uint64_t number = ++rounds_;
+    const auto digests = roster_.digests();
+    // A quorum may need nodes without a seat.
+    const bool asks_all = !reclaims.empty() || !quorum(seated_voters());
     for (auto& [id, peer] : peers_) {
-      if (reclaims.empty() ? !may_vote(peer) : !peer.is_linked) continue;
+      if (asks_all ? !peer.is_linked : !may_vote(peer)) continue;
       peer.reclaims.insert(reclaims.begin(), reclaims.end());
       request(id, peer, number);
     }
     const bool is_saved = co_await save();
-    while (roster_.digest() == digest && !scope_.stopping()) {
-      Tally votes = tally(number, digest);
+    while (roster_.digests() == digests && !scope_.stopping()) {
+      Tally votes = tally(number);
       if (is_saved && !has_twin()) votes.votes.insert(voter_);
-      const bool is_quorum = roster_.is_quorum(votes.votes);
+      const bool is_quorum = quorum(votes.votes);
       const MonoTime until = is_quorum ? std::min(patient_until, deadline) : deadline;
       if (votes.is_complete || loop_.now() >= until) {
         if (answered != nullptr) *answered = std::move(votes.lives);

@@ -30,6 +30,12 @@ class QuotaPorts {
   virtual runtime::Task<Result<void>> save(SavedQuotas changes) = 0;
   // Whether this node has found all the members that it is going to find.
   virtual bool may_found() const = 0;
+
+  // What the cluster's roster says of the node with that name, whose voter is certain not to be linked.
+  enum class Fate : uint8_t { may_return, timed_out, forgotten, replaced };
+  virtual Fate fate_of(const std::string& /*name*/) const { return Fate::may_return; }
+  // These voters have lost their seats without a vote. may_lack_counts: they could claim without the others.
+  virtual void note_dropped(const std::vector<std::string>& /*names*/, bool /*may_lack_counts*/) {}
 };
 
 class QuotaSync {
@@ -44,7 +50,8 @@ class QuotaSync {
   Roster& roster() { return roster_; }
   const Roster& roster() const { return roster_; }
   const Lease& lease() const { return lease_; }
-  void renew_lease() { lease_.renew(roster_, voter_, loop_.now()); }
+  void renew_lease() { lease_.renew(roster_, voter_, loop_.now(), table_.life()); }
+  void want_shares(bool wants) { wants_shares_ = wants; }
 
   // Several times a second: saves, greets new peers and sends the voters what they lack.
   void tend();
@@ -54,6 +61,10 @@ class QuotaSync {
   // With reclaims every linked node is asked, and waited for a moment; `answered` gets their lives.
   runtime::Task<bool> round(MonoTime deadline, std::vector<Window> reclaims = {},
                             std::set<Life>* answered = nullptr);
+  // round() has the quorum that confirms this life's claims.
+  using Quorum = std::function<bool(const std::set<VoterId>& votes)>;
+  runtime::Task<bool> round_with(Quorum quorum, MonoTime deadline, std::vector<Window> reclaims = {},
+                                 std::set<Life>* answered = nullptr);
   runtime::Task<bool> save();
   runtime::Task<void> stop() { return scope_.close(); }
 
@@ -61,6 +72,10 @@ class QuotaSync {
   std::set<VoterId> live_voters() const;   // likewise, and this node if its disk works
   std::set<VoterId> maybe_voters() const;  // every voter, unless it is certain that there is no link to it
   bool has_greeted_all() const;
+  // These two of this node, and of the peers whose last exchange succeeded.
+  std::map<VoterId, RegionTag> live_regions() const;
+  bool do_all_want_shares() const;
+  bool has_earlier_release() const;  // a peer that answers knows no shares
   // A peer has a copy of this node's file. Each could make a quorum with the same vote, so neither casts it.
   bool has_twin() const;
   bool is_clock_disputed() const;
@@ -70,7 +85,8 @@ class QuotaSync {
   struct Peer {
     Life life = 0;  // 0: it has not answered yet
     VoterId voter = 0;
-    std::optional<uint64_t> roster_digest;
+    std::optional<uint64_t> roster_digest, sides_digest;
+    bool wants_shares = false;
     uint64_t pushed = 0, pulled = 0;                   // cursors into our changes and into its
     uint64_t wanted = 0, finished = 0, succeeded = 0;  // numbers of rounds
     std::set<Window> reclaims;
@@ -91,7 +107,9 @@ class QuotaSync {
   runtime::Task<Result<void>> exchange(NodeId id, Peer& peer);
   runtime::Task<void> save_unawaited();
   QuotaMessage message() const;
-  Tally tally(uint64_t number, uint64_t digest) const;
+  std::set<VoterId> seated_voters() const;
+  bool has_our_roster(const Peer& peer) const;
+  Tally tally(uint64_t number) const;
 
   runtime::Loop& loop_;
   QuotaPorts& ports_;
@@ -104,7 +122,7 @@ class QuotaSync {
   runtime::Event progress_, saved_;
   uint64_t saved_sequence_ = 0;
   std::optional<uint64_t> saved_revision_;
-  bool is_saving_ = false, is_disk_working_ = false;
+  bool is_saving_ = false, is_disk_working_ = false, wants_shares_ = false;
   MonoTime next_save_{};
   runtime::Scope scope_;
 };

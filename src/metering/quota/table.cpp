@@ -57,7 +57,7 @@ bool Hold::may_outgrow_cover() const {
 }
 
 Amount QuotaTable::Account::amount_for(const Share& share, Amount free) const {
-  const Amount left = minus(limit, plus(others_used, used));
+  const Amount left = minus(reachable(), plus(others_used, used));
   // Half of the end of a limit is kept for the calls that are running and will come back for more.
   const Amount within_reach = share.parts > 1 ? left / 2 : left;
   if (free < (share.wanted_room <= within_reach ? share.wanted_room : left / 2)) return 0;
@@ -85,8 +85,10 @@ QuotaTable::Account* QuotaTable::open(const Share& share) {
   }
   Account& account = found->second;
   if (share.limit < account.limit) account.confirmed = account.cover = 0;  // against the former limit
+  if (share.limit != account.limit) account.reckoned = 0;
   account.limit = share.limit;
   account.unit = share.unit;
+  reckon_withheld(share.window, account);
   return &account;
 }
 
@@ -104,13 +106,15 @@ Verdict QuotaTable::take(Hold& hold, bool is_strict) {
   Verdict verdict{Kind::taken, 0};
   for (size_t i = 0; i < hold.shares.size(); ++i) {
     Share& share = hold.shares[i];
-    const Account* account = open(share);
+    Account* account = open(share);
     if (account == nullptr) return refuse({Kind::unavailable, i});
+    if (!is_strict) account->withheld = account->reckoned = 0;
     if (!share.margin) {
       share.margin = seconds_ - account->excess_second < kMarginSeconds ? account->excess : 0;
       for (Amount* amount : {&share.most, &share.usual, &share.least}) *amount = plus(*amount, *share.margin);
     }
     share.left = minus(share.limit, plus(account->others_used, account->used));
+    share.withheld = account->withheld;
     if (share.left < share.least) return refuse({Kind::spent, i});
     share.taken = account->amount_for(share, account->room());
     if (share.taken == 0 && !is_strict) verdict = {Kind::reserved, i};
@@ -192,7 +196,7 @@ Amount QuotaTable::room_if_yielding(const Account& account, const std::set<Life>
     const bool yields = known.life > above && yielding.contains(known.life);
     taken = plus(taken, yields ? known.slot.held : known.slot.claimed);
   }
-  return std::max(account.spare(), minus(account.limit, taken));
+  return std::max(account.spare(), minus(account.reachable(), taken));
 }
 
 QuotaTable::Plan QuotaTable::plan(std::span<const Hold* const> waiting, const std::set<Life>& live) {
@@ -258,7 +262,8 @@ void QuotaTable::confirm(const Plan& plan) {
     if (found == accounts_.end()) continue;
     Account& account = found->second;
     // What was confirmed before is in doubt too: the others may have given this life up, and claimed it.
-    const Amount usable = minus(account.limit, account.others_claimed);
+    const Amount usable =
+        std::min(minus(account.limit, account.others_claimed), usable_share(window, account));
     account.confirmed = std::min(std::max(account.confirmed, std::min(claim, account.asked)), usable);
     account.cover = std::min(std::max(account.cover, account.asked_cover), usable);
     if (account.confirmed >= account.asked) account.asked = account.asked_cover = 0;

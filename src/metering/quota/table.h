@@ -85,6 +85,26 @@ class QuotaTable {
   // Leaves all other lives only what they are known to have used. Returns what that frees.
   Amount forgive(const Window& window, const std::set<Life>& live);
 
+  // ---- The shares of sides (shares.cpp)
+
+  struct Sharing {
+    Division division;
+    std::set<SideId> reached;  // whose quorum answers
+    std::set<Life> live;
+  };
+  void set_sharing(Sharing sharing);  // before each step that plans, draws or confirms
+  struct Draw {
+    Window window, slot_window;
+    SideId from = 0;
+    Amount amount = 0;
+  };
+  // These begin draws: for what the claims of the plan just made lack, or to even out busy windows.
+  std::vector<Draw> draw_for(const Plan& plan);
+  std::vector<Draw> draw_ahead();
+  // is_confirmed: they were written to the givers' quorums, and those were read. True if they got it all.
+  bool end_draws(std::span<const Draw> draws, bool is_confirmed);
+  bool has_stranded_draw() const;  // of a life that is gone
+
   // ---- Replication
 
   struct Changes {
@@ -119,6 +139,8 @@ class QuotaTable {
     std::vector<Known> slots;  // this life's too, as last published
     Amount others_used = 0, others_claimed = 0;
     Amount limit = 0;
+    Amount withheld = 0;    // unspent, and in shares that this life cannot draw on
+    uint64_t reckoned = 0;  // the state of the table for which that holds
     Amount used = 0, reserved = 0;
     Amount confirmed = 0, asked = 0;
     Amount risk = 0, risk_per_second = 0;  // of the calls in flight
@@ -131,7 +153,8 @@ class QuotaTable {
 
     Amount held() const { return plus(used, reserved); }
     Amount spare() const { return minus(confirmed, held()); }
-    Amount room() const { return std::max(spare(), minus(limit, plus(others_claimed, held()))); }
+    Amount reachable() const { return minus(limit, withheld); }
+    Amount room() const { return std::max(spare(), minus(reachable(), plus(others_claimed, held()))); }
     Amount amount_for(const Share& share, Amount free) const;  // of that much room; 0: it does not fit
     Amount ahead(size_t nodes) const;
     Amount exposed() const { return plus(used, std::min(risk, reserved)); }
@@ -158,6 +181,24 @@ class QuotaTable {
   void note_change(const Window& window, Known& known);
   void expire();
 
+  // Of one side in one window, without this life's claim.
+  struct Balance {
+    Amount has = 0;    // its part of the limit, and what it has drawn
+    Amount spent = 0;  // claimed by its lives, or drawn by other sides
+    Amount asked = 0;  // by draws that have not ended
+    Amount stuck = 0;  // the part of that whose lives do not answer
+  };
+  using Balances = std::map<SideId, Balance>;
+  SideId own_side() const { return sharing_.division.side_of(life_); }
+  bool is_out_of_reach(SideId side) const;
+  Window draw_window(const Window& window, SideId from) const;
+  Balances balances(const Window& window, const Account& account);
+  Amount burden(const Balances& all) const;
+  Amount usable_share(const Window& window, const Account& account);
+  void reckon_withheld(const Window& window, Account& account);
+  std::vector<std::pair<Amount, SideId>> givers(const Balances& all) const;
+  Draw begin_draw(const Window& window, SideId from, Amount amount);
+
   const Life life_;
   std::function<void()> on_overrun_;
   mutable std::mutex mutex_;
@@ -168,6 +209,9 @@ class QuotaTable {
   std::map<uint64_t, std::pair<Window, Life>> changes_;
   uint64_t sequence_ = 0, version_ = 0;
   Expiry expiry_;
+  Sharing sharing_;
+  uint64_t sharing_revision_ = 0;
+  bool has_stranded_draw_ = false;
   MonoTime next_second_{};
   uint64_t seconds_ = 0, written_off_second_ = 0;
 };

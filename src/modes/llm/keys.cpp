@@ -467,6 +467,15 @@ void LlmConfig::check(const gateway::Checks& checks, const std::string& path,
                         "a call under a strict budget reserves all that it can cost, so near the end of a "
                         "budget it can wait, get a lower max_tokens, or be ended",
                         "set llm.limits.reservations to estimated to reserve a usual amount"});
+  const bool is_strict = ledger.enforcement == ledger::Config::Enforcement::strict;
+  if (enabled && may_have_keys && is_strict && !ledger.shares &&
+      (reader.has("cluster") || reader.has("clusters")))
+    reader.note_change({Compatibility::v0_4, true, path + ".limits.shares",
+                        "each region, or each node of a pair, holds a share of every strict limit, which the "
+                        "others cannot spend while it is absent",
+                        "set llm.limits.shares to false to leave all of a limit to the majority"});
+  if (!is_strict && ledger.shares == true)
+    reader.warn_at(path + ".limits.shares", "has no effect on lenient limits");
   check_self_service(checks, path + ".selfService", self_service, !hosts.empty());
   if (self_service.enabled && !may_have_keys)
     reader.warn_at(path + ".selfService",

@@ -266,6 +266,8 @@ runtime::Task<ControlReply> list_voters(Metering& metering, ControlRequest /*req
   ControlReply reply;
   reply.body["node_id"] = metering.plane().node_id();
   reply.body["has_quorum"] = metering.quotas().has_quorum();
+  const metering::Division& division = sync.roster().division();
+  reply.body["shares"] = division.is_divided() ? division.sides.size() : 0;
   reply.body["voters"] = std::move(voters);
   return reply_now(std::move(reply));
 }

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "modes/llm/admin/auth_keys.h"
+#include "modes/llm/admin/limits_health.h"
 #include "modes/llm/admin/personal_routes.h"
 #include "modes/llm/admin/provider_metrics.h"
 #include "modes/llm/admin/release_changes.h"
@@ -30,32 +31,13 @@ Result<std::string> stated_user_path(std::string_view text) {
   return canonical_user_path(text);
 }
 
-// Every node with rows votes on limits, but a missing majority matters only where models can be called.
-class BlockedLimits final : public part::Part {
- public:
-  explicit BlockedLimits(Metering& metering) : metering_(metering) {}
-
-  void collect(metrics::Samples& out) const override {
-    out.gauge("llm_limits_blocked", "1 if this node has providers, and no majority for strict limits.", {},
-              !metering_.quotas().has_quorum() && has_providers() ? 1 : 0);
-  }
-
- private:
-  bool has_providers() const {
-    const std::shared_ptr<const Catalog> catalog = served_catalog(metering_.plane());
-    return catalog && !catalog->providers.items->empty();
-  }
-
-  Metering& metering_;
-};
-
 Result<void> attach(RouteTable& table, ControlPlane& plane) {
   auto opened = Metering::open(plane);
   if (!opened) return std::move(opened).error().within("storage.sqlite.path (SQLITE_PATH)");
   Metering& metering = plane.keep(std::move(*opened));
   plane.keep(std::make_unique<BudgetAlerts>(metering));
   plane.keep(std::make_unique<ProviderMetrics>(plane));
-  plane.keep(std::make_unique<BlockedLimits>(metering));
+  plane.keep(std::make_unique<LimitsHealth>(metering));
   serve_key_rotation(table, plane);
   serve_usage(table, metering);
   serve_budgets(table, metering);

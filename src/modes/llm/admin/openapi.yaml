@@ -1563,6 +1563,7 @@ components:
       properties:
         node_id: {type: string}
         has_quorum: {type: boolean}
+        shares: {type: integer, description: "Among how many regions, or nodes of a pair, the limits are divided. 0 if they are not."}
         voters: {type: array, items: {type: object}, description: "Each has `node_id`, `state` and `reachable`."}
     ModelCatalog:
       type: object

@@ -22,6 +22,11 @@ config::Keys<Config> keys() {
                "strict: the cluster never reserves more than a limit, though a call can consume more than it "
                "reserved, and nodes without a majority fail closed. lenient: each node decides at once by "
                "what it knows, and each side of a partition can spend what is left."),
+           config::optional_key(
+               "shares", &Config::shares, config::flag(),
+               "Gives each region, or each node of a pair, a share of every strict limit that it can spend "
+               "without the others. It holds once all nodes have it. By default true from compatibility "
+               "level 0.4."),
            key("unpricedModels", &Config::unpriced, unpriced,
                "What happens to a call under a budget when its model has no price. With allow it is "
                "charged only what its provider reports as the cost. With estimate it is charged as its "

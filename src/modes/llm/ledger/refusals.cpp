@@ -20,6 +20,9 @@ std::string amount_text(metering::Amount amount, metering::Unit unit) {
 }
 
 std::string shortage_text(Verdict::Kind kind, const metering::Share& share) {
+  if (kind == Verdict::Kind::reserved && share.withheld > 0 &&
+      metering::minus(share.left, share.withheld) < share.least)
+    return "the rest is the share of nodes that cannot be reached";
   if (kind == Verdict::Kind::reserved) return "the rest is reserved for other calls";
   const std::string needed = amount_text(share.least, share.unit);
   if (share.least - share.margin.value_or(0) > share.limit && share.limit > 0)

@@ -11,6 +11,18 @@ constexpr cluster::Service kQuotaService{11};
 constexpr Duration kQuotaCallTimeout = 3s;
 constexpr Duration kLongestLeave = 2s;  // a hung voter should not hold up a stop
 
+// A life has few random bits, and one that had those of a former life would hide its counts.
+metering::Life unused_life(const metering::SavedQuotas& saved, admin::ControlPlane& plane) {
+  const cluster::Cluster* cluster = plane.cluster();
+  const metering::RegionTag region =
+      metering::region_tag(cluster != nullptr ? cluster->membership().self().region : "");
+  for (;;) {
+    const uint64_t random = state::random_nonce(plane.ports().entropy);
+    const metering::Life life = metering::in_region(metering::new_life(saved.voter, random), region);
+    if (std::ranges::count(saved.entries, life, &metering::SlotEntry::life) == 0) return life;
+  }
+}
+
 }  // namespace
 
 Metering::Metering(admin::ControlPlane& plane, Log log)
@@ -31,9 +43,8 @@ Result<std::unique_ptr<Metering>> Metering::open(admin::ControlPlane& plane) {
   made->needs_all_quotas_ = saved.voter == 0;
   if (saved.voter == 0) saved.voter = state::random_nonce(entropy);
   metering::QuotaPorts& ports = *made;
-  made->quotas_ = std::make_unique<metering::Quotas>(
-      made->loop_, ports, plane.node_id(), metering::new_life(saved.voter, state::random_nonce(entropy)),
-      saved);
+  made->quotas_ = std::make_unique<metering::Quotas>(made->loop_, ports, plane.node_id(),
+                                                     unused_life(saved, plane), saved);
   Bytes suffix;
   Writer(suffix).u32(static_cast<uint32_t>(saved.voter >> 32));
   made->copies_.attach(hex(suffix), {"log", "totals", "reprice", "usage.held", "usage.since"});
@@ -68,7 +79,11 @@ void Metering::start() {
 }
 
 runtime::Task<void> Metering::leave(MonoTime deadline) {
-  co_await quotas_->leave(std::min(deadline, loop_.now() + kLongestLeave));
+  // Handing a share back takes several round trips between regions.
+  const bool has_share = !quotas_->sync().roster().division().is_whole();
+  const MonoTime until =
+      has_share ? loop_.now() + 2 * kLongestLeave : std::min(deadline, loop_.now() + kLongestLeave);
+  co_await quotas_->leave(until);
   co_await copies_.leave();
 }
 

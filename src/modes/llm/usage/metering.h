@@ -54,6 +54,8 @@ class Metering final : public part::Part, private metering::QuotaPorts {
   runtime::Task<Result<Bytes>> ask(NodeId peer, Bytes request) override;
   runtime::Task<Result<void>> save(metering::SavedQuotas changes) override;
   bool may_found() const override;
+  Fate fate_of(const std::string& name) const override;
+  void note_dropped(const std::vector<std::string>& names, bool may_lack_counts) override;
 
   runtime::Task<admin::Report> report_log(const json::object& query);
   runtime::Task<admin::Report> report_repricing(const json::object& query);

@@ -18,12 +18,15 @@ constexpr std::array kQuotaMigrations = {R"(
 )"};
 constexpr storage::SqliteSchema kQuotaSchema{0x6b697471, kQuotaMigrations};  // "kitq"
 
-// No migration, so that release 0.2.0 still opens the file. Each of its transactions voids the sum.
+// No migration, so that release 0.2.0 still opens the file. Each of its transactions voids the sum, and
+// the sides of the roster.
 constexpr const char* kQuotaSetup = R"(
   PRAGMA wal_autocheckpoint = 100;
   BEGIN;
   CREATE TABLE IF NOT EXISTS tally (one INTEGER PRIMARY KEY, transactions INTEGER NOT NULL, sum INTEGER);
   CREATE TRIGGER IF NOT EXISTS void_sum AFTER INSERT ON voter BEGIN UPDATE tally SET sum = NULL; END;
+  CREATE TABLE IF NOT EXISTS sides (one INTEGER PRIMARY KEY, sides BLOB NOT NULL);
+  CREATE TRIGGER IF NOT EXISTS void_sides AFTER INSERT ON voter BEGIN DELETE FROM sides; END;
   COMMIT;
 )";
 
@@ -73,6 +76,19 @@ Result<storage::Statement> prepare_quota_query(sqlite3* connection, const char* 
   return prepared;
 }
 
+Result<void> read_sides(sqlite3* connection, metering::Roster& roster) {
+  KITH_TRY(const bool has_sides, storage::has_table(connection, "sides"));
+  if (!has_sides) return {};
+  KITH_TRY(storage::Statement select, prepare_quota_query(connection, "SELECT sides FROM sides"));
+  KITH_TRY(const bool has_row, select.step());
+  if (!has_row) return {};
+  const std::string sides = select.text(0);
+  Reader in(as_bytes(sides));
+  roster.read_sides(in);
+  if (!in.ok()) return Error(Code::protocol, "the sides of the roster are malformed");
+  return {};
+}
+
 Result<void> read_quotas(sqlite3* connection, metering::SavedQuotas& saved, uint64_t& transactions) {
   KITH_TRY(storage::Statement voter, prepare_quota_query(connection, "SELECT id, roster FROM voter"));
   KITH_TRY(const bool has_voter, voter.step());
@@ -82,6 +98,7 @@ Result<void> read_quotas(sqlite3* connection, metering::SavedQuotas& saved, uint
   Reader in(as_bytes(roster));
   saved.roster = metering::Roster::read(in);
   if (!in.done()) return Error(Code::protocol, "the roster is malformed");
+  KITH_TRY_VOID(read_sides(connection, saved.roster));
   KITH_TRY(storage::Statement slots, prepare_quota_query(connection, "SELECT * FROM slots"));
   KITH_TRY(saved.entries, read_slots(slots));
   KITH_TRY(const bool has_tally, storage::has_table(connection, "tally"));
@@ -159,6 +176,10 @@ Result<void> write_quotas(sqlite3* connection, const metering::SavedQuotas& chan
   witness.voter = changes.voter;
   KITH_TRY_VOID(storage::execute_with(connection, "REPLACE INTO voter VALUES (1, ?, ?)",
                                       static_cast<int64_t>(changes.voter), ByteView(roster)));
+  Bytes sides;
+  Writer sides_out(sides);
+  changes.roster.write_sides(sides_out);
+  KITH_TRY_VOID(storage::execute_with(connection, "REPLACE INTO sides VALUES (1, ?)", ByteView(sides)));
   KITH_TRY_VOID(write_slots(connection, changes.entries, witness, now));
   KITH_TRY_VOID(remove_slots(connection, changes.expired, witness));
   return storage::execute_with(connection, "REPLACE INTO tally VALUES (1, ?, ?)",

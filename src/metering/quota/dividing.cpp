@@ -1,0 +1,143 @@
+// Quotas: dividing the limits among the sides (division.h), making them whole again, and drawing on the share
+// of another side.
+#include <algorithm>
+
+#include "metering/quota/quotas.h"
+
+namespace kith::metering {
+
+void Quotas::share_out() {
+  const Roster& roster = sync_.roster();
+  QuotaTable::Sharing sharing{roster.division(), {}, {}};
+  if (sharing.division.is_divided()) {
+    const std::set<VoterId> live = sync_.live_voters();
+    for (const SideId side : sharing.division.sides)
+      if (roster.is_quorum_of(side, live)) sharing.reached.insert(side);
+    sharing.live = sync_.live_lives();
+  }
+  table_.set_sharing(std::move(sharing));
+}
+
+// The first round collects what the quorum knows. The second hands it on, and reads what came meanwhile.
+runtime::Task<bool> Quotas::two_rounds(MonoTime deadline, QuotaSync::Quorum quorum) {
+  for (int i = 0; i < 2; ++i) {
+    runtime::Task<bool> voting = sync_.round_with(quorum, deadline);
+    const bool has_votes = co_await std::move(voting);
+    if (!has_votes) co_return false;
+  }
+  co_return true;
+}
+
+// ---------------------------------------------------------------- draws
+
+runtime::Task<void> Quotas::draw(std::vector<QuotaTable::Draw> draws) {
+  if (draws.empty()) co_return;
+  std::set<SideId> givers;
+  for (const QuotaTable::Draw& each : draws) givers.insert(each.from);
+  const QuotaSync::Quorum of_givers = [this, &givers](const std::set<VoterId>& votes) {
+    return std::ranges::all_of(givers, [&](SideId side) { return sync_.roster().is_quorum_of(side, votes); });
+  };
+  const MonoTime begun = loop_.now();
+  runtime::Task<bool> voting = two_rounds(begun + kPatience / 2, of_givers);
+  const bool has_votes = co_await std::move(voting);
+  share_out();
+  const bool has_got_all = table_.end_draws(draws, has_votes);
+  sync_.push();
+  if (has_got_all || !has_votes) co_return;
+  // Draws that collide both get nothing, and would do so again in step.
+  const Duration pause = (loop_.now() - begun) * static_cast<int64_t>(jitter_() % 200) / 100;
+  (void)co_await runtime::sleep(loop_, pause, scope_.stop_token());
+}
+
+// Beside the claims, so that no call waits for another region while its own has a share.
+runtime::Task<void> Quotas::balance_loop() {
+  for (bool goes_on = true; goes_on;) {
+    if (!is_leaving_ && sync_.roster().division().is_divided() && has_quorum()) {
+      share_out();
+      runtime::Task<void> drawing = draw(table_.draw_ahead());
+      co_await std::move(drawing);
+    }
+    goes_on = co_await runtime::sleep(loop_, kTick, scope_.stop_token());
+  }
+}
+
+// ---------------------------------------------------------------- the division
+
+// Whether every node that answers wants shares, and would have a side.
+bool Quotas::suits_everybody(Division::By by) const {
+  const Roster& roster = sync_.roster();
+  if (!sync_.do_all_want_shares() || roster.possible_division() != by) return false;
+  return std::ranges::all_of(sync_.live_regions(), [&](const auto& node) {
+    if (roster.role_of(node.first) != Roster::Role::out)
+      return roster.seats().at(node.first).region == node.second;
+    return by == Division::By::region && roster.seats_in(node.second) > 0;
+  });
+}
+
+// The role with which the division should be marked now.
+std::optional<Roster::Role> Quotas::next_division() const {
+  using Role = Roster::Role;
+  const Roster& roster = sync_.roster();
+  const Division& division = roster.division();
+  const bool are_seats_settled = roster.count(Role::voting) == roster.size();
+  switch (roster.division_role()) {
+    case Role::out: {
+      const std::optional<Division::By> by = roster.possible_division();
+      if (by && are_seats_settled && roster.is_unanimous(sync_.live_voters()) && sync_.has_greeted_all() &&
+          suits_everybody(*by))
+        return Role::joining;
+      break;
+    }
+    case Role::joining:
+      if (!are_seats_settled || !suits_everybody(division.by)) return Role::leaving;
+      break;
+    case Role::voting: {
+      // Only a new division frees what a life was drawing when it died.
+      const bool is_due = table_.has_stranded_draw() && roster.is_unanimous(sync_.live_voters());
+      if (!division.is_divided() || !suits_everybody(division.by) || is_due) return Role::leaving;
+      break;
+    }
+    case Role::leaving: break;
+  }
+  return std::nullopt;
+}
+
+runtime::Task<void> Quotas::tend_division(MonoTime deadline) {
+  using Role = Roster::Role;
+  Roster& roster = sync_.roster();
+  if (!roster.is_quorum_of_all(sync_.live_voters())) co_return;
+  share_out();
+  const QuotaSync::Quorum of_all = [&roster](const std::set<VoterId>& votes) {
+    return roster.division().is_whole() ? roster.is_unanimous(votes) : roster.is_quorum_of_all(votes);
+  };
+  // A change that stays half done needs every side for each claim, so all have to answer just before.
+  if (next_division()) {
+    runtime::Task<bool> asking = sync_.round_with(of_all, deadline);
+    const bool has_votes = co_await std::move(asking);
+    if (!has_votes && !sync_.has_earlier_release()) co_return;
+    share_out();
+    if (const std::optional<Role> role = next_division())
+      roster.advance_division(*role, roster.possible_division().value_or(Division::By::region));
+  }
+  const Role marked = roster.division_role();
+  if (marked != Role::joining && marked != Role::leaving) co_return;
+  const auto digests = roster.digests();
+  runtime::Task<bool> voting = two_rounds(deadline, of_all);
+  const bool has_votes = co_await std::move(voting);
+  if (!has_votes || roster.digests() != digests) co_return;
+  roster.advance_division(marked == Role::joining ? Role::voting : Role::out);
+  sync_.push();
+}
+
+// A share would be out of reach for as long as this node is away.
+runtime::Task<void> Quotas::hand_back_share(MonoTime deadline) {
+  const Roster& roster = sync_.roster();
+  std::set<VoterId> others = sync_.live_voters();
+  others.erase(sync_.voter());
+  if (roster.division().is_divided() && roster.is_quorum_of_all(others)) co_return;
+  sync_.want_shares(false);
+  for (int attempt = 0; attempt < 3 && !roster.division().is_whole(); ++attempt)
+    co_await tend_division(deadline);
+}
+
+}  // namespace kith::metering

@@ -1,0 +1,128 @@
+// Roster: the sides of its seats, and their quorums.
+#include "crypto/hash.h"
+#include "metering/quota/roster.h"
+
+namespace kith::metering {
+namespace {
+
+// The stages of the division go through the four roles by region, and then by node.
+Division::By by_of_stage(uint64_t stage) { return stage % 8 < 4 ? Division::By::region : Division::By::node; }
+
+uint64_t short_hash(ByteView bytes) {
+  const crypto::Digest hash = crypto::sha256(bytes);
+  return Reader(hash).u64();
+}
+
+}  // namespace
+
+RegionTag region_tag(std::string_view region) {
+  return static_cast<RegionTag>(1 + short_hash(as_bytes(region)) % UINT16_MAX);
+}
+
+void Roster::derive_division() {
+  division_ = {};
+  division_.by = by_of_stage(division_stage_);
+  Bytes regions;
+  Writer out(regions);
+  out.u64(division_stage_);
+  std::map<SideId, bool> is_voting;
+  for (const auto& [voter, seat] : seats_) {
+    if (seat.role() == Role::out) continue;
+    out.u16(seat.region);
+    is_voting[side_of(voter)] |= seat.role() == Role::voting && seat.region != 0;
+  }
+  sides_digest_ = is_voting.empty() && division_stage_ == 0 ? 0 : short_hash(regions);
+  division_.id = division_stage_;
+  if (division_role() == Role::out) return;
+
+  // A node that had not heard of the division may have marked a seat that would change the sides.
+  bool is_settled = division_role() == Role::voting && is_voting.size() >= 2;
+  Bytes sides;
+  Writer list(sides);
+  list.u64(division_stage_);
+  for (const auto& [side, votes] : is_voting) {
+    division_.sides.push_back(side);
+    list.u32(side);
+    is_settled = is_settled && votes;
+  }
+  list.u8(is_settled ? 1 : 0);
+  division_.state = is_settled ? Division::State::divided : Division::State::changing;
+  division_.id = short_hash(sides);
+}
+
+void Roster::advance_division(Role role, Division::By by) {
+  ++division_stage_;
+  while (division_role() != role || (role == Role::joining && by_of_stage(division_stage_) != by))
+    ++division_stage_;
+  changed();
+}
+
+void Roster::set_region(VoterId voter, RegionTag region) {
+  seats_.at(voter).region = region;
+  changed();
+}
+
+SideId Roster::side_of(VoterId voter) const { return division_.side_of(voter, seats_.at(voter).region); }
+
+std::optional<Division::By> Roster::possible_division() const {
+  std::set<RegionTag> regions;
+  std::set<VoterId> nodes;
+  for (const auto& [voter, seat] : seats_) {
+    if (seat.role() == Role::out) continue;
+    regions.insert(seat.region);
+    nodes.insert(voter >> kNodeShift);
+  }
+  if (regions.contains(0)) return std::nullopt;
+  if (regions.size() >= 2) return Division::By::region;
+  if (size() == 2 && nodes.size() == 2) return Division::By::node;
+  return std::nullopt;
+}
+
+// Any two majorities of all voters meet, so one of them can break a tie within a side. A region of two nodes
+// therefore outlives the crash of one.
+bool Roster::is_quorum_of(SideId side, const std::set<VoterId>& votes) const {
+  size_t in_favour = 0, silent = 0;
+  for (const auto& [voter, seat] : seats_) {
+    if (seat.role() == Role::out || side_of(voter) != side) continue;
+    if (!votes.contains(voter)) {
+      ++silent;
+    } else if (seat.role() == Role::voting) {
+      ++in_favour;
+    }
+  }
+  if (!division_.has(side)) return false;
+  return silent == 0 || in_favour > silent || (in_favour == silent && is_quorum(votes));
+}
+
+bool Roster::is_quorum_of_all(const std::set<VoterId>& votes) const {
+  return is_quorum(votes) &&
+         std::ranges::all_of(division_.sides, [&](SideId side) { return is_quorum_of(side, votes); });
+}
+
+bool Roster::confirms(uint64_t life, const std::set<VoterId>& votes) const {
+  return division_.is_divided() ? is_quorum_of(division_.side_of(life), votes) : is_quorum_of_all(votes);
+}
+
+void Roster::write_sides(Writer& out) const {
+  out.varint(division_stage_);
+  out.varint(size());
+  for (const auto& [voter, seat] : seats_) {
+    if (seat.role() == Role::out) continue;
+    out.u64(voter);
+    out.u16(seat.region);
+  }
+}
+
+void Roster::read_sides(Reader& in) {
+  division_stage_ = in.varint();
+  const uint64_t count = in.varint();
+  if (division_stage_ > kMaxStage || count > kMaxSeats) in.fail();
+  for (uint64_t i = 0; i < count && in.ok(); ++i) {
+    const auto seat = seats_.find(in.u64());
+    const RegionTag region = in.u16();
+    if (seat != seats_.end()) seat->second.region = region;
+  }
+  changed();
+}
+
+}  // namespace kith::metering

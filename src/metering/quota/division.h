@@ -1,0 +1,52 @@
+// How the limits are divided among the sides of a cluster: its regions, or the two nodes of a pair.
+//
+// Problem: a majority of all voters dies with one of two regions. Idea: each side has a share of every limit,
+// and its own voters confirm the claims on that share. The shares begin equal, so they exist for a window
+// that nobody has used yet. A side that needs more draws it from another side's voters (shares.cpp).
+// The sides never change while the limits are divided: the limits become whole, and are divided anew.
+// Source: Barbará and Garcia-Molina, "The demarcation protocol" (1994).
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+namespace kith::metering {
+
+using RegionTag = uint16_t;  // never 0. Two regions with one tag are one side.
+RegionTag region_tag(std::string_view region);
+
+// A life (messages.h) begins as its node's voter id does, and goes on with its region's tag. So a slot says
+// which side it counts for, however long its node has been gone.
+inline constexpr int kNodeShift = 40, kRegionShift = 24;
+constexpr RegionTag region_of(uint64_t life) { return static_cast<RegionTag>(life >> kRegionShift); }
+constexpr uint64_t in_region(uint64_t life, RegionTag region) {
+  return life ^ (static_cast<uint64_t>(region_of(life) ^ region) << kRegionShift);
+}
+
+using SideId = uint32_t;
+
+struct Division {
+  enum class State : uint8_t {
+    whole,     // a majority of all voters confirms a claim
+    changing,  // that majority does, together with every side
+    divided,   // the claimant's side does
+  };
+  enum class By : uint8_t { region, node };
+
+  State state = State::whole;
+  By by = By::region;
+  std::vector<SideId> sides;  // ascending; none while the limits are whole
+  uint64_t id = 0;            // differs whenever the above do, and from each former division's
+
+  bool is_whole() const { return state == State::whole; }
+  bool is_divided() const { return state == State::divided; }
+  bool has(SideId side) const { return std::ranges::binary_search(sides, side); }
+  SideId side_of(uint64_t life) const { return side_of(life, region_of(life)); }
+  SideId side_of(uint64_t voter, RegionTag region) const {
+    return by == By::node ? static_cast<SideId>(voter >> kNodeShift) : SideId{region};
+  }
+};
+
+}  // namespace kith::metering

@@ -1,0 +1,103 @@
+// Quotas: the seats of nodes that are off the cluster's roster.
+//
+// While the others have their quorums, such a seat goes by an ordinary change. Otherwise it is taken away
+// without a vote, which only an operator's act may cause: what the voter alone knew of is lost with it.
+#include <algorithm>
+
+#include "metering/quota/quotas.h"
+
+namespace kith::metering {
+
+std::set<VoterId> Quotas::vacant_seats(bool counts_timed_out) const {
+  using Fate = QuotaPorts::Fate;
+  const auto& seats = sync_.roster().seats();
+  const std::set<VoterId> live = sync_.live_voters(), linked = sync_.maybe_voters();
+  std::set<VoterId> vacant;
+  for (const auto& each : seats) {
+    const std::string& name = each.second.name;
+    // A link is down a moment before its voter stops counting for the quorum of its side.
+    const bool is_there = linked.contains(each.first) || live.contains(each.first);
+    if (each.second.role() == Roster::Role::out || is_there) continue;
+    const Fate fate = ports_.fate_of(name);
+    // Where several nodes have one name, it tells nothing.
+    const bool has_namesake = std::ranges::any_of(seats, [&](const auto& other) {
+      return other.first != each.first && other.second.name == name &&
+             (other.second.role() == Roster::Role::voting || !live.contains(other.first));
+    });
+    if (fate == Fate::forgotten || (fate == Fate::replaced && !has_namesake) ||
+        (fate == Fate::timed_out && counts_timed_out))
+      vacant.insert(each.first);
+  }
+  return vacant;
+}
+
+Roster Quotas::roster_without(const std::set<VoterId>& voters) const {
+  using Role = Roster::Role;
+  const int64_t now_ms = unix_ms(loop_.wall_now());
+  Roster roster = sync_.roster();
+  for (const VoterId voter : voters) roster.advance(voter, Role::out, {}, now_ms);
+  if (roster.size() == 0) {
+    roster.advance(sync_.voter(), Role::voting, name_, now_ms);
+    roster.set_region(sync_.voter(), region_of(table_.life()));
+  }
+  if (!roster.division().is_whole() && roster.division_role() != Role::leaving)
+    roster.advance_division(Role::leaving);
+  return roster;
+}
+
+// The vacant seats, if they are all that keeps the others from their quorums.
+std::set<VoterId> Quotas::seats_in_the_way() const {
+  const std::set<VoterId> live = sync_.live_voters();
+  if (!sync_.is_saved() || sync_.roster().is_quorum_of_all(live)) return {};
+  std::set<VoterId> vacant = vacant_seats(false);
+  if (vacant.empty() || !roster_without(vacant).is_quorum_of_all(live)) return {};
+  if (vacant.size() == sync_.roster().size() && *live.begin() != sync_.voter()) return {};  // one founder
+  return vacant;
+}
+
+runtime::Task<void> Quotas::drop_vacant_seats() {
+  if (seats_in_the_way().empty()) co_return;
+  // A claim may be known to only one of the nodes that are left.
+  const std::set<VoterId> live = sync_.live_voters();
+  const QuotaSync::Quorum of_the_rest = [&live](const std::set<VoterId>& votes) {
+    return std::ranges::includes(votes, live);
+  };
+  runtime::Task<bool> collecting = two_rounds(loop_.now() + kPatience / 2, of_the_rest);
+  const bool has_votes = co_await std::move(collecting);
+  const std::set<VoterId> vacant = seats_in_the_way();
+  if (!has_votes || vacant.empty()) co_return;
+  Roster& roster = sync_.roster();
+  std::vector<std::string> names;
+  names.reserve(vacant.size());
+  for (const VoterId voter : vacant) names.push_back(roster.seats().at(voter).name);
+  std::set<VoterId> silent;
+  for (const auto& [voter, seat] : roster.seats())
+    if (!live.contains(voter)) silent.insert(voter);
+  ports_.note_dropped(names, !roster.division().is_whole() || roster.is_quorum(silent));
+  roster.merge(roster_without(vacant));
+  sync_.push();
+}
+
+runtime::Task<std::vector<std::string>> Quotas::drop_silent_voters() {
+  Roster& roster = sync_.roster();
+  const QuotaSync::Quorum of_all = [&roster](const std::set<VoterId>& votes) {
+    return roster.is_quorum_of_all(votes);
+  };
+  runtime::Task<bool> asking = sync_.round_with(of_all, loop_.now() + kPatience / 2);
+  const bool has_votes = co_await std::move(asking);
+  std::vector<std::string> names;
+  if (has_votes) co_return names;
+  const std::set<VoterId> live = sync_.live_voters();
+  std::set<VoterId> silent;
+  for (const auto& [voter, seat] : roster.seats()) {
+    if (seat.role() == Roster::Role::out || live.contains(voter)) continue;
+    names.push_back(seat.name);
+    silent.insert(voter);
+  }
+  roster.merge(roster_without(silent));
+  runtime::Task<bool> telling = sync_.round(loop_.now() + kPatience / 2);
+  (void)co_await std::move(telling);
+  co_return names;
+}
+
+}  // namespace kith::metering
