@@ -10,7 +10,9 @@ namespace kith::cloud {
 
 struct AccessToken {
   crypto::Secret value;
-  Duration lifetime{};  // from when it was asked for
+  Duration lifetime{};          // from when it was asked for
+  std::string identity{};       // whose it is, for a log
+  std::string quota_project{};  // at Google Cloud: for the header x-goog-user-project
 };
 
 using FormFields = std::initializer_list<std::pair<std::string_view, std::string_view>>;

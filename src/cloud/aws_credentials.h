@@ -9,16 +9,30 @@ namespace kith::cloud {
 struct AwsCredentials {
   std::string key_id;
   crypto::Secret key, session_token;
+  std::string identity{};  // whose they are and where they came from, for a log
 };
 
 // How long found credentials may be kept. AWS hands out the next temporary ones at least five minutes before
 // the former ones expire.
 inline constexpr Duration kAwsCredentialsAge = 4min;
 
-// The environment, a web identity (EKS), the profile (aws_profile.h), the container's endpoint (ECS, EKS Pod
-// Identity), then the instance (IMDSv2). A profile that AWS_PROFILE names and that cannot be used is an
-// error.
-Result<AwsCredentials> find_aws_credentials(const config::Surroundings& around, const std::string& region);
+// What one user of AWS asks for in place of the node's identity.
+struct AwsChoice {
+  std::string profile;
+  std::string role_arn, external_id;  // assumed with the credentials that are found
+};
+
+// The profile that AWS_PROFILE names, the environment, the default profile, a web identity (EKS), the
+// container's endpoint (ECS, EKS Pod Identity), then the instance (IMDSv2). The first that is there counts,
+// and is an error if it cannot be used. Below level 0.4 the environment and the web identity come first,
+// unless there is a choice.
+Result<AwsCredentials> find_aws_credentials(const config::Surroundings& around, const std::string& region,
+                                            const AwsChoice& choice = {});
+// How level 0.4 changes that identity, or "". It reads files and asks nobody.
+std::string aws_identity_change(const config::Surroundings& around);
+
+// Of a role that is listed at this address of an instance's metadata service. The request has its headers.
+Result<AwsCredentials> fetch_instance_credentials(BlockingRequest roles);
 
 // AWS_ENDPOINT_URL_<variable> or AWS_ENDPOINT_URL, else the service's address in that region. Ends with "/".
 std::string aws_endpoint(const config::Surroundings& around, const std::string& variable,

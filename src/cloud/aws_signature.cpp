@@ -39,7 +39,8 @@ std::map<std::string, std::string> headers_to_sign(const http::Url& url, const h
   std::map<std::string, std::string> sorted = {{"host", url.authority()}};
   for (const http::Header& header : headers) {
     const std::string name = lower(header.name);
-    if (name != "content-type" && !name.starts_with("x-amz")) continue;
+    if (name != "content-type" && !name.starts_with("x-amz") && name != "x-goog-cloud-target-resource")
+      continue;
     std::string value(trim(header.value));
     std::ranges::replace(value, '\t', ' ');
     value.erase(std::unique(value.begin(), value.end(), [](char a, char b) { return a == ' ' && b == ' '; }),

@@ -7,6 +7,16 @@
 
 namespace kith::cloud {
 
+// Below this level a node keeps the identity that release 0.3.0 chose.
+inline bool follows_sdks(const config::Surroundings& around) {
+  return around.compatibility >= Compatibility::v0_4;
+}
+
+inline config::Surroundings at_level(config::Surroundings around, Compatibility level) {
+  around.compatibility = level;
+  return around;
+}
+
 // The file without the white space at its end. It is read for each use, since platforms rotate such files.
 inline Result<std::string> read_credential(const config::Surroundings& around, const std::string& path) {
   auto text = around.files->read(path, config::kMaxSecretBytes);

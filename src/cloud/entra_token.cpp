@@ -1,6 +1,12 @@
 #include "cloud/entra_token.h"
 
+#include <boost/json/serialize.hpp>
+
+#include "base/text.h"
 #include "cloud/credential_file.h"
+#include "crypto/hash.h"
+#include "identity/jose/signing_key.h"
+#include "platform/system.h"
 
 namespace kith::cloud {
 namespace {
@@ -19,11 +25,71 @@ std::string origin_of_variable(const config::Surroundings& around, const std::st
   return origin;
 }
 
+constexpr const char* kCertificateVariable = "AZURE_CLIENT_CERTIFICATE_PATH";
+
+// The variable that decides in Azure's libraries, if it is one that counts only from level 0.4.
+std::string_view later_entra_variable(const config::Surroundings& around, const EntraIdentity& identity) {
+  const auto is_set = [&around](const char* name) { return !around.env(name).value_or("").empty(); };
+  if (!identity.client_secret.empty() || is_set("AZURE_CLIENT_SECRET")) return "";
+  if (is_set(kCertificateVariable)) return kCertificateVariable;
+  if (is_set("AZURE_USERNAME") && is_set("AZURE_PASSWORD")) return "AZURE_USERNAME";
+  if (is_set("AZURE_FEDERATED_TOKEN_FILE") || is_set("IDENTITY_HEADER") || !identity.token_url.empty())
+    return "";
+  if (is_set("MSI_ENDPOINT")) return "MSI_ENDPOINT";
+  return is_set("IDENTITY_ENDPOINT") && is_set("IMDS_ENDPOINT") ? "IMDS_ENDPOINT" : "";
+}
+
+// RFC 7523, with the thumbprint by which Entra ID finds the certificate.
+Result<std::string> certificate_assertion(const config::Surroundings& around, const std::string& client_id,
+                                          const std::string& url, WallTime now) {
+  using identity::jose::Algorithm;
+  constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE-----";
+  constexpr int64_t kLifetimeSeconds = 600;
+  KITH_TRY(const std::string pem, read_credential(around, around.env(kCertificateVariable).value_or("")));
+  const size_t begin = pem.find(kBegin);
+  std::string encoded = begin == std::string::npos ? "" : pem.substr(begin + kBegin.size());
+  encoded.resize(std::min(encoded.find('-'), encoded.size()));
+  std::erase_if(encoded, [](char c) { return c <= ' '; });
+  const Bytes certificate = unbase64(encoded).value_or(Bytes());
+  const auto key = identity::jose::SigningKey::from_pem(pem);
+  if (certificate.empty() || !key || !key->supports(Algorithm::rs256))
+    return Error(
+        Code::invalid,
+        std::string(kCertificateVariable) + " needs a certificate and its RSA key in PEM, without a password",
+        Side::config);
+  std::array<uint8_t, 16> id{};
+  platform::SystemEntropy().fill(id);
+  const int64_t seconds = unix_ms(now) / 1000;
+  const json::object claims = {{"aud", url},     {"iss", client_id}, {"sub", client_id},
+                               {"jti", hex(id)}, {"nbf", seconds},   {"exp", seconds + kLifetimeSeconds}};
+  return key->sign(Algorithm::rs256, {{"typ", "JWT"}, {"x5t", base64url(crypto::sha1(certificate))}},
+                   json::serialize(claims));
+}
+
+// Machine Learning has a secret there, and Cloud Shell has none.
+Result<AccessToken> of_msi_endpoint(const config::Surroundings& around, std::string_view resource,
+                                    std::string_view client_id, WallTime now) {
+  const std::string url = around.env("MSI_ENDPOINT").value_or(""),
+                    proof = around.env("MSI_SECRET").value_or("");
+  BlockingRequest request = form_request(url, {{"resource", resource}, {"client_id", client_id}});
+  if (!proof.empty()) {
+    const std::string client = given_or_variable(client_id, around, "DEFAULT_IDENTITY_CLIENT_ID");
+    request = {
+        .url = url + "?" +
+               encode_form({{"api-version", "2017-09-01"}, {"resource", resource}, {"clientid", client}}),
+        .headers = {{"secret", proof}}};
+  }
+  request.headers.emplace_back("Metadata", "true");
+  return request_token("Azure's MSI_ENDPOINT", request, proof, now);
+}
+
 Result<AccessToken> of_managed_identity(const config::Surroundings& around, const EntraIdentity& identity,
                                         std::string_view client_id, WallTime now) {
   constexpr std::string_view kScopeEnd = "/.default";
   std::string_view resource = identity.scope;
   if (resource.ends_with(kScopeEnd)) resource.remove_suffix(kScopeEnd.size());
+  if (follows_sdks(around) && later_entra_variable(around, identity) == "MSI_ENDPOINT")
+    return of_msi_endpoint(around, resource, client_id, now);
   const std::string proof = around.env("IDENTITY_HEADER").value_or("");
   BlockingRequest request{.url = identity.token_url};
   if (proof.empty()) {
@@ -53,19 +119,30 @@ Result<AccessToken> fetch_entra_token(const config::Surroundings& around, const 
   if (!secret.empty() && secret.erase(secret.find_last_not_of("\r\n") + 1).empty())
     return Error(Code::invalid, "the client secret is blank", Side::config);
   const std::string federated = around.env("AZURE_FEDERATED_TOKEN_FILE").value_or("");
-  if (secret.empty() && federated.empty()) return of_managed_identity(around, identity, client_id, now);
+  const std::string_view later = follows_sdks(around) ? later_entra_variable(around, identity) : "";
+  const bool has_certificate = later == kCertificateVariable;
+  if (later == "AZURE_USERNAME" || later == "IMDS_ENDPOINT")
+    return Error(Code::invalid,
+                 std::string(later) + " is set, and users' passwords and Azure Arc are not supported",
+                 Side::config);
+  if (secret.empty() && federated.empty() && !has_certificate) {
+    KITH_TRY(AccessToken token, of_managed_identity(around, identity, client_id, now));
+    token.identity = "the managed identity " + (client_id.empty() ? "of the machine" : printable(client_id));
+    return token;
+  }
 
   const std::string tenant = given_or_variable(identity.tenant_id, around, "AZURE_TENANT_ID");
   if (client_id.empty() || (tenant.empty() && identity.token_url.empty()))
     return Error(Code::invalid, "Entra ID needs a tenant_id and a client_id", Side::config);
-  std::string assertion;
-  if (secret.empty()) {
-    KITH_TRY(assertion, read_credential(around, federated));
-  }
   std::string url = identity.token_url;
   if (url.empty())
     url = origin_of_variable(around, "AZURE_AUTHORITY_HOST", "https://login.microsoftonline.com") + "/" +
           http::encode_component(tenant) + "/oauth2/v2.0/token";
+  std::string assertion;
+  if (secret.empty()) {
+    KITH_TRY(assertion, has_certificate ? certificate_assertion(around, client_id, url, now)
+                                        : read_credential(around, federated));
+  }
   const BlockingRequest request = form_request(
       std::move(url), {{"grant_type", "client_credentials"},
                        {"client_id", client_id},
@@ -74,7 +151,17 @@ Result<AccessToken> fetch_entra_token(const config::Surroundings& around, const 
                        {"client_assertion_type",
                         secret.empty() ? "urn:ietf:params:oauth:client-assertion-type:jwt-bearer" : ""},
                        {"client_assertion", assertion}});
-  return request_token("Entra ID", request, secret.empty() ? assertion : secret, now);
+  KITH_TRY(AccessToken token, request_token("Entra ID", request, secret.empty() ? assertion : secret, now));
+  token.identity = "the application " + printable(client_id) + ", by its " +
+                   (has_certificate  ? "certificate"
+                    : secret.empty() ? "federated token"
+                                     : "secret");
+  return token;
+}
+
+std::string entra_identity_change(const config::Surroundings& around, const EntraIdentity& identity) {
+  const std::string variable(later_entra_variable(around, identity));
+  return variable.empty() ? "" : "the identity at Azure follows " + variable;
 }
 
 }  // namespace kith::cloud

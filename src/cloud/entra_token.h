@@ -15,9 +15,12 @@ struct EntraIdentity {
   std::string token_url;  // in place of the one that the source has
 };
 
-// Blocks. A client secret, a federated token (AKS), the identity of App Service or Container Apps, then that
-// of the virtual machine.
+// Blocks. A client secret, a certificate, a federated token (AKS), the identity of App Service, Container
+// Apps or Machine Learning, then that of the virtual machine. Certificates and MSI_ENDPOINT count from level
+// 0.4.
 Result<AccessToken> fetch_entra_token(const config::Surroundings& around, const EntraIdentity& identity,
                                       WallTime now);
+// How level 0.4 changes that identity, or "".
+std::string entra_identity_change(const config::Surroundings& around, const EntraIdentity& identity);
 
 }  // namespace kith::cloud

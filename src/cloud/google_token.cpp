@@ -5,6 +5,7 @@
 #include "base/json_text.h"
 #include "base/text.h"
 #include "cloud/credential_file.h"
+#include "cloud/google_subject.h"
 #include "identity/jose/signing_key.h"
 
 namespace kith::cloud {
@@ -12,6 +13,7 @@ namespace {
 
 constexpr std::string_view kGoogleScope = "https://www.googleapis.com/auth/cloud-platform";
 constexpr std::string_view kGoogleTokenUrl = "https://oauth2.googleapis.com/token";
+constexpr std::string_view kGoogleStsUrl = "https://sts.googleapis.com/v1/";
 constexpr std::string_view kGoogleSource = "Google's token endpoint";
 constexpr int64_t kAssertionSeconds = 3600;  // the longest that Google takes
 
@@ -25,26 +27,38 @@ Result<void> need_members(const json::object& file, std::initializer_list<std::s
   return {};
 }
 
-Result<json::object> parse_credentials(std::string_view text) {
-  auto parsed = parse_json(trim_json(text));
-  if (!parsed || !parsed->is_object()) return bad_credentials("are no JSON object");
-  json::object& file = parsed->get_object();
+Result<void> check_credentials(const json::object& file) {
   const std::string_view type = find_string(file, "type");
   if (type == "service_account") {
     KITH_TRY_VOID(need_members(file, {"client_email", "private_key"}));
     const auto key = identity::jose::SigningKey::from_pem(find_string(file, "private_key"));
     if (!key || !key->supports(identity::jose::Algorithm::rs256))
       return bad_credentials("have a private_key that is no RSA key of 2048 bits or more");
-  } else if (type == "authorized_user") {
+  } else if (type == "authorized_user" || type == "external_account_authorized_user") {
     KITH_TRY_VOID(need_members(file, {"client_id", "client_secret", "refresh_token"}));
   } else if (type == "external_account") {
-    KITH_TRY_VOID(need_members(file, {"audience", "subject_token_type", "token_url"}));
-    if (find_string(object_at(file, "credential_source"), "file").empty())
-      return bad_credentials("have a credential_source that is no file");
+    KITH_TRY_VOID(need_members(file, {"audience", "subject_token_type"}));
+    if (!has_known_subject_source(file))
+      return bad_credentials("have a credential_source that is no file, url or executable, and not of AWS");
+  } else if (type == "impersonated_service_account") {
+    KITH_TRY_VOID(need_members(file, {"service_account_impersonation_url"}));
+    return check_credentials(object_at(file, "source_credentials"));
   } else {
-    return bad_credentials("have another type than service_account, authorized_user or external_account");
+    return bad_credentials(
+        "have another type than service_account, authorized_user, external_account, "
+        "external_account_authorized_user or impersonated_service_account");
   }
-  return std::move(file);
+  return {};
+}
+
+Result<json::object> parse_credentials(std::string_view text) {
+  if (text.find('\0') != std::string_view::npos) return bad_credentials("are no JSON object in UTF-8");
+  if (text.starts_with("ewo") || text.starts_with("eyJ"))
+    return bad_credentials("are no JSON object, but its base64");
+  auto parsed = parse_json(trim_json(text));
+  if (!parsed || !parsed->is_object()) return bad_credentials("are no JSON object");
+  KITH_TRY_VOID(check_credentials(parsed->get_object()));
+  return std::move(parsed->get_object());
 }
 
 // RFC 7523
@@ -76,30 +90,76 @@ Result<AccessToken> by_refresh_token(const json::object& file, const std::string
   return request_token(kGoogleSource, request, token, now);
 }
 
-// Workload identity federation (RFC 8693, AIP-4117), perhaps as a service account.
+// Google's STS takes the client of a workforce pool in a header.
+Result<AccessToken> ask_google_sts(BlockingRequest request, const json::object& file, std::string_view proof,
+                                   WallTime now) {
+  if (std::string client(find_string(file, "client_id")); !client.empty()) {
+    client.append(":").append(find_string(file, "client_secret"));
+    request.headers.emplace_back("Authorization", "Basic " + base64(as_bytes(client)));
+  }
+  return request_token("Google's STS", request, proof, now);
+}
+
+// Workload identity federation (RFC 8693, AIP-4117).
 Result<AccessToken> by_exchange(const config::Surroundings& around, const json::object& file,
                                 const std::string& url, WallTime now) {
-  const json::object source = object_at(file, "credential_source"), format = object_at(source, "format");
-  KITH_TRY(std::string subject, read_credential(around, std::string(find_string(source, "file"))));
-  if (find_string(format, "type") == "json" && is_json(subject))
-    subject = text_of(member(trim_json(subject), find_string(format, "subject_token_field_name")));
-  const BlockingRequest exchange =
+  Result<std::string> subject = fetch_subject_token(around, file, now);
+  if (!subject) return std::move(subject).error().within("the credential_source for Google");
+  const std::string_view project =
+      file.contains("client_id") ? "" : find_string(file, "workforce_pool_user_project");
+  BlockingRequest exchange =
       form_request(url, {{"grant_type", "urn:ietf:params:oauth:grant-type:token-exchange"},
                          {"audience", find_string(file, "audience")},
                          {"scope", kGoogleScope},
                          {"requested_token_type", "urn:ietf:params:oauth:token-type:access_token"},
                          {"subject_token_type", find_string(file, "subject_token_type")},
-                         {"subject_token", subject}});
-  KITH_TRY(AccessToken federated, request_token("Google's STS", exchange, subject, now));
-  const std::string_view account_url = find_string(file, "service_account_impersonation_url");
-  if (account_url.empty()) return federated;
-  const std::string_view bearer = federated.value.reveal_text();
+                         {"subject_token", *subject},
+                         {"options", project.empty() ? "" : R"({"userProject":)" + quote(project) + "}"}});
+  return ask_google_sts(std::move(exchange), file, *subject, now);
+}
+
+Result<AccessToken> impersonate(const json::object& file, const AccessToken& own, WallTime now) {
+  json::object body;
+  body["scope"].emplace_array().emplace_back(kGoogleScope);
+  if (!array_at(file, "delegates").empty()) body["delegates"] = array_at(file, "delegates");
+  const std::string_view bearer = own.value.reveal_text();
   const BlockingRequest request{.method = "POST",
-                                .url = std::string(account_url),
+                                .url = std::string(find_string(file, "service_account_impersonation_url")),
                                 .headers = {{"Content-Type", "application/json"},
                                             {"Authorization", std::string("Bearer ").append(bearer)}},
-                                .body = R"({"scope":[)" + quote(kGoogleScope) + "]}"};
+                                .body = json::serialize(body)};
   return request_token("Google's IAM", request, bearer, now);
+}
+
+// url: in place of the file's, unless it is empty.
+Result<AccessToken> by_credentials(const config::Surroundings& around, const json::object& file,
+                                   std::string url, WallTime now) {
+  const std::string_view type = find_string(file, "type");
+  if (type == "impersonated_service_account") {
+    KITH_TRY(const AccessToken own, by_credentials(around, object_at(file, "source_credentials"), url, now));
+    return impersonate(file, own, now);
+  }
+  const bool is_external = type.starts_with("external_");
+  if (url.empty()) url = find_string(file, is_external ? "token_url" : "token_uri");
+  if (url.empty() && !is_external) url = kGoogleTokenUrl;
+  if (url.empty()) url = std::string(kGoogleStsUrl) + (type == "external_account" ? "token" : "oauthtoken");
+  if (type == "service_account") return by_assertion(file, url, now);
+  if (type == "authorized_user") return by_refresh_token(file, url, now);
+  if (type == "external_account_authorized_user") {
+    const std::string_view token = find_string(file, "refresh_token");
+    return ask_google_sts(form_request(url, {{"grant_type", "refresh_token"}, {"refresh_token", token}}),
+                          file, token, now);
+  }
+  KITH_TRY(AccessToken federated, by_exchange(around, file, url, now));
+  if (find_string(file, "service_account_impersonation_url").empty()) return federated;
+  return impersonate(file, federated, now);
+}
+
+std::string_view google_account_of(const json::object& file) {
+  for (const std::string_view name : {impersonated_account(file), find_string(file, "client_email"),
+                                      find_string(file, "account"), find_string(file, "audience")})
+    if (!name.empty()) return name;
+  return "a user";
 }
 
 Result<AccessToken> from_metadata_server(const config::Surroundings& around, std::string url, WallTime now) {
@@ -114,9 +174,28 @@ Result<AccessToken> from_metadata_server(const config::Surroundings& around, std
 
 std::string default_credentials_path(const config::Surroundings& around) {
   std::string path = around.env("GOOGLE_APPLICATION_CREDENTIALS").value_or("");
+  if (path.empty() && follows_sdks(around)) path = around.env("google_application_credentials").value_or("");
   if (!path.empty()) return path;
-  path = around.env("HOME").value_or("") + "/.config/gcloud/application_default_credentials.json";
+  if (follows_sdks(around)) path = around.env("CLOUDSDK_CONFIG").value_or("");
+  if (path.empty()) path = around.env("HOME").value_or("") + "/.config/gcloud";
+  path += "/application_default_credentials.json";
   return around.files->exists(path) ? path : "";
+}
+
+// Empty: there are none, and the metadata server is asked.
+Result<json::object> load_credentials(const config::Surroundings& around, const GoogleIdentity& identity) {
+  std::string text(identity.credentials.reveal_text());
+  if (text.empty()) text = default_credentials_path(around);
+  if (text.empty()) return json::object();
+  if (!is_inline_credentials(text)) {
+    KITH_TRY(text, read_credential(around, text));
+  }
+  return parse_credentials(text);
+}
+
+std::string quota_project_of(const config::Surroundings& around, const json::object& file) {
+  const std::string named = around.env("GOOGLE_CLOUD_QUOTA_PROJECT").value_or("");
+  return printable(named.empty() ? find_string(file, "quota_project_id") : named);
 }
 
 }  // namespace
@@ -130,19 +209,25 @@ Result<std::string> check_google_credentials(std::string_view text) {
 
 Result<AccessToken> fetch_google_token(const config::Surroundings& around, const GoogleIdentity& identity,
                                        WallTime now) {
-  std::string text(identity.credentials.reveal_text());
-  if (text.empty()) text = default_credentials_path(around);
-  if (text.empty()) return from_metadata_server(around, identity.token_url, now);
-  if (!is_inline_credentials(text)) {
-    KITH_TRY(text, read_credential(around, text));
-  }
-  KITH_TRY(const json::object file, parse_credentials(text));
-  const std::string_view type = find_string(file, "type");
-  std::string url = identity.token_url;
-  if (url.empty()) url = find_string(file, type == "external_account" ? "token_url" : "token_uri");
-  if (url.empty()) url = kGoogleTokenUrl;
-  if (type == "service_account") return by_assertion(file, url, now);
-  return type == "authorized_user" ? by_refresh_token(file, url, now) : by_exchange(around, file, url, now);
+  KITH_TRY(const json::object file, load_credentials(around, identity));
+  KITH_TRY(AccessToken token, file.empty() ? from_metadata_server(around, identity.token_url, now)
+                                           : by_credentials(around, file, identity.token_url, now));
+  token.identity = file.empty() ? "the workload's service account, from the metadata server"
+                                : printable(google_account_of(file))
+                                      .append(", from credentials of the type ")
+                                      .append(find_string(file, "type"));
+  // An account needs a further permission to name one.
+  if (follows_sdks(around)) token.quota_project = quota_project_of(around, file);
+  return token;
+}
+
+std::string google_identity_change(const config::Surroundings& around, const GoogleIdentity& identity) {
+  const std::string path = default_credentials_path(at_level(around, Compatibility::v0_4));
+  if (identity.credentials.empty() && path != default_credentials_path(at_level(around, Compatibility::v0_3)))
+    return "the identity at Google Cloud comes from " + (path.empty() ? "the metadata server" : path);
+  const std::string project =
+      quota_project_of(around, load_credentials(around, identity).value_or(json::object()));
+  return project.empty() ? "" : "calls to Google Cloud name the quota project " + project;
 }
 
 }  // namespace kith::cloud

@@ -15,12 +15,14 @@ struct GoogleIdentity {
 
 // Whether `credentials` is the JSON itself.
 bool is_inline_credentials(std::string_view credentials);
-// The `type` of a file that a token can be fetched with: service_account, authorized_user or
-// external_account. The error says what is wrong with another, and quotes nothing secret.
+// The `type` of a file that a token can be fetched with.
+// The error says what is wrong with another, and quotes nothing secret.
 Result<std::string> check_google_credentials(std::string_view text);
 
 // Blocks. Files are read anew each time.
 Result<AccessToken> fetch_google_token(const config::Surroundings& around, const GoogleIdentity& identity,
                                        WallTime now);
+// How level 0.4 changes that identity, or "". It reads files and asks nobody.
+std::string google_identity_change(const config::Surroundings& around, const GoogleIdentity& identity);
 
 }  // namespace kith::cloud

@@ -16,10 +16,10 @@ namespace kith::platform {
 namespace {
 
 constexpr Duration kCommandPoll = 20ms;
-constexpr size_t kKeptOutputBytes = 400;
+constexpr size_t kKeptOutputBytes = 400, kKeptAnswerBytes = 64 << 10;
 constexpr int kSignalledStatus = 128;
 
-Result<pid_t> spawn_command(std::vector<std::string>& words, int output) {
+Result<pid_t> spawn_command(std::vector<std::string>& words, int output, CommandOutput wanted) {
   std::vector<char*> arguments, variables;
   arguments.reserve(words.size() + 1);
   for (std::string& word : words) arguments.push_back(word.data());
@@ -31,6 +31,8 @@ Result<pid_t> spawn_command(std::vector<std::string>& words, int output) {
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
   for (const int fd : {STDOUT_FILENO, STDERR_FILENO}) posix_spawn_file_actions_adddup2(&actions, output, fd);
+  if (wanted == CommandOutput::answer)
+    posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
   posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
   posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
   // The node blocks some signals and ignores others, and a child would inherit both.
@@ -53,31 +55,33 @@ Result<pid_t> spawn_command(std::vector<std::string>& words, int output) {
 }
 
 // At most what a pipe holds, so that a program that never stops writing cannot hold the loop.
-void read_command_output(int fd, std::string& output) {
+void read_command_output(int fd, size_t kept_bytes, std::string& output) {
   std::array<char, 4096> buffer{};
   for (int reads = 0; reads < 16; ++reads) {
     const ssize_t count = ::read(fd, buffer.data(), buffer.size());
     if (count <= 0) break;
     output.append(buffer.data(), static_cast<size_t>(count));
   }
-  if (output.size() > kKeptOutputBytes) output.erase(0, output.size() - kKeptOutputBytes);
+  if (output.size() > kept_bytes) output.erase(0, output.size() - kept_bytes);
 }
 
 }  // namespace
 
 runtime::Task<Result<CommandResult>> run_command(runtime::Loop& loop, std::vector<std::string> words,
-                                                 MonoTime deadline, std::stop_token stop) {
+                                                 MonoTime deadline, std::stop_token stop,
+                                                 CommandOutput wanted) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) co_return system_error(errno, "starting " + words.front());
   const Fd reading(ends[0]), writing(ends[1]);
   ::fcntl(reading.get(), F_SETFL, O_NONBLOCK);
-  KITH_CO_TRY(const pid_t pid, spawn_command(words, writing.get()));
+  KITH_CO_TRY(const pid_t pid, spawn_command(words, writing.get(), wanted));
   CommandResult result;
   int status = 0;
   while (loop.now() < deadline && !stop.stop_requested()) {
     const pid_t ended = ::waitpid(pid, &status, WNOHANG);
     if (ended < 0) co_return system_error(errno, "waiting for " + words.front());
-    read_command_output(reading.get(), result.output);
+    read_command_output(reading.get(), wanted == CommandOutput::answer ? kKeptAnswerBytes : kKeptOutputBytes,
+                        result.output);
     if (ended == pid) {
       result.status = WIFEXITED(status) ? WEXITSTATUS(status) : kSignalledStatus + WTERMSIG(status);
       co_return result;

@@ -14,10 +14,14 @@ struct CommandResult {
   std::string output;  // the last few hundred bytes of both outputs
 };
 
+// answer: the result has the standard output alone, up to 64 KiB of it.
+enum class CommandOutput : uint8_t { diagnosis, answer };
+
 // words: the program's path, then its arguments. No shell reads them. The program has no input, none of this
 // process's descriptors, and its environment without the variables that begin with KITH_. Fails with io if it
 // cannot be started. With timeout or cancelled, it has been killed with its process group.
 runtime::Task<Result<CommandResult>> run_command(runtime::Loop& loop, std::vector<std::string> words,
-                                                 MonoTime deadline, std::stop_token stop);
+                                                 MonoTime deadline, std::stop_token stop,
+                                                 CommandOutput wanted = CommandOutput::diagnosis);
 
 }  // namespace kith::platform

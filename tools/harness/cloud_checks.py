@@ -21,10 +21,19 @@ OUTPUT_LIMITS = {"nova-pro": 10_000, "nova-lite": 10_000, "nova-micro": 10_000, 
 
 
 def aws_signature(key: str, scope: str, request: tuple[str, str, bytes], signed: dict[str, str]) -> str:
-    """request: the method, the target without a query, and the body."""
-    method, path, body = request
+    """request: the method, the target with its query in order, and the body."""
+    method, target, body = request
+    path, _, query = target.partition("?")
     lines = [f"{name}:{' '.join(value.split())}" for name, value in signed.items()]
-    canonical = [method, urllib.parse.quote(path), "", *lines, "", ";".join(signed), hashlib.sha256(body).hexdigest()]
+    canonical = [
+        method,
+        urllib.parse.quote(path),
+        query,
+        *lines,
+        "",
+        ";".join(signed),
+        hashlib.sha256(body).hexdigest(),
+    ]
     derived = f"AWS4{key}".encode()
     for part in scope.split("/"):
         derived = hmac.digest(derived, part.encode(), "sha256")

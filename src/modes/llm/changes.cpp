@@ -5,6 +5,7 @@
 namespace kith::modes::llm {
 
 void LlmConfig::take_defaults(Compatibility level) {
+  compatibility = level;
   if (level > Compatibility::v0_2) return;
   heartbeat = 0s;
   keeps_system_messages = true;

@@ -119,6 +119,7 @@ struct LlmConfig final : gateway::ModeConfig {
   std::string_view azure_api_version = "2025-04-01-preview";
   bool keeps_system_messages =
       false;  // within a conversation, for chat models that are not known to refuse them
+  Compatibility compatibility = Compatibility::v0_3;
 
   std::string_view type() const override { return kType; }
   void take_defaults(Compatibility level) override;

@@ -4,6 +4,7 @@
 #include "cloud/google_token.h"
 #include "config/values.h"
 #include "http/keys.h"
+#include "modes/llm/routing/cloud_identity.h"
 #include "modes/llm/routing/cloud_settings.h"
 
 namespace kith::modes::llm {
@@ -28,6 +29,12 @@ config::Keys<CloudConfig> cloud_keys() {
   return {
       key("region", &C::region, config::text("a region", 128),
           "For bedrock: the region, such as eu-central-1."),
+      key("profile", &C::profile, config::text("a profile", 256),
+          "For bedrock: the profile of AWS's shared files to sign with, in place of the node's identity."),
+      key("role_arn", &C::role_arn, config::text("the ARN of a role", 2048),
+          "For bedrock: a role to assume, such as one in another account."),
+      key("external_id", &C::external_id, config::text("an external id", 1224),
+          "The external id that the trust policy of role_arn asks for."),
       key("project", &C::project, config::text("a project", 128), "For vertex: the id of the project."),
       key("location", &C::location, config::text("a location", 128),
           "For vertex: the location, such as europe-west4 or global."),
@@ -52,6 +59,12 @@ config::Keys<CloudConfig> cloud_keys() {
 void check_cloud(config::Reader& reader, const std::string& path, const ProviderConfig& provider) {
   if (const auto mistake = find_cloud_mistake(provider))
     return reader.error_at(path + "." + mistake->key, mistake->message);
+  if (const std::string change = identity_change(reader.around(), provider); !change.empty()) {
+    reader.note_change({Compatibility::v0_4, true, path, change,
+                        "remove the credentials that are not meant for this provider"});
+    if (!cloud::follows_sdks(reader.around()))
+      reader.warn_at(path, "from the compatibility level 0.4, as in the cloud's SDKs, " + change);
+  }
   if (provider.cloud.credentials.empty()) return;
   const std::string given(provider.cloud.credentials.reveal_text()), here = path + ".credentials";
   const bool is_file = !cloud::is_inline_credentials(given);

@@ -12,6 +12,7 @@
 #include "modes/llm/admin/routes.h"
 #include "modes/llm/factory.h"
 #include "modes/llm/prices/catalog_data.h"
+#include "modes/llm/routing/cloud_identity.h"
 #include "modes/llm/routing/plan.h"
 
 namespace kith::modes::llm {
@@ -54,6 +55,7 @@ json::object describe_provider(const Catalog& catalog, const Provider& provider,
   view["base_url"] = text_or_null(provider.is_stand_in() || provider.base.host.empty()
                                       ? ""
                                       : provider.base.origin() + provider.base.target.path);
+  view["identity"] = text_or_null(state.tokens.identity());
   view["healthy"] = is_provider_healthy(provider, now);
   view["problem"] = text_or_null(provider.problem);
   view["circuit"] = circuit_of(breaker, now);
@@ -228,6 +230,13 @@ runtime::Task<admin::Report> test_provider(ControlPlane& plane, std::string name
     (void)co_await std::move(sleeping);
   }
   report = describe_test(*catalog, provider);
+  if (provider.has_identity && provider.problem.empty()) {
+    auto fetching = fetch_provider_token(here, std::make_shared<const ProviderConfig>(provider.config),
+                                         provider.compatibility);
+    const Result<FetchedToken> fetched = co_await std::move(fetching);
+    report[fetched ? "identity" : "error"] = fetched ? fetched->token.identity : fetched.error().message();
+    if (!fetched) report["status"] = "failed";
+  }
   // Every node that passes does this, so one write that is lost does not matter.
   if (find_string(report, "status") == "ok") (void)co_await reset_health(plane, *gateway, provider);
   co_return report;

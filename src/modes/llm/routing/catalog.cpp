@@ -238,7 +238,8 @@ void Catalogs::add_providers(ByName<Provider>& providers, const Catalog* former)
     providers.try_emplace(name, name, provider, config_, "");
   for (auto& [name, provider] : providers) {
     const Provider* before = former != nullptr ? former->providers.find(name) : nullptr;
-    const bool is_same = before != nullptr && before->fingerprint == provider.fingerprint;
+    const bool is_same = before != nullptr && before->fingerprint == provider.fingerprint &&
+                         (!provider.has_identity || before->compatibility == provider.compatibility);
     provider.state = is_same ? before->state : std::make_shared<ProviderState>();
   }
 }

@@ -30,6 +30,9 @@ std::optional<CloudMistake> find_useless_setting(const ProviderConfig& config) {
   const bool has_key = !config.api_key.empty();
   const std::initializer_list<Setting> settings = {
       {"region", !cloud.region.empty(), bedrock, "is for the type bedrock"},
+      {"profile", !cloud.profile.empty(), bedrock && !has_key, "is for the type bedrock without api_key"},
+      {"role_arn", !cloud.role_arn.empty(), bedrock && !has_key, "is for the type bedrock without api_key"},
+      {"external_id", !cloud.external_id.empty(), !cloud.role_arn.empty(), "needs a role_arn"},
       {"project", !cloud.project.empty(), vertex, "is for the type vertex"},
       {"location", !cloud.location.empty(), vertex, "is for the type vertex"},
       {"credentials", !cloud.credentials.empty(), vertex && !has_key,
@@ -67,6 +70,9 @@ std::optional<CloudMistake> find_cloud_mistake(const ProviderConfig& config) {
     return CloudMistake{"project", "must be the id or the number of a project"};
   if (config.type == "vertex" && !is_cloud_name(settings.location, ""))
     return CloudMistake{"location", "must be a location, such as europe-west4 or global"};
+  if (!settings.role_arn.empty() &&
+      (!settings.role_arn.starts_with("arn:") || settings.role_arn.find(":role/") == std::string::npos))
+    return CloudMistake{"role_arn", "must be like arn:aws:iam::123456789012:role/NAME"};
   if (!settings.token_url.empty() && !http::parse_url(settings.token_url))
     return CloudMistake{"token_url", "must be a URL"};
   return std::nullopt;
@@ -75,6 +81,9 @@ std::optional<CloudMistake> find_cloud_mistake(const ProviderConfig& config) {
 void take_cloud_fields(const json::object& fields, ProviderConfig& config) {
   CloudConfig& settings = config.cloud;
   settings.region = find_string(fields, "region");
+  settings.profile = find_string(fields, "profile");
+  settings.role_arn = find_string(fields, "role_arn");
+  settings.external_id = find_string(fields, "external_id");
   settings.project = find_string(fields, "project");
   settings.location = find_string(fields, "location");
   settings.auth = find_string(fields, "auth");
@@ -100,7 +109,8 @@ std::string find_borrowing_problem(const ProviderConfig& row, const LlmConfig& g
     const ProviderConfig& own = entry.second;
     return own.type == row.type && uses_identity_of_node(own) &&
            origin_of(own.base_url) == origin_of(row.base_url) && own.cloud.token_url == row.cloud.token_url &&
-           own.cloud.scope == row.cloud.scope && own.cloud.client_id == row.cloud.client_id;
+           own.cloud.scope == row.cloud.scope && own.cloud.client_id == row.cloud.client_id &&
+           own.cloud.profile == row.cloud.profile && own.cloud.role_arn == row.cloud.role_arn;
   };
   return std::ranges::any_of(gateway.providers, lends)
              ? ""
@@ -138,6 +148,9 @@ std::string cloud_fingerprint(const CloudConfig& cloud) {
   for (const std::string* name :
        {&cloud.region, &cloud.auth, &cloud.tenant_id, &cloud.client_id, &cloud.scope, &cloud.token_url})
     names.append(*name).append("\n");
+  // Without them it stays what nodes of earlier releases compute.
+  if (!cloud.profile.empty() || !cloud.role_arn.empty())
+    names += cloud.profile + "\n" + cloud.role_arn + "\n" + cloud.external_id;
   if (names.find_first_not_of('\n') == std::string::npos && cloud.credentials.empty() &&
       cloud.client_secret.empty())
     return "";

@@ -230,7 +230,8 @@ Provider::Provider(std::string provider_name, ProviderConfig settings, const Llm
       has_identity(needs_identity(config)),
       resilience(Resilience().with(gateway.resilience).with(config.resilience)),
       azure_api_version(gateway.azure_api_version),
-      keeps_system_messages(gateway.keeps_system_messages) {
+      keeps_system_messages(gateway.keeps_system_messages),
+      compatibility(gateway.compatibility) {
   if (type == nullptr) type = &kProviderTypes.front();
   base = http::parse_url(config.base_url.empty() ? type->base_url : config.base_url).value_or(http::Url());
   if (cloud() != dialects::Cloud::none) base = http::parse_url(cloud_base_url(config)).value_or(http::Url());

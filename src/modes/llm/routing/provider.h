@@ -98,6 +98,7 @@ struct Provider {
   Resilience resilience;
   std::string_view azure_api_version;  // a constant
   bool keeps_system_messages;          // as LlmConfig has it
+  Compatibility compatibility;         // which decides whose token `state` holds
   std::string fingerprint;             // of name, type, address and credential; equal on all nodes
   std::shared_ptr<ProviderState> state;
 

@@ -29,6 +29,11 @@ void TokenCache::put(ProviderToken token, Duration lifetime, MonoTime now) {
   is_fetching_ = false;
 }
 
+std::string TokenCache::identity() const {
+  const std::lock_guard lock(mutex_);
+  return token_ ? token_->identity : former_ ? former_->identity : "";
+}
+
 void TokenCache::fail(std::string error, MonoTime now) {
   const std::lock_guard lock(mutex_);
   error_ = std::move(error);

@@ -16,6 +16,8 @@ struct ProviderToken {
   crypto::Secret value;  // a bearer token, or the session token of AWS, which may be empty
   std::string aws_key_id;
   crypto::Secret aws_key;
+  std::string identity{};       // whose it is, for the log and the status
+  std::string quota_project{};  // at Google Cloud
 
   bool operator==(const ProviderToken&) const = default;
 };
@@ -39,6 +41,7 @@ class TokenCache {
   // The provider has refused this token. Says whether to look for another.
   bool discard(const std::shared_ptr<const ProviderToken>& refused, MonoTime now);
 
+  std::string identity() const;  // of the last token; "" before the first
   // Removes the present token and the one before it from a provider's error.
   void redact(std::string& text) const;
 

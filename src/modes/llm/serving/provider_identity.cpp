@@ -1,64 +1,28 @@
 #include "modes/llm/serving/provider_identity.h"
 
-#include <cstdlib>
-
 #include "cloud/aws_credentials.h"
-#include "cloud/entra_token.h"
-#include "cloud/google_token.h"
+#include "modes/llm/routing/cloud_identity.h"
 #include "modes/llm/serving/failure.h"
-#include "platform/pool.h"
-#include "platform/system.h"
 #include "runtime/sync.h"
 
 namespace kith::modes::llm {
 namespace {
 
-constexpr std::string_view kAzureAiScope = "https://cognitiveservices.azure.com/.default";
 // Another loop may be the one that fetches, so a call polls.
 constexpr Duration kTokenPollTick = 5ms;
 
-struct FetchedToken {
-  ProviderToken token;
-  Duration lifetime{};
-};
-
-// Blocks.
-Result<FetchedToken> fetch_provider_token(const ProviderConfig& provider, WallTime now) {
-  platform::SystemFiles files;
-  const config::Surroundings around{.files = &files,
-                                    .env = [](const std::string& name) -> std::optional<std::string> {
-                                      const char* value = std::getenv(name.c_str());
-                                      return value != nullptr ? std::optional<std::string>(value)
-                                                              : std::nullopt;
-                                    },
-                                    .is_exposed = [](const std::string& /*path*/) { return false; }};
-  const CloudConfig& settings = provider.cloud;
-  if (provider.type == "bedrock") {
-    KITH_TRY(cloud::AwsCredentials found, cloud::find_aws_credentials(around, settings.region));
-    return FetchedToken{{std::move(found.session_token), std::move(found.key_id), std::move(found.key)},
-                        cloud::kAwsCredentialsAge};
-  }
-  const cloud::EntraIdentity entra{settings.tenant_id, settings.client_id, settings.client_secret,
-                                   settings.scope.empty() ? std::string(kAzureAiScope) : settings.scope,
-                                   settings.token_url};
-  KITH_TRY(cloud::AccessToken token,
-           provider.type == "vertex"
-               ? cloud::fetch_google_token(around, {settings.credentials, settings.token_url}, now)
-               : cloud::fetch_entra_token(around, entra, now));
-  return FetchedToken{{.value = std::move(token.value)}, token.lifetime};
-}
-
-// On a thread of its own: a silent endpoint must hold up neither other providers nor the node's pool. It may
-// outlive the provider.
+// It may outlive the provider.
 runtime::Task<void> renew_token(Services& services, std::string name,
                                 std::shared_ptr<const ProviderConfig> settings,
                                 std::shared_ptr<ProviderState> state) {
-  platform::ThreadPool thread(1, 1);
-  const WallTime now = services.loop.wall_now();
-  auto fetching = runtime::run_in_pool<Result<FetchedToken>>(
-      services.loop, thread, [settings, now] { return fetch_provider_token(*settings, now); });
-  std::optional<Result<FetchedToken>> done = co_await std::move(fetching);
-  Result<FetchedToken> fetched = std::move(done).value_or(Error(Code::limit, "no thread is free"));
+  auto fetching = fetch_provider_token(services.loop, std::move(settings), services.config.compatibility);
+  Result<FetchedToken> fetched = co_await std::move(fetching);
+  if (fetched && fetched->token.identity != state->tokens.identity()) {
+    services.log.info("identity of a provider", {{"provider", name}, {"identity", fetched->token.identity}});
+    if (!fetched->change.empty())
+      services.log.warn("compatibility level 0.4 changes the identity of a provider",
+                        {{"provider", name}, {"change", fetched->change}});
+  }
   if (fetched) {
     state->tokens.put(std::move(fetched->token), fetched->lifetime, services.loop.now());
     co_return;
@@ -91,7 +55,9 @@ runtime::Task<Result<std::shared_ptr<const ProviderToken>>> find_token(Services&
 
 void put_token(const ProviderToken& token, const Provider& provider, http::ClientRequest& request,
                std::string_view body, WallTime now) {
-  if (provider.cloud() != dialects::Cloud::bedrock)
+  if (!token.quota_project.empty() && !request.head.headers.find("x-goog-user-project"))
+    request.head.headers.add("x-goog-user-project", token.quota_project);
+  if (token.aws_key_id.empty())
     return request.head.headers.set("Authorization",
                                     std::string("Bearer ").append(token.value.reveal_text()));
   cloud::sign_for_aws(request.head.method, request.url, request.head.headers, body,
