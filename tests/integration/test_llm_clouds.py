@@ -171,7 +171,7 @@ class Clouds(CloudTest):
                     self.assertEqual(body["usage"]["prompt_tokens"], tokens)
             if len(texts) == 1:
                 reply = self.send("/v1/embeddings", {"model": model, "input": ["a", "b"]})
-                self.assertEqual((reply.status, reply.json()["error"]["param"]), (400, "input"))
+                self.assertEqual(reply.json()["usage"]["prompt_tokens"], 2 * tokens)
 
     def test_an_error_of_the_cloud_comes_in_the_clients_form(self):
         self.bedrock.queue(*[Answer(status=400, message="Input is too long for requested model.")] * 2)

@@ -157,6 +157,8 @@ class GuardrailPassing {
 
   // Converse reads no headers.
   void add_to_converse(const BedrockGuardrail& guardrail, bool is_async) {
+    if (target_.dialect == Dialect::responses)
+      return translation_.refuse("model", "is served by Bedrock's Responses API, which applies no guardrail");
     std::string config;
     JsonWriter json(config);
     json.object().text("guardrailIdentifier", guardrail.id).text("guardrailVersion", guardrail.version);

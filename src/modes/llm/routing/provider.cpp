@@ -288,6 +288,11 @@ http::Url Provider::url_for(std::string_view path, std::string_view model) const
   const size_t question = std::min(path.find('?'), path.size());
   const bool is_old_azure = type->name == "azure" && !base.target.path.ends_with("/v1");
   http::Url url = base;
+  // Bedrock has OpenAI's API at a host of its own.
+  if (cloud() == dialects::Cloud::bedrock && path.starts_with("/responses")) {
+    if (config.base_url.empty()) url.host = "bedrock-mantle." + config.cloud.region + ".api.aws";
+    url.target.path += "/openai/v1";
+  }
   const bool needs_deployment = !path.starts_with("/responses") && !path.starts_with("/deployments/");
   if (is_old_azure) url.target.path = azure_prefix(base.target.path, needs_deployment ? model : "");
   // Google's uploads lie beside the version, and have it in their own path.

@@ -115,6 +115,18 @@ void add_betas_for_cloud(const http::Headers* client, const Provider& provider, 
       target.betas.append(dialects::without_betas(header.value, target.drop_fields)).append(",");
 }
 
+// Release 0.3.0 took a chat client's empty options for none, wherever it translated the request.
+bool passes_over_search(const Visit& visit, const Order& order, const Provider& provider, Dialect dialect) {
+  if (visit.services.config.compatibility >= Compatibility::v0_4 ||
+      (dialect == Dialect::chat && provider.cloud() != dialects::Cloud::bedrock))
+    return false;
+  const std::string_view options =
+      dialects::member_value(order.body, order.request.members, "web_search_options");
+  return options.starts_with('{') && !Elements(options).next() &&
+         visit.context.request().target.path.ends_with("/chat/completions") &&
+         std::ranges::count(provider.config.drop_fields, "web_search_options") == 0;
+}
+
 class Dispatcher {
  public:
   Dispatcher(Visit& visit, const Order& order, Reply& reply)
@@ -146,6 +158,7 @@ class Dispatcher {
   void charge_timeout();
   void charge_silent_stream();
   dialects::Target target_for(const Candidate& candidate, Dialect dialect) const;
+  Dialect dialect_for(const Candidate& candidate) const;
   bool is_presumed_signer(const Provider& provider) const;
 
   Visit& visit_;
@@ -162,6 +175,7 @@ class Dispatcher {
 runtime::Task<void> Dispatcher::run() {
   Indexes all(order_.plan.candidates.size()), last_resorts;
   std::iota(all.begin(), all.end(), 0);
+  if (order_.only != nullptr) all.assign(1, static_cast<size_t>(order_.only - order_.plan.candidates.data()));
   auto trying = try_in_rounds(std::move(all), &last_resorts);
   const bool has_ended = co_await std::move(trying);
   // Only after the retries of the others, since a provider that keeps failing may take minutes to do so.
@@ -231,12 +245,9 @@ void Dispatcher::hold_back(size_t index, Indexes& last_resorts) {
 runtime::Task<Attempt> Dispatcher::try_candidate(const Candidate& candidate, Breakers::Admission admission,
                                                  uint32_t round) {
   const Provider& provider = *candidate.provider;
-  const Dialect client = order_.request.dialect;
   omits_reasoning_ = renames_ids_ = false;
   traits_ = provider.traits_of(candidate.model);
-  const Dialect dialect = order_.is_pinned ? client
-                                           : dialects::choose_dialect(order_.request, order_.body, traits_,
-                                                                      provider.config.dialects);
+  const Dialect dialect = dialect_for(candidate);
   Attempt attempt = co_await call(candidate, dialect);
   const bool may_translate = !order_.is_pinned && order_.request.previous_response_id.empty();
   if (may_translate && reply_.candidate == &candidate && lacks_responses_api(reply_))
@@ -250,6 +261,9 @@ runtime::Task<Attempt> Dispatcher::try_candidate(const Candidate& candidate, Bre
   if (attempt.next == Attempt::Next::done && reply_.status == 400 && order_.history != nullptr &&
       order_.history->compaction() != nullptr && complains_of_reasoning(reply_.body))
     attempt.next = Attempt::Next::other_candidate;
+  if (attempt.next == Attempt::Next::done && !reply_.is_success() &&
+      dialects::refuses_links(reply_.error ? reply_.error->message : reply_.body))
+    attempt.next = Attempt::Next::other_candidate;
   // The client would take it for the fault of its own key, and not try again.
   if (attempt.report.rests_all_models && earlier_.candidate != nullptr) reply_ = std::move(earlier_);
   // The retries of one request count as one failure.
@@ -259,6 +273,14 @@ runtime::Task<Attempt> Dispatcher::try_candidate(const Candidate& candidate, Bre
   if (Breakers::matters(provider, admission, report))
     co_await services_.breakers.report(provider, candidate.model, *visit_.caller, admission, report);
   co_return attempt;
+}
+
+Dialect Dispatcher::dialect_for(const Candidate& candidate) const {
+  if (order_.is_pinned) return order_.request.dialect;
+  const Provider& provider = *candidate.provider;
+  const Dialect usual =
+      dialects::choose_dialect(order_.request, order_.body, traits_, provider.config.dialects);
+  return dialects::dialect_at_cloud(provider.cloud(), candidate.model, traits_, usual);
 }
 
 bool Dispatcher::is_presumed_signer(const Provider& provider) const {
@@ -273,6 +295,8 @@ dialects::Target Dispatcher::target_for(const Candidate& candidate, Dialect dial
   target.traits = traits_;
   target.model = candidate.model;
   target.drop_fields = provider.config.drop_fields;
+  if (passes_over_search(visit_, order_, provider, dialect))
+    target.drop_fields.emplace_back("web_search_options");
   // With these OpenRouter turns to other models, which no list of the caller has judged.
   for (const std::string_view field : {"models", "fallbacks"}) {
     if (!dialects::member_value(order_.body, order_.request.members, field).empty() &&
@@ -352,7 +376,7 @@ runtime::Task<Attempt> Dispatcher::call(const Candidate& candidate, Dialect dial
   dialects::ProviderRequest prepared;
   if (auto error = prepare(candidate, dialect, prepared)) {
     // What the first choice cannot express is the client's to change. A substitute is just passed over.
-    if (&candidate != &order_.plan.candidates.front())
+    if (&candidate != &order_.plan.candidates.front() && &candidate != order_.only)
       co_return Attempt{.next = Attempt::Next::other_candidate};
     reply_ = Reply();
     reply_.candidate = &candidate;
@@ -439,7 +463,7 @@ runtime::Task<Attempt> Dispatcher::take(std::unique_ptr<http::ClientResponse> re
   }
   // A server that cannot stream answers with JSON all the same.
   if (is_success && expects_stream && !head.headers.get("Content-Type").starts_with(kJsonType)) {
-    if (provider.cloud() == dialects::Cloud::bedrock)
+    if (provider.cloud() == dialects::Cloud::bedrock && reply_.bridge.provider != Dialect::responses)
       response = as_server_sent_events(std::move(response), reply_.bridge);
     reply_.stream = std::move(response);
     // The client of a background response needs its id at once.

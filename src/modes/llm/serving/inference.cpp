@@ -12,6 +12,7 @@
 #include "modes/llm/ledger/error_text.h"
 #include "modes/llm/serving/admit_plan.h"
 #include "modes/llm/serving/dispatch.h"
+#include "modes/llm/serving/embedding_parts.h"
 #include "modes/llm/serving/endpoints.h"
 #include "modes/llm/serving/failure.h"
 #include "modes/llm/serving/guard.h"
@@ -432,7 +433,9 @@ runtime::Task<void> Inference::call_providers() {
                     .history = history_.get(),
                     .path = compacts_ ? kCompactionPath : std::string_view()};
   if (request_.stream) heartbeat_.resume();
-  co_await dispatch(visit_, order, reply_);
+  auto dispatching = operation_ == Operation::embed ? dispatch_embeddings(visit_, order, reply_)
+                                                    : dispatch(visit_, order, reply_);
+  co_await std::move(dispatching);
   co_await heartbeat_.hold();
   history_.reset();
   if (reply_.candidate != nullptr) visit_.outcome.model = model_of(*reply_.candidate);

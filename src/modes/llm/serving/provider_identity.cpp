@@ -60,9 +60,10 @@ void put_token(const ProviderToken& token, const Provider& provider, http::Clien
   if (token.aws_key_id.empty())
     return request.head.headers.set("Authorization",
                                     std::string("Bearer ").append(token.value.reveal_text()));
+  const bool is_mantle = request.url.host.find("bedrock-mantle") != std::string::npos;
   cloud::sign_for_aws(request.head.method, request.url, request.head.headers, body,
                       {token.aws_key_id, token.aws_key, token.value},
-                      {provider.config.cloud.region, "bedrock", now});
+                      {provider.config.cloud.region, is_mantle ? "bedrock-mantle" : "bedrock", now});
 }
 
 runtime::Task<Result<std::unique_ptr<http::ClientResponse>>> send_with_token(

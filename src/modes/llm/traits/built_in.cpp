@@ -16,7 +16,7 @@ struct Row {
   std::string_view refuses, takes;
 };
 
-constexpr std::string_view kOpenAi = "openai azure", kClaude = "messages bedrock vertex";
+constexpr std::string_view kOpenAi = "openai azure bedrock", kClaude = "messages bedrock vertex";
 constexpr std::string_view kGoogle = "gemini vertex *.googleapis.com",
                            kOpenRouter = "openrouter openrouter.ai";
 constexpr std::string_view kXai = "xai api.x.ai", kGroq = "groq api.groq.com";
@@ -164,7 +164,8 @@ constexpr Row kRows[] = {
      .efforts = ""},
 
     // Mistral refuses every field that it does not know. It reports usage without being asked.
-    {.providers = "openai azure",
+    {.providers = "vertex", .models = kMistralModels, .refuses = "seed logit_bias stream_options"},
+    {.providers = "openai azure vertex",
      .models = kMistralModels,
      .quirks = kMistral,
      .without = kPrefersCompletionTokens,
@@ -184,7 +185,7 @@ constexpr Row kRows[] = {
      .models = "qwen3.* qwen3-5* qwen3-6* qwen4*",
      .quirks = kOneSystemMessage | kNoDeveloperRole},
     {.providers = "vllm", .takes = "top_k"},
-    {.providers = "ollama", .quirks = kReasoningField | kNoCompletionTokens},
+    {.providers = "ollama", .quirks = kReasoningField | kNoCompletionTokens, .takes = "reasoning_content"},
     {.providers = kDeepSeek, .quirks = kNeedsReasoningContent | kNoDeveloperRole | kNoJsonSchema},
     {.providers = kDeepSeek, .models = "deepseek-chat", .without = kNeedsReasoningContent},
     {.providers = kDeepSeek, .models = "deepseek-reasoner deepseek-v4*", .quirks = kNoForcedTool},
@@ -201,7 +202,7 @@ constexpr Row kRows[] = {
      .refuses = "store prompt_cache_key verbosity"},
     {.providers = kGroq, .quirks = kNoReasoningBack, .refuses = "prompt_cache_key verbosity"},
     {.providers = kGroq, .models = "llama-* kimi-*", .efforts = ""},
-    {.providers = "groq vllm openai", .models = "gpt-oss*", .efforts = "low medium high"},
+    {.providers = "groq vllm openai vertex", .models = "gpt-oss*", .efforts = "low medium high"},
 
     // xAI
     {.providers = kXai,
@@ -262,6 +263,13 @@ constexpr Row kRows[] = {
      .models = "*qwen.qwen3-32b*",
      .efforts = "none low high",
      .takes = "reasoning_config"},
+    {.providers = "bedrock",
+     .models = "gpt-5* gpt-6* gpt-7*",
+     .without = kToolsNeedResponses | kStopsOnClose,
+     .refuses = "temperature top_p",
+     .takes = "reasoning"},
+    {.providers = "bedrock", .models = "gpt-5.4* gpt-5.5*", .quirks = kResponsesOnly},
+    {.providers = "bedrock", .models = "*xai.grok*", .refuses = "temperature top_p stop"},
 
     // The forms of embeddings at the clouds, by the field or the method that tells them apart
     {.providers = "bedrock", .models = "*amazon.titan-embed-text*", .takes = "inputText"},

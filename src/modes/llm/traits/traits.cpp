@@ -28,6 +28,15 @@ std::string bare_name(std::string_view model) {
   return name;
 }
 
+// At Bedrock, "us.openai.gpt-6" has the rules of "gpt-6".
+std::string known_name(std::string bare) {
+  constexpr std::string_view kVendor = "openai.";
+  if (const size_t at = bare.find("openai.gpt-");
+      at != std::string::npos && bare.find("gpt-oss") == std::string::npos)
+    bare.erase(0, at + kVendor.size());
+  return bare;
+}
+
 void apply_rule(const Rule& rule, Traits& traits) {
   for (const Quirk quirk : rule.quirks) traits.quirks |= quirk;
   for (const Quirk quirk : rule.without) traits.quirks &= ~static_cast<uint32_t>(quirk);
@@ -82,7 +91,7 @@ std::string_view Table::like_of(std::string_view model) const {
 Traits Table::find(std::string_view model) const {
   const std::string bare = bare_name(model);
   const std::string_view like = like_of(model);
-  const std::string known = like.empty() ? bare : bare_name(like);
+  const std::string known = known_name(like.empty() ? bare : bare_name(like));
   Traits traits;
   for (const Rule* rule : built_in_)
     if (matches_any(rule->models, {known})) apply_rule(*rule, traits);

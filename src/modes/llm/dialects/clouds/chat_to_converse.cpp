@@ -286,6 +286,14 @@ class ChatToConverse {
 
   // Converse leaves the effort to the model's own fields.
   void write_effort(Json effort) {
+    if (effort && model_.takes("reasoning")) {
+      json_.object("additionalModelRequestFields")
+          .object("reasoning")
+          .copy("effort", effort)
+          .end_object()
+          .end_object();
+      return;
+    }
     if (!effort || effort == "none") return;
     for (const std::string_view field : {"reasoning_effort", "reasoning_config", "reasoningConfig"}) {
       if (!model_.takes(field)) continue;

@@ -89,6 +89,30 @@ std::string messages_with_last_mark(std::string_view messages, Json mark) {
   return spliced(messages, last.raw(), with_edit(last, "cache_control", own));
 }
 
+// A message's own output_config goes with its beta, or not at all. Empty if no message has one.
+std::string messages_without_settings(Json messages, const std::vector<std::string_view>& betas,
+                                      Translation& translation) {
+  for (const std::string_view name : {"per-turn-control", "mid-conversation-output-config"}) {
+    if (translation.target.configured_betas.find(name) != std::string_view::npos ||
+        std::ranges::any_of(betas, [name](std::string_view beta) { return beta.starts_with(name); }))
+      return {};
+  }
+  bool has_any = false;
+  for (const Json message : messages) has_any = has_any || message["output_config"];
+  if (!has_any) return {};
+  translation.drop("messages.output_config");
+  std::string out;
+  JsonWriter json(out);
+  json.array();
+  for (const Json message : messages) {
+    const Json content = message["content"];
+    const bool has_content = !content.escaped().empty() || Elements(content.raw()).next();
+    if (has_content || !message["output_config"]) json.list(with_edit(message, "output_config", ""));
+  }
+  json.end_array();
+  return out;
+}
+
 void write_claude_member(JsonWriter& json, Json value, Translation& translation) {
   const Json key = value.key();
   const Target& target = translation.target;
@@ -138,9 +162,10 @@ std::string claude_for_cloud(std::string_view body, Translation& translation) {
   }
   for (const Json value : index.root())
     if (!is_one_of(value.key(), {"messages", "cache_control"})) write_claude_member(json, value, translation);
-  const std::string marked =
-      mark.is_object() && messages ? messages_with_last_mark(messages.raw(), mark) : "";
-  if (messages) json.raw("messages", marked.empty() ? messages.raw() : std::string_view(marked));
+  const std::string rewritten = messages_without_settings(messages, betas, translation);
+  const std::string_view taken = rewritten.empty() ? messages.raw() : std::string_view(rewritten);
+  const std::string marked = mark.is_object() && messages ? messages_with_last_mark(taken, mark) : "";
+  if (messages) json.raw("messages", marked.empty() ? taken : std::string_view(marked));
   json.end_object();
   return out;
 }

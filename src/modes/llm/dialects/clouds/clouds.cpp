@@ -19,6 +19,7 @@ void wrap_for_bedrock(Translation& translation) {
   ProviderRequest& out = translation.out;
   const std::string_view model = translation.target.model;
   if (model == "." || model == "..") return translation.refuse("model", "is not the id of a model");
+  if (translation.target.dialect == Dialect::responses) return;  // OpenAI's own form (Provider::url_for)
   out.path = "/model/" + http::encode_component(model);
   if (translation.request.operation == Operation::embed) {
     out.path += "/invoke";
@@ -43,9 +44,23 @@ std::string count_request_for_vertex(Json body, Translation& /*translation*/) {
   return out;
 }
 
+// The open models have OpenAI's API, and Mistral's have its body at an address of their own.
+void wrap_open_model(Translation& translation) {
+  constexpr std::string_view kMistral = "mistralai/";
+  ProviderRequest& out = translation.out;
+  std::string_view model = translation.target.model;
+  out.path.insert(0, "/endpoints/openapi");
+  if (!model.starts_with(kMistral)) return;
+  model.remove_prefix(kMistral.size());
+  out.path = "/publishers/mistralai/models/" + http::encode_component(model) +
+             (out.stream ? ":streamRawPredict" : ":rawPredict");
+  out.body = with_member(trim_json(out.body), "model", quote(model.substr(0, model.find('@'))));
+}
+
 void wrap_for_vertex(Translation& translation) {
   ProviderRequest& out = translation.out;
   const Operation operation = translation.request.operation;
+  if (translation.target.dialect == Dialect::chat) return wrap_open_model(translation);
   if (translation.target.dialect == Dialect::messages) {
     std::string model = http::encode_component(translation.target.model);
     // Claude's versions follow an @, which Anthropic's SDKs do not encode.
@@ -63,13 +78,29 @@ void wrap_for_vertex(Translation& translation) {
 
 }  // namespace
 
+Dialect dialect_at_cloud(Cloud cloud, std::string_view model, const traits::Traits& traits, Dialect usual) {
+  if (cloud == Cloud::none || usual == Dialect::messages) return usual;
+  if (cloud == Cloud::vertex) return model.find('/') == std::string_view::npos ? usual : Dialect::chat;
+  // Converse has GPT only by the ids of inference profiles, which begin with a geography.
+  const bool is_bare_gpt = model.starts_with("openai.") && traits.takes("reasoning");
+  return (is_bare_gpt || traits.has(traits::kResponsesOnly)) && !traits.has(traits::kChatOnly)
+             ? Dialect::responses
+             : usual;
+}
+
+bool refuses_links(std::string_view error) {
+  return error.find("URL sources are not supported") != std::string_view::npos ||
+         error.find("fetches no links") != std::string_view::npos;
+}
+
 void wrap_for_cloud(Translation& translation) {
   if (translation.target.cloud == Cloud::bedrock) wrap_for_bedrock(translation);
   if (translation.target.cloud == Cloud::vertex) wrap_for_vertex(translation);
 }
 
 Result<void> unwrap_from_cloud(const Bridge& bridge, const CloudHeaders& headers, std::string& body) {
-  if (bridge.cloud == Cloud::none) return {};
+  if (bridge.cloud == Cloud::none || (bridge.cloud == Cloud::vertex && bridge.provider == Dialect::chat))
+    return {};
   if (bridge.operation == Operation::embed) {
     KITH_TRY(body, embeddings_from_cloud(body, bridge, headers.input_tokens));
   } else if (bridge.provider == Dialect::chat) {

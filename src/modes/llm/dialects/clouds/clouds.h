@@ -10,6 +10,12 @@ namespace kith::modes::llm::dialects {
 // Of the `reasoning_details` that a model behind Converse has signed.
 inline constexpr std::string_view kConverseFormat = "amazon-bedrock-v1";
 
+// The dialect in which a cloud serves this model, if it is another than `usual`.
+Dialect dialect_at_cloud(Cloud cloud, std::string_view model, const traits::Traits& traits, Dialect usual);
+
+// Whether an error says that this provider does not fetch what a link names, as another may.
+bool refuses_links(std::string_view error);
+
 // Replaces the path and the body of translation.out, or refuses.
 void wrap_for_cloud(Translation& translation);
 

@@ -62,6 +62,12 @@ void Fitting::drop(std::string_view key) {
 }
 
 bool Fitting::limit_output(std::string_view key) {
+  // OpenAI refuses fewer, and Claude Code tries a model with one. A budget's limit is never raised.
+  constexpr uint64_t kFewestTokens = 16;
+  if (is_translated() && (has(traits::kNoMaxTokens) || target_.dialect == Dialect::responses) &&
+      (target_.max_tokens == 0 || target_.max_tokens >= kFewestTokens) &&
+      get(key, 0).count().value_or(kFewestTokens) < kFewestTokens)
+    set(key, std::to_string(kFewestTokens));
   const uint64_t most = model().max_output_tokens;
   if (most == 0 || get(key, 0).count().value_or(0) <= most) return false;
   set(key, std::to_string(most));

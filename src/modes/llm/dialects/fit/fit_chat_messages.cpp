@@ -105,7 +105,11 @@ class ChatMessages {
     } else if (fitting_.has(traits::kNoReasoningBack)) {
       fitted = with_reasoning_in("", message);
     } else if (fitting_.has(traits::kReasoningField)) {
-      if (message["reasoning_content"]) fitted = with_reasoning_in("reasoning", message);
+      // A server that takes the client's field may still read only its own.
+      const bool keeps_both = !fitting_.is_translated() && fitting_.model().takes("reasoning_content");
+      if (const Json given = message["reasoning_content"])
+        fitted = keeps_both ? with_edit(message, "reasoning", given.raw())
+                            : with_reasoning_in("reasoning", message);
     } else if (fitting_.has(traits::kNeedsReasoningContent)) {
       if (!message["tool_calls"].empty() && !message["reasoning_content"].is_string())
         fitted = with_reasoning_in("reasoning_content", message);

@@ -46,7 +46,9 @@ void write_stop_list(JsonWriter& json, std::string_view key, Json stop) {
 void write_object_schema(JsonWriter& json, std::string_view key, Json schema) {
   json.object(key);
   if (!schema["type"]) json.escaped("type", "object");
-  for (const Json member : schema.is_object() ? schema : Json()) json.member(member);
+  for (const Json member : schema.is_object() ? schema : Json())
+    if (member) json.member(member);
+  if (schema["properties"].raw() == "null") json.raw("properties", "{}");
   json.end_object();
 }
 

@@ -44,6 +44,7 @@ class ChatToGemini {
                                           "reasoning_effort",
                                           "reasoning",
                                           "modalities",
+                                          "web_search_options",
                                           "audio"});
     size_t index = 0;
     for (const Json message : translation_.array("messages", body["messages"]))
@@ -202,8 +203,17 @@ class ChatToGemini {
 
   void write_tools(Json body) {
     const Json tools = translation_.array("tools", body["tools"]);
-    if (tools.empty()) return;
-    json_.array("tools").object().array("functionDeclarations");
+    const Json search = body["web_search_options"];
+    for (const Json option : search.is_object() ? search : Json())
+      translation_.drop("web_search_options." + option.key().text());
+    if (tools.empty() && !search.is_object()) return;
+    json_.array("tools");
+    if (search.is_object()) json_.list(R"({"googleSearch":{}})");
+    if (tools.empty()) {
+      json_.end_array();
+      return;
+    }
+    json_.object().array("functionDeclarations");
     for (const auto& [tool, function, name] : chat_functions(body, translation_)) {
       if (tool["cache_control"]) translation_.drop("cache_control");
       json_.object().escaped("name", name);

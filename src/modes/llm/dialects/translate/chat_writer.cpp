@@ -137,6 +137,7 @@ class ChatWriter final : public ReplyWriter {
     for (const Block& block : reply.blocks) JsonWriter(details).list(block.details);
     JsonWriter(details).list(reply.late_details);
     if (!details.empty()) json.array("reasoning_details").list(details).end_array();
+    if (!reply.grounding.empty()) json.raw("grounding_metadata", reply.grounding);
   }
 
   // In OpenRouter's form, since OpenAI's chat API has none.

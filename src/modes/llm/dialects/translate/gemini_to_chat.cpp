@@ -259,16 +259,21 @@ class GeminiToChat {
     std::set<std::string_view> allowed;
     for (const Json name : field_of(config, "allowedFunctionNames")) allowed.insert(name.escaped());
     std::string tools;
+    bool searches = false;
     size_t index = 0;
     for (const Json tool : translation_.array("tools", body["tools"])) {
       const std::string at = item_path("", "tools", index++);
       for (const Json kind : tool.is_object() ? tool : Json())
-        if (kind && !is_field_among(kind, {"functionDeclarations"}))
+        if (kind && !is_field_among(kind, {"functionDeclarations", "googleSearch"}))
           refuse_own(at + "." + printable(kind.key().text(), 40));
+      const Json search = field_of(tool, "googleSearch");
+      if (!search.empty()) refuse_own(at + ".googleSearch with options");
+      searches = searches || search;
       for (const Json function : field_of(tool, "functionDeclarations"))
         if (allowed.empty() || allowed.contains(function["name"].escaped()))
           add_function(tools, function, at);
     }
+    if (searches) json_.raw("web_search_options", "{}");
     if (tools.empty()) return;
     json_.array("tools").list(tools).end_array();
     const std::string mode = lower(config["mode"].escaped());

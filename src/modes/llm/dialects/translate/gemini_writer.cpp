@@ -115,6 +115,7 @@ class GeminiWriter final : public ReplyWriter {
     json.object().array("candidates").object().object("content").escaped("role", "model");
     json.array("parts").list(parts).end_array().end_object().number("index", 0);
     if (is_last) json.escaped("finishReason", finish_reason(reply));
+    if (is_last && !reply.grounding.empty()) json.raw("groundingMetadata", reply.grounding);
     json.end_object().end_array();
     if (is_last) {
       const Usage& usage = reply.usage;

@@ -33,6 +33,7 @@ struct Reply {
   std::string model;
   std::vector<Block> blocks;
   std::string late_details;  // reasoning_details that belong to no block, which only chat can carry
+  std::string grounding;     // Gemini's groundingMetadata, which Google's terms ask a client to show
   Finish finish = Finish::stop;
   Usage usage;
 };
@@ -74,6 +75,9 @@ class ReplyBuilder {
   void add_text(Block::Kind kind, std::string_view escaped);
   void add_reasoning_detail(std::string_view detail);
   void add_late_detail(std::string_view detail);
+  void set_grounding(Json metadata) {
+    if (metadata.is_object() && !metadata.empty()) reply_.grounding = compact(metadata.raw());
+  }
   // An image or audio, which is whole when its block opens and has no deltas.
   void add_media(std::string_view media_type, std::string_view base64);
   void open_call(std::string_view id, std::string_view name);

@@ -72,6 +72,7 @@ class ChatReader final : public ReplyReader {
       builder.add_text(Block::Kind::text, text);
       builder.add_text(Block::Kind::refusal, message["refusal"].escaped());
     }
+    builder.set_grounding(message["grounding_metadata"]);
     for (const Json image : message["images"]) {
       if (const auto data = parse_data_url(image["image_url"]["url"]); data && !busy)
         builder.add_media(data->media_type, data->base64);
@@ -230,6 +231,7 @@ class GeminiReader final : public ReplyReader {
  public:
   void read_event(Json event, ReplyBuilder& builder) override {
     for (const Json part : event["candidates"].first()["content"]["parts"]) read_part(part, builder);
+    builder.set_grounding(event["candidates"].first()["groundingMetadata"]);
   }
 
   bool read_response(Json response, ReplyBuilder& builder) override {

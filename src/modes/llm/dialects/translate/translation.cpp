@@ -72,6 +72,9 @@ void Translation::check_chat_fields(Json body, Names handled) {
   check_fields(body, handled,
                {"logprobs", "top_logprobs", "logit_bias", "audio", "web_search_options", "functions",
                 "function_call"});
+  // An empty object asks for a search too.
+  if (body["web_search_options"].is_object() && std::ranges::count(handled, "web_search_options") == 0)
+    refuse_unsupported("web_search_options");
   if (request.choices > 1) refuse_unsupported("n");
   for (const Json modality : body["modalities"]) {
     if (modality != "text" && (target.dialect != Dialect::gemini || !is_one_of(modality, {"image", "audio"})))
