@@ -31,6 +31,7 @@ PROVIDER = {
     "drop_fields": ["context_management"],
     "drain_timeout": "20s",
     "timeout": "25s",
+    "own_keys": "allowed",
     "headers": {"NAME": "s3cret"},
     "tls": "models",
     "resilience": RESILIENCE,
@@ -38,7 +39,13 @@ PROVIDER = {
 GOOGLE_USER = {"type": "authorized_user", "client_id": "c", "client_secret": "s3cret", "refresh_token": "r"}
 # Their keys exclude each other, and some of those above.
 CLOUDS = {
-    "aws": {"type": "bedrock", "region": "eu-central-1"},
+    "aws": {
+        "type": "bedrock",
+        "region": "eu-central-1",
+        "profile": "sales",
+        "role_arn": "arn:aws:iam::123456789012:role/models",
+        "external_id": "acme",
+    },
     "gcp": {"type": "vertex", "project": "acme", "location": "global", "credentials": json.dumps(GOOGLE_USER)},
     "entra": {
         "type": "azure",
@@ -51,11 +58,13 @@ CLOUDS = {
         "token_url": "https://login.example.test/token",
     },
 }
-CLOUDS = {name: keys | {"drain_timeout": "20s"} for name, keys in CLOUDS.items()}  # which is always shown
+CLOUDS = {name: keys | {"drain_timeout": "20s", "own_keys": "off"} for name, keys in CLOUDS.items()}  # always shown
 SERVICE = {"url": "https://service.example.test/in", "headers": {"NAME": "s3cret"}, "timeout": "2s", "tls": "models"}
 LLM = {
     "guardrailServices": {"NAME": SERVICE},
     "budgetWebhook": SERVICE,
+    "callWebhook": SERVICE,
+    "content": {"spans": True, "webhook": False, "maxBytes": 2048},
     "selfService": {
         "enabled": False,
         "maxKeys": 3,
@@ -77,6 +86,7 @@ LLM = {
     "bodySizeLimit": 4096,
     "timeout": "45s",
     "allRoutes": False,
+    "cloudRoutes": False,
     "messagesAPI": False,
     "passthrough": {"enabled": False, "types": ["openai"]},
     "allowRepricing": False,
@@ -98,7 +108,12 @@ LLM = {
         "refreshInterval": "40s",
         "traits": [{"models": ["one"], "like": "gpt-5"}],
     },
-    "fallback": {"mode": "auto", "rules": {"NAME": ["two"]}},
+    "fallback": {
+        "mode": "auto",
+        "rules": {"NAME": ["two"]},
+        "onOverflow": {"NAME": ["two"]},
+        "onContentFilter": {"NAME": ["two"]},
+    },
     "limits": {
         "enforcement": "lenient",
         "unpricedModels": "allow",
@@ -109,7 +124,7 @@ LLM = {
     },
     "prices": {"url": "https://prices.example.test/data.json", "refreshInterval": "50s"},
     "usage": {"enabled": False, "retentionDays": 7},
-    "audit": {"enabled": False, "retentionDays": 8, "logBodies": True},
+    "audit": {"enabled": False, "retentionDays": 8, "logBodies": True, "logProviderRequests": True},
 }
 SERVER = {"server": {"master_key": MASTER_KEY}}
 WHOLE = {
@@ -189,7 +204,8 @@ class Keys(ProcessTest):
     def test_a_value_of_the_wrong_form_is_refused_by_its_path(self):
         said = self.problems(changed({path: {"a": "map"} for path in GIVEN}))
         for path in GIVEN:
-            self.assertIn(f"{path}: expected", said)
+            words = 'the key "models" is missing' if path == "llm.aliases.NAME" else "expected"  # it may be a map
+            self.assertIn(f"{path}: {words}", said)
 
     def test_what_cannot_work_is_reported_with_its_cause(self):
         for path, value, words in (

@@ -53,6 +53,18 @@ struct PoolConfig {
   bool is_health_aware = true;
 };
 
+// Of the file or of a row.
+struct AliasConfig {
+  Strings models;  // several share the calls, as the members of a pool do
+  std::string strategy = "round_robin";
+  std::map<std::string, double> weights;
+  std::string effort;
+  std::optional<uint64_t> thinking_tokens, max_tokens;
+  std::optional<double> temperature, top_p;
+  bool forces = false;  // its settings replace the client's
+  Strings guardrails, tags;
+};
+
 // An address that the gateway posts JSON to.
 struct OutsideService {
   std::string url;
@@ -98,12 +110,12 @@ struct LlmConfig final : gateway::ModeConfig {
   Duration discovery_interval = 1h;
   std::vector<traits::Rule> model_traits;
 
-  std::map<std::string, std::string> aliases;
+  std::map<std::string, AliasConfig> aliases;
   std::map<std::string, Strings> combos;
   std::map<std::string, PoolConfig> pools;
 
   FallbackMode fallback_mode = FallbackMode::manual;
-  std::map<std::string, Strings> fallback_rules;
+  std::map<std::string, Strings> fallback_rules, overflow_rules, content_filter_rules;
 
   std::string cache;  // "": the store of the rows
   Duration cache_ttl = 1h;

@@ -12,7 +12,7 @@
 #include "modes/llm/changes.h"
 #include "modes/llm/config.h"
 #include "modes/llm/keys_cloud.h"
-#include "modes/llm/routing/pool.h"
+#include "modes/llm/routing/alias.h"
 #include "modes/llm/traits/keys.h"
 #include "modes/llm/variables.h"
 
@@ -159,16 +159,59 @@ void check_outside_service(const gateway::Checks& checks, const std::string& pat
   http::check_tls_reference(checks.reader, checks.gateway.tls, path + ".tls", service.tls);
 }
 
+template <size_t kCount>
+Codec<std::string> one_of_words(const std::array<std::string_view, kCount>& words) {
+  std::vector<std::pair<std::string, std::string>> choices;
+  choices.reserve(words.size());
+  for (const std::string_view word : words) choices.emplace_back(word, word);
+  return config::choice<std::string>(choices);
+}
+
+// The models may stand alone.
+Codec<AliasConfig> alias_codec() {
+  using A = AliasConfig;
+  Codec<Strings> models =
+      config::list(config::text("the name of a model", 512), "a model, or a list of models", true);
+  models.show = [show = models.show](const Strings& names) {
+    return names.size() == 1 ? json::value(names.front()) : show(names);
+  };
+  const auto names = config::list(config::text("a name", 128), "a list of names", true);
+  Codec<A> codec = config::object_or_value<A>(
+      {key("models", &A::models, models, "A model, provider/model or pool/model. Several share the calls.")
+           .required(),
+       key("strategy", &A::strategy, one_of_words(kStrategyNames), "How one of several models is chosen."),
+       key("weights", &A::weights, config::map_of(decimal(0, 1e9, "a number from 0"), "a map of weights"),
+           "By model, as in a pool."),
+       key("effort", &A::effort, one_of_words(traits::kEfforts),
+           "The reasoning effort of a call that asks for none."),
+       optional_key("thinking_tokens", &A::thinking_tokens, config::number<uint64_t>(1024, 1'000'000),
+                    "In place of effort: Claude's budget for thinking. Other models get the nearest effort."),
+       optional_key("temperature", &A::temperature, decimal(0, 2, "a number from 0 to 2"),
+                    "The temperature of a call that has none."),
+       optional_key("top_p", &A::top_p, decimal(0, 1, "a number from 0 to 1"),
+                    "The top_p of a call that has none."),
+       key("force", &A::forces, config::flag(), "Lets these four replace what the client asks for."),
+       optional_key("max_tokens", &A::max_tokens, config::number<uint64_t>(1, 100'000'000),
+                    "The most output tokens of a call. A client can ask for fewer."),
+       key("guardrails", &A::guardrails, names,
+           "Guardrails that run besides the workflow's. While one of them does not exist, calls are "
+           "refused."),
+       key("tags", &A::tags, names, "Tags under which the usage of its calls is reported.")},
+      &A::models, models);
+  codec.read = [read = codec.read, models](config::Reader& reader, const config::Node& node, A& out) {
+    if (node.kind == config::Node::Kind::map) return read(reader, node, out);
+    models.read(reader, node, out.models);
+  };
+  return codec;
+}
+
 Keys<PoolConfig> pool_keys() {
   using P = PoolConfig;
-  std::vector<std::pair<std::string, std::string>> strategies;
-  strategies.reserve(kStrategyNames.size());
-  for (const std::string_view name : kStrategyNames) strategies.emplace_back(name, name);
   return {key("members", &P::members,
               config::list(config::text("the name of a provider", 128), "a list of providers"),
               "The providers that serve the same models.")
               .required(),
-          key("strategy", &P::strategy, config::choice<std::string>(strategies), "How a member is chosen."),
+          key("strategy", &P::strategy, one_of_words(kStrategyNames), "How a member is chosen."),
           key("weights", &P::weights, config::map_of(decimal(0, 1e9, "a number from 0"), "a map of weights"),
               "By member, for weighted and adaptive. By default 1; a member with 0 is a reserve."),
           key("health_aware", &P::is_health_aware, config::flag(),
@@ -193,17 +236,23 @@ Keys<LlmConfig> model_keys() {
                     "How often each node asks the providers for their models."),
                 key("traits", &L::model_traits, traits::rules_codec(),
                     "Rules for what models take, which apply after the built-in ones, in order.")}),
-      key("aliases", &L::aliases, config::map_of(config::text("the name of a model", 512), "a map of models"),
-          "Other names for models: for each name a model, provider/model or pool/model."),
+      key("aliases", &L::aliases, config::map_of(alias_codec(), "a map of models"),
+          "Other names for models: for each name a model, provider/model or pool/model, a list of them, or a "
+          "map with settings."),
       key("combos", &L::combos, config::map_of(model_names(), "a map of models"),
           "Names for several models, which are tried in order."),
       key("pools", &L::pools, config::map_of(config::object<PoolConfig>(pool_keys()), "a map of pools"),
           "Groups of providers that share the requests for pool/model."),
-      group<L>("fallback", "Other models to try when one fails.",
-               {key("mode", &L::fallback_mode, modes,
-                    "manual follows the rules. auto adds up to five models of the same family."),
-                key("rules", &L::fallback_rules, config::map_of(model_names(), "a map of models"),
-                    "For a model or provider/model, the models to try next, in order.")})};
+      group<L>(
+          "fallback", "Other models to try when one fails.",
+          {key("mode", &L::fallback_mode, modes,
+               "manual follows the rules. auto adds up to five models of the same family."),
+           key("rules", &L::fallback_rules, config::map_of(model_names(), "a map of models"),
+               "For a model or provider/model, the models to try next, in order."),
+           key("onOverflow", &L::overflow_rules, config::map_of(model_names(), "a map of models"),
+               "Likewise, for a prompt that is too long for the model."),
+           key("onContentFilter", &L::content_filter_rules, config::map_of(model_names(), "a map of models"),
+               "Likewise, for a prompt that the provider's content filter refuses.")})};
 }
 
 // As a browser sends it. The scheme may be that of an extension or of a desktop application.
@@ -336,19 +385,36 @@ void check_place_of(config::Reader& reader, const LlmConfig& llm, const std::str
                              std::string(*near) + "?");
 }
 
-void check_model_names(config::Reader& reader, const LlmConfig& llm) {
-  for (const auto& [name, model] : llm.aliases) check_place_of(reader, llm, "llm.aliases." + name, model);
-  for (const auto& [name, models] : llm.combos)
-    for (const std::string& model : models) check_place_of(reader, llm, "llm.combos." + name, model);
-  for (const auto& [name, models] : llm.fallback_rules) {
-    const std::string path = "llm.fallback.rules." + name;
+void check_alias(config::Reader& reader, const LlmConfig& llm, const std::string& name,
+                 const AliasConfig& alias) {
+  const std::string path = "llm.aliases." + name;
+  if (reader.failed(path)) return;
+  if (const auto mistake = find_alias_mistake(alias))
+    reader.error_at(path + "." + mistake->key, mistake->message);
+  for (const std::string& model : alias.models) {
+    check_place_of(reader, llm, path, model);
+    if (model != name && (llm.aliases.contains(model) || llm.combos.contains(model)))
+      reader.error_at(path, "must name a model, and not an alias or a combo");
+  }
+}
+
+void check_fallbacks(config::Reader& reader, const LlmConfig& llm, const std::string& prefix,
+                     const std::map<std::string, Strings>& rules) {
+  for (const auto& [name, models] : rules) {
+    const std::string path = prefix + name;
     check_place_of(reader, llm, path, name);
     for (size_t i = 0; i < models.size(); ++i) check_place_of(reader, llm, config::item(path, i), models[i]);
   }
+}
+
+void check_model_names(config::Reader& reader, const LlmConfig& llm) {
+  for (const auto& [name, alias] : llm.aliases) check_alias(reader, llm, name, alias);
+  for (const auto& [name, models] : llm.combos)
+    for (const std::string& model : models) check_place_of(reader, llm, "llm.combos." + name, model);
+  check_fallbacks(reader, llm, "llm.fallback.rules.", llm.fallback_rules);
+  check_fallbacks(reader, llm, "llm.fallback.onOverflow.", llm.overflow_rules);
+  check_fallbacks(reader, llm, "llm.fallback.onContentFilter.", llm.content_filter_rules);
   for (const auto& [name, pool] : llm.pools) check_pool(reader, llm, name, pool);
-  for (const auto& [name, model] : llm.aliases)
-    if (model != name && (llm.aliases.contains(model) || llm.combos.contains(model)))
-      reader.error_at("llm.aliases." + name, "must name a model, and not an alias or a combo");
   for (const auto& [name, models] : llm.combos) {
     const std::string path = "llm.combos." + name;
     if (models.empty()) reader.error_at(path, "expected at least one model");

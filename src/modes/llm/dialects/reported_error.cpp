@@ -116,6 +116,19 @@ std::string with_overflow_in_own_words(Dialect client, Json error, std::string_v
   return with_member(error.raw(), "error", details);
 }
 
+PromptFault prompt_fault_of(Json error) {
+  const ApiError reported = reported_error(error);
+  if (is_overflow(reported)) return PromptFault::overflow;
+  const std::string words = lower(reported.code + " " + reported.message.substr(0, kMaxReasonBytes));
+  // Of Azure, OpenAI, Anthropic, OpenRouter, DeepSeek and Alibaba.
+  for (const std::string_view phrase :
+       {"content_filter", "content management policy", "content_policy_violation",
+        "violating our usage policy", "our safety system", "content filtering policy", "input was flagged",
+        "content exists risk", "data_inspection_failed"})
+    if (words.find(phrase) != std::string::npos) return PromptFault::content_filter;
+  return PromptFault::none;
+}
+
 std::string_view failed_response_code(const ApiError& error) {
   if (error.status != 429 && is_overflow(error)) return kOverflowCode;
   switch (error.status) {

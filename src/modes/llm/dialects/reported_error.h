@@ -21,6 +21,10 @@ void name_overflow(Dialect client, ApiError& error);
 // Likewise for a body in the client's own dialect, whose other members stay. `error` is its root.
 std::string with_overflow_in_own_words(Dialect client, Json error, std::string_view body);
 
+// Why a model has refused a prompt that another may take.
+enum class PromptFault : uint8_t { none, overflow, content_filter };
+PromptFault prompt_fault_of(Json error);
+
 // One of the codes that a failed response of the Responses API can have.
 std::string_view failed_response_code(const ApiError& error);
 

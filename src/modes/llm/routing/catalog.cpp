@@ -57,11 +57,11 @@ void add_pools(ByName<Pool>& all, const state::Rows* rows, const LlmConfig& conf
 }
 
 void add_aliases(ByName<Alias>& all, const state::Rows* rows, const LlmConfig& config) {
-  for (const auto& [name, model] : config.aliases) all[name] = {"", model};
+  for (const auto& [name, alias] : config.aliases) all.try_emplace(name, "", alias);
   for (const rows::RowPtr& row : rows_of(rows, kAliasKind)) {
     const json::object fields = state::fields_of(*row);
-    all[row->id] = {std::string(find_string(fields, "target_provider")),
-                    std::string(find_string(fields, "target_model"))};
+    all.insert_or_assign(row->id,
+                         Alias(std::string(find_string(fields, "target_provider")), alias_of_row(fields)));
     if (!find_bool(fields, "enabled").value_or(true)) all.erase(row->id);
   }
 }
@@ -148,15 +148,23 @@ const Workflow& Catalog::workflow_for(std::string_view pool, std::string_view pr
 std::vector<GuardrailStep> Catalog::guardrails_for(const Workflow& workflow,
                                                    std::string_view user_path) const {
   std::vector<GuardrailStep> steps;
-  if (!workflow.guardrails) return steps;
   for (const Workflow::Step& step : workflow.steps) {
+    if (!workflow.guardrails) break;
     const std::shared_ptr<const Guardrail>* found = guardrails.find(step.guardrail);
     steps.push_back({step.guardrail, found != nullptr ? found->get() : nullptr, step.step});
   }
   for (const auto& [name, guardrail] : *guardrails.items) {
-    if (guardrail->user_path.empty() || !is_within_path(user_path, guardrail->user_path)) continue;
+    if (!workflow.guardrails || guardrail->user_path.empty() ||
+        !is_within_path(user_path, guardrail->user_path))
+      continue;
     if (std::ranges::find(steps, std::string_view(name), &GuardrailStep::name) == steps.end())
       steps.push_back({name, guardrail.get(), guardrail->order});
+  }
+  for (const std::string_view name : workflow.alias_guardrails) {
+    if (std::ranges::find(steps, name, &GuardrailStep::name) != steps.end()) continue;
+    const std::shared_ptr<const Guardrail>* found = guardrails.find(name);
+    steps.push_back(found != nullptr ? GuardrailStep{name, found->get(), (*found)->order}
+                                     : GuardrailStep{name});
   }
   // Within a step those that can only block come first, so they see the step's own input.
   const auto rank = [](const GuardrailStep& one) {

@@ -6,8 +6,8 @@
 #include <memory>
 #include <mutex>
 
+#include "modes/llm/routing/alias.h"
 #include "modes/llm/routing/guardrail.h"
-#include "modes/llm/routing/pool.h"
 #include "modes/llm/rows/kinds.h"
 #include "modes/llm/rows/user_path.h"
 
@@ -31,10 +31,6 @@ struct ModelInfo {
   int64_t created_s = 0;
 };
 
-struct Alias {
-  std::string provider, model;  // without a provider, the model may name one
-};
-
 struct AccessOverride {
   Strings user_paths;  // who may use the models; nobody if the override is disabled
 };
@@ -47,6 +43,7 @@ struct Workflow {
   std::string id = "default-global";
   bool cache = false, audit = true, usage = true, guardrails = true, budget = true, fallback = true;
   std::vector<Step> steps;
+  Strings alias_guardrails;  // in the copy of one plan. They run whatever `guardrails` says
 };
 
 // A guardrail in the order of a request. `guardrail` is null when a workflow names one that is gone.

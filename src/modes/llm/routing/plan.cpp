@@ -124,8 +124,52 @@ NameSet models_of(const Catalog& catalog, const Provider& provider) {
   return models;
 }
 
+uint64_t Plan::limit_for(const Candidate& candidate, uint64_t limit) const {
+  for (const uint64_t most :
+       {max_tokens, candidate.alias != nullptr ? candidate.alias->config.max_tokens.value_or(0) : 0})
+    if (most != 0 && (limit == 0 || most < limit)) limit = most;
+  return limit;
+}
+
+const Strings* find_fallbacks(const std::map<std::string, Strings>& rules, std::string_view model,
+                              const Candidate& first) {
+  if (rules.empty()) return nullptr;
+  for (const std::string& name :
+       {std::string(model), qualified(first.provider->name, first.model), first.model})
+    if (const auto rule = rules.find(name); rule != rules.end() && !rule->second.empty())
+      return &rule->second;
+  return nullptr;
+}
+
 std::optional<ApiError> Planner::make(const Wish& wish, Plan& plan) const {
   plan = {};
+  Refusal refusal = add_all(wish, plan);
+  if (!refusal && !catalog_.aliases.items->empty()) follow_aliases(wish, plan);
+  return refusal;
+}
+
+// Guardrails run before anybody knows which model will answer, so those of a fallback's alias run too.
+void Planner::follow_aliases(const Wish& wish, Plan& plan) const {
+  plan.max_tokens = plan.limit_for(plan.candidates.front(), 0);
+  Strings guardrails;
+  const auto add_those_of = [&guardrails](const Alias* alias) {
+    if (alias != nullptr)
+      guardrails.insert(guardrails.end(), alias->config.guardrails.begin(), alias->config.guardrails.end());
+  };
+  for (const Candidate& candidate : plan.candidates) add_those_of(candidate.alias);
+  for (const auto* rules : {&config_.overflow_rules, &config_.content_filter_rules}) {
+    const Strings* models = find_fallbacks(*rules, wish.model, plan.candidates.front());
+    if (models == nullptr || !wish.takes_fallback_rules || wish.is_pinned) continue;
+    for (const std::string& model : *models) add_those_of(catalog_.aliases.find(model));
+  }
+  if (guardrails.empty()) return;
+  auto workflow = std::make_shared<Workflow>(*plan.workflow);
+  workflow->alias_guardrails = std::move(guardrails);
+  plan.workflow = workflow.get();
+  plan.own_workflow = std::move(workflow);
+}
+
+Planner::Refusal Planner::add_all(const Wish& wish, Plan& plan) const {
   if (!is_model_name(wish.model))
     return ApiError{400, "A model has 1 to 512 bytes, without control characters or blanks at the ends.", "",
                     "model"};
@@ -163,11 +207,46 @@ void Planner::split_place(Selection& selection) const {
 }
 
 Planner::Refusal Planner::add(Selection selection, const Wish& wish, Plan& plan) const {
-  if (const Alias* alias = selection.place.empty() ? catalog_.aliases.find(selection.model) : nullptr) {
-    selection.listed_as[1] = selection.model;
-    selection.place = alias->provider;
-    selection.model = alias->model;
+  const Alias* alias = selection.place.empty() ? catalog_.aliases.find(selection.model) : nullptr;
+  if (alias == nullptr) return add_model(selection, wish, plan);
+  selection.listed_as[1] = selection.model;
+  selection.place = alias->provider;
+  selection.model = alias->config.models.front();
+  const size_t before = plan.candidates.size();
+  Refusal refusal =
+      alias->group ? add_group(*alias->group, selection, wish, plan) : add_model(selection, wish, plan);
+  for (size_t i = before; i < plan.candidates.size(); ++i) plan.candidates[i].alias = alias;
+  return refusal;
+}
+
+Planner::Refusal Planner::add_group(const Pool& group, Selection selection, const Wish& wish,
+                                    Plan& plan) const {
+  // A pool within the group would take a turn also when it is not chosen.
+  Wish inner = wish;
+  if (inner.draw) inner.draw->is_reserve = true;
+  Refusal refusal;
+  std::vector<Plan> plans(group.names().size());
+  std::vector<Pool::Member> members;
+  for (size_t i = 0; i < plans.size(); ++i) {
+    selection.model = group.names()[i];
+    if (Refusal own = add_model(selection, inner, plans[i])) {
+      if (!refusal || own->status == 403) refusal = std::move(own);
+      continue;
+    }
+    const Candidate& first = plans[i].candidates.front();
+    members.push_back(
+        {first.provider, i,
+         wish.draw && is_out_of_service(*first.provider, first.model, caller_, wish.draw->now)});
   }
+  if (members.empty()) return refusal;
+  if (wish.draw) group.order(members, *wish.draw);
+  for (const Pool::Member& member : members)
+    for (const Candidate& one : plans[member.index].candidates)
+      add_candidate(plan, *one.provider, one.model, one.pool, one.ignores_breaker);
+  return std::nullopt;
+}
+
+Planner::Refusal Planner::add_model(Selection selection, const Wish& wish, Plan& plan) const {
   if (!wish.is_pinned) {
     split_place(selection);
     if (caller_ != nullptr && !caller_->pool.empty()) return add_pool(caller_->pool, selection, wish, plan);
@@ -253,13 +332,8 @@ void Planner::add_fallbacks(const Wish& wish, Plan& plan) const {
   const bool is_automatic = config_.fallback_mode == FallbackMode::automatic;
   if (config_.fallback_mode == FallbackMode::off || (config_.fallback_rules.empty() && !is_automatic)) return;
   const Candidate primary = plan.candidates.front();
-  Strings models;
-  for (const std::string& name :
-       {std::string(wish.model), qualified(primary.provider->name, primary.model), primary.model}) {
-    const auto rule = config_.fallback_rules.find(name);
-    if (rule != config_.fallback_rules.end() && models.empty()) models = rule->second;
-  }
-  for (const std::string& model : models) (void)add({"", model}, wish, plan);
+  if (const Strings* models = find_fallbacks(config_.fallback_rules, wish.model, primary))
+    for (const std::string& model : *models) (void)add({"", model}, wish, plan);
   if (!is_automatic) return;
   const size_t most = plan.candidates.size() + kMaxFamilyFallbacks;
   for (const std::string& model : same_family(primary))

@@ -23,13 +23,23 @@ struct Candidate {
   std::string_view pool;
   bool is_fallback = false;      // another model than the one that was asked for
   bool ignores_breaker = false;  // of a pool that is not health aware
+  const Alias* alias = nullptr;  // that led to it
 };
 
 // It points into the catalog.
 struct Plan {
   std::vector<Candidate> candidates;  // at least one
   const Workflow* workflow = nullptr;
+  std::shared_ptr<const Workflow> own_workflow;  // the catalog's, with the guardrails of all aliases here
+  uint64_t max_tokens = 0;  // of the first alias, which holds for the fallbacks too. 0: none
+
+  // Lowers a limit on output, of which 0 is none, to those of the aliases.
+  uint64_t limit_for(const Candidate& candidate, uint64_t limit) const;
 };
+
+// The rule for the name that was asked for, or else for its first candidate. Null if there is none.
+const Strings* find_fallbacks(const std::map<std::string, Strings>& rules, std::string_view model,
+                              const Candidate& first);
 
 // All that it is given outlives it.
 class Planner {
@@ -53,7 +63,11 @@ class Planner {
     std::array<std::string_view, 2> listed_as{};
   };
 
+  Refusal add_all(const Wish& wish, Plan& plan) const;
+  void follow_aliases(const Wish& wish, Plan& plan) const;
   Refusal add(Selection selection, const Wish& wish, Plan& plan) const;
+  Refusal add_group(const Pool& group, Selection selection, const Wish& wish, Plan& plan) const;
+  Refusal add_model(Selection selection, const Wish& wish, Plan& plan) const;
   Refusal add_pool(std::string_view name, const Selection& selection, const Wish& wish, Plan& plan) const;
   Refusal add_bare(const Selection& selection, Plan& plan) const;
   void add_fallbacks(const Wish& wish, Plan& plan) const;

@@ -126,7 +126,7 @@ size_t Pool::choose_by_affinity(Members members, std::string_view affinity) cons
   double highest = 0;
   for (size_t i = 0; i < members.size(); ++i) {
     const crypto::Digest hash =
-        crypto::sha256({as_bytes(members[i].provider->name), as_bytes("/"), as_bytes(affinity)});
+        crypto::sha256({as_bytes(names_[members[i].index]), as_bytes("/"), as_bytes(affinity)});
     const double uniform = (static_cast<double>(Reader(hash).u64() >> 12) + 0.5) * 0x1p-52;
     const double score = (uses_weights ? weights_[members[i].index] : 1) / -std::log(uniform);
     if (score <= highest) continue;

@@ -158,6 +158,9 @@ class Dispatcher {
   void charge_timeout();
   void charge_silent_stream();
   dialects::Target target_for(const Candidate& candidate, Dialect dialect) const;
+  bool takes_alias_settings() const {
+    return !order_.is_pinned && order_.request.operation == dialects::Operation::generate;
+  }
   Dialect dialect_for(const Candidate& candidate) const;
   bool is_presumed_signer(const Provider& provider) const;
 
@@ -278,8 +281,13 @@ runtime::Task<Attempt> Dispatcher::try_candidate(const Candidate& candidate, Bre
 Dialect Dispatcher::dialect_for(const Candidate& candidate) const {
   if (order_.is_pinned) return order_.request.dialect;
   const Provider& provider = *candidate.provider;
+  // The effort can decide.
+  const std::optional<ScannedBody> tuned =
+      tune_request(traits_.has(traits::kToolsNeedResponses) ? candidate.alias : nullptr, order_.request,
+                   order_.body, false);
   const Dialect usual =
-      dialects::choose_dialect(order_.request, order_.body, traits_, provider.config.dialects);
+      dialects::choose_dialect(tuned ? tuned->request : order_.request, tuned ? tuned->body : order_.body,
+                               traits_, provider.config.dialects);
   return dialects::dialect_at_cloud(provider.cloud(), candidate.model, traits_, usual);
 }
 
@@ -311,6 +319,8 @@ dialects::Target Dispatcher::target_for(const Candidate& candidate, Dialect dial
                        Elements(dialects::member_value(order_.body, order_.request.members, "tools")).next());
   target.is_guarded = order_.is_guarded;
   target.max_tokens = ticket().max_tokens;
+  if (takes_alias_settings() || (order_.api != nullptr && order_.api->path == "/completions"))
+    target.max_tokens = order_.plan.limit_for(candidate, target.max_tokens);
   target.response_id = order_.response_id;
   target.now_s = unix_ms(visit_.context.now) / 1000;
   target.cloud = provider.cloud();
@@ -338,13 +348,19 @@ std::optional<dialects::ApiError> Dispatcher::prepare(const Candidate& candidate
   has_sent_repeated_ids_ = mended.has_repeated_ids;
   has_sent_reasoning_ = mended.has_reasoning;
   if (mended.has_own_reasoning) target.drop_reasoning = false;
+  const auto prepare_body = [&](const dialects::Request& request, std::string_view body, Json indexed) {
+    const std::optional<ScannedBody> tuned = tune_request(takes_alias_settings() ? candidate.alias : nullptr,
+                                                          request, body, dialect == Dialect::messages);
+    return tuned ? dialects::prepare_request(tuned->request, tuned->body, target, prepared)
+                 : dialects::prepare_request(request, body, target, prepared, indexed);
+  };
   if (mended.body.empty())
-    return dialects::prepare_request(order_.request, order_.body, target, prepared,
-                                     order_.history != nullptr ? order_.history->indexed() : Json());
+    return prepare_body(order_.request, order_.body,
+                        order_.history != nullptr ? order_.history->indexed() : Json());
   dialects::Request request = order_.request;
   JsonIndex index;
   if (index.parse(mended.body, 1)) request.members = dialects::members_of(index.root());
-  std::optional<dialects::ApiError> error = dialects::prepare_request(request, mended.body, target, prepared);
+  std::optional<dialects::ApiError> error = prepare_body(request, mended.body, {});
   for (std::string& name : mended.dropped)
     if (std::ranges::count(prepared.dropped, name) == 0) prepared.dropped.push_back(std::move(name));
   return error;
@@ -376,7 +392,8 @@ runtime::Task<Attempt> Dispatcher::call(const Candidate& candidate, Dialect dial
   dialects::ProviderRequest prepared;
   if (auto error = prepare(candidate, dialect, prepared)) {
     // What the first choice cannot express is the client's to change. A substitute is just passed over.
-    if (&candidate != &order_.plan.candidates.front() && &candidate != order_.only)
+    if (reply_.prompt_fault != dialects::PromptFault::none ||
+        (&candidate != &order_.plan.candidates.front() && &candidate != order_.only))
       co_return Attempt{.next = Attempt::Next::other_candidate};
     reply_ = Reply();
     reply_.candidate = &candidate;
@@ -527,6 +544,7 @@ Attempt Dispatcher::judge(int status, const http::Headers& headers, std::string_
   Attempt attempt = after_failure(failure, provider.resilience);
   const bool is_refusal =
       failure.cause == Failure::Cause::request || failure.cause == Failure::Cause::unserved;
+  if (is_refusal) reply_.prompt_fault = dialects::prompt_fault_of(root);
   attempt.blames_reasoning = is_refusal && has_sent_reasoning_ && complains_of_reasoning(error);
   attempt.blames_ids = is_refusal && has_sent_repeated_ids_ && complains_of_repeated_ids(error);
   if (!is_refusal || status == 403 || status == 501)

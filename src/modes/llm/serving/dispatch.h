@@ -6,6 +6,7 @@
 #pragma once
 
 #include "modes/llm/conversation/history.h"
+#include "modes/llm/dialects/reported_error.h"
 #include "modes/llm/dialects/response.h"
 #include "modes/llm/serving/model_api.h"
 #include "modes/llm/serving/provider_http.h"
@@ -48,6 +49,7 @@ struct Reply {
   bool is_free_stream = false;             // it has an error in place of any content, or is charged already
   dialects::Bridge bridge;
   InFlight in_flight;
+  dialects::PromptFault prompt_fault = dialects::PromptFault::none;
 
   bool is_success() const { return !error && status / 100 == 2; }
   bool has_stream_timed_out() const {

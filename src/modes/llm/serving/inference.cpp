@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include <forward_list>
 #include "base/text.h"
 #include "modes/llm/conversation/reasoning.h"
 #include "modes/llm/ledger/error_text.h"
@@ -80,10 +81,7 @@ void log_missing_fallbacks(const Visit& visit, const std::string& model, const P
   const LlmConfig& config = visit.services.config;
   const Candidate& first = plan.candidates.front();
   const Strings* names = visit.catalog->combos.find(model);
-  for (const std::string& name : {model, first.provider->name + "/" + first.model, first.model}) {
-    const auto rule = config.fallback_rules.find(name);
-    if (names == nullptr && rule != config.fallback_rules.end()) names = &rule->second;
-  }
+  if (names == nullptr) names = find_fallbacks(config.fallback_rules, model, first);
   if (names == nullptr) return;
   for (const std::string& name : *names) {
     Plan own;
@@ -93,6 +91,13 @@ void log_missing_fallbacks(const Visit& visit, const std::string& model, const P
           "fallback skipped",
           {{"request_id", visit.context.request_id}, {"fallback", name}, {"error", refusal->message}});
   }
+}
+
+bool has_guardrails_of(const Visit& visit, const Plan& plan, const Plan& other) {
+  const std::vector<GuardrailStep> steps = visit.catalog->guardrails_for(*plan.workflow, visit.user_path);
+  return std::ranges::all_of(other.workflow->alias_guardrails, [&steps](std::string_view name) {
+    return std::ranges::count(steps, name, &GuardrailStep::name) > 0;
+  });
 }
 
 bool is_same_account(const Provider& one, const Provider& other) {
@@ -163,6 +168,8 @@ class Inference {
   bool plan_fallback_model(std::string_view model, Plan& plan);
   runtime::Task<void> serve_cached(CachedResponse cached);
   runtime::Task<void> call_providers();
+  Order order_for(const Plan& plan, std::string_view response_id) const;
+  runtime::Task<void> try_models_for_refused_prompt(std::string_view response_id);
   runtime::Task<void> respond_whole();
   runtime::Task<void> respond_stream();
   runtime::Task<void> store(std::string id, std::string_view response);
@@ -188,6 +195,7 @@ class Inference {
   std::unique_ptr<StoredResponse> to_replay_;  // the last of those turns
   uint64_t held_tokens_ = 0;                   // of those turns
   Plan plan_;
+  std::forward_list<Plan> later_plans_;  // after a refused prompt. The ticket and the reply point into them
   ReferredItems referred_;
   uint64_t referred_tokens_ = 0;  // of those that are not in body()
   std::optional<Guard> guard_;
@@ -354,6 +362,8 @@ runtime::Task<Refusal> Inference::admit(bool consumes_tokens) {
   // A budget may only choose among the providers that can read the conversation.
   if (consumes_tokens && has_history_) co_await fit_plan_to_history();
   ledger::Demand demand{.body = body(), .max_tokens = request_.max_tokens, .choices = request_.choices};
+  if (plan_.max_tokens != 0 && !compacts_)
+    demand.max_tokens = std::min(plan_.max_tokens, request_.max_tokens.value_or(UINT64_MAX));
   demand.can_be_closed = request_.stream && !needs_whole_response();
   demand.takes_limits = !compacts_;
   demand.is_compaction = compacts_;
@@ -383,6 +393,8 @@ bool Inference::plan_fallback_model(std::string_view model, Plan& plan) {
       .draw = Pool::Draw{services_.draw(), session_of(visit_.context.request().headers), visit_.context.now}};
   Refusal refusal = visit_.planner().make(wish, plan);
   if (!refusal) refusal = follow_objects(visit_, visit_.body, &plan);
+  if (!refusal && !has_guardrails_of(visit_, plan_, plan))
+    refusal = ApiError{403, "Its alias has a guardrail that the call has not passed.", "", ""};
   if (refusal) {
     services_.log.warn(
         "fallback skipped",
@@ -414,6 +426,38 @@ runtime::Task<void> Inference::serve_cached(CachedResponse cached) {
   co_await std::move(sending);
 }
 
+Order Inference::order_for(const Plan& plan, std::string_view response_id) const {
+  return {.request = request_,
+          .body = body(),
+          .plan = plan,
+          .is_pinned = !pinned_.empty() || compacts_,
+          .unstreamed = needs_whole_response(),
+          .is_guarded = guard_->has_input(),
+          .response_id = response_id,
+          .signer = signer_,
+          .history = history_.get(),
+          .path = compacts_ ? kCompactionPath : std::string_view()};
+}
+
+runtime::Task<void> Inference::try_models_for_refused_prompt(std::string_view response_id) {
+  const LlmConfig& config = services_.config;
+  const bool is_overflow = reply_.prompt_fault == dialects::PromptFault::overflow;
+  const Strings* models = find_fallbacks(is_overflow ? config.overflow_rules : config.content_filter_rules,
+                                         request_.model, plan_.candidates.front());
+  if (models == nullptr || config.fallback_mode == FallbackMode::off || !plan_.workflow->fallback) co_return;
+  if (signer_.empty()) signer_ = plan_.candidates.front().provider->name;
+  for (const std::string& model : *models) {
+    // A request is charged for one answer.
+    if (reply_.usage || (reply_.stream && !reply_.is_free_stream) || visit_.hangup.has_happened()) break;
+    Plan& plan = later_plans_.emplace_front();
+    if (!plan_fallback_model(model, plan)) continue;
+    plan.max_tokens = plan_.max_tokens;
+    for (Candidate& candidate : plan.candidates) candidate.is_fallback = true;
+    const Order order = order_for(plan, response_id);
+    co_await dispatch(visit_, order, reply_);
+  }
+}
+
 runtime::Task<void> Inference::call_providers() {
   std::string response_id;
   if (visit_.dialect == Dialect::responses) {
@@ -422,20 +466,12 @@ runtime::Task<void> Inference::call_providers() {
     response_id = std::string(kOwnResponsePrefix) + hex(random);
   }
   if (has_history_) co_await fit_plan_to_history();  // again, since a budget or a guardrail may change either
-  const Order order{.request = request_,
-                    .body = body(),
-                    .plan = plan_,
-                    .is_pinned = !pinned_.empty() || compacts_,
-                    .unstreamed = needs_whole_response(),
-                    .is_guarded = guard_->has_input(),
-                    .response_id = response_id,
-                    .signer = signer_,
-                    .history = history_.get(),
-                    .path = compacts_ ? kCompactionPath : std::string_view()};
+  const Order order = order_for(plan_, response_id);
   if (request_.stream) heartbeat_.resume();
   auto dispatching = operation_ == Operation::embed ? dispatch_embeddings(visit_, order, reply_)
                                                     : dispatch(visit_, order, reply_);
   co_await std::move(dispatching);
+  if (reply_.prompt_fault != dialects::PromptFault::none) co_await try_models_for_refused_prompt(response_id);
   co_await heartbeat_.hold();
   history_.reset();
   if (reply_.candidate != nullptr) visit_.outcome.model = model_of(*reply_.candidate);

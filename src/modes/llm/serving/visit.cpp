@@ -153,8 +153,11 @@ runtime::Task<std::optional<ApiError>> Visit::make_plan(const Wish& wish, Plan& 
     co_await std::move(discovering);
     refusal = planner().make(wish, plan);
   }
-  if (!refusal) follow(*plan.workflow);
-  co_return refusal;
+  if (refusal) co_return refusal;
+  follow(*plan.workflow);
+  if (const Alias* alias = plan.candidates.front().alias)
+    for (const std::string& tag : alias->config.tags) labels.add_tag(tag);
+  co_return std::nullopt;
 }
 
 void Visit::read_labels(const dialects::Request& request) {

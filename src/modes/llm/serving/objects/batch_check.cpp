@@ -106,6 +106,7 @@ runtime::Task<ObjectCall::Refusal> BatchCheck::prepare(const BatchLines& batch, 
   target_.model = terms_.model;
   target_.traits = call_.provider->traits_of(terms_.model);
   target_.drop_fields = call_.provider->config.drop_fields;
+  target_.max_tokens = plan_.max_tokens;
   target_.is_guarded = guard.has_input();
   visit_.dialect = route.dialect;  // for the guardrails; errors have the same form as before
   out = batch.begin();
@@ -117,6 +118,11 @@ runtime::Task<ObjectCall::Refusal> BatchCheck::prepare(const BatchLines& batch, 
     if (!refusal && guard.has_input()) {
       refusal = co_await guard.check_request(route.operation, body);
       if (!refusal) refusal = scan(route, body);
+    }
+    if (auto tuned = tune_request(refusal ? nullptr : plan_.candidates.front().alias, request_, body,
+                                  route.dialect == dialects::Dialect::messages)) {
+      body = std::move(tuned->body);
+      request_ = std::move(tuned->request);
     }
     if (!refusal) refusal = fit(route, body);
     if (!refusal && out.size() + body.size() > kMaxPreparedBytes)

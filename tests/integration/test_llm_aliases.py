@@ -1,0 +1,99 @@
+"""Aliases with settings or several models, and the fallbacks for a prompt that is refused."""
+
+import collections
+
+from harness.model_gateway import PATHS, simple_request
+from harness.model_provider import TEXT, Answer
+from harness.settle import settle
+from llm_nodes import GatewayTest, streamed_text
+
+OVERFLOW = Answer(status=400, message="This model's maximum context length is 8192 tokens.")
+FILTERED = Answer(status=400, message="The prompt triggered the content management policy.")
+
+
+class Aliases(GatewayTest):
+    names = "a"
+
+    @classmethod
+    def config(cls):
+        config = super().config()
+        config["providers"]["claude"] = cls.west.config("anthropic")
+        aliases = {
+            "deep": {"models": "east/gpt-5", "effort": "high", "max_tokens": 3000, "tags": "research"},
+            "quick": {"models": "west/gpt-5", "effort": "low", "force": True},
+            "thinker": {"models": "claude/claude-sonnet-4-5", "thinking_tokens": 2000},
+            "both": ["east/one", "west/two"],
+            "uneven": {"models": ["east/one", "east/two"], "strategy": "weighted", "weights": {"east/two": 3}},
+            "clean": {"models": "west/gpt-5", "guardrails": "pii"},
+        }
+        fallback = {
+            "rules": {"deep": ["quick"]},
+            "onOverflow": {"east/small": ["west/large", "west/huge"], "east/tiny": ["clean"]},
+            "onContentFilter": {"small": ["west/lenient"]},
+        }
+        return config | {"llm": {"aliases": aliases, "fallback": fallback}}
+
+    def sent(self, mock, dialect, model, **more):
+        reply = self.send("POST", "/" + PATHS[dialect], simple_request(dialect, model, **more))
+        self.assertEqual(reply.status, 200, reply.body)
+        return mock.requests[-1].body
+
+    def test_settings_reach_the_model_from_each_api(self):
+        for dialect in ("chat", "messages"):
+            body = self.sent(self.east, dialect, "deep")
+            self.assertEqual((body["reasoning_effort"], body["max_completion_tokens"]), ("high", 3000))
+            self.assertEqual(self.sent(self.west, dialect, "thinker")["thinking"]["budget_tokens"], 2000)
+        body = self.sent(self.east, "responses", "deep", reasoning={"summary": "auto"})
+        self.assertEqual((body["reasoning"], body["max_output_tokens"]), ({"summary": "auto", "effort": "high"}, 3000))
+        settle(*self.nodes)
+        self.assertEqual(self.admin.get("/usage/log")["entries"][0]["tags"], ["research"])
+
+    def test_the_client_wins_unless_the_alias_forces_and_a_fallback_has_its_own_settings(self):
+        self.east.queue(Answer(status=500), Answer(status=500))
+        body = self.sent(self.west, "chat", "deep", reasoning_effort="medium")
+        self.assertEqual(self.east.requests[-1].body["reasoning_effort"], "medium")
+        self.assertEqual((body["reasoning_effort"], body["max_completion_tokens"]), ("low", 3000))
+        self.assertEqual(self.sent(self.west, "chat", "deep", max_tokens=50)["max_completion_tokens"], 50)
+
+    def test_one_name_is_balanced_over_ids_and_fails_over(self):
+        def spread(model, **more):
+            return collections.Counter(self.chat(model, **more).headers["X-Kith-Model"] for _ in range(8))
+
+        self.assertEqual((spread("both"), spread("uneven")), ({"one": 4, "two": 4}, {"one": 2, "two": 6}))
+        self.assertEqual(len(spread("uneven", headers={"x-session-id": "s"})), 1)
+        self.assertEqual(spread("both", key=self.key(allowed_models=["both"], denied_models=["two"])), {"one": 8})
+        self.east.default = lambda seen: Answer(status=500)
+        self.assertEqual(spread("both"), {"two": 8})
+
+    def test_a_guardrail_of_an_alias_fails_closed_and_also_covers_a_fallback(self):
+        self.assertEqual((self.chat("clean").status, self.west.requests), (503, []))
+        self.put("guardrails", "pii", {"type": "pii_redact"})
+        self.workflow({"guardrails": False}, provider_name="west")
+        self.east.queue(OVERFLOW)
+        for model, is_redacted in (("clean", True), ("east/tiny", True), ("west/gpt-5", False)):
+            self.assert_served(self.chat(model, "ann@example.org"), "west")
+            self.assertEqual(b"REDACTED" in self.west.requests[-1].raw, is_redacted)
+
+    def test_a_row_has_the_same_settings_and_a_change_passes_the_cache(self):
+        self.workflow({"cache": True}, provider_name="east")
+        for temperature in (0.25, 0):
+            self.put("aliases", "row", {"target_model": "east/one", "temperature": temperature})
+            self.assertEqual(self.sent(self.east, "chat", "row")["temperature"], temperature)
+        for mistake in (
+            {"guardrails": ["gone"]},
+            {"force": True},
+            {"other_models": ["m"]},
+            {"effort": "low", "thinking_tokens": 2000},
+        ):
+            self.assertEqual(self.admin.send("PUT", "/aliases/bad", {"target_model": "m"} | mistake).status, 400)
+
+    def test_an_overflow_and_a_content_filter_have_fallbacks_of_their_own(self):
+        self.east.queue(OVERFLOW, FILTERED, Answer(status=400), OVERFLOW)
+        self.west.queue(OVERFLOW)
+        self.assertEqual(streamed_text(self.assert_served(self.chat("east/small", stream=True), "west", "huge")), TEXT)
+        self.assert_served(self.chat("east/small"), "west", "lenient")
+        self.assert_refused(self.chat("east/small"), 400)
+        self.assert_refused(
+            self.chat("east/small", key=self.key(allowed_models=["small"])), 400, "context_length_exceeded"
+        )
+        self.assertEqual(len(self.west.requests), 3)
