@@ -143,6 +143,33 @@ class CodingClients(CodingTest):
     def test_claude_code_finishes_on_each_provider(self):
         self.run_on_each(ClaudeCode)
 
+    def test_claude_code_finishes_in_its_modes_for_bedrock_and_vertex(self):
+        for cloud, base, model in (
+            ("BEDROCK", "", AWS_CLAUDE),
+            ("BEDROCK", "", MODELS[0]),
+            ("VERTEX", "/v1", GCP_CLAUDE),
+        ):
+            with self.subTest(cloud=cloud, model=model):
+                client = self.client(ClaudeCode, model.removeprefix("aws/").removeprefix("gcp/"))
+                url, key = client.env["ANTHROPIC_BASE_URL"], client.env.pop("ANTHROPIC_AUTH_TOKEN")
+                client.env |= {f"CLAUDE_CODE_USE_{cloud}": "1", f"ANTHROPIC_{cloud}_BASE_URL": url + base}
+                client.env |= {
+                    "AWS_ENDPOINT_URL": url,
+                    "AWS_EC2_METADATA_SERVICE_ENDPOINT": url,
+                    "GCE_METADATA_HOST": url[7:],
+                }
+                if cloud == "BEDROCK":
+                    client.env |= {"AWS_REGION": "us-east-1", "AWS_BEARER_TOKEN_BEDROCK": key}
+                else:
+                    client.env |= {
+                        "CLAUDE_CODE_SKIP_VERTEX_AUTH": "1",
+                        "ANTHROPIC_CUSTOM_HEADERS": f"X-Kith-Key: {key}",
+                    }
+                    client.env |= {"CLOUD_ML_REGION": "global", "ANTHROPIC_VERTEX_PROJECT_ID": "any"}
+                self.play(model, client)
+                self.assertEqual(client.ask("Read the notes.").text, DONE)
+                self.assertEqual([seen.refusal for seen in self.mock_of(model).requests if seen.refusal], [])
+
     def test_codex_finishes_on_each_provider(self):
         self.run_on_each(Codex)
 

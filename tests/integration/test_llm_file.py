@@ -147,12 +147,12 @@ class File(GatewayTest):
         for path, way in (
             ("//v1/vector_stores", "/p/PROVIDER/vector_stores"),
             ("//v1/realtime", "/v1/audio/speech"),
-            ("//openai/deployments/big/chat/completions", "PROVIDER/DEPLOYMENT"),
+            ("//openai/deployments/big/extensions", "PROVIDER/DEPLOYMENT"),
         ):
             reply = self.assert_refused(self.send("POST", path, {}), 404, "unknown_route")
             self.assertIn(way, reply.json()["error"]["message"])
         upgrade = self.send("GET", "//v1/responses", headers={"Connection": "Upgrade", "Upgrade": "websocket"})
-        self.assertIn(b"a stream over HTTP", self.assert_refused(upgrade, 405).body)
+        self.assertIn(b"a stream over HTTP", self.assert_refused(upgrade, 426).body)
 
     def test_pages_of_the_allowed_origins_may_call_with_a_key(self):
         page = {"Origin": "https://app.example.test"}

@@ -80,6 +80,10 @@ inline constexpr std::array<std::string_view, 16> kFurtherRoutes = {
     "/rerank",     "/images",           "/audio",       "/v1beta",
     "/files",      "/batches",          "/openai/v1",   "/openai/deployments"};
 
+// What llm.cloudRoutes adds to those.
+inline constexpr std::array<std::string_view, 7> kCloudRoutes = {
+    "/model", "/bedrock/model", "/v1beta1", "/projects", "/publishers", "/openai", "/anthropic/v1"};
+
 // Whether the location of a policy or a rate limit holds for a call under each of its paths.
 inline bool covers_all_routes(std::string_view location, std::string_view base_path) {
   const auto bare = [](std::string_view path) { return path.substr(0, path.find_last_not_of('/') + 1); };
@@ -94,7 +98,7 @@ struct LlmConfig final : gateway::ModeConfig {
   bool enabled = true;
   Strings hosts;  // none: all
   std::string base_path;
-  bool takes_all_routes = true;
+  bool takes_all_routes = true, takes_cloud_routes = true;
   bool serves_messages = true, passes_through = true, allows_repricing = true;
   Strings passthrough_types;  // none: all
   Strings allowed_origins;

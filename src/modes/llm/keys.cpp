@@ -280,6 +280,9 @@ Keys<LlmConfig> gateway_keys() {
           "Also takes the rest of /v1, such as /v1/completions, and the paths without /v1. Unless it is set, "
           "it is off where an app or an API may have requests there, or a policy or rate limit is for some "
           "paths only."),
+      key("cloudRoutes", &L::takes_cloud_routes, config::flag(),
+          "With allRoutes, also takes the paths that the SDKs of Bedrock, Vertex AI and Azure call outside "
+          "/v1, such as /model. Unless it is set, it is off where an app or an API may have requests there."),
       key("messagesAPI", &L::serves_messages, config::flag(), "Serves Anthropic's API at /v1/messages."),
       group<L>("passthrough", "Calls to one provider, below /p/PROVIDER.",
                {key("enabled", &L::passes_through, config::flag(), "Serves them."),
@@ -425,7 +428,8 @@ void check_model_names(config::Reader& reader, const LlmConfig& llm) {
 }
 
 void check_end_user_header(config::Reader& reader, const std::string& path, const std::string& name) {
-  for (const char* secret : {"Authorization", "x-api-key", "api-key", "x-goog-api-key", "Cookie"})
+  for (const char* secret :
+       {"Authorization", "x-api-key", "api-key", "x-goog-api-key", "x-amz-security-token", "Cookie"})
     if (iequals(name, secret))
       reader.error_at(path, "must not be a header with credentials, since reports show its value");
 }
@@ -493,6 +497,9 @@ std::vector<std::string> LlmConfig::route_patterns(const gateway::AppConfig& /*a
       patterns.push_back(std::string(host).append(prefix).append(route));
     if (!takes_all_routes) continue;
     for (const std::string_view route : kFurtherRoutes)
+      patterns.push_back(std::string(host).append(prefix).append(route));
+    if (!takes_cloud_routes) continue;
+    for (const std::string_view route : kCloudRoutes)
       patterns.push_back(std::string(host).append(prefix).append(route));
   }
   return patterns;

@@ -76,8 +76,9 @@ bool would_lose_routes(const YamlNode& app) {
   });
 }
 
-// Whether one of kFurtherRoutes could take requests from an app with this pattern, or collide with it.
-bool shares_further_routes(std::string_view pattern, const YamlNode* llm) {
+// Whether one of the routes could take requests from an app with this pattern, or collide with it.
+bool shares_further_routes(std::span<const std::string_view> routes, std::string_view pattern,
+                           const YamlNode* llm) {
   const YamlNode* base = child_of(llm, "basePath");
   const std::string prefix =
       base != nullptr ? base->text.substr(0, base->text.find_last_not_of('/') + 1) : "";
@@ -87,7 +88,7 @@ bool shares_further_routes(std::string_view pattern, const YamlNode* llm) {
   const std::string path =
       gateway::clean_prefix(pattern.substr(std::min(pattern.find('/'), pattern.size()))).value_or("/");
   if (path == "/") return prefix.empty();
-  return std::ranges::any_of(kFurtherRoutes, [&](std::string_view route) {
+  return std::ranges::any_of(routes, [&](std::string_view route) {
     return gateway::path_under(prefix + std::string(route), path, gateway::Case::ignored);
   });
 }
@@ -107,19 +108,20 @@ bool has_rules_for_paths(const YamlNode* llm) {
 }
 
 // The routes of an API are known only to its script.
-void turn_further_routes_off_if_unsafe(YamlNode& root) {
+void turn_further_routes_off_if_unsafe(YamlNode& root, std::string_view key,
+                                       std::span<const std::string_view> routes) {
   const YamlNode* llm = child_of(&root, "llm");
-  if (child_of(llm, "allRoutes") != nullptr) return;
+  if (child_of(llm, key) != nullptr) return;
   bool is_unsafe = root.find("apis") != nullptr || has_rules_for_paths(llm);
   if (const YamlNode* apps = child_of(&root, "apps")) {
     for (const YamlNode& app : apps->items) {
       const YamlNode* patterns = child_of(&app, "routePatterns");
       if (patterns == nullptr) continue;
       for (const YamlNode& pattern : patterns->items)
-        is_unsafe = is_unsafe || shares_further_routes(pattern.text, llm);
+        is_unsafe = is_unsafe || shares_further_routes(routes, pattern.text, llm);
     }
   }
-  if (is_unsafe) set_scalar(make_child(make_child(&root, "llm"), "allRoutes"), "false");
+  if (is_unsafe) set_scalar(make_child(make_child(&root, "llm"), key), "false");
 }
 
 bool is_wanted(const YamlNode& root) {
@@ -189,7 +191,8 @@ void take_variables(YamlNode& root, const std::string& file, const config::Surro
     set_scalar(node, reference_to(variable));
   }
   take_provider_variables(root, around);
-  turn_further_routes_off_if_unsafe(root);
+  turn_further_routes_off_if_unsafe(root, "allRoutes", kFurtherRoutes);
+  turn_further_routes_off_if_unsafe(root, "cloudRoutes", kCloudRoutes);
 }
 
 }  // namespace kith::modes::llm

@@ -38,6 +38,8 @@ std::shared_ptr<const Caller> caller_of_key(const rows::Row& row, const json::ob
 std::string_view credential_in(const http::Header& header) {
   if (header.is("Authorization"))
     return iequals(header.value.substr(0, 7), "Bearer ") ? trim(header.value.substr(7)) : "";
+  // An SDK of AWS that can only sign carries the key as its session token.
+  if (header.is("x-amz-security-token")) return header.value;
   return header.is("x-api-key") || header.is("api-key") || header.is("x-goog-api-key") ? header.value : "";
 }
 

@@ -30,6 +30,7 @@ using dialects::Dialect;
 constexpr Duration kStaleConnectionWindow = 250ms;
 // Somebody may pay long before the time that the provider names.
 constexpr Duration kLongestCredentialRest = 1h;
+constexpr uint64_t kLimitOfUnknownModel = 8192;
 constexpr size_t kOpeningReadBytes = 4 << 10;
 
 class StandInResponse final : public http::ClientResponse {
@@ -321,12 +322,17 @@ dialects::Target Dispatcher::target_for(const Candidate& candidate, Dialect dial
   target.max_tokens = ticket().max_tokens;
   if (takes_alias_settings() || (order_.api != nullptr && order_.api->path == "/completions"))
     target.max_tokens = order_.plan.limit_for(candidate, target.max_tokens);
+  // Converse needs no limit, and Claude does.
+  if (visit_.may_lack_limit && dialect == Dialect::messages && !order_.request.max_tokens &&
+      target.max_tokens == 0)
+    target.max_tokens = traits_.max_output_tokens != 0 ? traits_.max_output_tokens : kLimitOfUnknownModel;
   target.response_id = order_.response_id;
   target.now_s = unix_ms(visit_.context.now) / 1000;
   target.cloud = provider.cloud();
   if (target.cloud != dialects::Cloud::none) {
     const bool is_native = order_.is_clients && order_.request.dialect == dialect;
     add_betas_for_cloud(is_native ? &visit_.context.request().headers : nullptr, provider, target);
+    if (is_native) target.betas += dialects::without_betas(visit_.betas, target.drop_fields);
   }
   if (target.cloud == dialects::Cloud::bedrock)
     add_bedrock_guardrails(order_.is_clients ? &visit_.context.request().headers : nullptr, provider, target);
@@ -439,6 +445,8 @@ runtime::Task<Result<std::unique_ptr<http::ClientResponse>>> Dispatcher::send(
   const bool is_native =
       order_.is_clients && !prepared.bridge.translates() && provider.cloud() == dialects::Cloud::none;
   http::Headers headers = headers_for_provider(visit_.context, provider, is_native);
+  if (is_native && !visit_.betas.empty())
+    headers.add_named("anthropic-beta", dialects::without_betas(visit_.betas, provider.config.drop_fields));
   if (!prepared.betas.empty()) headers.add_named("anthropic-beta", prepared.betas);
   for (const auto& [name, value] : prepared.headers) headers.add(name, value);
   const bool is_form = order_.api != nullptr && order_.api->form_model_at != 0;

@@ -11,6 +11,7 @@
 #include "modes/llm/personal/key_rows.h"
 #include "modes/llm/rows/auth_key.h"
 #include "modes/llm/serving/budget_watch.h"
+#include "modes/llm/serving/cloud_front.h"
 #include "modes/llm/serving/cors.h"
 #include "modes/llm/serving/discovery.h"
 #include "modes/llm/serving/endpoints.h"
@@ -57,7 +58,9 @@ struct Address {
 Address address_of(std::string_view path) {
   while (path.ends_with('/')) path.remove_suffix(1);
   if (!gateway::path_under(path, "/p", gateway::Case::counts)) {
-    if (path.starts_with("/openai/v1/")) path.remove_prefix(7);  // as Azure has it
+    // As Azure has them.
+    if (path.starts_with("/openai/") && !path.starts_with("/openai/deployments")) path.remove_prefix(7);
+    if (path.starts_with("/anthropic/v1/")) path.remove_prefix(10);
     // OpenAI's SDK expects the version in the base URL, and Anthropic's adds it. Users mix them up.
     for (int count = 0; count < 2 && path.starts_with("/v1/"); ++count) path.remove_prefix(3);
     return {.rest = path};
@@ -82,6 +85,8 @@ Dialect dialect_of(const Address& address, const http::Headers& headers) {
   if (const InferenceRoute* route = find_inference_route(address.rest)) return route->dialect;
   if (address.rest == kCompactionPath) return Dialect::responses;
   if (!address.is_passthrough && is_gemini_route(address.rest)) return Dialect::gemini;
+  if (const auto cloud = dialects::find_cloud_route(address.rest); cloud && !address.is_passthrough)
+    return cloud->dialect();
   return address.rest.starts_with("/messages") || headers.find("anthropic-version") ? Dialect::messages
                                                                                     : Dialect::chat;
 }
@@ -105,9 +110,10 @@ http::Headers one_header(std::string_view name, std::string_view value) {
 
 runtime::Task<void> refuse_method(Visit& visit, std::string_view allowed) {
   std::string message = "This route takes " + std::string(allowed) + " only.";
-  if (!visit.context.request().upgrade.empty())
-    message += " The gateway serves no WebSocket: ask for a stream over HTTP.";
-  return send_error(visit.context, visit.dialect, {405, std::move(message), "", ""},
+  // On 426 Codex turns to HTTP at once, and on any other status only after five retries.
+  const bool is_upgrade = !visit.context.request().upgrade.empty();
+  if (is_upgrade) message += " The gateway serves no WebSocket: ask for a stream over HTTP.";
+  return send_error(visit.context, visit.dialect, {is_upgrade ? 426 : 405, std::move(message), "", ""},
                     one_header("Allow", allowed));
 }
 
@@ -157,7 +163,8 @@ std::string way_around(std::string_view rest, std::string base) {
     return "The gateway does not serve the Realtime API. Connect to the provider itself, or use " + base +
            "/v1/audio/transcriptions and " + base + "/v1/audio/speech.";
   if (rest.starts_with("/openai/deployments"))
-    return "The gateway does not serve Azure's paths of deployments. Use OpenAI's client with the base URL " +
+    return "The gateway does not serve this operation of a deployment. Use OpenAI's client with the base "
+           "URL " +
            base + "/v1, and PROVIDER/DEPLOYMENT as the model.";
   return "The gateway does not serve " + printable(rest) + " itself. " + base + "/p/PROVIDER" +
          printable(rest) + " passes the call to one provider.";
@@ -184,6 +191,9 @@ runtime::Task<void> route(Visit& visit, const Address& address) {
     return request.method == "GET" ? serve_limits(visit) : refuse_method(visit, "GET");
   if (rest.starts_with("/responses/")) return serve_stored_response(visit, rest.substr(11));
   if (const std::optional<ObjectRoute> object = find_object_route(rest)) return serve_objects(visit, *object);
+  if (std::optional<dialects::CloudRoute> cloud = dialects::find_cloud_route(rest))
+    return request.method == "POST" ? serve_cloud_client(visit, std::move(*cloud))
+                                    : refuse_method(visit, "POST");
   if (is_model_api(rest))
     return request.method == "POST" ? serve_model_api(visit, rest) : refuse_method(visit, "POST");
   return refuse_route(visit, way_around(rest, visit.services.config.base_path));

@@ -3,84 +3,44 @@
 #include "base/text.h"
 #include "modes/llm/dialects/stream.h"
 #include "modes/llm/serving/endpoints.h"
+#include "modes/llm/serving/translating_exchange.h"
 
 namespace kith::modes::llm {
 namespace {
 
 // Takes the response to a chat request, and sends the client Gemini's.
-class GeminiExchange final : public http::Exchange {
+class GeminiExchange final : public TranslatingExchange {
  public:
   GeminiExchange(http::Exchange& inner, dialects::Bridge bridge, Strings dropped)
-      : inner_(inner), bridge_(std::move(bridge)), dropped_(std::move(dropped)) {}
-
-  runtime::Task<Result<void>> start(http::ResponseHead head) override {
-    head.content_length.reset();
-    std::string names;
-    for (const std::string& name : dropped_) names.append(names.empty() ? "" : ", ").append(name);
-    if (!names.empty()) head.headers.add("X-Kith-Dropped", names);
-    if (!head.headers.get("Content-Type").starts_with("text/event-stream")) {
-      held_head_ = std::move(head);
-      co_return Result<void>();
-    }
-    relay_.emplace(bridge_, "");
-    auto starting = inner_.start(std::move(head));
-    co_return co_await std::move(starting);
-  }
-
-  runtime::Task<Result<void>> write(ByteView data) override {
-    std::string events;
-    if (relay_) {
-      relay_->feed(as_text(data), events);
-    } else {
-      whole_.append(as_text(data));
-    }
-    if (held_head_ || data.empty()) co_return Result<void>();
-    // A call is held back until it is whole, and the stream must not fall silent meanwhile.
-    if (events.empty()) events = "\n";
-    co_return co_await inner_.write(as_bytes(events));
-  }
-
-  runtime::Task<Result<void>> finish() override {
-    if (held_head_) {
-      convert_whole();
-      auto responding = inner_.respond(std::move(*held_head_), std::move(whole_));
-      co_return co_await std::move(responding);
-    }
-    std::string events;
-    if (relay_) relay_->finish(events);
-    Result<void> sent;
-    if (!events.empty()) sent = co_await inner_.write(as_bytes(events));
-    if (sent) sent = co_await inner_.finish();
-    co_return sent;
-  }
-
-  const http::RequestHead& request() const override { return inner_.request(); }
-  const http::Origin& origin() const override { return inner_.origin(); }
-  http::BodyReader& body() override { return inner_.body(); }
-  runtime::Task<Result<std::unique_ptr<runtime::Stream>>> upgrade(http::ResponseHead head) override {
-    return inner_.upgrade(std::move(head));
-  }
-  bool started() const override { return held_head_ || inner_.started(); }
-  uint64_t bytes_in() const override { return inner_.bytes_in(); }
-  uint64_t bytes_out() const override { return inner_.bytes_out(); }
-  void abort() override { inner_.abort(); }
+      : TranslatingExchange(inner, std::move(dropped), "text/event-stream"),
+        bridge_(std::move(bridge)),
+        relay_(bridge_, "") {}
 
  private:
-  void convert_whole() {
-    if (held_head_->status / 100 != 2)
-      return dialects::convert_error(bridge_, held_head_->status, "", whole_);
-    if (dialects::convert_response(bridge_, whole_)) return;
-    held_head_->status = 502;
-    whole_ = dialects::error_body(dialects::Dialect::gemini,
-                                  {502, "The provider sent no valid response.", "provider_error", ""});
+  void convert_whole(http::ResponseHead& head, std::string& whole) override {
+    if (head.status / 100 != 2) return dialects::convert_error(bridge_, head.status, "", whole);
+    if (dialects::convert_response(bridge_, whole)) return;
+    head.status = 502;
+    whole = dialects::error_body(dialects::Dialect::gemini,
+                                 {502, "The provider sent no valid response.", "provider_error", ""});
   }
 
-  http::Exchange& inner_;
+  std::string convert_events(std::string_view events) override {
+    std::string out;
+    relay_.feed(events, out);
+    // A call is held back until it is whole, and the stream must not fall silent meanwhile.
+    if (out.empty()) out = "\n";
+    return out;
+  }
+
+  std::string last_events() override {
+    std::string out;
+    relay_.finish(out);
+    return out;
+  }
+
   dialects::Bridge bridge_;
-  Strings dropped_;
-  std::optional<dialects::StreamRelay> relay_;
-  std::optional<http::ResponseHead> held_head_;  // of a response that is no stream
-  std::string whole_;
+  dialects::StreamRelay relay_;
 };
 
 struct GeminiCall {
@@ -137,7 +97,7 @@ runtime::Task<void> serve_gemini(Visit& visit, std::string_view path) {
     co_return;
   }
   GeminiExchange client(visit.context.exchange, std::move(chat.bridge), std::move(chat.dropped));
-  visit.continue_as_chat(std::move(chat.body), client);
+  visit.continue_as(dialects::Dialect::chat, std::move(chat.body), &client);
   co_await serve_inference(visit, dialects::Operation::generate, "");
 }
 

@@ -23,6 +23,7 @@ void CacheSlot::open(const dialects::Request& request, const Plan& plan, std::st
   writer.string(first.pool.empty() ? std::string_view(first.provider->fingerprint) : "");
   writer.string(first.model);
   writer.string(output_version);
+  if (!visit_.betas.empty()) writer.string(visit_.betas);
   if (first.alias != nullptr && (!first.alias->tuning.empty() || plan.max_tokens != 0))
     writer.string(first.alias->tuning + " " + std::to_string(plan.max_tokens));
   for (const http::Header& header : headers)

@@ -8,6 +8,7 @@
 #include "modes/llm/dialects/json_writer.h"
 #include "modes/llm/dialects/patch.h"
 #include "modes/llm/dialects/stream.h"
+#include "modes/llm/serving/cloud_front.h"
 #include "modes/llm/serving/discovery.h"
 #include "modes/llm/serving/guard.h"
 #include "modes/llm/serving/provider_http.h"
@@ -71,8 +72,9 @@ runtime::Task<void> send_error(gateway::RequestContext& context, dialects::Diale
   http::ResponseHead head;
   head.status = error.status;
   head.headers = std::move(headers);
-  auto sending =
-      context.exchange.respond(std::move(head), dialects::error_body(dialect, error), std::string(kJsonType));
+  std::string body = dialects::error_body(dialect, error);
+  fit_error_to_cloud(context.request(), head, body);
+  auto sending = context.exchange.respond(std::move(head), std::move(body), std::string(kJsonType));
   (void)co_await std::move(sending);
 }
 
@@ -116,7 +118,7 @@ Visit::~Visit() { context.exchange.when_gone(nullptr); }
 
 runtime::Task<std::optional<ApiError>> Visit::read_body() {
   const http::RequestHead& request = context.request();
-  if (!request.has_body() || translator_ != nullptr) co_return std::nullopt;
+  if (!request.has_body() || own_dialect_) co_return std::nullopt;
   if (const std::string_view coding = request.headers.get("Content-Encoding");
       !coding.empty() && !iequals(coding, "identity"))
     co_return ApiError{415, "A compressed request body is not supported.", "unsupported_content_encoding",
@@ -140,10 +142,10 @@ runtime::Task<std::optional<ApiError>> Visit::read_body() {
   co_return ApiError{kClientClosedRequest, "", "", ""};
 }
 
-void Visit::continue_as_chat(std::string chat_body, http::Exchange& translator) {
-  body = std::move(chat_body);
-  dialect = dialects::Dialect::chat;
-  translator_ = &translator;
+void Visit::continue_as(dialects::Dialect next, std::string next_body, http::Exchange* translator) {
+  body = std::move(next_body);
+  own_dialect_ = std::exchange(dialect, next);
+  translator_ = translator;
 }
 
 runtime::Task<std::optional<ApiError>> Visit::make_plan(const Wish& wish, Plan& plan) {
@@ -217,7 +219,7 @@ runtime::Task<void> Visit::refuse(ApiError error) {
   gateway::note_refusal(context, error.status, error.code.empty() ? context.reason : error.code, name,
                         caller->subject);
   if (error.status == 503 && !refusal_headers_.find("Retry-After")) refusal_headers_.add("Retry-After", "1");
-  const dialects::Dialect spoken = translator_ != nullptr ? dialects::Dialect::gemini : dialect;
+  const dialects::Dialect spoken = own_dialect_.value_or(dialect);
   auto sending = send_error(context, spoken, std::move(error), std::move(refusal_headers_));
   co_await std::move(sending);
 }

@@ -55,9 +55,8 @@ class Visit {
 
   // Into `body`. The error is for refuse(), with the status 499 when the client has left.
   runtime::Task<std::optional<dialects::ApiError>> read_body();
-  // From now on the request is this chat request, and the response goes to a Gemini client through
-  // `translator`.
-  void continue_as_chat(std::string chat_body, http::Exchange& translator);
+  // From now on the request is this one, and the response goes to the client through `translator`, if any.
+  void continue_as(dialects::Dialect next, std::string next_body, http::Exchange* translator);
   http::Exchange& client() const { return translator_ != nullptr ? *translator_ : context.exchange; }
   Planner planner() const { return {services.config, *catalog, caller.get(), user_path}; }
   // With a single one, nobody has to know who signed which reasoning.
@@ -92,6 +91,8 @@ class Visit {
   dialects::Dialect dialect;
   http::BodyBudget::Share body_room;
   std::string body;
+  std::string betas;  // that a client of Bedrock has in its body, in place of the header anthropic-beta
+  bool may_lack_limit = false;  // its own API needs no max_tokens, although `dialect` does
   Hangup hangup;
   CallLabels labels;
   ledger::Call call;
@@ -101,6 +102,7 @@ class Visit {
  private:
   http::Headers refusal_headers_;
   http::Exchange* translator_ = nullptr;
+  std::optional<dialects::Dialect> own_dialect_;  // of the client, after continue_as()
 };
 
 }  // namespace kith::modes::llm

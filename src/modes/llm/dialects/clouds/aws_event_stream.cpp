@@ -45,7 +45,30 @@ bool read_frame_headers(std::string_view headers, AwsEvent& event) {
   return reader.ok();
 }
 
+void append_big_endian(std::string& out, size_t value, size_t bytes) {
+  while (bytes-- > 0) out.push_back(static_cast<char>(value >> (8 * bytes)));
+}
+
 }  // namespace
+
+void append_aws_event(std::string& out, std::string_view type, std::string_view payload, bool is_error) {
+  std::string headers;
+  const auto add = [&headers](std::string_view name, std::string_view value) {
+    append_big_endian(headers, name.size(), 1);
+    append_big_endian(headers.append(name), kStringHeader, 1);
+    append_big_endian(headers, value.size(), 2);
+    headers.append(value);
+  };
+  add(is_error ? ":exception-type" : ":event-type", type);
+  add(":content-type", "application/json");
+  add(":message-type", is_error ? "exception" : "event");
+  const size_t start = out.size();
+  append_big_endian(out, kPreludeBytes + headers.size() + payload.size() + kChecksumBytes, 4);
+  append_big_endian(out, headers.size(), 4);
+  append_big_endian(out, crc32_of(as_bytes(out).subspan(start)), kChecksumBytes);
+  out.append(headers).append(payload);
+  append_big_endian(out, crc32_of(as_bytes(out).subspan(start)), kChecksumBytes);
+}
 
 void AwsEventParser::feed(std::string_view bytes) {
   buffer_.erase(0, std::exchange(start_, 0));

@@ -18,6 +18,10 @@ struct AwsEvent {
   std::string_view payload;
 };
 
+// Appends a frame with JSON. type: of the event, or of the exception.
+void append_aws_event(std::string& out, std::string_view type, std::string_view payload,
+                      bool is_error = false);
+
 class AwsEventParser {
  public:
   // The limits of the format: 24 MB of payload, and 128 KB of headers.

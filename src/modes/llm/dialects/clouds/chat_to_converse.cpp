@@ -14,26 +14,6 @@ namespace {
 
 constexpr size_t kMaxCachePoints = 4, kMaxToolUseIdBytes = 64;
 
-struct MediaFormat {
-  std::string_view media_type, block, format;
-};
-
-constexpr std::array<MediaFormat, 13> kMediaFormats = {{
-    {"image/png", "image", "png"},
-    {"image/jpeg", "image", "jpeg"},
-    {"image/jpg", "image", "jpeg"},
-    {"image/gif", "image", "gif"},
-    {"image/webp", "image", "webp"},
-    {"video/mp4", "video", "mp4"},
-    {"video/quicktime", "video", "mov"},
-    {"video/webm", "video", "webm"},
-    {"application/pdf", "document", "pdf"},
-    {"application/msword", "document", "doc"},
-    {"application/vnd.ms-excel", "document", "xls"},
-    {"application/vnd.openxmlformats-officedocument.wordprocessingml.document", "document", "docx"},
-    {"application/vnd.openxmlformats-officedocument.spreadsheetml.sheet", "document", "xlsx"},
-}};
-
 std::string tool_use_id(std::string_view escaped) {
   const auto fits = [](char c) {
     return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '_' || c == '-';

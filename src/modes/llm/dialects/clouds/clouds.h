@@ -10,6 +10,27 @@ namespace kith::modes::llm::dialects {
 // Of the `reasoning_details` that a model behind Converse has signed.
 inline constexpr std::string_view kConverseFormat = "amazon-bedrock-v1";
 
+// The media that Converse takes.
+struct MediaFormat {
+  std::string_view media_type, block, format;
+};
+
+inline constexpr std::array<MediaFormat, 13> kMediaFormats = {{
+    {"image/png", "image", "png"},
+    {"image/jpeg", "image", "jpeg"},
+    {"image/jpg", "image", "jpeg"},
+    {"image/gif", "image", "gif"},
+    {"image/webp", "image", "webp"},
+    {"video/mp4", "video", "mp4"},
+    {"video/quicktime", "video", "mov"},
+    {"video/webm", "video", "webm"},
+    {"application/pdf", "document", "pdf"},
+    {"application/msword", "document", "doc"},
+    {"application/vnd.ms-excel", "document", "xls"},
+    {"application/vnd.openxmlformats-officedocument.wordprocessingml.document", "document", "docx"},
+    {"application/vnd.openxmlformats-officedocument.spreadsheetml.sheet", "document", "xlsx"},
+}};
+
 // The dialect in which a cloud serves this model, if it is another than `usual`.
 Dialect dialect_at_cloud(Cloud cloud, std::string_view model, const traits::Traits& traits, Dialect usual);
 

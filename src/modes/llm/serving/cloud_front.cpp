@@ -1,0 +1,125 @@
+#include "modes/llm/serving/cloud_front.h"
+
+#include "modes/llm/dialects/clouds/bedrock_clients.h"
+#include "modes/llm/dialects/reported_error.h"
+#include "modes/llm/serving/endpoints.h"
+#include "modes/llm/serving/gemini_front.h"
+#include "modes/llm/serving/model_api.h"
+#include "modes/llm/serving/translating_exchange.h"
+
+namespace kith::modes::llm {
+namespace {
+
+using dialects::CloudRequest;
+using dialects::CloudRoute;
+
+// The streams that it takes are for Bedrock's clients.
+class CloudExchange final : public TranslatingExchange {
+ public:
+  CloudExchange(Visit& visit, const CloudRequest& asked)
+      : TranslatingExchange(visit.context.exchange, asked.dropped, "application/vnd.amazon.eventstream"),
+        visit_(visit),
+        form_(asked.answer),
+        frames_(form_ == CloudRequest::Answer::converse) {}
+
+ private:
+  uint64_t latency_ms() const {
+    return static_cast<uint64_t>((visit_.services.loop.now() - visit_.context.started) / 1ms);
+  }
+
+  void convert_whole(http::ResponseHead& head, std::string& whole) override {
+    if (head.status / 100 != 2) return fit_error_to_cloud(request(), head, whole);
+    whole = dialects::write_cloud_answer(form_, whole, latency_ms());
+  }
+
+  std::string convert_events(std::string_view events) override {
+    std::string out;
+    frames_.feed(events, latency_ms(), out);
+    return out;
+  }
+
+  const Visit& visit_;
+  CloudRequest::Answer form_;
+  dialects::BedrockFrames frames_;
+};
+
+// The clouds do not list their models, so a name that nobody has is one of the first provider of the client's
+// cloud that the caller may use.
+std::string model_at_cloud(const Visit& visit, std::string_view provider_type, std::string model) {
+  const auto status_of = [&visit](std::string_view name) {
+    Plan plan;
+    const std::optional<dialects::ApiError> refusal =
+        visit.planner().make({.model = name, .takes_fallback_rules = false}, plan);
+    return refusal ? refusal->status : 200;
+  };
+  if (status_of(model) != 404 || visit.catalog->aliases.find(model) != nullptr ||
+      visit.catalog->providers.find(model.substr(0, model.find('/'))) != nullptr)
+    return model;
+  std::string denied;
+  for (const auto& [name, provider] : *visit.catalog->providers.items) {
+    if (provider.type->name != provider_type || !provider.problem.empty()) continue;
+    std::string placed = std::string(name).append("/").append(model);
+    const int status = status_of(placed);
+    if (status == 200) return placed;
+    if (status == 403) denied = std::move(placed);
+  }
+  return denied.empty() ? model : denied;
+}
+
+// What is neither an object nor a form with a model is left for the scan to refuse.
+std::string with_routed_model(const Visit& visit, const CloudRoute& route, std::string body) {
+  const auto routed = [&](std::string named) {
+    return model_at_cloud(visit, route.provider_type, route.model.empty() ? named : route.model);
+  };
+  if (const std::string_view json = trim_json(body); is_object(json) && is_json(json))
+    return with_member(json, "model", quote(routed(text_of(member(json, "model")))));
+  const PassthroughCall form =
+      inspect_passthrough("POST", route.action, visit.context.request().headers.get("Content-Type"), body);
+  if (form.form_model_at != 0) body.replace(form.form_model_at, form.model.size(), routed(form.model));
+  return body;
+}
+
+}  // namespace
+
+runtime::Task<void> serve_cloud_client(Visit& visit, CloudRoute route) {
+  if (route.api == CloudRoute::Api::vertex_gemini) {
+    const std::string path = "/models/" +
+                             http::encode_component(model_at_cloud(visit, route.provider_type, route.model)) +
+                             ":" + std::string(route.action);
+    co_return co_await serve_gemini(visit, path);
+  }
+  CloudRequest asked;
+  std::optional<dialects::ApiError> refusal = co_await visit.read_body();
+  const bool is_openai = route.api == CloudRoute::Api::openai;
+  if (!refusal && !is_openai) refusal = dialects::read_cloud_request(route, visit.body, asked);
+  if (refusal) {
+    auto refusing = visit.refuse(std::move(*refusal));
+    co_return co_await std::move(refusing);
+  }
+  if (is_openai) asked.body.swap(visit.body);
+  if (route.action == "/embeddings") asked.operation = dialects::Operation::embed;
+  CloudExchange client(visit, asked);
+  const bool is_translated =
+      route.provider_type == "bedrock" || asked.answer != CloudRequest::Answer::as_it_is;
+  visit.betas = std::move(asked.betas);
+  visit.may_lack_limit = route.api == CloudRoute::Api::converse;
+  visit.continue_as(asked.operation == dialects::Operation::embed ? dialects::Dialect::chat : route.dialect(),
+                    with_routed_model(visit, route, std::move(asked.body)),
+                    is_translated ? &client : nullptr);
+  auto serving = is_model_api(route.action) ? serve_model_api(visit, route.action)
+                                            : serve_inference(visit, asked.operation, "");
+  co_await std::move(serving);
+}
+
+void fit_error_to_cloud(const http::RequestHead& request, http::ResponseHead& head, std::string& body) {
+  const std::string_view path = request.target.path;
+  const size_t at = path.find("/model/");
+  JsonIndex index;
+  if (at == std::string_view::npos || !dialects::find_cloud_route(path.substr(at)) ||
+      !index.parse(body, dialects::kErrorLevels))
+    return;
+  head.headers.add("x-amzn-ErrorType", dialects::bedrock_exception_of(head.status));
+  body = with_member(index.root().raw(), "message", quote(dialects::reported_error(index.root()).message));
+}
+
+}  // namespace kith::modes::llm
