@@ -28,6 +28,9 @@ struct ResilienceConfig {
   std::optional<bool> fails_fast;
 };
 
+// Whether a provider is called with a key that the caller brings.
+enum class OwnKeys : uint8_t { off, allowed, required };
+
 // Of the file, of the environment or of a row.
 struct ProviderConfig {
   std::string type;
@@ -43,6 +46,7 @@ struct ProviderConfig {
   std::string tls;
   ResilienceConfig resilience;
   CloudConfig cloud;
+  OwnKeys own_keys = OwnKeys::off;
 };
 
 // Of the file or of a row.

@@ -117,6 +117,11 @@ Keys<ProviderConfig> provider_keys() {
           "The provider's API. Use openai for any compatible server.")
           .required(),
       key("api_key", &P::api_key, config::secret("an API key"), "The credential. No client ever sees it."),
+      key("own_keys", &P::own_keys,
+          config::choice<OwnKeys>(
+              {{"off", OwnKeys::off}, {"allowed", OwnKeys::allowed}, {"required", OwnKeys::required}}),
+          "Whether a caller's own key or subscription token is sent in place of api_key. With required, a "
+          "call without one is refused."),
       key("base_url", &P::base_url, http::url(),
           "The address of the API, with its version, such as /v1. Required for azure, oracle and jina."),
       key("api_version", &P::api_version, config::text("a version", 64), "The api-version of Azure."),
@@ -429,7 +434,8 @@ void check_model_names(config::Reader& reader, const LlmConfig& llm) {
 
 void check_end_user_header(config::Reader& reader, const std::string& path, const std::string& name) {
   for (const char* secret :
-       {"Authorization", "x-api-key", "api-key", "x-goog-api-key", "x-amz-security-token", "Cookie"})
+       {"Authorization", "x-api-key", "api-key", "x-goog-api-key", "x-amz-security-token", "X-Kith-Key",
+        "x-litellm-api-key", "X-Kith-Provider-Key", "Cookie"})
     if (iequals(name, secret))
       reader.error_at(path, "must not be a header with credentials, since reports show its value");
 }

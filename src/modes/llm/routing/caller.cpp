@@ -38,6 +38,8 @@ std::shared_ptr<const Caller> caller_of_key(const rows::Row& row, const json::ob
 std::string_view credential_in(const http::Header& header) {
   if (header.is("Authorization"))
     return iequals(header.value.substr(0, 7), "Bearer ") ? trim(header.value.substr(7)) : "";
+  if (is_gateway_key_header(header))
+    return trim(header.value.substr(iequals(header.value.substr(0, 7), "Bearer ") ? 7 : 0));
   // An SDK of AWS that can only sign carries the key as its session token.
   if (header.is("x-amz-security-token")) return header.value;
   return header.is("x-api-key") || header.is("api-key") || header.is("x-goog-api-key") ? header.value : "";
@@ -74,6 +76,11 @@ Result<std::shared_ptr<const Caller>> Callers::authenticate(const gateway::Reque
     if (auto caller = find_key(value, context.now)) return caller;
   }
   return std::shared_ptr<const Caller>();
+}
+
+bool Callers::is_key_of_gateway(std::string_view value, WallTime now) {
+  return value.starts_with(kAuthKeyPrefix) || find_key(value, now) != nullptr ||
+         (master_hash_ && crypto::equal_constant_time(crypto::sha256(as_bytes(value)), *master_hash_));
 }
 
 std::shared_ptr<const Caller> Callers::find_key(std::string_view value, WallTime now) {

@@ -34,6 +34,10 @@ struct Caller {
   std::string identity() const { return std::string(method) + ":" + first_key_id + subject; }
 };
 
+// One that carries the gateway's key, and leaves the usual header to a key of the caller's own.
+inline bool is_gateway_key_header(const http::Header& header) {
+  return header.is("X-Kith-Key") || header.is("x-litellm-api-key");
+}
 // Each SDK has its own header for the key. Empty for any other.
 std::string_view credential_in(const http::Header& header);
 
@@ -46,6 +50,7 @@ class Callers {
   // Null when the request has no valid credential. A token has passed the app's policies already. Fails with
   // denied when its claims give no user path or tenant.
   Result<std::shared_ptr<const Caller>> authenticate(const gateway::RequestContext& context);
+  bool is_key_of_gateway(std::string_view value, WallTime now);
 
  private:
   static constexpr size_t kMaxParsedKeys = 8192;  // about 5 MiB

@@ -194,7 +194,9 @@ std::string find_problem(const ProviderConfig& config) {
       return "its header " + printable(name) + " " + problem;
   // A server of one's own may do without a key, whatever API it speaks.
   const bool is_hosted = config.base_url.empty() || config.base_url == type->base_url;
-  return key.empty() && type->needs_key && is_hosted ? "it has no api_key" : "";
+  return key.empty() && type->needs_key && is_hosted && config.own_keys != OwnKeys::required
+             ? "it has no api_key"
+             : "";
 }
 
 ProviderConfig provider_of_row(const json::object& fields, crypto::Secret api_key) {
@@ -215,6 +217,9 @@ ProviderConfig provider_of_row(const json::object& fields, crypto::Secret api_ke
       config.headers.emplace(std::string(header.key()),
                              crypto::Secret(std::string_view(header.value().get_string())));
   config.resilience = resilience_of_row(object_at(fields, "resilience"));
+  if (const std::string_view own_keys = find_string(fields, "own_keys");
+      own_keys == "allowed" || own_keys == "required")
+    config.own_keys = own_keys == "allowed" ? OwnKeys::allowed : OwnKeys::required;
   take_cloud_fields(fields, config);
   return config;
 }
@@ -309,6 +314,15 @@ http::Url Provider::url_for(std::string_view path, std::string_view model) const
     add_to_query(url.target, "api-version=" + http::encode_component(version));
   }
   return url;
+}
+
+void Provider::authorize_with(std::string_view key, http::Headers& headers, Dialect dialect) const {
+  // The last three choose within the operator's account.
+  for (const std::string_view header : {"Authorization", "x-api-key", "api-key", "x-goog-api-key",
+                                        "OpenAI-Organization", "OpenAI-Project", "anthropic-workspace-id"})
+    headers.remove(header);
+  if (!key.starts_with(kSubscriptionPrefix)) return add_credential(headers, *type, dialect, key);
+  headers.add_named("Authorization", std::string("Bearer ").append(key));
 }
 
 void Provider::authorize(http::Headers& headers, Dialect dialect) const {

@@ -17,6 +17,9 @@ namespace kith::modes::llm {
 
 using NameSet = std::set<std::string, std::less<>>;
 
+// Of the tokens of Anthropic's subscriptions.
+inline constexpr std::string_view kSubscriptionPrefix = "sk-ant-oat";
+
 struct Resilience {
   uint32_t max_retries = 3;
   Duration initial_backoff = 1s, max_backoff = 30s;
@@ -106,7 +109,8 @@ struct Provider {
   dialects::Cloud cloud() const { return type->cloud; }
   // The clouds list what could be enabled, at other addresses and for other permissions.
   bool discovers() const {
-    return problem.empty() && !has_only_configured_models && cloud() == dialects::Cloud::none;
+    return problem.empty() && !has_only_configured_models && cloud() == dialects::Cloud::none &&
+           (config.own_keys != OwnKeys::required || !config.api_key.empty());
   }
   std::string_view credential() const;
   // Removes it from an error, and whatever among the configured headers may be one.
@@ -121,6 +125,8 @@ struct Provider {
   http::Url url_for(std::string_view path, std::string_view model) const;
   // Adds the credential and the configured headers.
   void authorize(http::Headers& headers, dialects::Dialect dialect) const;
+  // Then puts a caller's own key in the credential's place.
+  void authorize_with(std::string_view key, http::Headers& headers, dialects::Dialect dialect) const;
 };
 
 }  // namespace kith::modes::llm

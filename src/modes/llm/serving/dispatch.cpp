@@ -162,6 +162,12 @@ class Dispatcher {
   bool takes_alias_settings() const {
     return !order_.is_pinned && order_.request.operation == dialects::Operation::generate;
   }
+  // What becomes of such a call says nothing about the operator's account, nor the reverse.
+  bool has_own_key() const { return order_.is_clients && visit_.own_key.is_in_use(); }
+  void redact(std::string& text) const {
+    reply_.candidate->provider->redact(text);
+    dialects::redact(text, visit_.own_key.value());
+  }
   Dialect dialect_for(const Candidate& candidate) const;
   bool is_presumed_signer(const Provider& provider) const;
 
@@ -205,8 +211,10 @@ runtime::Task<bool> Dispatcher::try_in_rounds(Indexes due, Indexes* last_resorts
       // A retry goes ahead, since a short fault opens a breaker as soon as a few calls are under way.
       const bool heeds_breaker = round == 0 && last_resorts != nullptr && !candidate.ignores_breaker;
       const bool heeds_rest = heeds_breaker && turn < first_choices;
-      const Breakers::Admission admission =
-          co_await services_.breakers.admit(*candidate.provider, candidate.model, *visit_.caller, heeds_rest);
+      Breakers::Admission admission;
+      if (!has_own_key())
+        admission = co_await services_.breakers.admit(*candidate.provider, candidate.model, *visit_.caller,
+                                                      heeds_rest);
       if (heeds_rest && admission.is_resting) {
         due.push_back(index);
         continue;
@@ -274,7 +282,7 @@ runtime::Task<Attempt> Dispatcher::try_candidate(const Candidate& candidate, Bre
   Breakers::Report report = attempt.report;
   if (round > 0 && report.verdict != Breakers::Verdict::success && !admission.is_probe())
     report.verdict = Breakers::Verdict::none;
-  if (Breakers::matters(provider, admission, report))
+  if (!has_own_key() && Breakers::matters(provider, admission, report))
     co_await services_.breakers.report(provider, candidate.model, *visit_.caller, admission, report);
   co_return attempt;
 }
@@ -465,8 +473,17 @@ runtime::Task<Result<std::unique_ptr<http::ClientResponse>>> Dispatcher::send(
   request.head.content_length = prepared.body.size();
   request.stop = visit_.hangup.token();
   request.progress = &progress_;
-  auto sending = send_to_provider(services_, provider, request, prepared.body, kStaleConnectionWindow,
-                                  [this] { return visit_.hangup.has_happened(); });
+  if (has_own_key()) {
+    provider.authorize_with(visit_.own_key.value(), request.head.headers, prepared.bridge.provider);
+    for (const http::Header& header : visit_.context.request().headers)
+      if (header.is("ChatGPT-Account-Id") || header.is("OpenAI-Organization") || header.is("OpenAI-Project"))
+        request.head.headers.set(header.name, header.value);
+  }
+  const auto is_abandoned = [this] { return visit_.hangup.has_happened(); };
+  auto sending = has_own_key() ? http::send_text(services_.loop, services_.client, request, prepared.body,
+                                                 kStaleConnectionWindow, is_abandoned)
+                               : send_to_provider(services_, provider, request, prepared.body,
+                                                  kStaleConnectionWindow, is_abandoned);
   co_return co_await std::move(sending);
 }
 
@@ -530,7 +547,7 @@ runtime::Task<Attempt> Dispatcher::take_stream() {
   reply_.opening = std::move(opening.bytes());
   reply_.is_free_stream = opening.error_status() != 0;
   if (reply_.is_free_stream) {
-    reply_.candidate->provider->redact(reply_.opening);
+    redact(reply_.opening);
     co_return judge(opening.error_status(), response.head().headers, opening.error());
   }
   if (!opening.is_open()) co_return after_success();
@@ -555,7 +572,7 @@ Attempt Dispatcher::judge(int status, const http::Headers& headers, std::string_
   if (is_refusal) reply_.prompt_fault = dialects::prompt_fault_of(root);
   attempt.blames_reasoning = is_refusal && has_sent_reasoning_ && complains_of_reasoning(error);
   attempt.blames_ids = is_refusal && has_sent_repeated_ids_ && complains_of_repeated_ids(error);
-  if (!is_refusal || status == 403 || status == 501)
+  if (!has_own_key() && (!is_refusal || status == 403 || status == 501))
     note_provider_error(services_, provider, visit_.context.request_id, "status " + std::to_string(status));
   if (failure.rest > Duration::zero() && !reply_.headers.find("Retry-After"))
     reply_.headers.add("Retry-After",
@@ -566,7 +583,7 @@ Attempt Dispatcher::judge(int status, const http::Headers& headers, std::string_
 Attempt Dispatcher::take_error(int status, const http::Headers& headers) {
   reply_.status = status;
   const Attempt attempt = judge(status, headers, reply_.body);
-  reply_.candidate->provider->redact(reply_.body);
+  redact(reply_.body);
   dialects::convert_error(reply_.bridge, status, reply_.candidate->provider->credential(), reply_.body);
   return attempt;
 }
@@ -576,7 +593,7 @@ Attempt Dispatcher::take_success(const Provider& provider, const http::Headers& 
   if (const InnerError inner = find_inner_error(reply_.body); inner.status != 0) {
     if (!inner.is_response || reply_.bridge.translates()) return take_error(inner.status, headers);
     result = judge(inner.status, headers, reply_.body);
-    provider.redact(reply_.body);
+    redact(reply_.body);
   }
   if (provider.credential().size() >= kShortestSecretCredential)
     dialects::redact(reply_.body, provider.credential());

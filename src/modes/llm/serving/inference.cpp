@@ -249,6 +249,11 @@ runtime::Task<Refusal> Inference::prepare() {
     visit_.call.operation = operation_ == Operation::embed ? "embeddings" : "count_tokens";
   Refusal refusal = co_await visit_.read_body();
   if (!refusal) refusal = scan();
+  // No key can be taken out of a body that is no JSON, so such a body is not logged.
+  if (refusal && request_.members.empty() && visit_.body.find("api_key") != std::string::npos)
+    visit_.body.clear();
+  if (visit_.own_key.take_from_body(visit_.body, request_, services_.callers, visit_.context))
+    refusal = scan();
   if (refusal) co_return refusal;
   requested_model_ = request_.model.substr(0, rows::kMaxId);
   previous_id_ = request_.previous_response_id;
@@ -264,6 +269,7 @@ runtime::Task<Refusal> Inference::prepare() {
       .draw = Pool::Draw{services_.draw(), session_of(visit_.context.request().headers), visit_.context.now,
                          false, history_ ? history_->last_signer() : std::string_view()}};
   refusal = co_await visit_.make_plan(wish, plan_);
+  if (!refusal) refusal = visit_.follow_own_key(plan_);
   if (!refusal && operation_ != Operation::embed) refusal = follow_objects(visit_, visit_.body, &plan_);
   if (!refusal && compacts_) refusal = keep_compacting_providers(request_, plan_);
   if (refusal) co_return refusal;
@@ -271,12 +277,17 @@ runtime::Task<Refusal> Inference::prepare() {
   if (request_.background && guards_output())
     co_return ApiError{400, "A background response cannot pass the guardrails of the output.",
                        "guardrail_blocked", "background"};
+  if (request_.background && visit_.own_key.is_in_use())
+    co_return ApiError{400,
+                       "A background response cannot be fetched later, since your own key is not stored.",
+                       "unsupported_parameter", "background"};
   if (!previous_id_.empty()) refusal = co_await find_previous();
   if (!refusal && guard_->has_input()) refusal = co_await guard_request();
   if (!refusal && to_replay_) refusal = co_await add_earlier_turns();
   if (!refusal) refusal = co_await follow_references(true);
   referred_ = {};
-  if (!refusal && plan_.workflow->cache && !compacts_ && previous_id_.empty() && continued_.empty())
+  if (!refusal && plan_.workflow->cache && !visit_.own_key.is_in_use() && !compacts_ &&
+      previous_id_.empty() && continued_.empty())
     cache_.open(request_, plan_, guard_->output_version());
   co_return refusal;
 }
@@ -306,6 +317,7 @@ runtime::Task<Refusal> Inference::find_previous() {
   const auto keeper = std::ranges::find_if(plan_.candidates, [&](const Candidate& candidate) {
     if (candidate.is_fallback || !(candidate.provider->speaks(Dialect::responses) || !pinned_.empty()))
       return false;
+    if (visit_.own_key.is_in_use()) return is_unknown;  // the provider keeps it for the operator's key
     return is_unknown || (previous && previous->is_native && previous->provider == candidate.provider->name);
   });
   if (keeper != plan_.candidates.end()) {
@@ -339,7 +351,8 @@ runtime::Task<Refusal> Inference::follow_references(bool replaces) {
   const Provider& first = *plan_.candidates.front().provider;
   const bool is_alone = std::ranges::all_of(
       plan_.candidates, [&first](const Candidate& candidate) { return candidate.provider == &first; });
-  const std::string_view holder = is_alone ? std::string_view(first.name) : std::string_view();
+  const std::string_view holder =
+      is_alone && !visit_.own_key.is_in_use() ? std::string_view(first.name) : std::string_view();
   auto finding = services_.responses.find_referred(body(), *visit_.caller, referred_);
   const Result<void> found = co_await std::move(finding);
   Result<Resolution> resolved =
@@ -392,6 +405,7 @@ bool Inference::plan_fallback_model(std::string_view model, Plan& plan) {
       .takes_fallback_rules = false,
       .draw = Pool::Draw{services_.draw(), session_of(visit_.context.request().headers), visit_.context.now}};
   Refusal refusal = visit_.planner().make(wish, plan);
+  if (!refusal) refusal = visit_.follow_own_key(plan);
   if (!refusal) refusal = follow_objects(visit_, visit_.body, &plan);
   if (!refusal && !has_guardrails_of(visit_, plan_, plan))
     refusal = ApiError{403, "Its alias has a guardrail that the call has not passed.", "", ""};
@@ -537,7 +551,8 @@ runtime::Task<void> Inference::respond_stream() {
   release(continued_);
   if (!logs_bodies && !is_stored()) release(visit_.body);
   visit_.body_room.resize(visit_.body.size());
-  dialects::StreamRelay relay(std::move(reply_.bridge), provider.credential());
+  dialects::StreamRelay relay(std::move(reply_.bridge),
+                              visit_.own_key.is_in_use() ? visit_.own_key.value() : provider.credential());
   StreamPump pump(visit_, reply_, relay, heartbeat_,
                   cache_.is_open() || logs_bodies ? CacheSlot::kMaxBodyBytes : 0);
   if (guards_output()) pump.pass_through(*guard_);
@@ -597,7 +612,8 @@ runtime::Task<void> Inference::store(std::string id, std::string_view response) 
   record.model = reply_.candidate->model;
   record.user_path = visit_.user_path;
   record.previous_id = previous_id_;
-  record.is_native = !id.starts_with(kOwnResponsePrefix);
+  // The operator's key does not reach what lies in the caller's account.
+  record.is_native = !id.starts_with(kOwnResponsePrefix) && !visit_.own_key.is_in_use();
   record.is_pending = request_.background && record.is_native && reply_.outcome.usage.estimated;
   record.request = visit_.body;
   record.response = response;

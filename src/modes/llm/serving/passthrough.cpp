@@ -107,6 +107,8 @@ class Passthrough {
     call_ =
         inspect_passthrough("POST", path_, visit_.context.request().headers.get("Content-Type"), visit_.body);
     refusal = scan_model_api(call_, visit_.body, request_);
+    if (visit_.own_key.take_from_body(visit_.body, request_, services_.callers, visit_.context))
+      refusal = scan_model_api(call_, visit_.body, request_);
     if (refusal) co_return refusal;
     visit_.call.requested_model = std::string_view(request_.model).substr(0, rows::kMaxId);
     visit_.call.is_stream = call_.is_stream;
@@ -115,6 +117,7 @@ class Passthrough {
                     .takes_fallback_rules = false,
                     .draw = Pool::Draw{services_.draw(), "", visit_.context.now}};
     refusal = co_await visit_.make_plan(wish, plan_);
+    if (!refusal) refusal = visit_.follow_own_key(plan_);
     if (!refusal) refusal = keep_model_api_servers(path_, plan_);
     if (!refusal) refusal = check_objects(&plan_);
     if (!refusal) refusal = check_guardrails(*plan_.workflow);
@@ -180,6 +183,7 @@ class Passthrough {
                       "Bedrock and Vertex AI have no passthrough. Call their models at /v1 as " +
                           provider_->name + "/MODEL.",
                       "not_found", ""};
+    if (provider_->config.own_keys == OwnKeys::required) return own_key_required(*provider_);
     const Planner planner = visit_.planner();
     Plan plan;
     const Wish wish{.model = call_.model, .provider = provider_->name, .is_pinned = true};

@@ -36,6 +36,15 @@ ApiError cut_off_error(const ledger::Ticket& ticket) {
           "limits_unavailable", ""};
 }
 
+// A client cannot crowd these out with its own, which follow those of its key.
+void add_gateway_tag(Visit& visit, std::string_view tag) {
+  Strings& tags = visit.labels.tags;
+  std::erase(tags, tag);
+  if (tags.size() == CallLabels::kMaxTags)
+    tags.erase(tags.begin() + std::min(std::ssize(visit.caller->tags), std::ssize(tags) - 1));
+  visit.labels.add_tag(tag);
+}
+
 }  // namespace
 
 void Hangup::cut_off() {
@@ -109,6 +118,7 @@ Visit::Visit(Services& loop_services, gateway::RequestContext& request_context,
     if (header.is("X-Kith-Tags") || header.is("x-litellm-tags"))
       for (const std::string_view tag : split(header.value, ',')) labels.add_tag(tag);
   }
+  own_key.take_from_headers(context, services.callers);
   context.exchange.when_gone([this] { hangup.happen(); });
   ticket.cut_off = [this] { hangup.cut_off(); };
   ticket.has_left = [this] { return hangup.has_happened(); };
@@ -158,7 +168,7 @@ runtime::Task<std::optional<ApiError>> Visit::make_plan(const Wish& wish, Plan& 
   if (refusal) co_return refusal;
   follow(*plan.workflow);
   if (const Alias* alias = plan.candidates.front().alias)
-    for (const std::string& tag : alias->config.tags) labels.add_tag(tag);
+    for (const std::string& tag : alias->config.tags) add_gateway_tag(*this, tag);
   co_return std::nullopt;
 }
 
@@ -176,6 +186,12 @@ void Visit::read_labels(const dialects::Request& request) {
   const std::string joined = text_of(tags).substr(0, CallLabels::kMaxTags * CallLabels::kMaxTagBytes);
   if (!joined.empty())
     for (const std::string_view tag : split(joined, ',')) labels.add_tag(tag);
+}
+
+std::optional<ApiError> Visit::follow_own_key(Plan& plan) {
+  std::optional<ApiError> refusal = own_key.choose(plan);
+  if (own_key.is_in_use()) add_gateway_tag(*this, kOwnKeyTag);
+  return refusal;
 }
 
 void Visit::follow(const Workflow& workflow) {
@@ -238,6 +254,7 @@ void Visit::abandon() {
 }
 
 void Visit::settle(int status, std::string_view error_type, std::string_view error_message) {
+  if (!own_key.is_in_use()) std::erase(labels.tags, kOwnKeyTag);  // a bill may go by it
   outcome.status = status;
   outcome.error_type = error_type;
   outcome.error_message = error_message;
@@ -251,6 +268,7 @@ http::ResponseHead Visit::make_head(int status) const {
   if (!outcome.model.provider_name.empty())
     head.headers.add_named("X-Kith-Provider", outcome.model.provider_name);
   if (!outcome.model.id.empty()) head.headers.add_named("X-Kith-Model", outcome.model.id);
+  if (own_key.is_dropped()) head.headers.add_named("X-Kith-Dropped", "api_key");
   services.ledger.add_limit_headers(ticket, head.headers);
   services.ledger.add_cost_header(outcome, head.headers);
   return head;

@@ -3,6 +3,7 @@
 
 #include "modes/llm/dialects/request.h"
 #include "modes/llm/routing/plan.h"
+#include "modes/llm/serving/own_key.h"
 #include "modes/llm/serving/services.h"
 
 namespace kith::modes::llm {
@@ -65,6 +66,8 @@ class Visit {
   runtime::Task<std::optional<dialects::ApiError>> make_plan(const Wish& wish, Plan& plan);
   // Takes the end user and tags from `body`, of which `request` is the scan.
   void read_labels(const dialects::Request& request);
+  // OwnKey::choose, for a plan that the dispatcher is to get.
+  std::optional<dialects::ApiError> follow_own_key(Plan& plan);
   void follow(const Workflow& workflow);
   // Checks limits and budgets. Pass the error to refuse(), which adds the headers that belong to it.
   runtime::Task<std::optional<dialects::ApiError>> admit(const ledger::Demand& demand);
@@ -94,6 +97,7 @@ class Visit {
   std::string betas;  // that a client of Bedrock has in its body, in place of the header anthropic-beta
   bool may_lack_limit = false;  // its own API needs no max_tokens, although `dialect` does
   Hangup hangup;
+  OwnKey own_key;
   CallLabels labels;
   ledger::Call call;
   ledger::Ticket ticket;

@@ -106,6 +106,7 @@ runtime::Task<ObjectCall::Refusal> BatchCheck::prepare(const BatchLines& batch, 
   target_.model = terms_.model;
   target_.traits = call_.provider->traits_of(terms_.model);
   target_.drop_fields = call_.provider->config.drop_fields;
+  target_.drop_fields.emplace_back("api_key");
   target_.max_tokens = plan_.max_tokens;
   target_.is_guarded = guard.has_input();
   visit_.dialect = route.dialect;  // for the guardrails; errors have the same form as before

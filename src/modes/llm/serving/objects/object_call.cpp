@@ -43,6 +43,7 @@ std::string stored_form(std::string_view answer) {
 }
 
 bool ObjectCall::is_served_by(const Provider& one) const {
+  if (one.config.own_keys == OwnKeys::required) return false;
   const std::string_view type = one.type->name;
   if (is_anthropic) return type == "anthropic";
   return (type == "openai" || type == "azure" || type == "groq") && one.speaks(dialects::Dialect::chat);

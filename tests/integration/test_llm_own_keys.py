@@ -1,0 +1,81 @@
+"""A caller's own key for a provider."""
+
+from harness.admin import MASTER_KEY
+from harness.model_provider import Answer
+from harness.settle import settle
+from llm_nodes import MESSAGES, GatewayTest, chat_body
+
+SUBSCRIPTION = "sk-ant-oat01-dummy-0123456789"
+
+
+class OwnKeys(GatewayTest):
+    names = "a"
+
+    @classmethod
+    def config(cls):
+        config = super().config()
+        cls.own = cls.east.api_key
+        config["providers"] = {
+            "east": {"type": "openai", "base_url": cls.east.url + "/v1", "own_keys": "required"},
+            "west": cls.west.config("openai", own_keys="allowed"),
+            "plain": cls.west.config("openai"),
+            "claude": cls.west.config("anthropic", own_keys="allowed"),
+        }
+        combos = {"own-first": ["east/m", "west/m", "plain/m"], "plain-first": ["plain/m", "west/m"]}
+        audit = {"logBodies": True, "logProviderRequests": True}
+        return config | {"llm": {"combos": combos, "aliases": {"two": ["east/m", "west/m"]}, "audit": audit}}
+
+    def test_it_is_sent_counted_and_never_stored(self):
+        key = self.key(user_path="/own")
+        crowd = {"X-Kith-Tags": ",".join(map(str, range(16)))}
+        self.workflow({"cache": True}, provider_name="east")
+        self.assert_served(self.chat("east/m", key=key, api_key=self.own, headers=crowd), "east")
+        self.assert_served(self.chat("east/m", key=key, headers={"X-Kith-Provider-Key": self.own}), "east")
+        self.assert_served(self.chat("east/m", key=self.own, headers={"x-litellm-api-key": f"Bearer {key}"}), "east")
+        self.assert_served(
+            self.send("POST", "//v1/responses", {"model": "east/m", "input": "Hi", "api_key": self.own}, key), "east"
+        )
+        self.assert_refused(self.chat("east/m", api_key=self.own, stream="yes"), 400)
+        self.assert_refused(self.send("POST", "//v1/responses", [{"api_key": self.own}]), 400)
+        self.assert_served(self.chat("plain/m", key=key, headers={"X-Kith-Tags": "own-key"}), "plain")
+        self.assertEqual(
+            [self.own.encode() in seen.raw or key in str(seen) for seen in self.east.requests], [False] * 4
+        )
+        settle(*self.nodes)
+        self.assertEqual(len(self.admin.get("/usage/log?tag=own-key&user_path=/own")["entries"]), 4)
+        for file in self.run_.dir.rglob("*"):
+            self.assertFalse(file.is_file() and self.own.encode() in file.read_bytes(), file)
+
+    def test_elsewhere_it_is_dropped_and_the_caller_is_told(self):
+        self.west.queue(Answer(status=500))
+        for reply in (
+            self.chat("plain-first", api_key=self.own),
+            self.chat("west/m", key=SUBSCRIPTION, headers={"x-api-key": MASTER_KEY}),
+            self.send("POST", "//v1/moderations", {"model": "plain/m", "api_key": self.own}),
+        ):
+            self.assertEqual((reply.status, reply.headers["X-Kith-Dropped"]), (200, "api_key"))
+        self.assertNotRegex(str(self.west.requests), f"{self.own}|oat01")
+
+    def test_it_follows_no_fallback_to_another_server_and_no_key_of_the_gateway_passes(self):
+        self.east.queue(Answer(status=500))
+        self.assert_refused(self.chat("own-first", api_key=self.own), 500)
+        self.assert_refused(self.chat("two", api_key=self.own), 400)
+        self.assert_refused(self.chat("west/m", api_key="two\r\nlines"), 400)
+        for key in (None, MASTER_KEY, self.key()):
+            self.assert_refused(self.chat("east/m", api_key=key), 403, "own_key_required")
+        repeated = {"X-Kith-Key": "a-token", "x-api-key": "a-token"}
+        self.assert_refused(self.chat("east/m", headers=repeated, api_key="a-token"), 403, "own_key_required")
+        self.assertEqual((len(self.east.requests), self.west.requests), (1, []))
+
+    def test_a_subscription_goes_as_a_bearer_and_its_refusal_rests_no_provider(self):
+        reply = self.send(
+            "POST", MESSAGES, chat_body("claude/m", max_tokens=9), SUBSCRIPTION, {"X-Kith-Key": MASTER_KEY}
+        )
+        headers = self.west.requests[-1].headers
+        self.assertEqual(
+            (reply.status, headers["authorization"], "x-api-key" in headers), (401, f"Bearer {SUBSCRIPTION}", False)
+        )
+        self.assertIn(
+            b"[REDACTED]", self.assert_refused(self.chat_and_settle("west/m", api_key="mistyped-key"), 401).body
+        )
+        self.assertTrue(all(one["healthy"] for one in self.admin.get("/providers/status")["providers"]))
