@@ -31,6 +31,7 @@ kith_mode_fuzzer(llm_request llm)
 kith_mode_fuzzer(llm_response llm)
 kith_mode_fuzzer(usage_page llm)
 kith_mode_fuzzer(bedrock_stream llm)
+kith_mode_fuzzer(cloud_clients llm)
 # Beside the parser of Node.js, whose C sources Debian has as a package.
 find_path(llhttp_include llhttp/llhttp.h PATHS /usr/share/include)
 find_path(llhttp_sources llhttp.c PATHS /usr/share/llhttp)

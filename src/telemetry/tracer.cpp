@@ -7,9 +7,13 @@
 
 namespace kith::telemetry {
 
+// A span with a prompt is a hundred times as large as another. Collectors commonly take 4 MiB at a time.
+constexpr size_t kMaxQueuedSpanBytes = 128 << 20, kMaxSpanBatchBytes = 3 << 20;
+
 void SpanQueue::push(const std::string& encoded) {
   const std::lock_guard lock(mutex_);
-  if (spans_.size() < capacity_) {
+  if (spans_.size() < capacity_ && bytes_ < kMaxQueuedSpanBytes) {
+    bytes_ += encoded.size();
     spans_.push_back(encoded);
   } else {
     ++dropped_;
@@ -18,11 +22,19 @@ void SpanQueue::push(const std::string& encoded) {
 
 std::vector<std::string> SpanQueue::peek(size_t most) const {
   const std::lock_guard lock(mutex_);
-  return {spans_.begin(), spans_.begin() + static_cast<ptrdiff_t>(std::min(most, spans_.size()))};
+  std::vector<std::string> oldest;
+  size_t bytes = 0;
+  for (const std::string& span : spans_) {
+    bytes += span.size();
+    if (oldest.size() == most || (bytes > kMaxSpanBatchBytes && !oldest.empty())) break;
+    oldest.push_back(span);
+  }
+  return oldest;
 }
 
 void SpanQueue::pop(size_t count) {
   const std::lock_guard lock(mutex_);
+  for (size_t i = 0; i < count; ++i) bytes_ -= spans_[i].size();
   spans_.erase(spans_.begin(), spans_.begin() + static_cast<ptrdiff_t>(count));
 }
 

@@ -35,6 +35,7 @@ class SpanQueue {
   const size_t capacity_;
   mutable std::mutex mutex_;
   std::deque<std::string> spans_;
+  size_t bytes_ = 0;
   uint64_t dropped_ = 0;
 };
 

@@ -342,6 +342,8 @@ async function models(dashboard) {
   await page.getByRole("log").getByText(MARKUP).waitFor();
   await page.getByText("100 tokens in, 20 out").waitFor();
   await dashboard.check("playground-dark");
+  await dashboard.button("Last request").click();
+  await page.getByRole("dialog").getByText("logProviderRequests is off").waitFor();
 }
 
 const scenarios = { key, rows, identity, failover, large, models, daily, tour };

@@ -133,7 +133,9 @@ struct LlmConfig final : gateway::ModeConfig {
   ResilienceConfig resilience;
   ledger::Config ledger;
   std::map<std::string, OutsideService> guardrail_services;
-  std::optional<OutsideService> budget_webhook;
+  std::optional<OutsideService> budget_webhook, call_webhook;
+  bool has_content_in_spans = false, has_content_in_webhook = true;
+  uint32_t max_content_bytes = 64 << 10;
   SelfServiceConfig self_service;
   // Without api_version. The last dated one: those before 2024-12-01-preview know no reasoning models.
   std::string_view azure_api_version = "2025-04-01-preview";

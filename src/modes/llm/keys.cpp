@@ -321,6 +321,16 @@ Keys<LlmConfig> gateway_keys() {
           "The services that guardrails of the types http and presidio can ask, by name."),
       optional_key("budgetWebhook", &L::budget_webhook, outside_service(),
                    "Gets an alert when a budget reaches one of its thresholds."),
+      optional_key("callWebhook", &L::call_webhook, outside_service(),
+                   "Gets a report of each call after its end, several at a time."),
+      group<L>("content", "Prompts and answers, as guardrails have passed them.",
+               {key("spans", &L::has_content_in_spans, config::flag(),
+                    "Puts them into spans, with the end user and the session."),
+                key("webhook", &L::has_content_in_webhook, config::flag(),
+                    "Puts them into the reports for callWebhook."),
+                key("maxBytes", &L::max_content_bytes, config::number<uint32_t>(1024, 512 << 10),
+                    "About how much is kept of a prompt, and of an answer. A conversation loses its oldest "
+                    "messages.")}),
       group<L>(
           "selfService", "Keys that users make for themselves on their account page.",
           config::of(&L::self_service, self_service_keys(decimal(0, 1e6, "a number from 0 to 1000000")))),
@@ -526,6 +536,13 @@ void LlmConfig::check(const gateway::Checks& checks, const std::string& path,
   for (const auto& [name, provider] : providers) check_provider(checks, name, provider);
   for (const auto& [name, service] : guardrail_services)
     check_outside_service(checks, std::string(path).append(".guardrailServices.").append(name), service);
+  if (call_webhook) check_outside_service(checks, path + ".callWebhook", *call_webhook);
+  if (has_content_in_spans && !reader.has("telemetry") &&
+      !reader.around().env("OTEL_EXPORTER_OTLP_ENDPOINT") &&
+      !reader.around().env("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"))
+    reader.warn_at(path + ".content.spans", "has no effect unless telemetry exports traces");
+  if (ledger.audit_provider_requests && !ledger.audit_bodies)
+    reader.error_at(path + ".audit.logProviderRequests", "needs logBodies");
   if (budget_webhook) check_outside_service(checks, path + ".budgetWebhook", *budget_webhook);
   const auto is_for_some = [this](const auto& rule) { return !covers_all_routes(rule.location, base_path); };
   if (takes_all_routes &&

@@ -11,6 +11,7 @@ export class ApiError extends Error {
     message: string,
     /** The field at fault. */
     readonly param?: string,
+    readonly requestId?: string,
   ) {
     super(message);
   }
@@ -61,7 +62,12 @@ export async function send(
   // A load balancer's error page is no JSON.
   const failure = (await response.json().catch(() => null))?.error;
   const message = failure?.message ?? `The response has status ${response.status}.`;
-  throw new ApiError(response.status, message, failure?.param ?? undefined);
+  throw new ApiError(
+    response.status,
+    message,
+    failure?.param ?? undefined,
+    response.headers.get("X-Request-Id") ?? undefined,
+  );
 }
 
 export const read = (path: string) => send("GET", path, undefined, AbortSignal.timeout(READ_TIMEOUT_MS));

@@ -1,10 +1,11 @@
 import { type FormEvent, type KeyboardEvent, useEffect, useRef, useState } from "react";
-import { useCaller } from "../api/access";
-import { currentMasterKey } from "../api/client";
+import { useCaller, useMay } from "../api/access";
+import { ApiError, currentMasterKey } from "../api/client";
 import { usePoll } from "../api/hooks";
 import { Card, Notice, PageHead } from "../ui/basics";
 import { count, milliseconds } from "../ui/format";
 import { type Message, streamChat } from "./chat";
+import { SentRequest } from "./SentRequest";
 import type { ModelCatalog } from "./types";
 
 interface Turn extends Message {
@@ -31,6 +32,7 @@ function useConversation(settings: Settings) {
   const masterKey = useMasterKey();
   const [turns, setTurns] = useState<Turn[]>([]);
   const [failure, setFailure] = useState("");
+  const [lastId, setLastId] = useState<string>();
   const [running, setRunning] = useState<AbortController>();
   useEffect(() => () => running?.abort(), [running]);
 
@@ -46,20 +48,26 @@ function useConversation(settings: Settings) {
     try {
       const key = settings.key.trim() || masterKey;
       if (!key) throw new Error("Enter an auth key in the settings. The call is charged to it.");
-      for await (const { content, source, usage } of streamChat(key, requestOf(settings, asked), controller.signal)) {
+      for await (const { content, source, usage, requestId } of streamChat(
+        key,
+        requestOf(settings, asked),
+        controller.signal,
+      )) {
         const tokens = usage && `${count(usage.prompt_tokens)} tokens in, ${count(usage.completion_tokens)} out`;
         const note = [source, tokens, milliseconds(performance.now() - started)].filter(Boolean).join(" · ");
         setTurns([...asked, { role: "assistant", content, note }]);
+        setLastId(requestId);
         answered = true;
       }
     } catch (thrown) {
+      if (thrown instanceof ApiError) setLastId(thrown.requestId);
       if (!controller.signal.aborted) setFailure(thrown instanceof Error ? thrown.message : String(thrown));
     }
     if (!answered) setTurns(turns);
     setRunning(undefined);
     return answered;
   };
-  return { turns, failure, running, ask, clear: () => setTurns([]) };
+  return { turns, failure, running, lastId, ask, clear: () => setTurns([]) };
 }
 
 function SettingsCard({
@@ -110,7 +118,9 @@ export function Playground() {
   const models = usePoll<ModelCatalog>("/models/catalog", 60_000).data?.models.map((model) => model.id) ?? [];
   const [chosen, setChosen] = useState<Partial<Settings>>({});
   const settings = { model: models[0] ?? "", key: "", system: "", maxTokens: "", ...chosen };
-  const { turns, failure, running, ask, clear } = useConversation(settings);
+  const { turns, failure, running, lastId, ask, clear } = useConversation(settings);
+  const [shownId, setShownId] = useState<string>();
+  const seesBodies = useMay()("GET /audit/log/{id}");
   const [draft, setDraft] = useState("");
   const log = useRef<HTMLDivElement>(null);
   useEffect(() => void log.current?.scrollTo({ top: log.current.scrollHeight }), [turns]);
@@ -130,7 +140,13 @@ export function Playground() {
         <button disabled={!!running || turns.length === 0} onClick={clear}>
           New conversation
         </button>
+        {seesBodies && (
+          <button disabled={!!running || !lastId} onClick={() => setShownId(lastId)}>
+            Last request
+          </button>
+        )}
       </PageHead>
+      {shownId && <SentRequest requestId={shownId} onClose={() => setShownId(undefined)} />}
       <div className="playground">
         <Card>
           <div className="turns" ref={log} role="log" aria-label="Conversation" aria-busy={!!running} tabIndex={0}>

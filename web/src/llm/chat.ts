@@ -10,6 +10,7 @@ export interface Progress {
   content: string;
   /** The provider and model that answer. */
   source: string;
+  requestId?: string;
   usage?: { prompt_tokens: number; completion_tokens: number };
 }
 
@@ -29,13 +30,13 @@ export async function* streamChat(key: string, request: object, signal: AbortSig
   const body = { ...request, stream: true, stream_options: { include_usage: true } };
   const response = await send("POST", "/playground/chat", body, signal, { "X-Kith-Key": key });
   const source = ["X-Kith-Provider", "X-Kith-Model"].flatMap((name) => response.headers.get(name) ?? []).join("/");
-  let progress: Progress = { content: "", source };
+  let progress: Progress = { content: "", source, requestId: response.headers.get("X-Request-Id") ?? undefined };
   for await (const data of eventsOf(response.body!)) {
     if (data === "[DONE]") return;
     const chunk = JSON.parse(data);
     if (chunk.error) throw new Error(chunk.error.message ?? "The stream failed.");
     const content = progress.content + (chunk.choices?.[0]?.delta?.content ?? "");
-    progress = { content, source, usage: chunk.usage ?? progress.usage };
+    progress = { ...progress, content, usage: chunk.usage ?? progress.usage };
     yield progress;
   }
   throw new Error("The stream ended early.");

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "modes/llm/admin/routes.h"
 #include "modes/llm/admin/teams.h"
+#include "modes/llm/usage/logged_request.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -93,8 +94,10 @@ runtime::Task<ControlReply> audit_detail(ControlPlane& plane, ControlRequest req
     query["before"] = id + "0";
     runtime::Task<admin::LogPage> reading = read_log_page(plane, std::move(query), 1);
     admin::LogPage page = co_await std::move(reading);
-    if (!page.entries.empty() && find_string(page.entries.front().as_object(), "id") == id)
+    if (!page.entries.empty() && find_string(page.entries.front().as_object(), "id") == id) {
+      split_logged_request(page.entries.front().as_object());
       co_return ControlReply{200, std::move(page.entries.front().as_object())};
+    }
   }
   co_return control_failure(404, "no reachable node has the request " + printable(id));
 }

@@ -1601,5 +1601,6 @@ components:
         error_type: {type: string}
         error_message: {type: string}
         request_body: {type: string}
+        provider_request_body: {type: string, description: With `llm.audit.logProviderRequests`.}
         response_body: {type: string}
         duration_ns: {type: integer}

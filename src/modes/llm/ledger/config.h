@@ -25,7 +25,7 @@ struct Config {
   uint32_t usage_retention_days = 90;
   bool audit = true;
   uint32_t audit_retention_days = 30;
-  bool audit_bodies = false;
+  bool audit_bodies = false, audit_provider_requests = false;
   bool believes_all_costs = false;  // no key: it follows from the compatibility level
 };
 

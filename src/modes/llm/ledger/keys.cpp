@@ -61,7 +61,10 @@ config::Keys<Config> keys() {
                      key("retentionDays", &Config::audit_retention_days, days,
                          "How long these entries are kept. 0 keeps them for ever."),
                      key("logBodies", &Config::audit_bodies, config::flag(),
-                         "Also stores the first 64 KiB of each request and response, prompts included.")}),
+                         "Also stores the first 64 KiB of each request and response, prompts included."),
+                     key("logProviderRequests", &Config::audit_provider_requests, config::flag(),
+                         "With logBodies, also stores the request as the last provider got it. It shares the "
+                         "64 KiB with the client's.")}),
   };
 }
 

@@ -19,6 +19,7 @@
 #include "modes/llm/serving/provider_identity.h"
 #include "modes/llm/serving/stream_opening.h"
 #include "modes/llm/serving/web_page.h"
+#include "modes/llm/usage/logged_request.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -428,6 +429,8 @@ runtime::Task<Attempt> Dispatcher::call(const Candidate& candidate, Dialect dial
     co_return Attempt();
   }
   const Provider& provider = *candidate.provider;
+  if (order_.is_clients && services_.config.ledger.audit_provider_requests)
+    visit_.provider_request = prepared.body.substr(0, kMaxLoggedRequestBytes);
   const MonoTime begun = services_.loop.now();
   InFlight in_flight(*provider.state);
   begin_attempt(visit_, ticket(), provider, traits_, prepared.stream, prepared.bridge.estimated_input_tokens);

@@ -11,6 +11,7 @@
 #include "modes/llm/personal/key_rows.h"
 #include "modes/llm/rows/auth_key.h"
 #include "modes/llm/serving/budget_watch.h"
+#include "modes/llm/serving/call_report.h"
 #include "modes/llm/serving/cloud_front.h"
 #include "modes/llm/serving/cors.h"
 #include "modes/llm/serving/discovery.h"
@@ -265,6 +266,7 @@ class Front final : public gateway::Mode {
     const HolderWatch watch =
         services_.personal_callers.watch(context, *visit.caller, [&visit] { visit.hangup.happen(); });
     co_await route(visit, address);
+    if (visit.report) visit.report->publish();
   }
 
  private:

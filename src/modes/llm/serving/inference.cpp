@@ -12,6 +12,7 @@
 #include "modes/llm/conversation/reasoning.h"
 #include "modes/llm/ledger/error_text.h"
 #include "modes/llm/serving/admit_plan.h"
+#include "modes/llm/serving/call_report.h"
 #include "modes/llm/serving/dispatch.h"
 #include "modes/llm/serving/embedding_parts.h"
 #include "modes/llm/serving/endpoints.h"
@@ -286,6 +287,8 @@ runtime::Task<Refusal> Inference::prepare() {
   if (!refusal && to_replay_) refusal = co_await add_earlier_turns();
   if (!refusal) refusal = co_await follow_references(true);
   referred_ = {};
+  if (!refusal && visit_.report)
+    visit_.report->note_prompt(operation_, session_of(visit_.context.request().headers));
   if (!refusal && plan_.workflow->cache && !visit_.own_key.is_in_use() && !compacts_ &&
       previous_id_.empty() && continued_.empty())
     cache_.open(request_, plan_, guard_->output_version());
@@ -549,7 +552,7 @@ runtime::Task<void> Inference::respond_stream() {
   const Provider& provider = *reply_.candidate->provider;
   const bool logs_bodies = services_.ledger.logs_bodies();
   release(continued_);
-  if (!logs_bodies && !is_stored()) release(visit_.body);
+  if (!logs_bodies && !is_stored() && !(visit_.report && visit_.report->needs_body())) release(visit_.body);
   visit_.body_room.resize(visit_.body.size());
   dialects::StreamRelay relay(std::move(reply_.bridge),
                               visit_.own_key.is_in_use() ? visit_.own_key.value() : provider.credential());

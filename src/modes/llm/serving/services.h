@@ -11,6 +11,7 @@
 #include "modes/llm/routing/breakers.h"
 #include "modes/llm/routing/caller.h"
 #include "modes/llm/routing/catalog.h"
+#include "modes/llm/serving/call_webhook.h"
 #include "modes/llm/serving/scan_threads.h"
 #include "modes/llm/shared/signers.h"
 
@@ -28,6 +29,7 @@ struct NodeServices {
   std::atomic<bool> fetches_prices{false};   // one of the loops does
   std::atomic<bool> watches_budgets{false};  // likewise
   ScanThreads scan_threads{};
+  std::atomic<size_t> queued_report_bytes{0};
 };
 
 struct Services {
@@ -53,6 +55,7 @@ struct Services {
   Blobs blobs;
   StoredResponses responses;
   ledger::Ledger ledger;
+  CallWebhook call_webhook;
 
  private:
   std::mt19937_64 random_;

@@ -1,6 +1,7 @@
 #include "modes/llm/serving/stream_pump.h"
 
 #include "modes/llm/conversation/reasoning.h"
+#include "modes/llm/serving/call_report.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -104,6 +105,7 @@ runtime::Task<Result<size_t>> StreamPump::read_and_feed() {
 }
 
 void StreamPump::keep() {
+  if (visit_.report) visit_.report->note_answer(out_);
   if (max_kept_bytes_ == 0) return;
   kept_ += out_;
   if (kept_.size() <= max_kept_bytes_) return;

@@ -8,10 +8,12 @@
 #include "modes/llm/dialects/json_writer.h"
 #include "modes/llm/dialects/patch.h"
 #include "modes/llm/dialects/stream.h"
+#include "modes/llm/serving/call_report.h"
 #include "modes/llm/serving/cloud_front.h"
 #include "modes/llm/serving/discovery.h"
 #include "modes/llm/serving/guard.h"
 #include "modes/llm/serving/provider_http.h"
+#include "modes/llm/usage/logged_request.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -95,7 +97,8 @@ Visit::Visit(Services& loop_services, gateway::RequestContext& request_context,
       caller(std::move(who)),
       user_path(std::move(path)),
       dialect(client_dialect),
-      hangup(services.loop) {
+      hangup(services.loop),
+      report(CallReport::open(*this)) {
   call.context = &context;
   call.auth_method = caller->method;
   call.key_id = caller->key_id;
@@ -258,8 +261,12 @@ void Visit::settle(int status, std::string_view error_type, std::string_view err
   outcome.status = status;
   outcome.error_type = error_type;
   outcome.error_message = error_message;
-  outcome.request_body = body;
+  const bool logs_bodies = services.ledger.logs_bodies();
+  const std::string logged = logs_bodies ? join_logged_request(body, provider_request) : "";
+  outcome.request_body = logs_bodies ? logged : body;
   services.ledger.settle(call, ticket, outcome);
+  outcome.request_body = {};
+  if (report) report->note_outcome();
 }
 
 http::ResponseHead Visit::make_head(int status) const {
@@ -285,6 +292,7 @@ runtime::Task<void> Visit::send(http::ResponseHead head, std::string_view respon
   if (sent) sent = co_await client().write(as_bytes(response_body));
   if (sent) sent = co_await client().finish();
   if (!sent) context.exchange.abort();
+  if (report && outcome.status / 100 == 2) report->note_answer(response_body);
 }
 
 std::string Visit::error_as_events(std::string_view error_body) const {

@@ -8,6 +8,8 @@
 
 namespace kith::modes::llm {
 
+class CallReport;
+
 // Hears that the client has left, and cancels the call to the provider: at once, or after its drain_timeout.
 class Hangup {
  public:
@@ -102,6 +104,8 @@ class Visit {
   ledger::Call call;
   ledger::Ticket ticket;
   ledger::Outcome outcome;
+  std::string provider_request;        // the beginning of the last one, if the audit log wants it
+  std::unique_ptr<CallReport> report;  // may be null
 
  private:
   http::Headers refusal_headers_;

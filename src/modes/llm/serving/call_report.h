@@ -1,0 +1,32 @@
+// What people get to see of a call: in its span, and at the webhook. It is put together after the client has
+// its response.
+#pragma once
+
+#include "modes/llm/dialects/transcript.h"
+#include "modes/llm/serving/visit.h"
+
+namespace kith::modes::llm {
+
+class CallReport {
+ public:
+  // Null unless somebody wants one. The visit outlives it.
+  static std::unique_ptr<CallReport> open(Visit& visit);
+  explicit CallReport(Visit& visit) : visit_(visit) {}
+
+  // The guardrails have passed visit.body. Without this the report has no content.
+  void note_prompt(dialects::Operation operation, std::string_view session);
+  bool needs_body() const { return has_prompt_; }
+  // The next events, or the whole response, as they leave for the client.
+  void note_answer(std::string_view bytes);
+  void note_outcome();  // while the views of the visit's call and outcome last
+  void publish();
+
+ private:
+  Visit& visit_;
+  std::string members_;  // of the webhook's object
+  std::string session_;
+  bool has_prompt_ = false;
+  std::optional<dialects::AnswerTranscriber> answer_;
+};
+
+}  // namespace kith::modes::llm

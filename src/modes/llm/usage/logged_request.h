@@ -1,0 +1,36 @@
+// The audit log has one column for a request's body, which earlier releases read too. The request as its
+// provider got it follows the client's there, after a mark that no JSON can hold.
+#pragma once
+
+#include <algorithm>
+#include <string>
+
+#include "base/json.h"
+#include "base/utf8.h"
+
+namespace kith::modes::llm {
+
+inline constexpr std::string_view kProviderRequestMark = "\x1eprovider_request\x1e";
+inline constexpr size_t kMaxLoggedRequestBytes = 64 << 10;
+
+// Each gets half of the room, and what the other leaves. A client's own mark ends its body.
+inline std::string join_logged_request(std::string_view client, std::string_view provider) {
+  constexpr size_t kRoom = kMaxLoggedRequestBytes - kProviderRequestMark.size();
+  client = client.substr(0, kMaxLoggedRequestBytes);
+  client = client.substr(0, client.find(kProviderRequestMark));
+  if (provider.empty()) return std::string(client);
+  client = utf8_prefix(client, kRoom - std::min(provider.size(), kRoom / 2));
+  return std::string(client)
+      .append(kProviderRequestMark)
+      .append(utf8_prefix(provider, kRoom - client.size()));
+}
+
+inline void split_logged_request(json::object& entry) {
+  const std::string both(find_string(entry, "request_body"));
+  const size_t mark = both.find(kProviderRequestMark);
+  if (mark == std::string::npos) return;
+  entry["request_body"] = both.substr(0, mark);
+  entry["provider_request_body"] = both.substr(mark + kProviderRequestMark.size());
+}
+
+}  // namespace kith::modes::llm
