@@ -89,7 +89,7 @@ class SingleNode(unittest.TestCase):
             for kind in item.get("get", {}).get("responses", {}).get("200", {}).get("content", {})
             if kind in ("text/event-stream", "application/x-ndjson") and not path.endswith("/export")
         }
-        self.assertEqual(endless, {"/events", "/audit/log/events"})
+        self.assertEqual(endless, {"/events", "/audit/log/events", "/console/events"})
 
     def test_responses_have_only_documented_fields(self):
         document = self.api.get("/openapi.json")

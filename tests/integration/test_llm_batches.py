@@ -145,6 +145,25 @@ class Owners(ObjectsTest):
         self.assertEqual(self.listed(f"{FILES}?after={ids[2]}"), ids[1::-1])
         self.assert_refused(self.send("GET", f"{FILES}?limit=0", key=self.owner), 400)
 
+    def test_the_results_of_a_batch_come_as_one_list_after_its_end(self):
+        batch = self.batch(lines(short(), short()))
+        path = f"{BATCHES}/{batch}/results"
+        self.assert_refused(self.send("GET", path, key=self.owner), 409, "batch_not_ended")
+        self.west.finish(batch)
+        self.assert_refused(self.send("GET", path, key=self.other), 404)
+        results = [
+            (one["custom_id"], one["status_code"], one["response"]["object"]) for one in self.get(path).json()["data"]
+        ]
+        self.assertEqual(results, [("r0", 200, "chat.completion"), ("r1", 200, "chat.completion")])
+
+    def test_input_tokens_are_counted_or_estimated_and_only_of_ones_own_conversation(self):
+        path, body = RESPONSES + "/input_tokens", {"model": "fast", "input": "Hi"}
+        body["previous_response_id"] = self.id_of(self.send("POST", RESPONSES, body, self.owner))
+        self.assert_refused(self.send("POST", path, body, self.other), 400, "previous_response_not_found")
+        self.assertEqual(self.send("POST", path, body, self.owner).json()["input_tokens"], 42)
+        estimate = self.send("POST", path, body | {"model": "sonnet"}, self.owner).json()
+        self.assertEqual((estimate["object"], estimate["input_tokens"] > 0), ("response.input_tokens", True))
+
     def test_a_batch_and_its_results_are_its_owners_alone_also_in_the_providers_own_lists(self):
         shared = self.west.add_file(b"", "user_data", "old")["id"]
         file_id = self.id_of(self.upload(lines(short())))

@@ -208,6 +208,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         elif posted and last == "count_tokens":
             model_checks.check_messages(self.seen.body, self.seen.headers, counting=True)
             self.send_json({"input_tokens": 42})
+        elif posted and last == "input_tokens":
+            self.send_json({"object": "response.input_tokens", "input_tokens": 42})
         elif posted and last == "embeddings":
             self.serve_embeddings(self.seen.body)
         elif self.dialect == "responses" and path.rpartition("/responses/")[2] == last:

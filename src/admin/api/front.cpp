@@ -174,6 +174,7 @@ runtime::Task<void> Front::serve_api(gateway::RequestContext& context, runtime::
   std::string path = "/v1" + request.target.path.substr(kApiPath.size());
   // Aurora's name. The OpenAPI document calls each endless response "events", and scripts that read all of
   // its other routes rely on that.
+  if (path == "/v1/console/stream") path = "/v1/console/events";
   if (path == "/v1/audit/log/stream") path = "/v1/audit/log/events";
   RouteTable::Match match = routes_.match(request.method, path);
   const std::string operation = match.route != nullptr ? match.route->path().substr(3) : "";

@@ -45,6 +45,7 @@ Result<void> attach(RouteTable& table, ControlPlane& plane) {
   serve_models(table, plane);
   serve_prices(table, plane);
   serve_logs(table, plane);
+  serve_console(table, plane);
   serve_switches(table, plane);
   return {};
 }

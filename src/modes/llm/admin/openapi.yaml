@@ -194,6 +194,39 @@ paths:
           description: OK
           content: {application/json: {schema: {$ref: "#/components/schemas/AuditEntry"}}}
         default: {$ref: "#/components/responses/Error"}
+  /audit/conversation:
+    get:
+      operationId: getAuditConversation
+      summary: The requests of one key that `previous_response_id` links to this one, oldest first. It needs logged bodies.
+      x-role: operator
+      parameters:
+        - {name: log_id, in: query, required: true, schema: {type: string}}
+        - {name: limit, in: query, description: "40 by default, at most 200.", schema: {type: integer}}
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /console/recent:
+    get:
+      operationId: getConsole
+      summary: The model requests of the audit log, with its filters and pages.
+      x-role: viewer
+      responses:
+        "200":
+          description: OK
+          content: {application/json: {schema: {type: object}}}
+        default: {$ref: "#/components/responses/Error"}
+  /console/events:
+    get:
+      operationId: streamConsole
+      summary: The new model requests as server-sent events, for 15 minutes. It is also served as /console/stream.
+      x-role: operator
+      responses:
+        "200":
+          description: OK
+          content: {text/event-stream: {schema: {type: string}}}
+        default: {$ref: "#/components/responses/Error"}
   /usage/summary:
     get:
       operationId: getUsageSummary

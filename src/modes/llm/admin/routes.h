@@ -28,6 +28,7 @@ void serve_budgets(RouteTable& table, Metering& metering);    // budgets, and th
 void serve_models(RouteTable& table, ControlPlane& plane);    // providers, models, guardrails
 void serve_prices(RouteTable& table, ControlPlane& plane);    // updates of the price catalog
 void serve_logs(RouteTable& table, ControlPlane& plane);      // the usage log, and one request in detail
+void serve_console(RouteTable& table, ControlPlane& plane);   // Aurora's views of the audit log
 void serve_switches(RouteTable& table, ControlPlane& plane);  // what is turned on
 bool allows_repricing(const ControlPlane& plane);             // on the control loop
 const admin::LogKind& audit_log();                            // changes and requests

@@ -25,7 +25,7 @@ enum class Cloud : uint8_t { none, bedrock, vertex };
 enum class Operation : uint8_t {
   generate,
   embed,         // the client's dialect is chat
-  count_tokens,  // the client's dialect is messages
+  count_tokens,  // the client's dialect is messages or responses
 };
 
 std::string_view to_string(Dialect dialect);

@@ -61,7 +61,8 @@ std::string model_segment(std::string_view model) {
 std::string provider_path(const Target& target, Operation operation, bool stream) {
   switch (target.dialect) {
     case Dialect::chat: return operation == Operation::embed ? "/embeddings" : "/chat/completions";
-    case Dialect::responses: return "/responses";
+    case Dialect::responses:
+      return operation == Operation::count_tokens ? "/responses/input_tokens" : "/responses";
     case Dialect::messages:
       return operation == Operation::count_tokens ? "/messages/count_tokens" : "/messages";
     case Dialect::gemini: break;
@@ -167,10 +168,7 @@ std::optional<ApiError> prepare_request(const Request& request, std::string_view
   const bool can_count =
       target.cloud != Cloud::bedrock && (!out.bridge.translates() || target.dialect == Dialect::gemini);
   if (request.operation == Operation::count_tokens && !can_count) {
-    JsonWriter(out.local_response)
-        .object()
-        .number("input_tokens", request.estimated_input_tokens)
-        .end_object();
+    out.local_response = token_count_response(request.dialect, request.estimated_input_tokens);
     return std::nullopt;
   }
   Translation translation{request, target, out};
@@ -182,6 +180,15 @@ std::optional<ApiError> prepare_request(const Request& request, std::string_view
   if (!translation.error) wrap_for_cloud(translation);
   if (!translation.error) pass_on_guardrails(body, translation);
   return std::move(translation.error);
+}
+
+std::string token_count_response(Dialect client, uint64_t tokens) {
+  std::string out;
+  JsonWriter json(out);
+  json.object();
+  if (client == Dialect::responses) json.escaped("object", "response.input_tokens");
+  json.number("input_tokens", tokens).end_object();
+  return out;
 }
 
 std::string without_betas(std::string_view header, const std::vector<std::string>& drop_fields) {

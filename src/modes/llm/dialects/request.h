@@ -136,6 +136,8 @@ std::optional<ApiError> prepare_request(const Request& request, std::string_view
 std::optional<ApiError> gemini_as_chat(std::string_view body, std::string_view model, bool stream,
                                        ProviderRequest& out);
 
+std::string token_count_response(Dialect client, uint64_t tokens);
+
 // The value of an anthropic-beta header without the betas that belong to these fields. It may be empty.
 std::string without_betas(std::string_view header, const std::vector<std::string>& drop_fields);
 

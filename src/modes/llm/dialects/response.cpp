@@ -19,9 +19,7 @@ Result<std::string> translate_response(const Bridge& bridge, Json response, Outc
   if (bridge.operation == Operation::count_tokens) {
     const std::optional<uint64_t> tokens = response["totalTokens"].count();
     if (!tokens) return bad_response("holds no count of tokens");
-    std::string out;
-    JsonWriter(out).object().number("input_tokens", *tokens).end_object();
-    return out;
+    return token_count_response(bridge.client, *tokens);
   }
   ReplyBuilder builder(bridge, false);
   builder.start(outcome.id, outcome.model);

@@ -95,7 +95,7 @@ std::optional<ApiError> read_deciding_field(std::string_view field, Json value, 
   if (field == "model") return read_name(field, value, out.model);
   // OpenRouter has an object of this name, which passes.
   if (field == "provider" && value.is_string()) return read_name(field, value, out.provider);
-  if (out.operation != Operation::generate) return std::nullopt;
+  if (out.operation != Operation::generate && field != "previous_response_id") return std::nullopt;
   return read_generation_field(field, value, out);
 }
 

@@ -29,6 +29,9 @@ using dialects::ApiError;
 using dialects::Dialect;
 using dialects::Operation;
 
+// Below /p/ it is passed on as it is.
+constexpr std::string_view kInputTokensPath = "/responses/input_tokens";
+
 struct InferenceRoute {
   std::string_view path;  // below the version
   Dialect dialect;
@@ -84,7 +87,7 @@ std::string_view without_version(std::string_view rest, const Provider& provider
 
 Dialect dialect_of(const Address& address, const http::Headers& headers) {
   if (const InferenceRoute* route = find_inference_route(address.rest)) return route->dialect;
-  if (address.rest == kCompactionPath) return Dialect::responses;
+  if (address.rest == kCompactionPath || address.rest == kInputTokensPath) return Dialect::responses;
   if (!address.is_passthrough && is_gemini_route(address.rest)) return Dialect::gemini;
   if (const auto cloud = dialects::find_cloud_route(address.rest); cloud && !address.is_passthrough)
     return cloud->dialect();
@@ -180,6 +183,9 @@ runtime::Task<void> route(Visit& visit, const Address& address) {
   if (!visit.services.config.serves_messages && gateway::path_under(rest, "/messages", gateway::Case::counts))
     return refuse_route(visit, "The Messages API is turned off at this gateway.");
   if (is_gemini_route(rest)) return serve_gemini(visit, rest);
+  if (rest == kInputTokensPath)
+    return request.method == "POST" ? serve_inference(visit, Operation::count_tokens, "")
+                                    : refuse_method(visit, "POST");
   if (rest == kCompactionPath)
     return request.method == "POST" ? serve_compaction(visit) : refuse_method(visit, "POST");
   if (const InferenceRoute* found = find_inference_route(rest))

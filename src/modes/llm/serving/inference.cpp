@@ -178,7 +178,8 @@ class Inference {
   std::string_view body() const { return continued_.empty() ? visit_.body : continued_; }
   Json indexed() const { return history_ ? history_->indexed() : whole_.root(); }  // of body()
   bool is_stored() const {
-    return visit_.dialect == Dialect::responses && !compacts_ && (request_.store || request_.background);
+    return visit_.dialect == Dialect::responses && operation_ == Operation::generate && !compacts_ &&
+           (request_.store || request_.background);
   }
   bool guards_output() const { return operation_ == Operation::generate && guard_->has_output(); }
   bool needs_whole_response() const { return guards_output() && guard_->stream_window() == 0; }

@@ -8,6 +8,7 @@
 #include "modes/llm/serving/endpoints.h"
 #include "modes/llm/serving/objects/batch_bill.h"
 #include "modes/llm/serving/objects/batch_check.h"
+#include "modes/llm/serving/objects/batch_results.h"
 #include "modes/llm/serving/objects/routes.h"
 
 namespace kith::modes::llm {
@@ -48,9 +49,10 @@ class Batches {
     const std::string results = call_.path_of_batches() + "/" + std::string(route.id) + "/results";
     auto working = !route.id.empty() ? act(route) : method == "POST" ? start() : list();
     ObjectCall::Refusal refusal = co_await std::move(working);
-    auto responding = !refusal && call_.has_succeeded() && route.action == "results"
-                          ? serve_download(visit_, *call_.provider, results)
-                          : call_.respond(std::move(refusal));
+    const bool has_results = !refusal && call_.has_succeeded() && route.action == "results";
+    if (has_results && !call_.is_anthropic) refusal = co_await list_batch_results(call_);
+    auto responding = has_results && call_.is_anthropic ? serve_download(visit_, *call_.provider, results)
+                                                        : call_.respond(std::move(refusal));
     co_await std::move(responding);
   }
 

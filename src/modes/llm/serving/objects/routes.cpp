@@ -16,7 +16,7 @@ std::string_view methods_of(const ObjectRoute& route) {
   if (route.id.empty()) return "GET, POST";
   if (route.action.empty()) return route.is_batch && !route.is_anthropic ? "GET" : "GET, DELETE";
   if (route.is_batch && route.action == "cancel") return "POST";
-  const std::string_view download = route.is_anthropic ? "results" : route.is_batch ? "" : "content";
+  const std::string_view download = route.is_batch ? "results" : "content";
   return route.action == download ? "GET" : "";
 }
 
