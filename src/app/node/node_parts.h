@@ -51,6 +51,7 @@ class Node final : public gateway::HealthSource {
 
   Result<void> build();
   int run();
+  MonoTime drain_deadline() const override { return drain_deadline_; }
   // After run(): for the program that is to take our place; nullopt: none is.
   std::optional<platform::Handover> left() {
     if (aim_ != Aim::restart) return std::nullopt;
@@ -195,6 +196,7 @@ class Node final : public gateway::HealthSource {
   runtime::Scope control_scope_;
   runtime::Scope reload_scope_;  // what goes on beside serving, and ends before this node drains
   std::atomic<bool> serving_{false};
+  std::atomic<MonoTime> drain_deadline_{kNever};
   std::atomic<Aim> aim_{Aim::serve};  // changed by end() alone, on the control loop
   platform::Handover left_;           // for a restart
   int exit_status_ = 0;

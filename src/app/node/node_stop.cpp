@@ -93,6 +93,7 @@ runtime::Task<void> Node::shut_down() {
   if (aim_ == Aim::restart) co_await wait_for_a_good_moment(loop.now() + http.drain_timeout);
   if (aim_ == Aim::restart) left_.sockets = runtime_.keep_listening();
   MonoTime deadline = loop.now() + http.drain_timeout;
+  drain_deadline_ = deadline;
   runtime::Timer cut = loop.call_at(deadline, [this] {
     for (auto& cluster : clusters_.all) cluster->hub().reset_all();
   });

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "base/text_search.h"
+#include "gateway/health.h"
 #include "gateway/login_notes.h"
 #include "gateway/policy/access.h"
 #include "gateway/router.h"
@@ -206,6 +207,18 @@ runtime::Task<void> route(Visit& visit, const Address& address) {
   return refuse_route(visit, way_around(rest, visit.services.config.base_path));
 }
 
+// A client retries after an error event, and may take a broken connection for the end of the answer.
+runtime::Task<void> announce_last_moment(Services& services) {
+  constexpr Duration kLead = 300ms, kTick = 500ms;
+  while (services.loop.now() < services.health.drain_deadline() - kLead) {
+    const MonoTime next = std::min(services.loop.now() + kTick, services.health.drain_deadline() - kLead);
+    auto sleeping = runtime::sleep_until(services.loop, next, services.scope.stop_token());
+    const bool has_slept = co_await std::move(sleeping);
+    if (!has_slept) co_return;
+  }
+  services.last_moment.request_stop();
+}
+
 class Front final : public gateway::Mode {
  public:
   Front(NodeServices& node, const gateway::ModeServices& services)
@@ -216,6 +229,7 @@ class Front final : public gateway::Mode {
     if (std::exchange(has_started_, true)) return;
     services_.scope.spawn(keep_up(services_));
     services_.scope.spawn(keep_prices_fresh(services_));
+    services_.scope.spawn(announce_last_moment(services_));
     watch_budgets(services_);
   }
   bool accepts_bearer_tokens() const override { return true; }

@@ -56,6 +56,7 @@ struct Services {
   StoredResponses responses;
   ledger::Ledger ledger;
   CallWebhook call_webhook;
+  std::stop_source last_moment;  // asked to stop just before the end of a drain breaks the connections
 
  private:
   std::mt19937_64 random_;

@@ -32,8 +32,10 @@ std::string_view error_type_of(const ApiError& error) {
 constexpr Duration kLongestDrain = 1h;  // the longest answer of a slow model
 constexpr Duration kDrainWhileStopping = 10s, kLookForStop = 1s;
 
-ApiError cut_off_error(const ledger::Ticket& ticket) {
-  if (const ApiError* reason = ticket.cut_off_reason()) return *reason;
+ApiError cut_off_error(const Visit& visit) {
+  if (const ApiError* reason = visit.ticket.cut_off_reason()) return *reason;
+  if (visit.services.last_moment.stop_requested())
+    return {503, "This node is stopping. Send the request again.", "node_stopping", ""};
   return {503, "a strict limit applies to this call, and its node has lost the majority of the cluster",
           "limits_unavailable", ""};
 }
@@ -220,7 +222,7 @@ void Visit::use_model(const Provider& provider, std::string_view model) {
 }
 
 runtime::Task<void> Visit::refuse(ApiError error) {
-  if (error.status == kClientClosedRequest && hangup.is_client_waiting()) error = cut_off_error(ticket);
+  if (error.status == kClientClosedRequest && hangup.is_client_waiting()) error = cut_off_error(*this);
   if (error.status == kClientClosedRequest) {
     abandon();
     co_return;
@@ -245,7 +247,7 @@ runtime::Task<void> Visit::refuse(ApiError error) {
 
 void Visit::abandon() {
   if (hangup.is_client_waiting()) {
-    const ApiError error = cut_off_error(ticket);
+    const ApiError error = cut_off_error(*this);
     context.reason = error_type_of(error);
     settle(error.status, context.reason, error.message);
   } else {
