@@ -5,9 +5,11 @@ import re
 
 from release import json_keys
 
-# Responses that are no JSON, a redirect or a stream, the document that is read for the routes, and
-# the versions of a configuration, which a node that runs its own file does not have.
-OTHER_ROUTES = re.compile(r"\{|/export$|/events$|^/configuration|^/(auth/login|explain|metrics|openapi.json)$")
+# Routes that need a parameter, responses that are no JSON, a redirect or a stream, the document that is read for
+# the routes, and the versions of a configuration, which a node that runs its own file does not have.
+OTHER_ROUTES = re.compile(
+    r"\{|/export$|/events$|^/configuration|^/(audit/conversation|auth/login|explain|metrics|openapi.json)$"
+)
 COMMAND_LINES = [
     "status -o json",
     "explain http://localhost:8080/echo/portal --user alice -o json",

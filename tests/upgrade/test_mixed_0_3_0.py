@@ -215,6 +215,8 @@ class LimitsBesideRelease030(unittest.TestCase):
                 ("/personal-budgets/people%3Adave", {"amount": 9}),
                 ("/budgets/ruled/name:users/daily", {"amount": 1, "per_end_user": True}),
                 ("/budgets/ruled/daily", {"amount": 1, "fallback_model": "cheap"}),
+                ("/aliases/capped", {"target_model": "cheap", "max_tokens": 99}),
+                ("/providers/own", {"type": "vllm", "base_url": "http://127.0.0.1:9/v1", "own_keys": "required"}),
             ]
             row = {"kind": "budget", "id": "/ruled/name:dear/daily", "state": "live", "body": {"amount": 1}}
             row |= {"generation": 0, "updated_ms": 1, "counter": 0, "created_ms": 1}

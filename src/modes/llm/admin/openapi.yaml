@@ -1036,6 +1036,21 @@ components:
         name: {type: string, readOnly: true}
         target_model: {type: string, minLength: 1, maxLength: 512}
         target_provider: {type: string, maxLength: 128, default: ""}
+        other_models:
+          type: array
+          maxItems: 63
+          items: {type: string, minLength: 1, maxLength: 512}
+          description: They share the calls with `target_model`.
+        strategy: {type: string, enum: [round_robin, least_loaded, weighted, random, adaptive]}
+        weights: {type: object, additionalProperties: {type: number, minimum: 0}, description: By model.}
+        effort: {type: string, enum: [none, minimal, low, medium, high, xhigh, max]}
+        thinking_tokens: {type: integer, minimum: 1024, maximum: 1000000, description: In place of `effort`.}
+        temperature: {type: number, minimum: 0, maximum: 2}
+        top_p: {type: number, minimum: 0, maximum: 1}
+        force: {type: boolean, description: Lets these four replace what the client asks for.}
+        max_tokens: {type: integer, minimum: 1, maximum: 100000000, description: The most output tokens of a call.}
+        guardrails: {type: array, maxItems: 64, items: {type: string, minLength: 1, maxLength: 512}}
+        tags: {type: array, maxItems: 16, items: {type: string, minLength: 1, maxLength: 128}}
         description: {type: string, default: ""}
         enabled: {type: boolean, default: true}
         resolved_model: {type: string, readOnly: true}
@@ -1267,6 +1282,9 @@ components:
         base_url: {type: string, format: uri, description: "Required for azure, oracle and jina."}
         api_version: {type: string, maxLength: 64}
         region: {type: string, maxLength: 128, description: Required for bedrock.}
+        profile: {type: string, maxLength: 256, description: For bedrock. A profile of the nodes' shared files.}
+        role_arn: {type: string, maxLength: 2048, description: For bedrock. A role to assume.}
+        external_id: {type: string, maxLength: 1224, description: For `role_arn`.}
         project: {type: string, maxLength: 128, description: Required for vertex.}
         location: {type: string, maxLength: 128, description: Required for vertex.}
         auth: {type: string, enum: [entra], description: For azure. `tenant_id` and `client_id` each imply it.}
@@ -1281,6 +1299,7 @@ components:
           maxItems: 4
           items: {type: string, enum: [chat, responses, messages, gemini]}
         drop_fields: {$ref: "#/components/schemas/Names"}
+        own_keys: {type: string, enum: ["off", allowed, required], description: Whether callers bring keys of their own.}
         drain_timeout:
           type: string
           format: go-duration

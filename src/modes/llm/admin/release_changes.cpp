@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "modes/llm/admin/routing_rows.h"
 #include "modes/llm/rows/kinds.h"
 
 namespace kith::modes::llm {
@@ -81,6 +82,10 @@ std::span<const admin::RowChange> rows_added_by_releases() {
                 "shows every caller's files and batches below /p/"},
       RowChange{kSettingsKind, settings_have_time_zone, Compatibility::v0_4,
                 "ignores the budgets' time zone, and counts anew"},
+      RowChange{kAliasKind, has_routing_fields_of_0_4, Compatibility::v0_4,
+                "ignores the settings, guardrails and other models of aliases"},
+      RowChange{kProviderKind, has_routing_fields_of_0_4, Compatibility::v0_4,
+                "ignores the role, the profile and own_keys of providers"},
       RowChange{kBudgetKind, budget_has_name, Compatibility::v0_4,
                 "does not enforce the budgets that have a name"},
       RowChange{kBudgetKind, budget_has_fallback_model, Compatibility::v0_4,

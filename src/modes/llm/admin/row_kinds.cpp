@@ -12,9 +12,11 @@
 #include "modes/llm/admin/budget_rows.h"
 #include "modes/llm/admin/guardrail_rows.h"
 #include "modes/llm/admin/routes.h"
+#include "modes/llm/admin/routing_rows.h"
 #include "modes/llm/admin/row_views.h"
 #include "modes/llm/admin/row_warnings.h"
 #include "modes/llm/admin/teams.h"
+#include "modes/llm/routing/alias.h"
 #include "modes/llm/routing/cloud_settings.h"
 #include "modes/llm/routing/guardrail.h"
 #include "modes/llm/routing/provider.h"
@@ -61,6 +63,12 @@ Result<std::string> selector_id(std::string_view id) {
 FieldCheck prepare_alias(Draft& draft) {
   if (!draft.former && draft.rows.find(kComboKind, draft.id))
     return FieldError{"name", "a combo has this name", 409};
+  const AliasConfig alias = alias_of_row(draft.fields);
+  if (const auto mistake = find_alias_mistake(alias))
+    return FieldError{mistake->key == "models" ? "other_models" : mistake->key, mistake->message};
+  for (const std::string& name : alias.guardrails)
+    if (!draft.rows.find(kGuardrailKind, name))
+      return FieldError{"guardrails", "there is no guardrail " + printable(name)};
   return std::nullopt;
 }
 
@@ -202,6 +210,9 @@ FieldCheck check_workflow_removal(const state::Rows& /*rows*/, const rows::Row& 
 }
 
 FieldCheck check_guardrail_removal(const state::Rows& rows, const rows::Row& row) {
+  for (const rows::RowPtr& alias : rows.list(kAliasKind))
+    if (std::ranges::count(find_strings(state::fields_of(*alias), "guardrails"), row.id) > 0)
+      return FieldError{"name", "the alias " + alias->id + " refers to this guardrail", 409};
   for (const rows::RowPtr& workflow : active_workflows(rows)) {
     const json::object payload = object_at(state::fields_of(*workflow), "workflow_payload");
     for (const json::value& step : array_at(payload, "guardrails"))
@@ -256,7 +267,8 @@ std::span<const admin::RowKind> row_kinds() {
        .canonical_id = any_id,
        .id_field = "name",
        .prepare = prepare_alias,
-       .describe = describe_alias},
+       .describe = describe_alias,
+       .check_members = check_members_for_routing},
       {.kind = kComboKind,
        .name = "combo",
        .path = "combos",
@@ -328,7 +340,8 @@ std::span<const admin::RowKind> row_kinds() {
        .sealed_field = kApiKeyField,
        .adapt = adapt_provider,
        .prepare = prepare_provider,
-       .describe = describe_credential},
+       .describe = describe_credential,
+       .check_members = check_members_for_routing},
       {.kind = kPoolKind,
        .name = "pool",
        .path = "pools",
