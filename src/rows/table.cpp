@@ -27,6 +27,7 @@ bool Table::merge(RowPtr row, uint64_t fingerprint) {
   };
   Shard& shard = shards_[leaf_of(position) / kShardLeaves];
   const std::lock_guard lock(shard.mutex);
+  if (shard.forgotten.contains(fingerprint)) return false;
   Leaf& leaf = shard.kinds[row->kind][leaf_of(position) % kShardLeaves];
   auto slot = slot_for(leaf.slots, position, row->id);
   if (slot != leaf.slots.end() && slot->position == position && slot->row->id == row->id) {
@@ -42,6 +43,25 @@ bool Table::merge(RowPtr row, uint64_t fingerprint) {
   slot->row = std::move(row);
   ++sums.revision;
   return true;
+}
+
+void Table::forget(const Row& row, RowPtr substitute) {
+  const uint64_t position = position_of(row.id), fingerprint = fingerprint_of(row);
+  const uint64_t next = substitute ? fingerprint_of(*substitute) : 0;
+  Totals& sums = totals_.at(static_cast<size_t>(row.kind));
+  Shard& shard = shards_[leaf_of(position) / kShardLeaves];
+  const std::lock_guard lock(shard.mutex);
+  Leaf& leaf = shard.kinds[row.kind][leaf_of(position) % kShardLeaves];
+  const auto slot = slot_for(leaf.slots, position, row.id);
+  if (slot == leaf.slots.end() || slot->fingerprint != fingerprint) return;
+  shard.forgotten.insert(fingerprint);
+  if (substitute) ++(substitute->state == State::deleted ? sums.tombstones : sums.count);
+  --(row.state == State::deleted ? sums.tombstones : sums.count);
+  leaf.sum += next - fingerprint;
+  sums.sum += next - fingerprint;
+  *slot = Slot{position, next, std::move(substitute)};
+  if (!slot->row) leaf.slots.erase(slot);
+  ++sums.revision;
 }
 
 Table::Slot Table::find(Kind kind, std::string_view id) const {
@@ -78,7 +98,7 @@ std::vector<RowPtr> Table::all(Kind kind) const {
 Digests Table::digests() const {
   Digests digests;
   for (size_t kind = 1; kind < kKindCount; ++kind)
-    if (totals_[kind].revision > 0) digests[static_cast<Kind>(kind)] = totals_[kind].sum;
+    if (totals_[kind].sum != 0) digests[static_cast<Kind>(kind)] = totals_[kind].sum;
   return digests;
 }
 

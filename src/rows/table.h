@@ -8,6 +8,7 @@
 #include <atomic>
 #include <map>
 #include <mutex>
+#include <set>
 #include <vector>
 
 #include "rows/row.h"
@@ -31,6 +32,9 @@ class Table {
   // Keeps the row if it wins over the version that is here; false otherwise. The row must be valid.
   bool merge(RowPtr row);
   bool merge(RowPtr row, uint64_t fingerprint);
+  // Removes this version without a tombstone, and refuses it from now on. A substitute, which is another
+  // version of the row, takes its place in one step. Nothing happens if the table has another version.
+  void forget(const Row& row, RowPtr substitute = nullptr);
 
   // Tombstones too. Slot::row is null when there is no such row.
   Slot find(Kind kind, std::string_view id) const;
@@ -53,6 +57,7 @@ class Table {
   struct Shard {
     mutable std::mutex mutex;
     std::map<Kind, std::array<Leaf, kShardLeaves>> kinds;
+    std::set<uint64_t> forgotten;  // fingerprints
   };
   struct Totals {
     std::atomic<uint64_t> sum{0}, revision{0};

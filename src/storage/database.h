@@ -60,6 +60,9 @@ class Database {
                               WallTime now);
   DiskReserve& reserve() { return reserve_; }
   UnsavedFlags& unsaved_flags() { return unsaved_flags_; }  // those that open() finds are a loss
+  // Deletes exactly these versions and writes the substitutes, in one synced transaction.
+  Result<void> forget(std::span<const rows::RowPtr> rows, std::span<const rows::RowPtr> substitutes,
+                      WallTime now);
   // Syncs all writes and moves them from the write-ahead log into the file, so that damage to the log takes
   // nothing, and a copy that replaces the file is recognized. False: a reader is in the way. Fails with io.
   Result<bool> checkpoint(WallTime now);

@@ -26,7 +26,11 @@ std::string Replicator::Peer::node_id() const {
 
 Replicator::Replicator(RowStore& store, cluster::Cluster& cluster, Duration heartbeat,
                        std::function<json::object()> info, Log log, cluster::Service service)
-    : Replicator(store.table(), Guard(), cluster, heartbeat, std::move(info), service) {
+    : Replicator(store, Guard(), cluster, heartbeat, std::move(info), std::move(log), service) {}
+
+Replicator::Replicator(RowStore& store, Guard guard, cluster::Cluster& cluster, Duration heartbeat,
+                       std::function<json::object()> info, Log log, cluster::Service service)
+    : Replicator(store.table(), std::move(guard), cluster, heartbeat, std::move(info), service) {
   store_ = &store;
   log_ = std::move(log);
 }
@@ -335,7 +339,7 @@ runtime::Task<Result<Bytes>> Replicator::take_push(NodeId from, rows::Push pushe
   std::vector<rows::RowPtr> held;
   for (const auto& [kind, id] : names)
     if (rows::RowPtr row = table_.find(kind, id).row) held.push_back(std::move(row));
-  runtime::Task<Result<void>> saving = store_->save(std::move(held));
+  runtime::Task<Result<void>> saving = guard_.save_pushed ? guard_.save_pushed(held) : store_->save(held);
   KITH_CO_TRY_VOID(co_await std::move(saving));
   KITH_CO_TRY_VOID(fetched);
   co_return Bytes();

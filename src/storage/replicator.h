@@ -37,19 +37,24 @@ class Replicator {
     // A member that is stopping refuses every service in the same words, but does not live to do it twice.
     bool is_outdated() const { return refusals >= 2; }
   };
-  // The rules of a small table of secrets, which its owner saves.
+  // The rules of a table that its owner saves, such as a small one of secrets.
   struct Guard {
     std::function<bool(const Peer&, rows::Kind)> shares = [](const Peer&, rows::Kind) { return true; };
     std::function<bool(const Peer&)> has_saved = [](const Peer&) { return true; };  // by its info
     std::function<bool()> may_hand_out = [] { return true; };
+    // In the place of the store, before a push is confirmed.
+    std::function<runtime::Task<Result<void>>(std::vector<rows::RowPtr>)> save_pushed = nullptr;
   };
 
   // info: what this node tells of itself in each summary. The store and the cluster outlive this. Each
   // store of a node has its own service.
   Replicator(RowStore& store, cluster::Cluster& cluster, Duration heartbeat,
              std::function<json::object()> info, Log log, cluster::Service service = cluster::Service::rows);
-  // Such a table is only pulled, never pushed. It is compared again within milliseconds, and with all members
-  // at once, so that no member can keep it from the others. Its owner calls tend() in place of start().
+  Replicator(RowStore& store, Guard guard, cluster::Cluster& cluster, Duration heartbeat,
+             std::function<json::object()> info, Log log, cluster::Service service);
+  // A table without a store is only pulled, never pushed. It is compared again within milliseconds, and with
+  // all members at once, so that no member can keep it from the others. Its owner calls tend() in place of
+  // start().
   Replicator(rows::Table& table, Guard guard, cluster::Cluster& cluster, Duration heartbeat,
              std::function<json::object()> info, cluster::Service service);
 

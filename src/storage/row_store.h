@@ -74,6 +74,8 @@ class RowStore final : public state::Rows {
   void audit_later(AuditEntry entry);  // of a change that has happened, and that write() has failed for
   // Of rows that were merged into the table: saves them soon.
   void note_merged(const std::vector<rows::RowPtr>& merged);
+  // As rows::Table::forget, and on the disk. Each substitute has the kind and the id of one of the rows.
+  runtime::Task<Result<void>> forget(std::vector<rows::RowPtr> rows, std::vector<rows::RowPtr> substitutes);
   // Saves rows of the table now, ahead of what note_merged has queued.
   runtime::Task<Result<void>> save(std::vector<rows::RowPtr> rows);
   runtime::Task<Result<void>> flush();  // saves all of that queue now
