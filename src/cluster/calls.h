@@ -43,6 +43,9 @@ enum class Service : uint8_t {
   users = 18,          // asked: src/users/user_store.h
   user_reports = 19,   // asked: src/users/user_control.h
   personal_data = 44,  // asked: src/users/erasure/erasure.h
+  user_purge = 41,     // asked: src/users/purge.h
+  find_session = 42,   // asked: forward/finder.h
+  find_row = 43,       // likewise
   configuration = 20,  // told: src/app/status/config_digests.h
   compatibility = 31,  // told: src/app/upgrade/member_levels.h
 };

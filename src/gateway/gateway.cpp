@@ -20,12 +20,14 @@
 #include "gateway/login_notes.h"
 #include "gateway/logout/logout.h"
 #include "gateway/mode.h"
+#include "gateway/other_regions.h"
 #include "gateway/password_pages.h"
 #include "gateway/policy/access.h"
 #include "gateway/policy/factor_demand.h"
 #include "gateway/policy/rate_limits.h"
 #include "gateway/provisioning.h"
 #include "gateway/recheck/user_checks.h"
+#include "gateway/relay/upstream.h"
 #include "gateway/request_metrics.h"
 #include "gateway/request_span.h"
 #include "gateway/session/affinity.h"
@@ -36,7 +38,6 @@
 #include "gateway/tokens/refresh_phase.h"
 #include "gateway/tokens/token_watch.h"
 #include "gateway/upstream/headers.h"
-#include "gateway/relay/upstream.h"
 #include "gateway/upstream/webdav.h"
 #include "http/http1/codec.h"
 #include "state/login_keys.h"
@@ -127,6 +128,7 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
   session_phase_ =
       std::make_unique<SessionPhase>(routes_->config.http.routing, services_.ports, *sessions_,
                                      services_.forwarder, services_.forwards_beyond_store, counters_, log_);
+  session_phase_->consult(services_.stores.service<OtherRegions>());
   if (routes_->receives_signals) signals_ = std::make_unique<Signals>(services_, *routes_);
   login_ = std::make_unique<LoginFlow>(*routes_, services_.ports, scope_, *sessions_, services_.connectors,
                                        state::login_keys(services_.stores, keys), counters_, log_);

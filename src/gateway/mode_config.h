@@ -106,6 +106,9 @@ class ModeConfig {
   virtual bool needs_policies() const { return true; }
   // False: somebody else sends the request to the application, with the path as the client spelt it.
   virtual bool relays() const { return true; }
+  // For what `kith validate` says of their reach: users connect accounts at the app, or make keys for it.
+  virtual bool has_user_accounts() const { return false; }
+  virtual bool has_personal_keys() const { return false; }
   // False: its hooks run without an HTTP request.
   virtual bool speaks_http() const { return true; }
   // Of a top-level block that verifies bearer tokens itself: for how long after its issue one is accepted. A

@@ -158,6 +158,8 @@ class RoutingThroughAnotherCluster(SeveralClusters):
         mine = self.login(cluster, cluster.x)  # its own people are served at home
         self.assertNotIn("x-kith-forwarded-by", seen_headers(self.assert_known(mine, cluster.x)))
         cluster.a.kill()
+        self.assertEqual(seen_headers(self.assert_known(person, cluster.x)).get("x-kith-node"), "b")
+        cluster.b.kill()
         self.assert_unknown(person, cluster.x)  # nobody it can ask has it: one logs in again
 
     def test_node_keys_that_differ_are_warned_of_and_sessions_are_pulled_instead(self):

@@ -1,7 +1,7 @@
 #include "gateway/session/session_phase.h"
 
 #include "gateway/answers.h"
-#include "gateway/own_headers.h"
+#include "gateway/other_regions.h"
 
 namespace kith::gateway {
 
@@ -42,9 +42,8 @@ runtime::Task<SessionPhase::Outcome> SessionPhase::behind(RequestContext& contex
   state::CatchUp found = co_await catch_up(context, routing_.wait, pull_first);
   const bool is_lost = found.kind == state::CatchUp::Kind::lost;
   if (may_forward && (found.kind == state::CatchUp::Kind::elsewhere || (is_lost && beyond_store_))) {
-    // A session of another cluster: the node of its last write has it, if it is one that we can ask.
-    const NodeId to = is_lost ? sessions_.position(context.session).origin.node : found.node;
-    auto sent = co_await forward(context, to);
+    auto forwarding = is_lost ? forward_beyond_store(context) : forward(context, found.node);
+    auto sent = co_await std::move(forwarding);
     if (sent) co_return Outcome::answered;
     counters_.forward_failures.add();
     log_.warn("forwarding failed", {{"request_id", context.request_id},
@@ -75,22 +74,25 @@ runtime::Task<state::CatchUp> SessionPhase::catch_up(RequestContext& context, Du
 }
 
 runtime::Task<Result<void>> SessionPhase::forward(RequestContext& context, NodeId to) {
-  context.forwarded_to = forwarder_->node_name(to);
-  if (context.forwarded_to.empty()) context.forwarded_to = to.hex().substr(0, 12);
-  http::RequestHead head = context.request();
-  head.headers.remove_folded(kRequestIdHeader.text);
-  head.headers.add_named(kRequestIdHeader, context.request_id);
-  context.trace.replace_in(head.headers);
-  context.exchange.replace_request(std::move(head));
-  context.exchange.let_another_answer(true);
-  MonoTime accept_deadline = ports_.loop.now() + routing_.timeout;
-  auto sent = co_await forwarder_->forward(ports_.loop, context.exchange, to, accept_deadline);
-  if (sent) {
-    counters_.requests_forwarded_out.add();
-    context.decision = "forward";
-  } else {
-    context.exchange.let_another_answer(false);
+  auto sent = co_await forward_request(context, ports_.loop, *forwarder_, to, routing_.timeout);
+  if (sent) counters_.requests_forwarded_out.add();
+  co_return sent;
+}
+
+// A session of another cluster is at the node of its last write, and at that node's neighbors.
+runtime::Task<Result<void>> SessionPhase::forward_beyond_store(RequestContext& context) {
+  const NodeId writer = sessions_.position(context.session).origin.node;
+  if (regions_ == nullptr || !regions_->sessions) co_return co_await forward(context, writer);
+  cluster::Finder& finder = *regions_->sessions;
+  const KnownSession& known = *context.session.known;
+  const std::string question = SessionQuestion{known.key(), known.cookie().position}.encode();
+  if (!finder.remembered(question, ports_.loop.now())) {
+    auto sent = co_await forward(context, writer);
+    if (sent || is_out_of_hand(context, sent.error())) co_return sent;
   }
+  auto forwarding = forward_to_holder(context, ports_.loop, finder, question, routing_.timeout);
+  auto sent = co_await std::move(forwarding);
+  if (sent) counters_.requests_forwarded_out.add();
   co_return sent;
 }
 

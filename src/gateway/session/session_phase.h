@@ -11,6 +11,8 @@
 
 namespace kith::gateway {
 
+struct OtherRegions;
+
 enum class Step : uint8_t { answered, next };
 
 class SessionPhase {
@@ -25,6 +27,8 @@ class SessionPhase {
         counters_(counters),
         log_(std::move(log)) {}
 
+  // Who finds a session whose last writer is gone. It outlives this, or is null.
+  void consult(OtherRegions* regions) { regions_ = regions; }
   // Fills in context.session. False when this node is behind the cookie: then come_level is to follow.
   bool recognise(RequestContext& context);
   // Fills it in after all, or answers (forwarded; 503 when the state is lost and onLost is fail).
@@ -41,6 +45,7 @@ class SessionPhase {
   };
   runtime::Task<Outcome> behind(RequestContext& context);
   runtime::Task<state::CatchUp> catch_up(RequestContext& context, Duration wait, bool pull);
+  runtime::Task<Result<void>> forward_beyond_store(RequestContext& context);
   runtime::Task<Outcome> lost(RequestContext& context);
   runtime::Task<void> refuse(RequestContext& context, std::string_view reason);  // a literal
 
@@ -49,6 +54,7 @@ class SessionPhase {
   SessionManager& sessions_;
   cluster::Forwarder* forwarder_;
   const bool beyond_store_;
+  OtherRegions* regions_ = nullptr;
   Counters& counters_;
   Log log_;
 };

@@ -143,6 +143,7 @@ struct LlmConfig final : gateway::ModeConfig {
       false;  // within a conversation, for chat models that are not known to refuse them
   Compatibility compatibility = Compatibility::v0_3;
 
+  bool has_personal_keys() const override { return enabled && self_service.enabled; }
   std::string_view type() const override { return kType; }
   void take_defaults(Compatibility level) override;
   bool needs_policies() const override { return false; }

@@ -36,7 +36,7 @@ struct Pair {
             break;
           case ForwardType::end: target->on_end(); break;
           case ForwardType::credit: target->on_credit(Reader(*box).varint()); break;
-          case ForwardType::reset: target->on_reset(Error(Code::closed, to_string(*box))); break;
+          case ForwardType::reset: target->on_reset(Error(Code::closed, kith::to_string(*box))); break;
           default: break;
         }
       });

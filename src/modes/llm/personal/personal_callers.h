@@ -35,6 +35,9 @@ class PersonalCallers {
   // Null when the request has no such key or token, or it has expired, or its holder is disabled. Fails with
   // unauthenticated, denied or unavailable, in words for the caller.
   runtime::Task<Found> authenticate(const gateway::RequestContext& context);
+  // roaming.cpp: hands a request with another region's key to that region. True: it has been answered.
+  // Fails with unavailable, in words for the caller.
+  runtime::Task<Result<bool>> forward(gateway::RequestContext& context) const;
   HolderWatch watch(gateway::RequestContext& context, const Caller& caller,
                     std::function<void()> hang_up) const {
     return {service_, node_, context, caller, std::move(hang_up)};

@@ -256,6 +256,11 @@ class Front final : public gateway::Mode {
       caller = services_.personal_callers.under_own_budget(context, *caller);
     if (caller && !*caller && services_.config.self_service.enabled) {
       caller = co_await services_.personal_callers.authenticate(context);
+      if (caller && !*caller) {
+        const Result<bool> forwarded = co_await services_.personal_callers.forward(context);
+        if (forwarded.value_or(false)) co_return;
+        if (!forwarded) caller = forwarded.error();
+      }
       if (!caller) {
         context.reason = "key's holder refused";
         ApiError refusal = personal_key_refusal(caller.error());
