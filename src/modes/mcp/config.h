@@ -157,6 +157,7 @@ struct ServerSettings {
 struct ServerConfig : gateway::ModeConfig {
   ServerSettings settings;
 
+  bool has_user_accounts() const override { return settings.outbound.is_per_user(); }
   void check(const gateway::Checks& checks, const std::string& path,
              const gateway::AppConfig& app) const override;
   bool needs_policies() const override { return false; }

@@ -39,9 +39,9 @@ bool is_principal_of(const Principal& principal, const Strings& connectors, cons
 
 class McpFactory final : public gateway::ModeFactory {
  public:
-  McpFactory(std::shared_ptr<const Provider> provider, state::SessionStore& records, const McpFactory* former)
+  McpFactory(std::shared_ptr<const Provider> provider, const state::Stores& stores, const McpFactory* former)
       : provider_(std::move(provider)),
-        records_(records),
+        stores_(stores),
         state_(former != nullptr ? former->state_ : std::make_shared<NodeState>()) {}
 
   const Provider& provider() const { return *provider_; }
@@ -71,7 +71,7 @@ class McpFactory final : public gateway::ModeFactory {
 
   Task<Result<void>> add_holdings(runtime::Loop& loop, const Strings& connectors, const std::string& subject,
                                   json::object& holdings) override {
-    AccountStore store(records_, loop);
+    AccountStore store(stores_, loop);
     json::array accounts;
     for (const std::string& connector : connectors) {
       const AccountOwner owner{connector, subject};
@@ -97,7 +97,7 @@ class McpFactory final : public gateway::ModeFactory {
   bool keeps_accounts() const override { return true; }
   Task<Result<void>> end_accounts(runtime::Loop& loop, std::string connector, std::string subject,
                                   std::string app) override {
-    AccountStore store(records_, loop);
+    AccountStore store(stores_, loop);
     const AccountOwner owner{std::move(connector), std::move(subject)};
     for (const App& each : provider_->apps) {
       if (app.empty()) KITH_CO_TRY_VOID(co_await store.end(owner, each));
@@ -111,7 +111,7 @@ class McpFactory final : public gateway::ModeFactory {
 
  private:
   const std::shared_ptr<const Provider> provider_;
-  state::SessionStore& records_;
+  const state::Stores& stores_;
   const std::shared_ptr<NodeState> state_;
 };
 
@@ -123,7 +123,7 @@ Result<std::shared_ptr<gateway::ModeFactory>> ProviderConfig::build(const gatewa
   KITH_TRY(std::shared_ptr<const Provider> provider,
            make_provider(*this, setup.gateway, former != nullptr ? &former->provider() : nullptr));
   return std::shared_ptr<gateway::ModeFactory>(
-      std::make_shared<McpFactory>(std::move(provider), setup.stores.main().records, former));
+      std::make_shared<McpFactory>(std::move(provider), setup.stores, former));
 }
 
 }  // namespace kith::modes::mcp

@@ -62,16 +62,56 @@ void read_account_body(ByteView body, AccountRecord& record) {
   record.sealed = find_string(fields, "sealed");
 }
 
+std::shared_ptr<const state::CookieKeys> account_keys(
+    const state::Stores& stores, const std::shared_ptr<const state::CookieKeys>& of_cookies) {
+  const state::Store& store = state::accounts_store(stores);
+  return &store == &stores.main() ? of_cookies : store.keys;
+}
+
+AccountStore::AccountStore(const state::Stores& stores, runtime::Loop& loop)
+    : records_(state::accounts_store(stores).records), former_records_(stores.main().records), loop_(loop) {}
+
 MonoTime AccountStore::write_deadline() const {
   return loop_.now() + (records_.is_elsewhere() ? kAccountStoreTimeout : kAccountSpreadPatience);
 }
 
 runtime::Task<Result<AccountRecord>> AccountStore::find(const AccountOwner& owner, const App& app) {
+  KITH_CO_TRY(AccountRecord record, co_await find_in(records_, owner, app));
+  // Whatever has happened in the shared store is later, a disconnect and a disable too.
+  if (&records_ == &former_records_ || record.place > 0 || record.expires != WallTime()) co_return record;
+  KITH_CO_TRY(AccountRecord unmoved, co_await find_in(former_records_, owner, app));
+  if (!unmoved.has_account()) co_return record;
+  unmoved.is_unmoved = true;
+  if (sealer_ == nullptr) co_return unmoved;
+  co_return co_await move(unmoved, owner, app);
+}
+
+runtime::Task<Result<AccountRecord>> AccountStore::move(const AccountRecord& unmoved,
+                                                        const AccountOwner& owner, const App& app) {
+  const std::optional<Account> account =
+      former_sealer_ ? open_account(unmoved, *former_sealer_) : std::nullopt;
+  if (account) {
+    const state::SessionKey key = account_key(owner, app.name, 0);
+    state::SessionRecord record;
+    record.created = loop_.wall_now();
+    record.last_seen = record.expires = unmoved.expires;
+    record.body = account_body(key, app, *account, *sealer_);
+    auto creating = records_.create(loop_, key, std::move(record), state::AckLevel::all, write_deadline());
+    const Result<state::SessionWrite> created = co_await std::move(creating);
+    // With a conflict, another request has moved it.
+    if (!created && created.error().code() != Code::conflict) co_return created.error();
+    KITH_CO_TRY_VOID(co_await end_in(former_records_, owner, app));
+  }
+  co_return co_await find_in(records_, owner, app);
+}
+
+runtime::Task<Result<AccountRecord>> AccountStore::find_in(state::SessionStore& records,
+                                                           const AccountOwner& owner, const App& app) {
   const MonoTime deadline = loop_.now() + kAccountStoreTimeout;
   for (AccountRecord record; record.place < kMaxAccountPlaces; ++record.place) {
     record.key = account_key(owner, app.name, record.place);
     KITH_CO_TRY(const state::SessionLookup found,
-                co_await records_.look(loop_, record.key, loop_.wall_now(), deadline));
+                co_await records.look(loop_, record.key, loop_.wall_now(), deadline));
     if (found.state == state::SessionState::ended) continue;
     if (found.record) {
       record.expires = found.record->expires;
@@ -108,26 +148,33 @@ runtime::Task<Result<void>> AccountStore::connect(const AccountOwner& owner, con
   co_return Result<void>();
 }
 
-runtime::Task<Result<Dot>> AccountStore::write(state::SessionKey key, Bytes body) {
-  auto writing = records_.update(loop_, key, std::move(body), state::AckLevel::all, write_deadline());
+runtime::Task<Result<Dot>> AccountStore::write(const AccountRecord& record, Bytes body) {
+  state::SessionStore& records = record.is_unmoved ? former_records_ : records_;
+  auto writing = records.update(loop_, record.key, std::move(body), state::AckLevel::all, write_deadline());
   KITH_CO_TRY(const state::SessionWrite written, co_await std::move(writing));
   co_return written.position;
 }
 
 runtime::Task<Result<Dot>> AccountStore::update(const AccountRecord& record, const App& app,
                                                 const Account& account, gateway::Sealer& sealer) {
-  return write(record.key, account_body(record.key, app, account, sealer));
+  return write(record, account_body(record.key, app, account, sealer));
 }
 
 runtime::Task<Result<Dot>> AccountStore::disconnect(const AccountRecord& record) {
-  return write(record.key, Bytes(1, kAccountTag));
+  return write(record, Bytes(1, kAccountTag));
 }
 
 runtime::Task<Result<void>> AccountStore::end(const AccountOwner& owner, const App& app) {
-  KITH_CO_TRY(const AccountRecord record, co_await find(owner, app));
+  if (&records_ != &former_records_) KITH_CO_TRY_VOID(co_await end_in(former_records_, owner, app));
+  co_return co_await end_in(records_, owner, app);
+}
+
+runtime::Task<Result<void>> AccountStore::end_in(state::SessionStore& records, const AccountOwner& owner,
+                                                 const App& app) {
+  KITH_CO_TRY(const AccountRecord record, co_await find_in(records, owner, app));
   if (record.expires == WallTime()) co_return Result<void>();
-  auto ending = records_.revoke(loop_, record.key, state::EndReason::unknown, record.expires,
-                                state::AckLevel::all, write_deadline());
+  auto ending = records.revoke(loop_, record.key, state::EndReason::unknown, record.expires,
+                               state::AckLevel::all, write_deadline());
   KITH_CO_TRY_VOID(co_await std::move(ending));
   co_return Result<void>();
 }

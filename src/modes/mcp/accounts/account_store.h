@@ -1,6 +1,6 @@
-// Where accounts are kept: one record for each user and app, beside the sessions, and so replicated and on
-// disk as a grant is. It is in no scope: a provider's logout marks the user's, and no mark lasts as long as
-// it does.
+// Where accounts are kept: one record for each user and app, in state::accounts_store(), and so replicated
+// and on disk as a grant is. It is in no scope: a provider's logout marks the user's, and no mark lasts as
+// long as it does.
 //
 // A record that has ended never lives again, so a user and an app have a row of keys, of which the first that
 // has not ended counts. A user's own disconnect only empties the record. Bytes: docs/formats/mcp-accounts.md.
@@ -8,6 +8,7 @@
 
 #include "gateway/session/sealer.h"
 #include "modes/mcp/accounts/account.h"
+#include "state/accounts_store.h"
 #include "state/session_store.h"
 
 namespace kith::modes::mcp {
@@ -25,6 +26,7 @@ struct AccountRecord {
   bool is_personal = false;
   std::string server;  // server_mark()
   std::string sealed;
+  bool is_unmoved = false;  // it is still beside the sessions, although accounts are shared further now
 
   bool has_account() const { return connected != WallTime(); }
 };
@@ -38,7 +40,12 @@ void read_account_body(ByteView body, AccountRecord& record);
 // For one loop, which may be any. Failures are those of the store. References outlive the tasks.
 class AccountStore {
  public:
-  AccountStore(state::SessionStore& records, runtime::Loop& loop) : records_(records), loop_(loop) {}
+  AccountStore(const state::Stores& stores, runtime::Loop& loop);
+  // From now on find() moves an unmoved account. from: opens those; to: seals the others, and outlives this.
+  void move_with(gateway::Sealer from, gateway::Sealer& to) {
+    former_sealer_.emplace(std::move(from));
+    sealer_ = &to;
+  }
 
   // An account that was made for another URL of the app counts as none.
   runtime::Task<Result<AccountRecord>> find(const AccountOwner& owner, const App& app);
@@ -55,13 +62,24 @@ class AccountStore {
   runtime::Task<bool> catch_up(const AccountRecord& record, Dot position);
 
  private:
-  runtime::Task<Result<Dot>> write(state::SessionKey key, Bytes body);
+  runtime::Task<Result<AccountRecord>> find_in(state::SessionStore& records, const AccountOwner& owner,
+                                               const App& app);
+  runtime::Task<Result<void>> end_in(state::SessionStore& records, const AccountOwner& owner, const App& app);
+  runtime::Task<Result<AccountRecord>> move(const AccountRecord& unmoved, const AccountOwner& owner,
+                                            const App& app);
+  runtime::Task<Result<Dot>> write(const AccountRecord& record, Bytes body);
   MonoTime write_deadline() const;
 
   state::SessionStore& records_;
+  state::SessionStore& former_records_;  // beside the sessions; often the same
+  std::optional<gateway::Sealer> former_sealer_;
+  gateway::Sealer* sealer_ = nullptr;
   runtime::Loop& loop_;
 };
 
+// Those that seal accounts. of_cookies: the node's.
+std::shared_ptr<const state::CookieKeys> account_keys(
+    const state::Stores& stores, const std::shared_ptr<const state::CookieKeys>& of_cookies);
 // Nothing when there is none, or its root secret has been retired.
 std::optional<Account> open_account(const AccountRecord& record, const gateway::Sealer& sealer);
 

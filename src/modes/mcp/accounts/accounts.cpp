@@ -88,11 +88,13 @@ AccountProblem account_problem_of(const Error& error) {
 bool is_refresh_failure(const Error& error) { return error.is(kNotRefreshed); }
 
 Accounts::Accounts(const gateway::Services& node)
-    : store(node.stores.main().records, node.ports.loop),
-      sealer(node.cookie_keys, kAccountPurpose, node.ports.entropy),
+    : store(node.stores, node.ports.loop),
+      sealer(account_keys(node.stores, node.cookie_keys), kAccountPurpose, node.ports.entropy),
       node_(node),
       loop_(node.ports.loop),
-      log_(node.log.named("mcp")) {}
+      log_(node.log.named("mcp")) {
+  store.move_with(gateway::Sealer(node.cookie_keys, kAccountPurpose, node.ports.entropy), sealer);
+}
 
 void Accounts::note(const AccountOwner& owner, const App& app, std::string_view event,
                     std::string_view error) const {
@@ -144,7 +146,7 @@ runtime::Task<Result<CredentialPtr>> Accounts::credential(const Principal& princ
 
 runtime::Task<Result<void>> Accounts::renew(const AccountOwner& owner, const App& app,
                                             const AccountRecord& record, WallTime issued, bool was_refused) {
-  state::SingleFlight& flights = node_.stores.main().single_flight;
+  state::SingleFlight& flights = state::accounts_store(node_.stores).single_flight;
   const std::string name = "mcp account " + record.key.hex() + " " + std::to_string(unix_ms(issued));
   uint64_t known = 0;
   for (int joins = 0; joins < kMaxRefreshJoins; ++joins) {
