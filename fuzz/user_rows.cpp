@@ -3,6 +3,8 @@
 #include "users/user_rows.h"
 
 #include "base/check.h"
+#include "gateway/other_regions.h"
+#include "users/border.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace kith;
@@ -13,6 +15,13 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     KITH_CHECK(encode_status(decode_status(written).value()) == written);
     KITH_CHECK(is_enabling(body) != status->is_disabled);
   }
+  // What crosses regions says the same without a name, and is its own nameless form.
+  const rows::RowPtr nameless = nameless_status({.created_ms = 2, .id = "id", .body = std::string(body)});
+  KITH_CHECK(*nameless_status(*nameless) == *nameless);
+  KITH_CHECK(is_enabling(nameless->body) == is_enabling(body));
+  KITH_CHECK(decode_status(nameless->body).value().subject.empty());
+  if (const auto question = gateway::SessionQuestion::decode(body))
+    KITH_CHECK(body.starts_with(question->encode()));
   std::optional<UserRecord> user = decode_user(body);
   if (!user) return 0;
   KITH_CHECK(decode_user(encode_user(*user)) == user);

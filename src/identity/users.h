@@ -13,6 +13,7 @@
 #include "base/result.h"
 #include "identity/identity.h"
 #include "identity/user_decision.h"
+#include "runtime/ports.h"
 
 namespace kith::state {
 class Stores;
@@ -44,7 +45,7 @@ enum class Proof : uint8_t {
 class FactorStore;   // factors/store.h
 class DirectoryIds;  // directory_ids.h
 
-// From any loop, and no method waits.
+// From any loop, and only catch_up() waits.
 class Users {
  public:
   virtual ~Users() = default;
@@ -53,6 +54,9 @@ class Users {
   // the immutable id, if there is one, in kIdClaim. It leaves with the subject that Kith issues. With a proof
   // it fails with denied for a disabled user. Fails with unavailable when damage has taken what would tell.
   virtual Result<void> admit(Identity& identity, Proof proof) = 0;
+  // Before admit() at a login: learns of a subject that another node has just issued. The identity outlives
+  // it.
+  virtual runtime::Task<void> catch_up(runtime::Loop& /*here*/, const Identity& /*identity*/) { co_return; }
   // False until the node has the records of its members. Meanwhile admit() fails with unavailable.
   virtual bool is_ready() const = 0;
   // The one decision on a credential of a user who was admitted earlier. It asks nobody: gateway::UserChecks

@@ -64,9 +64,7 @@ bool DisabledUsers::has_any(std::span<const store::Key> scopes) const {
     if (is_filter_whole && (filter_[bit / 64].load() >> (bit % 64) & 1U) == 0) return false;
     const std::vector<Entry> entries = of(key);
     if (entries.empty()) return false;
-    const UserStatus& status = entries.front().status;
-    const std::string reused = subject_row_id(SubjectLink::reused_name, status.connector, status.subject);
-    return !store_.table().find(kUserSubjects, reused).row;
+    return !store_.table().find(kUserSubjects, reuse_link_of(entries.front().status)).row;
   });
 }
 

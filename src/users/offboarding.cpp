@@ -145,8 +145,7 @@ json::array UserAdmin::warnings_of(const Target& target, const json::object& vie
     warnings.emplace_back("accounts with the same address that are not disabled: " + std::to_string(open));
   if (const size_t open = count_open(view, "made_keys", "active", false); open > 0)
     warnings.emplace_back("keys that this person made and that still work: " + std::to_string(open));
-  if (parts_.may_have_unknown_peers)
-    warnings.emplace_back("nodes that share only Redis have their own users: repeat this on each of them");
+  if (!parts_.unreached.empty()) warnings.emplace_back(parts_.unreached + ": repeat this on each of them");
   if (parts_.store.rows().path().empty() && parts_.store.clusters().empty())
     warnings.emplace_back("this node has no state folder, and forgets this when it stops");
   return warnings;

@@ -87,8 +87,10 @@ std::optional<UserRecord> UserAdmin::find_by_key(const std::string& key) const {
   if (const rows::RowPtr row = parts_.store.table().find(kUserRecords, key).row)
     return decode_user(row->body);
   const std::vector<DisabledUsers::Entry> entries = parts_.disabled.of(key);
-  if (entries.empty() || key_of_stand_in(entries.front().status.subject)) return std::nullopt;
-  const UserStatus& status = entries.front().status;
+  const auto named =
+      std::ranges::find_if(entries, [](const auto& one) { return !one.status.subject.empty(); });
+  if (named == entries.end() || key_of_stand_in(named->status.subject)) return std::nullopt;
+  const UserStatus& status = named->status;
   return UserRecord{.connector = status.connector, .subject = status.subject, .username = status.subject};
 }
 
@@ -99,6 +101,7 @@ bool UserAdmin::has_record(const UserRecord& user) const {
 runtime::Task<std::vector<UserRecord>> UserAdmin::find_named(std::string connector, std::string name) {
   std::vector<UserRecord> found;
   if (name.empty()) co_return found;
+  found = find_nameless(connector, name);
   name = fold_case(name);
   Visitor collect = [&](UserRecord user) {
     if (fold_case(user.subject) == name || fold_case(user.username) == name || fold_case(user.email) == name)
@@ -153,6 +156,8 @@ runtime::Task<Result<UserAdmin::Target>> UserAdmin::find_target(std::string user
   if (!takes_unknown || connector.empty()) {
     const char* hint =
         takes_unknown ? "; to disable somebody who has never logged in, name the connector" : "";
+    if (takes_unknown && parts_.store.border() != nullptr)
+      hint = " in this region; to disable the name in all regions, name the connector";
     co_return Error(Code::not_found, "there is no user " + printable(user) + hint, Side::client);
   }
   if (parts_.ways_to(connector).empty())
@@ -191,7 +196,7 @@ runtime::Task<void> UserAdmin::end_under_late_bars(bool are_new) {
     const auto known = bars_.find(row->id);
     if (known != bars_.end() && known->second == row->updated()) continue;
     std::optional<UserStatus> status = decode_status(row->body);
-    if (!status || !status->is_by_name) continue;
+    if (!status || !status->is_by_name || status->subject.empty()) continue;
     bars_[row->id] = row->updated();
     if (!are_new || !status->is_disabled || now < row->updated() + kLateBar) continue;
     admin::Confirmation unheeded;

@@ -24,8 +24,8 @@ class UserAdmin final : public UserControl {
     std::function<bool(const std::string& connector)> is_provisioned;
     admin::PresentRoutes routes;
     bool has_separate_stores = false;  // members may have sessions and grants that this node has not
-    // Nodes may share this one's sessions that no cluster connects to it.
-    bool may_have_unknown_peers = false;
+    // Why a status does not reach all nodes that may serve its user; "": it does.
+    std::string unreached{};
     Log log;
     admin::ControlPlane* plane = nullptr;  // null: the node keeps no rows
   };
@@ -42,6 +42,9 @@ class UserAdmin final : public UserControl {
   // A bar on a name reaches sessions by a search, which has missed those that this node made while it had
   // not heard of the bar. To be called when the statuses have changed. are_new: not what it had at its start.
   runtime::Task<void> end_under_late_bars(bool are_new);
+  // Ends what this node has of users whom another region, or a node beyond Redis, has disabled by these rows.
+  // False when a store has failed; the call may be repeated.
+  runtime::Task<bool> end_under_foreign_bars(std::vector<rows::RowPtr> statuses);
 
  private:
   friend class Erasure;
@@ -64,6 +67,8 @@ class UserAdmin final : public UserControl {
   runtime::Task<void> visit(std::string connector, std::string text, Visitor visitor);
   // Those of SCIM's who have no status either, and whom no record is likely to stand for.
   runtime::Task<std::vector<UserRecord>> find_joiners(std::string connector, std::string text);
+  // Those of this name who are disabled by a status from another region, and have no record here.
+  std::vector<UserRecord> find_nameless(const std::string& connector, const std::string& name) const;
   std::optional<UserRecord> find_by_key(const std::string& key) const;
   runtime::Task<Result<Target>> find_target(std::string user, std::string connector, bool takes_unknown);
   runtime::Task<Result<void>> end_holdings(UserStatus status, admin::Confirmation& confirmation);

@@ -115,6 +115,11 @@ void add_user_parts(part::BackupParts& out, UserStore& store) {
   out.push_back(std::make_unique<UserPart>(
       admin::BackupPart::Traits{.name = "user_statuses", .is_replicated = is_replicated}, store,
       std::vector{kUserStatuses}));
+  if (store.border() != nullptr || store.clusters().size() > 1 || store.table().count(kWithdrawals) > 0) {
+    out.push_back(std::make_unique<UserPart>(
+        admin::BackupPart::Traits{.name = "user_hashes", .is_replicated = is_replicated}, store,
+        std::vector{kWithdrawals, kSealedSubjects}));
+  }
   out.push_back(
       std::make_unique<UserPart>(admin::BackupPart::Traits{.name = "users",
                                                            .stage = admin::BackupPart::Stage::sealed,

@@ -12,6 +12,7 @@
 #include "identity/own_users.h"
 #include "identity/user_names.h"
 #include "users/factor_rows.h"
+#include "users/sealed_subjects.h"
 
 namespace kith::users {
 namespace {
@@ -69,6 +70,11 @@ UserRecord record_of(const Identity& identity, std::string id) {
   return user;
 }
 
+Claimant claimant_of(const Identity& identity) {
+  return {identity.connector, identity.subject, immutable_id_of(identity),
+          shown_text(first_value(identity, "name")), is_of_directory(identity)};
+}
+
 void give_subject(Identity& identity, const std::string& subject) {
   identity.claims.erase(std::string(identity::kProviderSubjectClaim));
   if (subject == identity.subject) return;
@@ -101,10 +107,26 @@ bool UserRecords::is_stray(const UserRecord& user) const {
 // A directory's names are the same in any case, and so is the entryUUID that is made of one.
 std::optional<UserRecord> UserRecords::holder_of_name(const Identity& identity) const {
   std::optional<UserRecord> holder = record(identity.connector, identity.subject);
-  if (holder || !is_of_directory(identity)) return holder;
-  const std::string folded = identity::ldap::fold_case(identity.subject);
-  const rows::RowPtr spelled = link(SubjectLink::folded_name, identity.connector, folded);
-  return record(identity.connector, spelled ? spelled->body : folded);
+  if (!holder && is_of_directory(identity)) {
+    const std::string folded = identity::ldap::fold_case(identity.subject);
+    const rows::RowPtr spelled = link(SubjectLink::folded_name, identity.connector, folded);
+    holder = record(identity.connector, spelled ? spelled->body : folded);
+  }
+  if (holder && !holder->immutable_id.empty()) return holder;
+  const std::optional<UserRecord> abroad = open_sealed_holder(store_.table(), claimant_of(identity));
+  return abroad ? abroad : holder;
+}
+
+// The subject that another region has issued first, where this region's own rows would not lead to it.
+std::optional<std::string> UserRecords::subject_elsewhere(const Identity& identity) const {
+  if (store_.table().count(kSealedSubjects) == 0) return std::nullopt;
+  std::optional<std::string> issued = open_sealed_subject(store_.table(), claimant_of(identity));
+  if (!issued) return issued;
+  const std::optional<UserRecord> own = record(identity.connector, *issued);
+  if (own && !own->immutable_id.empty()) return std::nullopt;
+  // The later holder of a name gets the same suffix here, and the name is then noted as reused.
+  if (issued->starts_with(identity.subject + "~") && holder_of_name(identity)) return std::nullopt;
+  return issued;
 }
 
 std::optional<UserRecord> UserRecords::renamed_to(const Identity& identity) const {
@@ -130,6 +152,13 @@ Result<UserRecords::Choice> UserRecords::choose_subject(const Identity& identity
   if (const rows::RowPtr former = link(SubjectLink::former_id, connector, id)) {
     if (const std::optional<UserRecord> own = record(connector, former->body))
       return Choice{.subject = former->body, .is_linked = true, .id = own->immutable_id};
+  }
+  if (const std::optional<std::string> issued = subject_elsewhere(identity)) {
+    // An erased holder of the name has left nothing but a status, which must not bar this user.
+    for (const std::string& name : {identity.subject, identity::ldap::fold_case(identity.subject)})
+      if (const std::string key = user_key(connector, name); *issued != name && markers_.has_key(key))
+        return Choice{*issued, false, stand_in_for(key)};
+    return Choice{*issued};
   }
   if (const rows::RowPtr linked = link(SubjectLink::immutable_id, connector, id)) {
     // Otherwise another node had given the subject away first.
@@ -164,6 +193,9 @@ UserRecords::Standing UserRecords::standing_of(const Identity& entry) const {
   for (const SubjectLink by : {SubjectLink::former_id, SubjectLink::immutable_id})
     if (const rows::RowPtr linked = link(by, entry.connector, id))
       return {Standing::Kind::known, linked->body};
+  if (const std::optional<std::string> issued = open_sealed_subject(store_.table(), claimant_of(entry));
+      issued && !record(entry.connector, *issued))
+    return {Standing::Kind::known, *issued};
   std::optional<UserRecord> user = renamed_to(entry);
   if (!user) user = holder_of_name(entry);
   if (!user || !are_two_people(user->immutable_id, id) ||
@@ -194,6 +226,7 @@ void UserRecords::take_new_ids(std::span<const Identity> entries) {
     const Standing standing = standing_of(entry);
     if (standing.kind != Standing::Kind::in_doubt) continue;
     std::optional<UserRecord> user = record(entry.connector, standing.subject, true);
+    if (!user) user = holder_of_name(entry);
     if (!user) continue;
     const auto bind = [&](SubjectLink by, std::string_view text) {
       write(kUserSubjects, subject_row_id(by, entry.connector, text), standing.subject);
@@ -276,6 +309,12 @@ UserRecord UserRecords::continued(UserRecord user, const Identity& identity) con
     }
   }
   return user;
+}
+
+runtime::Task<void> UserRecords::catch_up(runtime::Loop& here, const Identity& identity) {
+  if (store_.redis() == nullptr) co_return;
+  const std::string id = immutable_id_of(identity);
+  if (!id.empty() && !link(SubjectLink::immutable_id, identity.connector, id)) co_await store_.catch_up(here);
 }
 
 Result<void> UserRecords::admit(Identity& identity, Proof proof) {

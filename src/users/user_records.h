@@ -25,6 +25,7 @@ class UserRecords final : public admin::KnownUsers, private identity::DirectoryI
       : store_(store), disabled_(disabled), clock_(clock), log_(std::move(log)) {}
 
   Result<void> admit(identity::Identity& identity, identity::Proof proof) override;
+  runtime::Task<void> catch_up(runtime::Loop& here, const identity::Identity& identity) override;
   bool is_ready() const override { return store_.is_ready(); }
   identity::Decision decide(const identity::Identity& user, const identity::Holding& holding) const override;
   uint64_t revision() const override;
@@ -72,6 +73,7 @@ class UserRecords final : public admin::KnownUsers, private identity::DirectoryI
 
   rows::RowPtr link(SubjectLink by, std::string_view connector, std::string_view text) const;
   std::optional<UserRecord> holder_of_name(const identity::Identity& identity) const;
+  std::optional<std::string> subject_elsewhere(const identity::Identity& identity) const;
   std::optional<UserRecord> renamed_to(const identity::Identity& identity) const;
   Result<Choice> choose_subject(const identity::Identity& identity, const std::string& id) const;
   static std::string later_subject(const identity::Identity& identity, const std::string& id);

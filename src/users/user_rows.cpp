@@ -127,6 +127,7 @@ std::string encode_status(const UserStatus& status) {
                       {"by_name", status.is_by_name},
                       {"actor", status.actor}};
   if (!status.reason.empty()) fields["reason"] = status.reason;
+  if (!status.reuse_link.empty()) fields["link"] = hex(as_bytes(status.reuse_link));
   if (status.ended) fields["ended_ms"] = unix_ms(*status.ended);
   return json::serialize(fields);
 }
@@ -141,6 +142,7 @@ std::optional<UserStatus> decode_status(std::string_view body) {
                     .actor = std::string(find_string(*fields, "actor")),
                     .reason = std::string(find_string(*fields, "reason"))};
   if (const std::optional<int64_t> ms = find_int(*fields, "ended_ms")) status.ended = from_unix_ms(*ms);
+  status.reuse_link = parse_user_id(find_string(*fields, "link")).value_or("");
   return status;
 }
 
@@ -166,6 +168,18 @@ std::string subject_row_id(SubjectLink link, std::string_view connector, std::st
   out.string(text);
   const crypto::Digest digest = crypto::sha256(words);
   return std::string(as_text(ByteView(digest).first(kUserKeyBytes)));
+}
+
+std::string reuse_link_of(const UserStatus& status) {
+  return status.subject.empty() ? status.reuse_link
+                                : subject_row_id(SubjectLink::reused_name, status.connector, status.subject);
+}
+
+std::string hash_texts(std::initializer_list<std::string_view> texts) {
+  Bytes words;
+  Writer out(words);
+  for (const std::string_view text : texts) out.string(text);
+  return std::string(as_text(crypto::sha256(words)));
 }
 
 rows::Row first_version(rows::Kind kind, std::string id, std::string body, WallTime now) {

@@ -51,6 +51,8 @@ struct UserStatus {
   std::string reason{};
   // What the user was given before this time has ended for good. None in a row of release 0.3.0.
   std::optional<WallTime> ended{};
+  // Only in a status from another region, whose texts are all empty: see reuse_link_of().
+  std::string reuse_link{};
 };
 
 std::string encode_user(const UserRecord& user);
@@ -75,6 +77,11 @@ enum class SubjectLink : uint8_t {
   changed_ids = 6,   // of no text: the connector has links of the type former_id
 };
 std::string subject_row_id(SubjectLink link, std::string_view connector, std::string_view text);
+
+// The id of the link which says that the name in this status has gone to somebody else.
+std::string reuse_link_of(const UserStatus& status);
+// The 32 bytes of SHA-256 over the strings.
+std::string hash_texts(std::initializer_list<std::string_view> texts);
 
 // A row that wins over every row of its id that is begun in a later second. Nodes that do not hear of each
 // other may give one name to two people, and it has to stay with the first.

@@ -2,12 +2,18 @@
 
 #include <algorithm>
 
+#include "users/border.h"
+#include "users/user_kinds.h"
+
 namespace kith::users {
 namespace {
 
 constexpr Duration kUsersHeartbeat = 30s;
 constexpr uint64_t kUserKinds =
-    storage::bit_of(kUserRecords) | storage::bit_of(kUserSubjects) | storage::bit_of(kUserStatuses);
+    storage::bit_of(kUserRecords) | storage::bit_of(kUserSubjects) | storage::bit_of(kUserStatuses) |
+    storage::bit_of(kErasures) | storage::bit_of(kOwnUsers) | storage::bit_of(kOwnUsers) |
+    storage::bit_of(kOwnSecrets) | storage::bit_of(kFactors) | storage::bit_of(kFactorMarks) |
+    storage::bit_of(kFactorUses) | storage::bit_of(kPasskeyHandles);
 
 std::unique_ptr<storage::RowStore> open_users(const UserStore::Options& options, runtime::Ports& ports,
                                               const Log& log) {
@@ -34,9 +40,8 @@ std::unique_ptr<storage::RowStore> open_users(const UserStore::Options& options,
   return in_memory;
 }
 
-runtime::Task<void> push_users(storage::Replicator& replicator, std::vector<rows::RowPtr> rows,
+runtime::Task<void> push_users(runtime::Task<std::vector<std::string>> spreading,
                                admin::Confirmation& confirmation) {
-  runtime::Task<std::vector<std::string>> spreading = replicator.spread(std::move(rows));
   const std::vector<std::string> names = co_await std::move(spreading);
   confirmation.waiting_for.insert(names.begin(), names.end());
 }
@@ -49,17 +54,27 @@ UserStore::UserStore(Options options, runtime::Ports& ports, Log log)
     replicators_.push_back(std::make_unique<storage::Replicator>(
         *rows_, *cluster, kUsersHeartbeat, [this] { return node_info(); }, log, cluster::Service::users));
   }
+  if (options_.all_regions != nullptr)
+    border_ = std::make_unique<Border>(*rows_, *options_.all_regions, kUsersHeartbeat, options_.node_name,
+                                       ports, log);
+  if (options_.redis) redis_ = std::make_unique<RedisRows>(*rows_, *options_.redis, ports, log);
 }
+
+UserStore::~UserStore() = default;
 
 void UserStore::start() {
   rows_->start();
   for (const auto& replicator : replicators_) replicator->start();
+  if (border_) border_->start();
+  if (redis_) redis_->start();
 }
 
 runtime::Task<void> UserStore::leave() { return scope_.close(); }
 
 runtime::Task<void> UserStore::stop() {
   for (const auto& replicator : replicators_) co_await replicator->stop();
+  if (border_) co_await border_->stop();
+  if (redis_) co_await redis_->stop();
   {
     const std::lock_guard lock(mutex_);
     rows_->note_merged(std::exchange(waiting_, {}));
@@ -70,12 +85,18 @@ runtime::Task<void> UserStore::stop() {
 bool UserStore::is_ready() const {
   for (size_t i = 0; i < replicators_.size(); ++i)
     if (!replicators_[i]->is_ready() && options_.clusters[i]->refusal() == mesh::Refusal::none) return false;
-  return true;
+  return (!border_ || border_->is_ready()) && (!redis_ || redis_->is_ready());
 }
 
 bool UserStore::is_degraded() const {
+  if ((border_ && border_->is_degraded()) || (redis_ && !redis_->has_read())) return true;
   return std::ranges::any_of(replicators_,
                              [](const auto& one) { return one->is_ready() && one->is_degraded(); });
+}
+
+runtime::Task<void> UserStore::catch_up(runtime::Loop& here) {
+  const auto sync = [this] { return redis_->sync_unless_failing(); };
+  if (redis_) (void)co_await runtime::run_on<bool>(here, loop_, sync);
 }
 
 void UserStore::write_soon(rows::Row row) {
@@ -100,6 +121,7 @@ runtime::Task<void> UserStore::pass_on() {
     }
     if (batch.empty()) co_return;
     rows_->note_merged(batch);
+    if (redis_) (void)co_await redis_->sync_unless_failing();
     admin::Confirmation unheeded;  // anti-entropy repairs what a member has missed
     runtime::Task<void> spreading = spread(std::move(batch), unheeded);
     co_await std::move(spreading);
@@ -108,7 +130,9 @@ runtime::Task<void> UserStore::pass_on() {
 
 runtime::Task<void> UserStore::spread(std::vector<rows::RowPtr> rows, admin::Confirmation& confirmation) {
   runtime::Scope pushes;
-  for (const auto& replicator : replicators_) pushes.spawn(push_users(*replicator, rows, confirmation));
+  for (const auto& replicator : replicators_)
+    pushes.spawn(push_users(replicator->spread(rows), confirmation));
+  if (border_) pushes.spawn(push_users(border_->spread(rows), confirmation));
   co_await pushes.close();
 }
 
@@ -127,6 +151,7 @@ runtime::Task<void> UserStore::write(std::vector<rows::RowPtr> rows, storage::Au
     for (const rows::RowPtr& row : rows) rows_->table().merge(row);
     rows_->note_merged(rows);
   }
+  if (redis_) pushes.spawn(push_users(redis_->spread(), confirmation));
   co_await pushes.close();
 }
 
@@ -134,7 +159,14 @@ runtime::Task<void> UserStore::write(std::vector<rows::RowPtr> rows, storage::Au
 
 std::optional<admin::Losses::Loss> UserStore::loss() const {
   const bool lacks_statuses = is_shut(kUserStatuses);
-  if (!lacks_statuses && !is_shut(kUserRecords) && !is_shut(kUserSubjects)) return std::nullopt;
+  if ((rows_->shut_kinds() & kUserKinds) == 0) return std::nullopt;
+  if (!lacks_statuses && !is_shut(kUserRecords) && !is_shut(kUserSubjects)) {
+    return admin::Losses::Loss{rows_->loss().since_ms, options_.path, rows_->loss().cause,
+                               is_shut(kErasures) ? "A restore may bring erased users back"
+                               : is_shut(kOwnUsers) || is_shut(kOwnSecrets)
+                                   ? "Invited users cannot log in"
+                                   : "Logins at connectors with second factors are refused"};
+  }
   return admin::Losses::Loss{rows_->loss().since_ms, options_.path, rows_->loss().cause,
                              lacks_statuses ? "Logins and bearer tokens are refused"
                                             : "Users with an immutable id and no record cannot log in"};

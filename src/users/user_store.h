@@ -1,5 +1,6 @@
 // The rows of users on one node (docs/decisions/0052-users.md): in a database of their own in the state
-// folder, and equal in each cluster that carries this node's sessions or revocations.
+// folder, and equal in the users' clusters or on the nodes that share Redis. Other regions get what border.h
+// lets through.
 //
 // Problem: a login must not wait for a disk or a member, and a disable must not fail for a full disk. Idea:
 // every write takes effect in memory at once, and is saved and pushed from there.
@@ -12,9 +13,12 @@
 #include "admin/confirmation.h"
 #include "admin/losses.h"
 #include "storage/replicator.h"
+#include "users/redis_rows.h"
 #include "users/user_rows.h"
 
 namespace kith::users {
+
+class Border;
 
 class UserStore {
  public:
@@ -23,13 +27,16 @@ class UserStore {
     Result<crypto::Secret> key = crypto::Secret();  // that seals its rows
     bool is_out_of_reach = false;  // its folder is there and cannot be opened, which the key's error says
     std::string node_name;
-    std::vector<cluster::Cluster*> clusters;  // they outlive this, and have not started
+    std::vector<cluster::Cluster*> clusters;    // they outlive this, and have not started
+    cluster::Cluster* all_regions = nullptr;    // likewise; it gets only hashes
+    std::optional<RedisRows::Options> redis{};  // for a node without clusters
     Duration audit_retention{};
     runtime::Pool* pool = nullptr;  // as in RowStore::Options
     std::string marker{};           // likewise
   };
   // Blocks until all rows are loaded. A database that cannot be opened counts as lost.
   UserStore(Options options, runtime::Ports& ports, Log log);
+  ~UserStore();
 
   void start();
   runtime::Task<void> leave();  // before the clusters leave: pushes what is still waiting
@@ -40,6 +47,8 @@ class UserStore {
   bool is_ready() const;     // it has the rows of the members that it found at the start, or they refuse it
   bool is_degraded() const;  // a member whose rows it has not taken may have disabled a user
   bool is_shut(rows::Kind kind) const { return rows_->is_shut(kind); }
+  // Reads what other nodes have just written to Redis, which cannot push it.
+  runtime::Task<void> catch_up(runtime::Loop& here);
   void write_soon(rows::Row row);
 
   // Synced to the disk with an audit entry, and confirmed by the members. `confirmation` outlives the task.
@@ -48,6 +57,8 @@ class UserStore {
   storage::RowStore& rows() { return *rows_; }
   const storage::RowStore& rows() const { return *rows_; }
   const std::vector<cluster::Cluster*>& clusters() const { return options_.clusters; }
+  Border* border() const { return border_.get(); }   // null without Options::all_regions
+  RedisRows* redis() const { return redis_.get(); }  // null without Options::redis
 
   std::optional<admin::Losses::Loss> loss() const;
   // As Losses::Source has them.
@@ -66,6 +77,8 @@ class UserStore {
   runtime::Loop& loop_;
   std::unique_ptr<storage::RowStore> rows_;
   std::vector<std::unique_ptr<storage::Replicator>> replicators_;  // as options_.clusters
+  std::unique_ptr<Border> border_;
+  std::unique_ptr<RedisRows> redis_;
   std::mutex mutex_;
   std::vector<rows::RowPtr> waiting_;  // in the table, and neither saved nor pushed
   bool is_passing_on_ = false;

@@ -11,6 +11,7 @@ from harness.browser import Browser
 from harness.process import wait_until
 from harness.regions import Regions, loopback
 from harness.testing import ProcessTest, program, seen_headers
+from harness.tiers import slow
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples" / "topologies"
 
@@ -212,6 +213,27 @@ class TwoRegions(Topology):
         self.assert_known(again, made.us2)
         for node in made.nodes:
             self.assertLess(clusters_of(node)["global"]["memory"]["sessions"], 400, "more than two marks")
+
+    @slow("six nodes")
+    def test_a_disable_crosses_as_a_hash_when_a_split_ends(self):
+        names = [f"{region}{number}" for region in ("eu", "us") for number in (1, 2, 3)]
+        regions = Regions(self.run_, names)
+        self.addCleanup(regions.close)
+
+        def customize(config, node):
+            regions.customize(config, node)
+            config["compatibility"] = "0.4"
+
+        made = self.make_cluster(names=names, customize=customize).start()
+        wait_linked(made.nodes, "global")
+        self.login(made, made.eu1)
+        regions.cut_off()
+        self.assertIn("us1", json.loads(kith(made.eu1, "users", "disable", "alice", "-o", "json"))["waiting_for"])
+        meanwhile = self.login(made, made.us1)
+        regions.repair()
+        for node in made.nodes[3:]:
+            wait_until(lambda: "disabled" in kith(node, "users", "list"), 60, "the late disable")
+            self.assert_unknown(meanwhile, node)
 
 
 class PolicyChange(Topology):

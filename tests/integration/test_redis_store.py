@@ -43,7 +43,7 @@ class RedisStoreTest(ProcessTest):
         client.ok(*acl)
         return client
 
-    def start_nodes(self, servers, names=("a", "b"), **session):
+    def start_nodes(self, servers, names=("a", "b"), shares_users=False, **session):
         def customize(config, node):
             del config["features"], config["clusters"], config["http"]["routing"]
             config["session"].update(session, store={"type": "redis", "redis": {"cache": "shared"}})
@@ -51,6 +51,8 @@ class RedisStoreTest(ProcessTest):
             redis = {"addresses": addresses, "username": "kith", "password": "password"}
             keys = {"keys": {"current": "<redis-key>"}}
             config["caches"] = [{"name": "shared", "type": "redis", "redis": redis, "encryption": keys}]
+            if shares_users:
+                config["users"] = {"redis": {"enabled": True}}
 
         return self.make_cluster(names=names, customize=customize, secrets={"redis-key": new_psk()}).start()
 
@@ -86,6 +88,13 @@ class Failover(RedisStoreTest):
         self.change_places()
         for _ in range(6):
             self.login(nodes)
+
+    def test_a_disable_passes_through_the_new_primary(self):
+        nodes = self.start_nodes([self.first, self.second], shares_users=True)
+        self.login(nodes, nodes.b)
+        self.change_places()
+        wait_until(lambda: kith(nodes.a, "users", "disable", "alice")[0] == 0, 60, "a confirmed disable")
+        self.assertIn("status: disabled", kith(nodes.b, "users", "show", "alice")[1])
 
     def test_a_node_that_only_reads_leaves_the_former_primary(self):
         nodes = self.start_nodes([self.first, self.second])

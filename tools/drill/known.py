@@ -178,13 +178,15 @@ KNOWN = [
         circumstances=["previous-release"],
     ),
     # Sites
-    Known("personal-data-reaches-every-region", ["residency"], topologies=["regions"]),
+    Known(
+        "personal-data-reaches-every-region", ["residency"], topologies=["regions"], circumstances=["previous-release"]
+    ),
     Known(
         "a-disable-holds-at-one-site",
         ["taken"],
         acts=BARS,
         topologies=["tiers", "sticky"],
-        circumstances=["other-site"],
+        circumstances=["other-site", "previous-release"],
     ),
     Known(
         "a-removal-from-a-group-holds-at-one-site",
@@ -192,7 +194,7 @@ KNOWN = [
         ["group", "personal admin token"],
         ["leave-group"],
         topologies=["regions", "tiers"],
-        circumstances=["other-site"],
+        circumstances=["previous-release"],
     ),
     Known(
         "an-admin-token-returns-in-another-region",

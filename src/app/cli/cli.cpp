@@ -18,6 +18,7 @@
 #include "app/cli/cli_upgrade.h"
 #include "app/cli/current_version.h"
 #include "app/configuration/keys.h"
+#include "app/configuration/reach.h"
 #include "app/configuration/sources.h"
 #include "app/node/state_folder.h"
 #include "app/upgrade/changes_report.h"
@@ -109,12 +110,17 @@ class Commands {
       json::object out{{"valid", loaded.ok()}, {"problems", config::to_json(loaded.problems)}};
       out["compatibility"] = level_as_json(level, loaded.config.level_source, decided_->found.decision);
       out["higher_levels"] = changes_as_json(above);
+      if (loaded.ok()) out["reach"] = report_reach(loaded.config).to_json();
       shell_.out << json::serialize(out) << '\n';
       return loaded.ok() ? kDone : kFailed;
     }
     // Beside the result, which scripts compare.
     if (loaded.ok() && !above.empty())
       shell_.err << "A higher compatibility level would change this:\n" << changes_as_text(above);
+    if (loaded.ok()) {
+      if (const ReachReport reach = report_reach(loaded.config); !reach.is_plain)
+        shell_.err << reach.to_text();
+    }
     size_t errors = 0;
     for (const config::Problem& problem : loaded.problems) {
       shell_.out << config::to_line(problem) << '\n';
@@ -410,6 +416,13 @@ void declare_user_commands(CLI::App& app, const Declare& command, NodeOptions& o
                     "Also end the person's other accounts, and the keys that they made");
   for (CLI::App* sub : {disable, enable})
     sub->add_option("--reason", options.reason, "Why, for the audit log and the user's page");
+  CLI::App* purge = command(*users, "purge", "Remove each region's copies of the other regions' users",
+                            [&] { return node.purge_users(); });
+  purge->add_flag("--unclaimed", options.takes_unclaimed,
+                  "Also remove the users of whom no region has a sign");
+  purge->add_flag("--dry-run", options.is_dry_run, "Only count");
+  add_format(*purge, options.format, {"text", "json"});
+  add_node_options(*purge, options);
   CLI::App* scim = command(*users, "scim", "Show how provisioning goes", [&] { return node.show_scim(); });
   add_format(*scim, options.format, {"text", "json"});
   add_node_options(*scim, options);

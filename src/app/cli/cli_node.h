@@ -36,6 +36,8 @@ struct NodeOptions {
   std::string search, status;      // users list
   int offset = 0;  // likewise
   bool without_scim = false;       // likewise
+  bool takes_unclaimed = false;    // users purge
+  bool is_dry_run = false;         // likewise
   std::string reason;              // users disable
   bool everything = false;         // likewise
   std::map<std::string, std::string> own_user;  // users invite, edit: the fields that were given
@@ -81,6 +83,7 @@ class NodeCommands {
   int revoke_sessions();
   int list_users();  // cli_users.cpp
   int show_scim();
+  int purge_users();
   int show_user();
   int erase_user();
   int readmit_user();

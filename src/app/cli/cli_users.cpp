@@ -1,4 +1,5 @@
 // `kith users` (docs/guides/users.md).
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 
 #include "app/cli/cli_node.h"
@@ -69,6 +70,27 @@ int NodeCommands::list_users() {
   shell_.out << table_of_fields(users, {"ID", "USER", "SUBJECT", "CONNECTOR", "STATUS", "NAME", "EMAIL"},
                                 {"id", "username", "subject", "connector", "status", "name", "email"}, "");
   shell_.err << users.size() << " of " << cell(*body, "matched") << " users\n";
+  return kDone;
+}
+
+int NodeCommands::purge_users() {
+  std::string path =
+      options_.is_dry_run ? "/v1/user-copies/purge?dry_run=true" : "/v1/user-copies/purge?dry_run=false";
+  if (options_.takes_unclaimed) path += "&unclaimed=true";
+  const auto body = ask("POST", path);
+  if (!body) return kFailed;
+  if (print_json(*body)) return kDone;
+  const json::array& nodes = list_of(*body, "nodes");
+  shell_.out << table_of_fields(nodes,
+                                {"NODE", options_.is_dry_run ? "TO REMOVE" : "REMOVED", "KEPT", "UNCLAIMED"},
+                                {"node", "removed", "kept", "unclaimed"}, "");
+  const auto has_unclaimed = [](const json::value& node) {
+    return node.is_object() && find_uint(node.get_object(), "unclaimed").value_or(0) > 0;
+  };
+  if (std::ranges::any_of(nodes, has_unclaimed))
+    shell_.err
+        << "warning: no region has a sign of the unclaimed users, so they stay; --unclaimed removes them\n";
+  if (!options_.is_dry_run) shell_.err << "Earlier backups still hold the copies.\n";
   return kDone;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "app/configuration/keys.h"
+#include "app/configuration/reach.h"
 #include "cluster/keys.h"
 #include "config/checks.h"
 #include "gateway/keys.h"
@@ -142,6 +143,7 @@ void check_config(const Config& config, config::Reader& reader) {
   http::check(reader, gateway.http, gateway.tls);
   if (gateway.session.store == SessionConfig::Store::redis) checker.check_session_cache();
   checker.check_admin();
+  check_reach(config, reader);
   identity::check(reader, gateway.connectors, gateway.tls);
   gateway::check(
       {.reader = reader,

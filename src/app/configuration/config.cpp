@@ -140,7 +140,11 @@ std::string events_cluster_name(const Config& config) {
   if (!config.events_cluster.empty()) return config.events_cluster;
   if (session.store == Store::local && routing.enabled) return routing.cluster;
   const std::string& of_rows = config.control_plane.storage.cluster;
-  if (session.store == Store::cluster) return of_rows == session.cluster ? "" : of_rows;
+  if (session.store == Store::cluster) {
+    if (!of_rows.empty() && of_rows != session.cluster) return of_rows;
+    const bool has_tiers = routing.enabled && routing.cluster != session.cluster;
+    return has_tiers && config.gateway.compatibility >= Compatibility::v0_4 ? routing.cluster : "";
+  }
   if (!of_rows.empty()) return of_rows;
   for (const cluster::ClusterConfig& one : config.clusters)
     if (!one.disabled) return one.name;

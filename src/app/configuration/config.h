@@ -30,6 +30,12 @@ struct ControlConfig {
   bool is_default = true;  // then a node that cannot open it runs without
 };
 
+// The keys that say how far users' state reaches. What is not set follows the level: see reach.h.
+struct ReachConfig {
+  std::string users_cluster, users_cache;
+  std::optional<bool> shares_by_redis, shares_certificates, shares_accounts, shares_keys;
+};
+
 struct Config {
   // cluster: all but this node's own keys follow the current version (versions/versions.h).
   enum class Source : uint8_t { file, cluster };
@@ -59,6 +65,7 @@ struct Config {
   std::vector<cluster::ClusterConfig> clusters;  // empty unless clusters_enabled; may hold disabled ones
   std::vector<redis::CacheConfig> caches;        // of the type cluster none unless clusters_enabled
   std::string events_cluster;                    // events.cluster.name
+  ReachConfig reach;
   platform::LoggerConfig logger;
   telemetry::TelemetryConfig telemetry;
 };
@@ -77,7 +84,7 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
 
 // The cluster that carries revocations beyond the session store; "": there is none. By default it is the
 // routing cluster of local sessions, else the cluster of the rows, else the first one, unless the sessions
-// are in a cluster.
+// are in a cluster. From level 0.4, tiers that have no such cluster use their routing cluster.
 std::string events_cluster_name(const Config& config);
 
 // The effective configuration, defaults included, secrets masked.

@@ -8,6 +8,7 @@
 #include "admin/keys.h"
 #include "app/configuration/compatibility.h"
 #include "app/configuration/includes.h"
+#include "app/configuration/reach.h"
 #include "base/text.h"
 #include "cluster/keys.h"
 #include "gateway/assertion/keys.h"
@@ -197,8 +198,16 @@ Keys<Config> make_top_keys(const std::vector<gateway::ModeType>& modes) {
                                        {key("name", &Config::events_cluster, name("the name of a cluster"),
                                             "A cluster that the nodes of all regions are members of. By "
                                             "default the routing cluster of local sessions, else the cluster "
-                                            "of the rows, else, with local or Redis sessions, the first one.")
-                                            .needs_restart(&Config::events_cluster)})}),
+                                            "of the rows, else, with local or Redis sessions, the first one. "
+                                            "From compatibility level 0.4, tiers use their routing cluster.")
+                                            .needs_restart(&Config::events_cluster)}),
+                         events_share_key()}),
+          group<Config>(
+              "users", "The user records.",
+              users_reach_keys() +
+                  Keys<Config>{key("eraseAfter", &Config::erase_users_after, duration(0s, 24h * 3660),
+                                   "Erases each user who has been disabled or gone for this long. "
+                                   "With 0s nobody is erased unasked.")}),
           key("caches", &Config::caches, redis::caches_codec(),
               "Caches that nodes share. Those of type cluster are ignored while clusters are.")
               .needs_restart(&Config::caches),

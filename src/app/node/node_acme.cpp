@@ -2,6 +2,7 @@
 #include "acme/routes.h"
 #include "app/node/node_parts.h"
 #include "app/outbound_proxy.h"
+#include "app/serving/node_stores.h"
 #include "state/events_store.h"
 #include "state/rows_store.h"
 
@@ -10,6 +11,7 @@ namespace {
 
 // Nodes that keep their sessions to themselves may still have a cluster.
 const state::Store& store_for_certificates(const state::Stores& stores) {
+  if (const Result<const state::Store*> shared = stores.find(kCertificatesStore)) return **shared;
   const state::Store& of_rows = state::rows_store(stores);
   return of_rows.keys ? of_rows : state::events_store(stores);
 }

@@ -10,6 +10,7 @@
 #include "admin/traffic_control.h"
 #include "app/configuration/keys.h"
 #include "app/node/node_parts.h"
+#include "app/node/node_regions.h"
 #include "app/node/node_users.h"
 #include "app/records/identity_part.h"
 #include "app/serving/left_sessions.h"
@@ -289,6 +290,7 @@ Result<void> Node::build() {
   stores_ = stores;
   put_back_cache(left_records_, stores_->main().cache, runtime_.control());
   journals_.keep_records(std::exchange(left_records_, {}), plane_.get());
+  build_regions();
   offer_services(*stores);
   share_counts();
   KITH_TRY_VOID(build_telemetry());
@@ -306,14 +308,14 @@ Result<void> Node::build() {
   if (plane_) serve_dashboard_routes();
   list_parts();
 
-  if (clusters_.sessions == nullptr && clusters_.routing == nullptr) return {};
   std::vector<cluster::Worker> handlers;
   handlers.reserve(workers_.size());
   for (size_t i = 0; i < workers_.size(); ++i)
     handlers.push_back({&runtime_.worker(i), &workers_[i]->handler(), &workers_[i]->scope()});
+  if (regions_->others.rows) clusters_.events->hub().set_workers(handlers);  // for calls with personal keys
   // Requests are taken from the members of one cluster; a node that does not route itself still takes them.
   cluster::Cluster* from = clusters_.routing != nullptr ? clusters_.routing : clusters_.sessions;
-  from->hub().set_workers(std::move(handlers));
+  if (from != nullptr) from->hub().set_workers(std::move(handlers));
   return {};
 }
 

@@ -1,6 +1,7 @@
 // The list of a node's parts. They start, leave and disconnect in this order, and stop in the reverse one.
 #include "admin/backup/backups.h"
 #include "app/node/node_parts.h"
+#include "app/node/node_regions.h"
 #include "app/node/node_users.h"
 #include "app/records/identity_part.h"
 #include "runtime/sync.h"
@@ -47,6 +48,7 @@ void Node::list_parts() {
   parts_.add(&clusters_);
   step([this] { journals_.carry_state(); });
   parts_.add(roots_part_.get());
+  parts_.add(regions_.get());  // before the users, who hand over what it has written last
   parts_.add(users_.get());
   parts_.add(&*users_->own);
   parts_.add(plane_.get());

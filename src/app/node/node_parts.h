@@ -37,6 +37,7 @@ namespace kith::app {
 
 class IdentityPart;
 class IncidentsPart;
+struct NodeRegions;
 struct NodeUsers;
 
 // What a node is up to. Both ends begin with draining, and only a restart can still become the other.
@@ -80,6 +81,7 @@ class Node final : public gateway::HealthSource {
   void build_roots();
   state::SessionStore& build_users(state::SessionStore& sessions);  // returns them without disabled users'
   void watch_lost_users();
+  void build_regions();
   void offer_services(state::Stores& stores);
   Result<void> build_caches();
   Result<void> build_control();
@@ -165,7 +167,8 @@ class Node final : public gateway::HealthSource {
   std::unique_ptr<state::SessionStore> local_records_ = state::make_local_records({});
   std::unique_ptr<state::GlobalRevocations> global_revocations_;
   std::unique_ptr<admin::Confirmer> confirmer_;
-  std::shared_ptr<NodeUsers> users_;  // shared, so that its type need not be known here
+  std::shared_ptr<NodeUsers> users_;      // shared, so that its type need not be known here
+  std::shared_ptr<NodeRegions> regions_;  // likewise
   identity::AttemptLimiter attempts_{counters_};
   // A hash takes about 80 ms, and who would wait five seconds is told "busy" at once.
   platform::ThreadPool password_threads_{2, 128};

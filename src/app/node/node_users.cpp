@@ -5,6 +5,7 @@
 
 #include "admin/losses.h"
 #include "app/node/node_parts.h"
+#include "app/node/node_regions.h"
 #include "identity/connectors/continuity/config.h"
 #include "users/user_backup.h"
 
@@ -62,8 +63,8 @@ runtime::Task<admin::ControlReply> accept_lost_users(users::UserStore& store, st
 
 void NodeUsers::reload(const gateway::Routes& routes) {
   factors.reload(routes.config.connectors);
-  records.consult(routes.stores->service<gateway::Provisioning>(), routes.config.connectors,
-                  routes.config.compatibility);
+  records.consult(provisioning != nullptr ? provisioning : routes.stores->service<gateway::Provisioning>(),
+                  routes.config.connectors, routes.config.compatibility);
 }
 
 void NodeUsers::add_backup_parts(part::BackupParts& out) { users::add_user_parts(out, store); }
@@ -108,9 +109,11 @@ state::SessionStore& Node::build_users(state::SessionStore& sessions) {
   }
   options.node_name = name_;
   options.audit_retention = config_.control_plane.storage.audit_retention;
-  for (cluster::Cluster* cluster : {clusters_.sessions, clusters_.events})
-    if (cluster != nullptr && std::ranges::count(options.clusters, cluster) == 0)
-      options.clusters.push_back(cluster);
+  const Reach reach = reach_of(config_);
+  for (const std::string& name : reach.users)
+    if (cluster::Cluster* cluster = clusters_.find(name)) options.clusters.push_back(cluster);
+  if (reach.has_border) options.all_regions = clusters_.events;
+  if (!reach.users_cache.empty()) options.redis = redis_rows_options(config_, tls_.clients(), name_, "users");
   const Log log = log_.named("users");
   users_ = std::make_shared<NodeUsers>(std::move(options), runtime_.control_ports(), log);
   users_->control.emplace(users::UserAdmin::Parts{
@@ -128,7 +131,7 @@ state::SessionStore& Node::build_users(state::SessionStore& sessions) {
           },
       .routes = [this] { return routes_; },
       .has_separate_stores = clusters_.events != nullptr,
-      .may_have_unknown_peers = redis_.sessions && clusters_.events == nullptr,
+      .unreached = unreached_by_statuses(config_),
       .log = log,
       .plane = plane_.get()});
   if (plane_) plane_->set_users(users_->records);
@@ -159,6 +162,7 @@ void Node::offer_services(state::Stores& stores) {
   state::ServicesByType services = plane_ ? plane_->services() : state::ServicesByType();
   services.insert(mode_parts_.services().begin(), mode_parts_.services().end());
   services[typeid(identity::PasswordPool)] = &password_pool_;
+  services[typeid(gateway::OtherRegions)] = &regions_->others;
   services[typeid(http::BodyBudget)] = &body_budget_;
   services[typeid(identity::LoginLog)] = &login_log_;
   services[typeid(identity::OwnUsers)] = static_cast<identity::OwnUsers*>(&users_->own->directory());

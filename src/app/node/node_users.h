@@ -34,7 +34,8 @@ struct NodeUsers final : part::Part {
   std::optional<users::UserAdmin> control;
   std::optional<users::OwnService> own;
   runtime::Loop& loop;
-  bool reports_loss = false;  // no control plane does
+  gateway::Provisioning* provisioning = nullptr;  // in the place of the node's service, if it is not null
+  bool reports_loss = false;                      // no control plane does
   runtime::Scope scope;
 };
 

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "app/configuration/reach.h"
 #include "cluster/cluster.h"
 #include "cluster/services/cluster_cache.h"
+#include "state/accounts_store.h"
 #include "state/events_store.h"
 #include "state/login_keys.h"
 #include "state/rows_store.h"
@@ -71,6 +73,13 @@ std::shared_ptr<state::Stores> build_stores(const Config& config,
     return stores;
   }
   stores->add_global_revocations((*events)->sessions());
+  const Reach reach = reach_of(config);
+  for (const auto& [name, is_shared] :
+       {std::pair(std::string(state::kAccountsStore), reach.shares_accounts),
+        std::pair(std::string(kCertificatesStore), reach.shares_certificates)})
+    if (is_shared)
+      stores->add(name,
+                  cluster_store(**events, std::string(state::kEventsStore), state::AckLevel::local, *stores));
   // Nodes that share their sessions have the notes of signals beside them, as earlier releases do.
   if (session.store == Sessions::local || names_events_cluster(config)) {
     const std::string name(state::kEventsStore);

@@ -10,6 +10,9 @@
 
 namespace kith::app {
 
+// In the events cluster, where all regions share their certificates. No configured cache has such a name.
+inline constexpr std::string_view kCertificatesStore("\0certificates", 13);
+
 // Whether the events cluster is one that the configuration names for it or routes over. Nodes of earlier
 // releases heed the marks of no other.
 bool names_events_cluster(const Config& config);

@@ -47,26 +47,9 @@ uint64_t Directory::revision() const {
 
 std::unique_lock<std::mutex> Directory::current() {
   std::unique_lock lock(mutex_);
-  for (const rows::Kind kind : kKinds) follow(kind, followed_[kind]);
+  for (const rows::Kind kind : kKinds)
+    for (const rows::RowPtr& row : changes_.take_changes(kind)) take(row);
   return lock;
-}
-
-void Directory::follow(rows::Kind kind, Followed& followed) {
-  const uint64_t latest = table_.revision(kind);
-  if (std::exchange(followed.revision, latest) == latest) return;
-  const rows::LeafSums sums = table_.leaf_sums(kind);
-  followed.sums.resize(rows::kLeafCount);
-  followed.fingerprints.resize(rows::kLeafCount);
-  for (size_t leaf = 0; leaf < rows::kLeafCount; ++leaf) {
-    if (std::exchange(followed.sums[leaf], sums[leaf]) == sums[leaf]) continue;
-    std::vector<uint64_t> fingerprints;
-    for (const rows::Table::Slot& slot : table_.leaf(kind, static_cast<uint16_t>(leaf))) {
-      fingerprints.push_back(slot.fingerprint);
-      if (!std::ranges::binary_search(followed.fingerprints[leaf], slot.fingerprint)) take(slot.row);
-    }
-    std::ranges::sort(fingerprints);
-    followed.fingerprints[leaf] = std::move(fingerprints);
-  }
 }
 
 void Directory::take(const rows::RowPtr& row) {

@@ -6,9 +6,11 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <unordered_map>
 #include <unordered_set>
 
+#include "rows/follower.h"
 #include "users/scim/scim_rows.h"
 
 namespace kith::users::scim {
@@ -58,6 +60,24 @@ struct Namesakes {
   bool were_disabled = false;  // one of them is, or once was
 };
 
+// What one user has and has lost. A stamp is that of the last row which has changed the fact.
+struct Entitlements {
+  struct Name {
+    std::string text;  // that a login is matched by, and that no other active user has
+    bool is_address = false, is_barred = false;
+  };
+  struct Group {
+    std::string name;
+    uint64_t stamp = 0;
+    std::optional<WallTime> left;  // none: the user is a member
+    bool exists = true, is_former_name = false;
+  };
+  std::string subject;  // "": no login is linked
+  uint64_t stamp = 0;   // of the names
+  std::vector<Name> names{};
+  std::vector<Group> groups{};
+};
+
 class Directory {
  public:
   explicit Directory(const rows::Table& table) : table_(table) {}  // which outlives this
@@ -82,6 +102,10 @@ class Directory {
   Match match(std::string_view connector, const Login& login, bool with_groups);
   // What `subject` must not get of this user. With "", what anybody but the former subject must not.
   Inheritance inheritance(std::string_view connector, std::string_view user, std::string_view subject);
+  // entitlements.cpp. Users and groups are named by their ids.
+  Entitlements entitlements(std::string_view connector, std::string_view id, By by);
+  std::set<std::string> past_and_present_members(std::string_view connector,
+                                                 const std::set<std::string>& groups);
   // The users that no login is linked to.
   std::vector<Entry> unlinked(std::string_view connector);
   Namesakes namesakes(std::string_view connector, std::string_view user);  // also of a deleted one
@@ -113,14 +137,8 @@ class Directory {
     Resources users, groups;
     Index by_subject, by_leaver;
   };
-  struct Followed {
-    uint64_t revision = 0;
-    rows::LeafSums sums;
-    std::vector<std::vector<uint64_t>> fingerprints;  // of each leaf, sorted
-  };
 
   std::unique_lock<std::mutex> current();
-  void follow(rows::Kind kind, Followed& followed);
   void take(const rows::RowPtr& row);
   static void take_resource(Resources& resources, const ResourceType& type, std::string_view id,
                             const rows::RowPtr& row);
@@ -141,7 +159,7 @@ class Directory {
 
   const rows::Table& table_;
   std::mutex mutex_;
-  std::map<rows::Kind, Followed> followed_;
+  rows::Follower changes_{table_};
   std::map<std::string, Tenant, std::less<>> tenants_;  // by connector
   const Tenant nobody_{};
 };

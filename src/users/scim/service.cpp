@@ -207,10 +207,17 @@ runtime::Task<Response> ScimService::act_in_turn(const Call& call) {
   if (is_shut()) co_return error_response(503, "this node has lost rows of SCIM: see `kith status`");
   const bool has_turn = co_await take_turn();
   if (!has_turn) co_return error_response(503, "too many SCIM requests are waiting");
+  // The provider's last request may have gone to another node, and its next one may.
+  bool is_current = true;
+  if (shared_ != nullptr) is_current = co_await shared_->sync_unless_failing();
   const std::function<Response()> reading = [this, &call] { return read(call.request, directory_); };
   runtime::Task<Response> acting = call.request.is_write() ? write(call) : compute(plane_.ports(), reading);
   Response response = co_await std::move(acting);
+  if (shared_ != nullptr && call.request.is_write()) (void)co_await shared_->sync_unless_failing();
   end_turn();
+  // A provider takes a 404 for a user who is gone, and does not try again.
+  if (!is_current && response.status == 404)
+    co_return error_response(503, "another node may have this resource, and Redis does not answer");
   co_return response;
 }
 

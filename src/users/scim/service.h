@@ -8,6 +8,7 @@
 #include "admin/control_plane.h"
 #include "gateway/provisioning.h"
 #include "identity/scim_settings.h"
+#include "users/redis_rows.h"
 #include "users/scim/activity.h"
 #include "users/user_rows.h"
 
@@ -36,6 +37,8 @@ class ScimService final : public part::Part, public gateway::Provisioning {
   runtime::Task<void> serve(gateway::RequestContext& context, runtime::Loop& loop) override;
 
   Directory& directory() { return directory_; }
+  // Before start(), for nodes that share only Redis. It outlives every request.
+  void share_through(RedisRows& shared) { shared_ = &shared; }
   // overview.cpp: GET /v1/scim, and this node's part of it.
   void serve_overview(admin::RouteTable& table);
 
@@ -74,6 +77,7 @@ class ScimService final : public part::Part, public gateway::Provisioning {
   const Log log_;
   Directory directory_;
   Activity activity_;
+  RedisRows* shared_ = nullptr;
   bool is_turn_taken_ = false;
   runtime::Event turn_ended_, link_wanted_;
   runtime::Scope scope_;

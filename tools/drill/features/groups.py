@@ -2,7 +2,7 @@
 
 from typing import Optional
 
-from ..model import Fact, Store, of
+from ..model import Fact, Scope, Store, of
 from ..node import Node, verdict
 from ..parts import USERS, Part, need
 from ..world import LOGGED_IN, World
@@ -35,7 +35,7 @@ def _change(world: World, user: str, at: Node, verb: str) -> Resource:
         world.notes["scim"]["admins"] = Resource(made["id"], world.write(Store.ROWS, at))
     group = resource(world, "admins", at)
     patch(at, f"/Groups/{group.id}", {"op": verb, "path": "members", "value": [member]})
-    group.write = world.write(Store.ROWS, at, everywhere=reaches_everywhere(world))
+    group.write = world.write(Store.ROWS, at)
     return group
 
 
@@ -54,6 +54,8 @@ def leave_group(world: World, user: str, at: Node) -> None:
     need(not world.is_misled(at))  # its clock decides which logins and tokens count as earlier
     earlier = world.realm.token(None, None, sub=user, **claims_of(user))
     write = _change(world, user, at, "remove").write
+    if world.scope(Store.ROWS) is not Scope.ALL and reaches_everywhere(world):
+        write = world.write(Store.USERS, at, everywhere=True)  # it reaches other sites as a disable does
     membership = _membership(world, user)
     # scim.md: a removal binds what the provider has issued before. A later login that lists the group has it.
     if "admins" in GROUPS[user]:

@@ -35,8 +35,8 @@ def resource(world: World, name: str, at: Node) -> Resource:
 
 
 def reaches_everywhere(world: World) -> bool:
-    """scim.md promises all nodes, but for those that share only Redis."""
-    return world.topology.meshed is not Scope.NODE
+    """scim.md promises all nodes, but for those that share only Redis and not their users."""
+    return world.scope(Store.USERS) is not Scope.NODE
 
 
 @part.hook

@@ -7,6 +7,13 @@ from harness import redis
 from ..node import Json, Node
 from ..world import World
 
+# What compatibility level 0.4 chooses for sites, and for nodes that share Redis.
+ACROSS_SITES: Json = {
+    "users": {"cluster": {"name": "site"}},
+    "events": {"cluster": {"name": "world"}, "share": {"mcpAccounts": True, "personalKeys": True}},
+}
+THROUGH_REDIS: Json = {"users": {"redis": {"enabled": True}}}
+
 
 def using(cluster: str) -> Json:
     return {"type": "cluster", "cluster": {"name": cluster}}

@@ -184,6 +184,7 @@ class LdapConnector final : public PasswordConnector, public UserDirectory, publ
     const std::string key = found.is_by_key ? login.username : std::string();
     KITH_CO_TRY(const bool is_own, co_await owns_subject(connection, *user, key));
     if (!is_own) co_return wrong_password();
+    if (records_ != nullptr) co_await records_->catch_up(loop_, login.identity);
     co_return co_await ids_.settle(connection, login.identity);
   }
 
@@ -212,6 +213,7 @@ class LdapConnector final : public PasswordConnector, public UserDirectory, publ
     KITH_CO_TRY(const auto user, co_await queries_.find_user(connection, login.username, dn));
     if (!user) co_return wrong_password();
     KITH_CO_TRY(login.identity, co_await queries_.identify(connection, *user));
+    if (records_ != nullptr) co_await records_->catch_up(loop_, login.identity);
     co_return co_await ids_.settle(connection, login.identity);
   }
 

@@ -134,6 +134,7 @@ runtime::Task<Result<LoginResult>> OidcConnector::redeem_code(Callback callback,
   if (remembered.contains(kFresh) && !authentication_time(identity)) settle_authentication_time(identity);
   KITH_CO_TRY_VOID(provider_.take_user_id(identity));
   if (DirectoryApi* directory = provider_.directory()) co_await directory->complete_login(identity);
+  if (users_ != nullptr) co_await users_->catch_up(ports_.loop, identity);
   KITH_CO_TRY_VOID(admit_user(users_, identity, Proof::login));
   warn_of_gaps(identity);
   co_return LoginResult(std::move(identity));

@@ -308,6 +308,7 @@ class SamlConnector final : public Connector {
     if (!claimed) co_return claimed.error();
     Identity identity = identity_of(std::move(*assertion), *idp);
     KITH_CO_TRY_VOID(take_user_id(identity, config_.id_attribute));
+    if (users_ != nullptr) co_await users_->catch_up(ports_.loop, identity);
     KITH_CO_TRY_VOID(admit_user(users_, identity, Proof::login));
     co_return identity;
   }

@@ -1,2 +1,3 @@
 topology tiers
+parts releases
 disable ann a

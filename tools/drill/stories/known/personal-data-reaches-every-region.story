@@ -1,2 +1,3 @@
 topology regions
+parts releases
 visit-once a

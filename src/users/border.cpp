@@ -1,0 +1,143 @@
+#include "users/border.h"
+
+#include <algorithm>
+
+#include "users/sealed_subjects.h"
+
+namespace kith::users {
+namespace {
+
+constexpr Duration kCarryEvery = 50ms;  // a disable is to hold within a second of a link's return
+
+bool crosses_as_it_is(rows::Kind kind) { return std::ranges::count(kKindsOfAllRegions, kind) > 0; }
+
+rows::RowPtr as_kind(rows::Kind kind, rows::Row row) {
+  row.kind = kind;
+  return std::make_shared<const rows::Row>(std::move(row));
+}
+
+}  // namespace
+
+rows::RowPtr nameless_status(const rows::Row& status) {
+  const UserStatus whole = decode_status(status.body).value_or(UserStatus{.is_disabled = true});
+  rows::Row row = status;
+  row.kind = kUserStatuses;
+  if (row.state != rows::State::deleted) {
+    row.body = encode_status({.connector = {},
+                              .subject = {},
+                              .is_disabled = whole.is_disabled,
+                              .is_by_name = whole.is_by_name,
+                              .ended = whole.ended,
+                              .reuse_link = reuse_link_of(whole)});
+  }
+  // This field decides between versions of one stamp.
+  if (row.body != status.body && row.created_ms > 0) --row.created_ms;
+  return std::make_shared<const rows::Row>(std::move(row));
+}
+
+Border::Border(storage::RowStore& home, cluster::Cluster& cluster, Duration heartbeat, std::string node_name,
+               runtime::Ports& ports, const Log& log)
+    : home_(home),
+      cluster_(cluster),
+      crossing_(storage::RowStore::open({.pool = &ports.pool, .kinds = 0}, ports, log).value()),
+      replicator_(
+          *crossing_, guard(), cluster, heartbeat,
+          [name = std::move(node_name)] {
+            return json::object{{"node_id", name}, {"hashes_only", true}};
+          },
+          log, cluster::Service::users) {
+  replicator_.on_summary([this](const json::object&, bool) { carry(); });
+  carry();
+}
+
+// A member that shares its whole table, as release 0.3.0 does, knows statuses only as kUserStatuses, and its
+// own have names. So that kind is taken from such members alone, and goes on as kHashedStatuses.
+storage::Replicator::Guard Border::guard() {
+  storage::Replicator::Guard rules;
+  rules.shares = [](const storage::Replicator::Peer& peer, rows::Kind kind) {
+    return crosses_as_it_is(kind) ||
+           kind == (peer.info.contains("hashes_only") ? kHashedStatuses : kUserStatuses);
+  };
+  rules.save_pushed = [this](const std::vector<rows::RowPtr>& pushed) { return save_pushed(pushed); };
+  return rules;
+}
+
+void Border::start() { tick(); }
+
+void Border::tick() {
+  carry();
+  replicator_.tend();
+  timer_ = cluster_.loop().call_after(kCarryEvery, [this] { tick(); });
+}
+
+runtime::Task<void> Border::stop() {
+  timer_.reset();
+  return replicator_.stop();
+}
+
+void Border::carry() {
+  carry_in();
+  carry_out();
+}
+
+void Border::carry_in() {
+  std::vector<rows::RowPtr> merged;
+  const auto take = [&](const rows::RowPtr& row) {
+    if (home_.table().merge(row)) merged.push_back(row);
+  };
+  for (const rows::Kind kind : {kUserStatuses, kHashedStatuses})
+    for (const rows::RowPtr& row : crossing_changes_.take_changes(kind)) take(nameless_status(*row));
+  for (const rows::Kind kind : kKindsOfAllRegions)
+    std::ranges::for_each(crossing_changes_.take_changes(kind), take);
+  // They are saved, since they have to outlast the records that a purge removes.
+  for (const rows::RowPtr& record : home_changes_.take_changes(kUserRecords)) {
+    for (const rows::RowPtr& sealed : sealed_subjects_of(*record)) {
+      const rows::RowPtr former = home_.table().find(sealed->kind, sealed->id).row;
+      if (!former || former->body != sealed->body || former->generation < sealed->generation) take(sealed);
+    }
+  }
+  home_.note_merged(merged);
+}
+
+void Border::carry_out() {
+  rows::Table& table = crossing_->table();
+  for (const rows::RowPtr& row : home_changes_.take_changes(kUserStatuses)) {
+    const rows::RowPtr nameless = nameless_status(*row);
+    table.merge(nameless);
+    table.merge(as_kind(kHashedStatuses, *nameless));
+  }
+  for (const rows::Kind kind : kKindsOfAllRegions)
+    for (const rows::RowPtr& row : home_changes_.take_changes(kind)) table.merge(row);
+}
+
+runtime::Task<Result<void>> Border::save_pushed(const std::vector<rows::RowPtr>& pushed) {
+  carry();
+  std::vector<rows::RowPtr> held;
+  for (const rows::RowPtr& row : pushed) {
+    if (row->kind != kUserStatuses && !crosses_as_it_is(row->kind)) {
+      crossing_->table().forget(*row);
+    } else if (rows::RowPtr taken = home_.table().find(row->kind, row->id).row) {
+      held.push_back(std::move(taken));
+    }
+  }
+  return home_.save(std::move(held));
+}
+
+runtime::Task<std::vector<std::string>> Border::spread(std::vector<rows::RowPtr> written) {
+  carry();
+  std::vector<rows::RowPtr> crossing;
+  for (const rows::RowPtr& row : written) {
+    if (row->kind == kUserStatuses) crossing.push_back(nameless_status(*row));
+    if (crosses_as_it_is(row->kind)) crossing.push_back(row);
+    if (row->kind != kUserRecords) continue;
+    for (const rows::RowPtr& sealed : sealed_subjects_of(*row))
+      if (const rows::RowPtr held = home_.table().find(sealed->kind, sealed->id).row;
+          held && *held == *sealed)
+        crossing.push_back(held);
+  }
+  if (crossing.empty()) co_return std::vector<std::string>();
+  runtime::Task<std::vector<std::string>> spreading = replicator_.spread(std::move(crossing));
+  co_return co_await std::move(spreading);
+}
+
+}  // namespace kith::users

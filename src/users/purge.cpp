@@ -1,0 +1,245 @@
+#include "users/purge.h"
+
+#include <boost/json/serialize.hpp>
+
+#include "admin/access/makers.h"
+#include "base/text.h"
+#include "users/border.h"
+
+namespace kith::users {
+namespace {
+
+constexpr Duration kPurgePatience = 60s;
+constexpr size_t kClaimsPerPage = 20'000;  // which fit the answer of any member
+constexpr size_t kPurgedPerTurn = 1024;    // read before the control loop gets to do something else
+
+// A node that is away would bring the copies back, and its users would pass for another region's.
+Result<void> check_all_present(const cluster::Cluster& cluster) {
+  for (const auto& [id, absence] : cluster.absences().nodes()) {
+    const cluster::FormerMembers::Known* known = cluster.former_members().find(id);
+    if (known != nullptr && known->is_absent())
+      return Error(Code::unavailable,
+                   known->member.name + " is absent: start it, or give it up with `kith forget`");
+  }
+  return {};
+}
+
+}  // namespace
+
+Purge::Purge(Parts parts, admin::RouteTable& table) : parts_(std::move(parts)) {
+  table.on("POST /v1/user-copies/purge",
+           [this](admin::ControlRequest request) { return run(std::move(request)); });
+  if (parts_.store.border() == nullptr) return;
+  std::vector<cluster::Cluster*> clusters = parts_.store.clusters();
+  clusters.push_back(&parts_.store.border()->cluster());
+  for (cluster::Cluster* cluster : clusters)
+    cluster->calls().answer(cluster::Service::user_purge,
+                            [this](NodeId, Bytes question) { return answer(std::move(question)); });
+}
+
+runtime::Task<admin::ControlReply> Purge::run(admin::ControlRequest request) {
+  if (parts_.store.border() == nullptr) {
+    co_return admin::control_failure(
+        409, "this node shares its users with all of its members: set users.cluster.name, and restart it");
+  }
+  cluster::Cluster& world = parts_.store.border()->cluster();
+  if (const Result<void> present = check_all_present(world); !present)
+    co_return admin::control_failure(503, "nothing was removed: " + present.error().message());
+  const std::vector<membership::Member> members = world.membership().members();
+  json::object question;
+  question["op"] = "survey";
+  for (const membership::Member& member : members) {
+    runtime::Task<Result<json::object>> asking = ask(world, member, question);
+    const Result<json::object> surveyed = co_await std::move(asking);
+    if (!surveyed)
+      co_return admin::control_failure(503, "nothing was removed: " + surveyed.error().message());
+  }
+  question["op"] = "remove";
+  question["unclaimed"] = request.get("unclaimed") == "true";
+  question["dry_run"] = request.get("dry_run") == "true";
+  admin::ControlReply reply;
+  json::array& nodes = reply.body["nodes"].emplace_array();
+  for (const membership::Member& member : members) {
+    runtime::Task<Result<json::object>> asking = ask(world, member, question);
+    Result<json::object> counts = co_await std::move(asking);
+    if (!counts)
+      co_return admin::control_failure(
+          503, "the purge is not complete, so repeat it: " + counts.error().message());
+    (*counts)["node"] = member.record.name;
+    nodes.emplace_back(std::move(*counts));
+  }
+  co_return reply;
+}
+
+runtime::Task<Result<json::object>> Purge::ask(cluster::Cluster& cluster, membership::Member member,
+                                               json::object question) {
+  Bytes bytes = to_bytes(json::serialize(question));
+  runtime::Task<Result<Bytes>> asking =
+      member.self ? answer(std::move(bytes))
+                  : cluster.calls().ask(member.record.id, cluster::Service::user_purge, std::move(bytes),
+                                        parts_.loop.now() + kPurgePatience);
+  Result<Bytes> response = co_await std::move(asking);
+  if (!response && cluster::is_unknown_service(response.error()))
+    co_return Error(Code::conflict, member.record.name + " still shares its users with all regions");
+  if (!response) co_return std::move(response).error().within(member.record.name);
+  KITH_CO_TRY(json::value parsed, parse_json(as_text(*response)));
+  if (!parsed.is_object()) co_return Error(Code::protocol, "the answer is no JSON object", Side::peer);
+  co_return std::move(parsed.get_object());
+}
+
+runtime::Task<Result<Bytes>> Purge::answer(Bytes question) {
+  const Result<json::value> parsed = parse_json(as_text(question));
+  runtime::Task<Result<json::object>> acting =
+      act(parsed && parsed->is_object() ? parsed->get_object() : json::object());
+  KITH_CO_TRY(const json::object done, co_await std::move(acting));
+  co_return to_bytes(json::serialize(done));
+}
+
+runtime::Task<Result<json::object>> Purge::act(json::object question) {
+  if (!parts_.store.is_ready() || parts_.store.loss())
+    co_return Error(Code::unavailable, "the node does not have all of its users");
+  const std::string_view op = find_string(question, "op");
+  json::object done;
+  if (op == "survey") {
+    KITH_CO_TRY_VOID(co_await survey());
+    co_return done;
+  }
+  if (!claims_) co_return Error(Code::conflict, "the node has started since the purge began");
+  if (op == "remove") {
+    runtime::Task<Result<json::object>> removing = remove(find_bool(question, "unclaimed").value_or(false),
+                                                          find_bool(question, "dry_run").value_or(true));
+    co_return co_await std::move(removing);
+  }
+  if (op != "claims") co_return Error(Code::protocol, "the question is unknown", Side::peer);
+  json::array& page = done["claims"].emplace_array();
+  auto next = claims_->upper_bound(parse_user_id(find_string(question, "after")).value_or(""));
+  for (; next != claims_->end() && page.size() < kClaimsPerPage; ++next)
+    page.emplace_back(hex(as_bytes(*next)));
+  co_return done;
+}
+
+runtime::Task<Result<void>> Purge::survey() {
+  const rows::Table& table = parts_.store.table();
+  surveyed_ = parts_.loop.wall_now();
+  Keys claims;
+  const state::SessionStore::Seen claim_holder = [&](state::SessionListing& listing) {
+    if (listing.view.record) {
+      for (const store::Key& scope : listing.view.record->scopes)
+        if (table.find(kUserRecords, user_key(scope)).row) claims.insert(user_key(scope));
+    }
+    return state::SessionStore::Walk::on;
+  };
+  const std::vector<state::SessionStore*> stores = parts_.stores();
+  for (state::SessionStore* store : stores) {
+    runtime::Task<Result<void>> visiting = store->visit(parts_.loop, claim_holder);
+    KITH_CO_TRY_VOID(co_await std::move(visiting));
+  }
+  // Commands find Kith's own users by their records.
+  for (const rows::RowPtr& row : parts_.store.rows().list(kOwnUsers)) claims.insert(row->id);
+  for (const rows::RowPtr& row : table.all(kUserRecords))
+    if (parts_.records.last_check(row->id) != WallTime()) claims.insert(row->id);
+  if (parts_.plane != nullptr) {
+    for (const rows::RowPtr& token : parts_.plane->store().list(admin::kTokenKind)) {
+      const std::optional<admin::Person> person = admin::person_of_token(state::fields_of(*token));
+      if (person && token->state == rows::State::live)
+        claims.insert(user_key(person->provider, person->subject));
+    }
+  }
+  claims_ = std::move(claims);
+  co_return Result<void>();
+}
+
+// `claims` outlives the task.
+runtime::Task<Result<void>> Purge::gather_claims(cluster::Cluster& cluster, Keys& claims) {
+  KITH_CO_TRY_VOID(check_all_present(cluster));
+  const std::vector<membership::Member> members = cluster.membership().members();
+  for (const membership::Member& member : members) {
+    json::object question;
+    question["op"] = "claims";
+    for (;;) {
+      runtime::Task<Result<json::object>> asking = ask(cluster, member, question);
+      KITH_CO_TRY(const json::object page, co_await std::move(asking));
+      const std::vector<std::string> ids = find_strings(page, "claims");
+      for (const std::string& id : ids) claims.insert(parse_user_id(id).value_or(""));
+      if (ids.size() < kClaimsPerPage || ids.back() <= find_string(question, "after")) break;
+      question["after"] = ids.back();
+    }
+  }
+  co_return Result<void>();
+}
+
+runtime::Task<Result<json::object>> Purge::remove(bool takes_unclaimed, bool is_dry_run) {
+  Keys own, all;
+  for (cluster::Cluster* cluster : parts_.store.clusters())
+    KITH_CO_TRY_VOID(co_await gather_claims(*cluster, own));
+  KITH_CO_TRY_VOID(co_await gather_claims(parts_.store.border()->cluster(), all));
+  parts_.store.border()->carry();  // which seals the subjects of the records that go
+  Removal removal = co_await choose(own, all, takes_unclaimed);
+  if (!is_dry_run) {
+    storage::RowStore& store = parts_.store.rows();
+    storage::AuditEntry entry =
+        store.audit_entry("purge", "", "users.purged", std::to_string(removal.removed));
+    runtime::Task<Result<void>> noting = store.write({}, std::move(entry));
+    KITH_CO_TRY_VOID(co_await std::move(noting));
+    runtime::Task<Result<void>> forgetting =
+        store.forget(std::move(removal.rows), std::move(removal.substitutes));
+    KITH_CO_TRY_VOID(co_await std::move(forgetting));
+  }
+  json::object counts;
+  counts["removed"] = removal.removed;
+  counts["kept"] = removal.kept;
+  counts["unclaimed"] = removal.unclaimed;
+  co_return counts;
+}
+
+// The sets outlive the task.
+runtime::Task<Purge::Removal> Purge::choose(const Keys& own, const Keys& all, bool takes_unclaimed) const {
+  const auto goes = [&](const std::string& key) {
+    return !own.contains(key) && (takes_unclaimed || all.contains(key));
+  };
+  Removal removal;
+  std::set<std::string> gone, staying;  // subjects
+  const std::vector<rows::RowPtr> records = parts_.store.table().all(kUserRecords);
+  for (size_t i = 0; i < records.size(); ++i) {
+    if (i % kPurgedPerTurn == kPurgedPerTurn - 1) (void)co_await runtime::sleep(parts_.loop, 1us);
+    const std::optional<UserRecord> user = decode_user(records[i]->body, false);
+    // What an erasure has left is not under the key of its subject, and names nobody.
+    if (!user || user_key(user->connector, user->subject) != records[i]->id) continue;
+    if (goes(records[i]->id) && records[i]->updated() < surveyed_) {
+      gone.insert(user->subject);
+      removal.rows.push_back(records[i]);
+      ++removal.removed;
+    } else {
+      staying.insert(user->subject);
+      staying.insert(user->subject.substr(0, user->subject.rfind('~')));  // the link of a reused name
+      ++(own.contains(records[i]->id) ? removal.kept : removal.unclaimed);
+    }
+  }
+  choose_links(gone, staying, removal);
+  for (const rows::RowPtr& status : parts_.store.table().all(kUserStatuses)) {
+    rows::RowPtr nameless = nameless_status(*status);
+    if (*nameless == *status || !goes(status->id.substr(0, kUserKeyBytes))) continue;
+    removal.rows.push_back(status);
+    removal.substitutes.push_back(std::move(nameless));
+  }
+  co_return removal;
+}
+
+// A link does not name its connector, so it stays if any user who stays has its subject.
+void Purge::choose_links(const std::set<std::string>& gone, const std::set<std::string>& staying,
+                         Removal& removal) const {
+  // This link says something of a whole connector, and has just any subject.
+  std::set<std::string> of_connectors;
+  for (const rows::RowPtr& record : removal.rows)
+    if (const std::optional<UserRecord> user = decode_user(record->body, false))
+      of_connectors.insert(subject_row_id(SubjectLink::changed_ids, user->connector, ""));
+  for (const rows::RowPtr& link : parts_.store.table().all(kUserSubjects)) {
+    if (!gone.contains(link->body) || staying.contains(link->body)) continue;
+    removal.rows.push_back(link);
+    if (of_connectors.contains(link->id))
+      removal.substitutes.push_back(std::make_shared<const rows::Row>(
+          rows::next_version(link.get(), link->kind, link->id, link->state, "-", link->updated())));
+  }
+}
+
+}  // namespace kith::users

@@ -1,0 +1,49 @@
+// `kith users purge`: removes the records that a region has of other regions' users, from the time when all
+// regions shared them (docs/guides/regions.md).
+//
+// A record does not say where it was made. So each node first lists the users that it has a sign of, as
+// hashes. Then each node removes those whom only other regions have listed. On the control loop.
+#pragma once
+
+#include "admin/control_plane.h"
+#include "users/user_records.h"
+
+namespace kith::users {
+
+class Purge {
+ public:
+  // All of it outlives this.
+  struct Parts {
+    runtime::Loop& loop;
+    UserStore& store;
+    const UserRecords& records;
+    std::function<std::vector<state::SessionStore*>()> stores;  // of this region's sessions and grants
+    const admin::ControlPlane* plane = nullptr;                 // null: the node keeps no rows
+  };
+  Purge(Parts parts, admin::RouteTable& table);  // before the clusters start
+
+ private:
+  using Keys = std::set<std::string>;  // of users
+  struct Removal {
+    std::vector<rows::RowPtr> rows, substitutes;
+    size_t removed = 0, kept = 0, unclaimed = 0;  // users; the last are in neither of the other counts
+  };
+
+  runtime::Task<admin::ControlReply> run(admin::ControlRequest request);
+  runtime::Task<Result<json::object>> ask(cluster::Cluster& cluster, membership::Member member,
+                                          json::object question);
+  runtime::Task<Result<Bytes>> answer(Bytes question);
+  runtime::Task<Result<json::object>> act(json::object question);
+  runtime::Task<Result<void>> survey();
+  runtime::Task<Result<void>> gather_claims(cluster::Cluster& cluster, Keys& claims);
+  runtime::Task<Result<json::object>> remove(bool takes_unclaimed, bool is_dry_run);
+  runtime::Task<Removal> choose(const Keys& own, const Keys& all, bool takes_unclaimed) const;
+  void choose_links(const std::set<std::string>& gone, const std::set<std::string>& staying,
+                    Removal& removal) const;
+
+  const Parts parts_;
+  std::optional<Keys> claims_;  // of this node, at the last survey
+  WallTime surveyed_{};
+};
+
+}  // namespace kith::users

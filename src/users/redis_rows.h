@@ -1,0 +1,86 @@
+// Keeps rows equal on nodes that share nothing but Redis (docs/formats/regions.md#rows-in-redis).
+//
+// Problem: Redis may be down, be emptied or return with older data, and a disabled user has to stay out all
+// the same. Idea: Redis is only the meeting point. Each node keeps its own table and disk, reads a numbered
+// log in Redis, and writes there whatever its table has and the log lacks.
+//
+// On the control loop, unless a method says otherwise.
+#pragma once
+
+#include "redis/client/redis_config.h"
+#include "storage/row_store.h"
+
+namespace kith::redis {
+class RedisAccess;
+}
+namespace kith::resp {
+struct Reply;
+}
+
+namespace kith::users {
+
+class RedisRows {
+ public:
+  struct Options {
+    redis::RedisConfig server;
+    std::string key;  // of the one hash that has it all, so that Redis evicts all of it or nothing
+    uint64_t kinds = ~uint64_t{0};  // a bit for each
+    std::string node_name;
+    std::string reader_id;  // tells nodes of one name apart, and outlasts a restart
+  };
+  // The store and the ports outlive this.
+  RedisRows(storage::RowStore& store, Options options, runtime::Ports& ports, Log log);
+  ~RedisRows();
+
+  void start();                // may be repeated
+  runtime::Task<void> stop();  // writes what is left, and signs off
+
+  // From any thread. A node does not wait for a Redis that is down, since its own disk has the rows.
+  bool is_ready() const { return rounds_ended_.load() > 0; }
+  bool has_read() const { return has_read_.load(); }              // all rows, once since the start
+  const std::string& failure() const { return failure_; }         // of the last round; empty: it succeeded
+  bool lacks_key() const { return readable_until_.has_value(); }  // of what another node has just written
+
+  // Reads what the others have written, and writes what is new here. False when that has failed or is slow.
+  runtime::Task<bool> sync();
+  runtime::Task<bool> sync_unless_failing();  // for whoever must not wait for a Redis that is down
+  // Also waits for the others to read it. Returns the names of those that have not, or "redis".
+  runtime::Task<std::vector<std::string>> spread();
+
+ private:
+  struct Reading {
+    std::string node_name;
+    uint64_t cursor = 0;
+  };
+
+  runtime::Task<void> run();
+  runtime::Task<Result<void>> exchange();
+  runtime::Task<Result<bool>> read_page();  // true: it was the last
+  bool take_readings(std::string_view text);
+  void take_rows(std::span<resp::Reply> values);
+  std::vector<std::string> missing_rows() const;
+  runtime::Task<Result<void>> sign(bool is_leaving);
+  runtime::Task<Result<resp::Reply>> evaluate(std::string_view script,
+                                              const std::vector<std::string>& arguments);
+
+  storage::RowStore& store_;
+  const Options options_;
+  runtime::Loop& loop_;
+  const Log log_;
+  const std::unique_ptr<redis::RedisAccess> redis_;
+  std::unique_ptr<rows::Table> in_redis_ = std::make_unique<rows::Table>();  // up to the cursor
+  uint64_t cursor_ = 0;
+  uint64_t signed_cursor_ = 0;  // Redis has lost data if it has a lower one for this node
+  std::optional<uint64_t>
+      readable_until_;  // the node confirms nothing beyond a new value that it cannot open
+  MonoTime next_signature_{};
+  std::vector<Reading> others_;
+  std::string failure_;
+  uint64_t rounds_begun_ = 0, rounds_wanted_ = 0;
+  std::atomic<uint64_t> rounds_ended_{0};
+  std::atomic<bool> has_read_{false};
+  runtime::Event round_wanted_, round_ended_;
+  runtime::Scope scope_;
+};
+
+}  // namespace kith::users

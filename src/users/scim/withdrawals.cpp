@@ -1,0 +1,172 @@
+#include "users/scim/withdrawals.h"
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+
+#include "base/text.h"
+#include "identity/group_mapping.h"
+#include "identity/identity.h"
+#include "identity/ldap/names.h"
+#include "users/scim/logins.h"
+#include "users/user_kinds.h"
+
+namespace kith::users::scim {
+namespace {
+
+constexpr size_t kPublishedPerTurn = 256;  // users, before the control loop gets to do something else
+constexpr std::string_view kWholeAccess;   // in the place of a group, which always has a name
+
+// A holder is the hash of a subject or of a name. A row with that id alone says that there are others.
+std::string named_holder(std::string_view connector, std::string_view name) {
+  return hash_texts({"kith withdrawal name 1", connector, identity::ldap::fold_case(name)})
+      .substr(0, kUserKeyBytes);
+}
+
+std::string withdrawal_id(const std::string& holder, std::string_view value) {
+  return holder + hash_texts({"kith withdrawal 1", holder, value}).substr(0, kUserKeyBytes);
+}
+
+}  // namespace
+
+uint64_t Withdrawals::revision() const { return own_.revision() + store_.table().revision(kWithdrawals); }
+
+std::vector<std::string> Withdrawals::holders_of(const std::string& connector, const Login& login) const {
+  std::vector<std::string> holders;
+  const auto add = [&](std::string id) {
+    if (store_.table().find(kWithdrawals, id).row) holders.push_back(std::move(id));
+  };
+  for (const std::vector<std::string>* names : {&login.names, &login.unproven_names})
+    for (const std::string& name : *names) add(named_holder(connector, name));
+  // A region that has the user knows better than a name does.
+  if (!holders.empty() && !directory_.match(connector, login, false).id.empty()) holders.clear();
+  add(user_key(connector, login.subject));
+  return holders;
+}
+
+Withdrawals::Verdict Withdrawals::latest(const std::vector<std::string>& holders,
+                                         std::string_view value) const {
+  rows::RowPtr last;
+  for (const std::string& holder : holders) {
+    rows::RowPtr row = store_.table().find(kWithdrawals, withdrawal_id(holder, value)).row;
+    if (row && (!last || rows::wins(*row, *last))) last = std::move(row);
+  }
+  if (!last) return {};
+  const json::object fields = state::fields_of(*last);
+  Verdict verdict{.stamp = last->stamp, .is_lasting = find_bool(fields, "lasting").value_or(false)};
+  if (const std::optional<int64_t> ms = find_int(fields, "ms")) verdict.withdrawn = from_unix_ms(*ms);
+  return verdict;
+}
+
+bool Withdrawals::is_barred(const std::vector<std::string>& holders) const {
+  const auto bars = [this](const std::string& holder) {
+    return latest({holder}, kWholeAccess).withdrawn.has_value();
+  };
+  return std::ranges::any_of(holders, bars);
+}
+
+gateway::Provisioned Withdrawals::judge(const identity::ConnectorSettings& connector,
+                                        const identity::Identity& user, identity::Proof proof) {
+  if (connector.scim && store_.table().count(kWithdrawals) > 0) {
+    const Login login = login_of(*connector.scim, user);
+    if (is_barred(holders_of(connector.name, login))) return gateway::Provisioned::disabled;
+  }
+  return own_.judge(connector, user, proof);
+}
+
+gateway::Provisioned Withdrawals::lay_over(const identity::ConnectorSettings& connector,
+                                           identity::Identity& user, identity::Proof proof) {
+  if (!connector.scim || store_.table().count(kWithdrawals) == 0)
+    return own_.lay_over(connector, user, proof);
+  const Login login = login_of(*connector.scim, user);
+  const std::vector<std::string> holders = holders_of(connector.name, login);
+  if (is_barred(holders)) return gateway::Provisioned::disabled;
+  const auto groups =
+      user.claims.find(identity::groups_claim_of(*connector.scim, connector.group_mapping.get()));
+  const auto is_withdrawn = [&](const std::string& group) {
+    const Verdict verdict = latest(holders, group);
+    return verdict.withdrawn &&
+           (*verdict.withdrawn >= login.stated || (login.heeds_earlier_removals && verdict.is_lasting));
+  };
+  if (groups != user.claims.end() && std::erase_if(groups->second.values, is_withdrawn) > 0)
+    groups->second.list = true;
+  return own_.lay_over(connector, user, proof);
+}
+
+runtime::Task<void> Withdrawals::publish(runtime::Loop& loop,
+                                         std::vector<identity::ConnectorConfig> connectors) {
+  // Another mapping gives the groups other values.
+  if (!changes_ || connectors != connectors_) changes_.emplace(directory_.table());
+  connectors_ = std::move(connectors);
+  std::map<std::string, std::set<std::string>> users, groups;  // by connector
+  for (const rows::Kind kind : kKinds) {
+    for (const rows::RowPtr& row : changes_->take_changes(kind)) {
+      const std::vector<std::string_view> parts = split(row->id, '/');
+      if (parts.size() > 1) (kind == kGroups ? groups : users)[std::string(parts[0])].emplace(parts[1]);
+    }
+  }
+  size_t count = 0;
+  for (const identity::ConnectorConfig& connector : connectors_) {
+    if (!connector->scim) continue;
+    std::set<std::string>& changed = users[connector->name];
+    changed.merge(directory_.past_and_present_members(connector->name, groups[connector->name]));
+    const By by = login_of(*connector->scim, UserRecord()).by;
+    for (const std::string& user : changed) {
+      publish_user(*connector, directory_.entitlements(connector->name, user, by));
+      if (++count % kPublishedPerTurn == 0) (void)co_await runtime::sleep(loop, 1us);
+    }
+  }
+}
+
+void Withdrawals::publish_user(const identity::ConnectorSettings& connector, const Entitlements& user) {
+  const identity::GroupMapping* mapping = connector.group_mapping.get();
+  const bool is_mapped =
+      mapping != nullptr && mapping->claim == identity::groups_claim_of(*connector.scim, mapping);
+  // Several groups may have one value, which stays while the user is in any of them.
+  std::map<std::string, Verdict> verdicts;
+  std::set<std::string> held;
+  for (const Entitlements::Group& group : user.groups) {
+    const std::optional<std::string> value = is_mapped ? mapping->map(group.name) : std::optional(group.name);
+    if (!value || value->empty()) continue;
+    Verdict& verdict = verdicts[*value];
+    verdict.stamp = std::max(verdict.stamp, group.stamp);
+    verdict.withdrawn = std::max(verdict.withdrawn, group.left);
+    verdict.is_lasting = verdict.is_lasting || (group.left && group.exists);
+    if (!group.left && !group.is_former_name) held.insert(*value);
+  }
+  for (const std::string& value : held) verdicts[value].withdrawn.reset();
+
+  if (!user.subject.empty()) {
+    const std::string holder = user_key(connector.name, user.subject);
+    for (const auto& [value, verdict] : verdicts) write(holder, value, verdict);
+  }
+  for (const Entitlements::Name& name : user.names) {
+    const std::string holder = named_holder(connector.name, name.text);
+    // A user who is linked may have a namesake, who loses nothing.
+    for (const auto& [value, verdict] : verdicts)
+      if (!verdict.withdrawn || user.subject.empty()) write(holder, value, verdict);
+    // Statuses carry all other deactivations.
+    const bool lacks_status =
+        user.subject.empty() && (name.is_address || !connector.scim->match_claims.empty());
+    if (!name.is_barred) write(holder, kWholeAccess, {user.stamp});
+    if (name.is_barred && lacks_status) write(holder, kWholeAccess, {user.stamp, WallTime()});
+  }
+}
+
+// Nothing is given back that was never withdrawn, so no row tells of an ordinary membership.
+void Withdrawals::write(const std::string& holder, std::string_view value, const Verdict& verdict) {
+  const auto has = [this](const std::string& id) {
+    return store_.table().find(kWithdrawals, id).row != nullptr;
+  };
+  if (!verdict.withdrawn && (!has(holder) || !has(withdrawal_id(holder, value)))) return;
+  json::object fields;
+  if (verdict.withdrawn) fields = {{"ms", unix_ms(*verdict.withdrawn)}, {"lasting", verdict.is_lasting}};
+  store_.write_soon({.kind = kWithdrawals, .stamp = 1, .id = holder, .body = "{}"});
+  // Of two with one stamp, the withdrawal wins.
+  store_.write_soon({.kind = kWithdrawals,
+                     .stamp = verdict.stamp,
+                     .created_ms = verdict.withdrawn ? 1 : 0,
+                     .id = withdrawal_id(holder, value),
+                     .body = json::serialize(fields)});
+}
+
+}  // namespace kith::users::scim

@@ -1,0 +1,56 @@
+// What SCIM has taken away, for regions that do not have SCIM's rows (docs/formats/regions.md).
+//
+// A provider sends each request to one region, and a login in another one may still bring the group. So each
+// removal becomes a row of the users' table whose id is a hash of the user and the group. A region that has
+// such a login knows both, and can look the row up.
+#pragma once
+
+#include "gateway/provisioning.h"
+#include "users/scim/directory.h"
+#include "users/user_store.h"
+
+namespace kith::users::scim {
+
+class Withdrawals final : public gateway::Provisioning {
+ public:
+  // own: this region's SCIM, whose directory that is. All outlive this.
+  Withdrawals(gateway::Provisioning& own, Directory& directory, UserStore& store)
+      : own_(own), directory_(directory), store_(store) {}
+
+  uint64_t revision() const override;
+  gateway::Provisioned judge(const identity::ConnectorSettings& connector, const identity::Identity& user,
+                             identity::Proof proof) override;
+  gateway::Provisioned lay_over(const identity::ConnectorSettings& connector, identity::Identity& user,
+                                identity::Proof proof) override;
+  bool knows(const identity::ConnectorSettings& connector, const identity::Identity& user) override {
+    return own_.knows(connector, user);
+  }
+  runtime::Task<void> serve(gateway::RequestContext& context, runtime::Loop& loop) override {
+    return own_.serve(context, loop);
+  }
+
+  // Writes the rows for what has changed in the directory. Every node of the region writes the same ones.
+  // On the control loop, one call at a time.
+  runtime::Task<void> publish(runtime::Loop& loop, std::vector<identity::ConnectorConfig> connectors);
+
+ private:
+  struct Verdict {
+    uint64_t stamp = 0;
+    std::optional<WallTime> withdrawn{};  // none: it is given back
+    bool is_lasting = false;              // the group is still there
+  };
+
+  void publish_user(const identity::ConnectorSettings& connector, const Entitlements& user);
+  void write(const std::string& holder, std::string_view value, const Verdict& verdict);
+  std::vector<std::string> holders_of(const std::string& connector, const Login& login) const;
+  Verdict latest(const std::vector<std::string>& holders, std::string_view value) const;
+  bool is_barred(const std::vector<std::string>& holders) const;
+
+  gateway::Provisioning& own_;
+  Directory& directory_;
+  UserStore& store_;
+  std::vector<identity::ConnectorConfig> connectors_;  // that the rows were written for
+  std::optional<rows::Follower> changes_;
+};
+
+}  // namespace kith::users::scim

@@ -1,0 +1,362 @@
+"""What holds across regions, tiers and nodes that share only Redis, and what stays at home."""
+
+import base64
+import contextlib
+import hashlib
+import json
+import sqlite3
+
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+from drill.features import scim
+from drill.features.auth_keys import chat
+from drill.parts import Part
+from harness import resp
+from harness.mock_acme import MockAuthority
+from harness.process import Run
+from harness.tiers import slow
+from regions_scene import (
+    Scene,
+    SceneTest,
+    change_member,
+    eventually,
+    make_group,
+    provision,
+    sees,
+    set_active,
+    stored_text,
+)
+
+
+class TakingAway:
+    """`here` and `there` share no cluster of sessions."""
+
+    topology, sites = "", None
+
+    @classmethod
+    def setUpClass(cls):
+        cls.scene = Scene(cls.enterClassContext(Run()), cls.topology, cls.sites)
+        cls.scene.open()
+        cls.here, cls.there = cls.scene.nodes[0], cls.scene.nodes[-1]
+
+    def confirmed(self, node, *words):
+        done = node.try_command("users", *words)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertNotIn("repeat this", done.stderr)
+
+    def test_a_disable_holds_when_it_is_confirmed_and_an_enable_brings_no_session_back(self):
+        self.scene.log_in(self.here, "ann")
+        cookie = self.scene.log_in(self.there, "ann")
+        self.confirmed(self.here, "disable", "ann")
+        self.assertEqual(sees(self.there, cookie), 401)
+        self.assertIsNone(self.scene.log_in(self.there, "ann"))
+        self.confirmed(self.there, "enable", "ann")
+        self.assertEqual(sees(self.there, cookie), 401)
+        eventually(lambda: self.scene.log_in(self.here, "ann"), "ann stays out")
+
+    def test_a_user_of_the_other_side_is_disabled_by_an_address(self):
+        cookie = self.scene.log_in(self.there, "Bob")
+        self.confirmed(self.here, "disable", "bob@corp.test", "--connector", "corp")
+        self.assertIsNone(self.scene.log_in(self.there, "Bob"))
+        eventually(lambda: sees(self.there, cookie) == 401, "the session goes on")
+
+    def test_a_deactivation_holds_for_a_member_and_for_a_guest(self):
+        guest = provision(self.here, "gil_corp.test#EXT#@tenant.test", emails=[{"value": "gil@corp.test"}])
+        for name, user in (("cy", provision(self.here, "cy")), ("gil", guest)):
+            cookie = self.scene.log_in(self.there, name)
+            set_active(self.here, user, False)
+            eventually(lambda: sees(self.there, cookie) != 200, f"the session of {name} goes on")
+            self.assertIsNone(self.scene.log_in(self.there, name))
+            set_active(self.here, user, True)
+            eventually(lambda: self.scene.log_in(self.there, name), f"{name} stays out")
+
+    def test_a_removal_from_a_group_holds_until_the_user_is_added_again(self):
+        dee, eve = provision(self.here, "dee"), provision(self.here, "eve")
+        self.scene.log_in(self.here, "eve")  # which links her
+        group = make_group(self.here, "admins", dee, eve)
+        cookies = {user: self.scene.log_in(self.there, name) for user, name in ((dee, "dee"), (eve, "eve"))}
+
+        def admitted():
+            return {user for user, cookie in cookies.items() if sees(self.there, cookie, "/admins") == 200}
+
+        for user, other in ((dee, eve), (eve, dee)):
+            change_member(self.here, "remove", group, user)
+            eventually(lambda: admitted() == {other}, "the removal does not hold")
+            change_member(self.here, "add", group, user)
+            eventually(lambda: admitted() == {dee, eve}, "the removal is not lifted")
+        scim.send(self.here, "DELETE", f"/Groups/{group}")
+        eventually(lambda: not admitted(), "the deleted group still admits")
+
+    def test_a_subject_outlasts_a_rename_and_passes_to_no_newcomer(self):
+        for name in ("zed", "kim"):
+            self.assertEqual(self.scene.subject(self.here, name, f"first-{name}"), name)
+        self.confirmed(self.here, "disable", "kim")
+        self.assertEqual(self.scene.subject(self.there, "zoe", "first-zed"), "zed")
+        self.assertIsNone(self.scene.log_in(self.there, "kimberly", "first-kim"))
+        newcomer = self.scene.subject(self.there, "kim", "second-kim")
+        self.assertRegex(newcomer, "^kim~[0-9a-f]{12}$")
+        self.assertEqual(self.scene.subject(self.here, "kim", "second-kim"), newcomer)
+
+
+class AcrossClusters(TakingAway):
+    def test_no_store_and_no_backup_of_the_other_side_names_the_user(self):
+        words = ["ingeborg", "Lindqvist", "works-council", "fell-out"]
+        user = provision(self.here, "ingeborg")
+        self.scene.connect_account("ingeborg", self.here, self.here)
+        self.scene.log_in(self.here, "ingeborg", name="Ingeborg Lindqvist", groups=["works-council"])
+        change_member(self.here, "remove", make_group(self.here, "works-council", user), user)
+        self.confirmed(self.here, "disable", "ingeborg", "--reason", "fell-out")
+        for node, expected in ((self.here, words), (self.there, [])):
+            stored = stored_text(node)
+            self.assertEqual([word for word in words if word in stored], expected, node)
+        self.confirmed(self.there, "enable", "ingeborg")
+        eventually(lambda: self.scene.log_in(self.here, "ingeborg"), "she stays out")
+
+    def test_a_newcomer_gets_in_on_both_sides_after_the_erasure_of_a_namesake(self):
+        self.scene.log_in(self.here, "uma", "first-uma")
+        self.here.api("DELETE", "/users/uma")
+        newcomer = self.scene.subject(self.here, "uma", "second-uma")
+        self.confirmed(self.here, "enable", newcomer)  # which waits for the other side
+        self.assertEqual(self.scene.subject(self.there, "uma", "second-uma"), newcomer)
+        self.assertIsNone(self.scene.log_in(self.there, "uma", "first-uma"))
+
+    def test_an_account_is_connected_on_one_side_for_an_agent_on_the_other(self):
+        self.scene.connect_account("max", self.there, self.here)
+        eventually(lambda: self.scene.has_account(self.there, "max"), "the agent has no tools")
+
+    def test_a_personal_key_is_served_where_it_was_made(self):
+        key = self.scene.personal_key(self.there, "pat")
+        self.assertEqual(chat(self.here, key), 200)
+        self.assertEqual(self.here.send("GET", "/v1/models", bearer=key).header("X-Kith-Node"), self.there.name)
+        self.assertEqual(chat(self.here, key[:-4] + "aaaa"), 401)
+        self.assertEqual(chat(self.here, self.there.api("POST", "/auth-keys", {"name": "regional"})["value"]), 401)
+        self.confirmed(self.here, "disable", "pat", "--connector", "corp")
+        self.assertEqual(chat(self.here, key), 401)
+
+
+class Regions(AcrossClusters, SceneTest):
+    topology, sites = "regions", ["a", "b"]
+
+    def test_a_subject_is_sealed_as_its_format_says(self):
+        def hashed(purpose):
+            texts = (f"kith sealed subject {purpose} 1", "id", "corp", "oid=id-vic")
+            return hashlib.sha256(b"".join(bytes([len(text)]) + text.encode() for text in texts)).digest()
+
+        def unsealed(key, sealed):
+            return AESGCM(key).decrypt(sealed[:12], sealed[12:], row_id)
+
+        def bodies():
+            with contextlib.closing(sqlite3.connect(f"file:{folder}/users.db?mode=ro", uri=True)) as database:
+                database.text_factory = bytes
+                return dict(database.execute("SELECT id, body FROM admin_rows WHERE kind = 46"))
+
+        folder, row_id = self.there.disk / "kith.db.state", hashed("id")[:15]
+        self.scene.log_in(self.here, "vic")
+        eventually(lambda: row_id in bodies(), "the row has not crossed")
+        body = unsealed(bytes.fromhex((folder / "users-key").read_text()), bodies()[row_id])
+        self.assertEqual(unsealed(hashed("key"), base64.b64decode(body)), b'{"sub":"vic"}'.ljust(64))
+
+    def test_a_region_that_was_away_is_named_and_has_the_disable_when_it_is_ready(self):
+        self.scene.log_in(self.here, "lou")
+        key = self.scene.personal_key(self.there, "liv")
+        self.scene.stop(self.there, in_order=False)
+        done = self.here.try_command("users", "disable", "lou", "-o", "json")
+        meanwhile = chat(self.here, key)
+        self.scene.start(self.there)
+        self.scene.settle()
+        self.assertEqual((done.returncode, json.loads(done.stdout)["waiting_for"]), (3, ["b"]))
+        self.assertIsNone(self.scene.log_in(self.there, "lou"))
+        self.assertEqual((meanwhile, chat(self.here, key)), (503, 200))
+
+
+@slow("three more nodes")
+class Tiers(AcrossClusters, SceneTest):
+    topology = "tiers"
+
+    def test_a_session_is_found_when_the_node_of_its_login_is_gone(self):
+        neighbor = self.scene.nodes[1]
+        cookie = self.scene.log_in(self.here, "ned")
+        eventually(lambda: "ned" in neighbor.command("sessions", "list").stdout, "the session has not spread")
+        self.scene.stop(self.here, in_order=False)
+        self.addCleanup(self.scene.settle)
+        self.addCleanup(self.scene.start, self.here)
+        for _ in range(2):
+            page = self.there.send("GET", "/site", Cookie=cookie)
+            self.assertEqual((page.status, page.header("X-Kith-Node")), (200, "b"))
+
+
+@slow("the sticky nodes take the same way")
+class RedisSessions(TakingAway, SceneTest):
+    topology = "redis"
+
+
+class Sticky(TakingAway, SceneTest):
+    topology = "sticky"
+    KEY = "kith-record:{shared}:users"
+
+    def redis(self, *words):
+        with resp.Client(self.scene.notes["redis"].address) as client:
+            return client.call(*words)
+
+    def test_the_providers_requests_may_go_to_any_node(self):
+        for number in range(5):
+            user = provision(self.here, f"hop-{number}")
+            scim.patch(self.there, f"/Users/{user}", {"op": "replace", "path": "displayName", "value": "Hop"})
+            self.assertEqual(scim.send(self.here, "GET", f"/Users/{user}")["displayName"], "Hop")
+
+    def test_a_node_that_starts_without_the_key_warns_and_confirms_nothing(self):
+        scene = self.make_scene("sticky", features=())
+        scene.open()
+        here, there = scene.nodes
+        scene.stop(there)
+        self.confirmed(here, "disable", "tom", "--connector", "corp")
+        there.set_secret("cache-key", scene.secrets["app-key"])
+        scene.start(there)
+        scene.settle()
+        self.assertIn("a key that this node's cache lacks", there.warnings())
+        self.assertEqual(here.try_command("users", "disable", "tom").returncode, 3)
+
+        scene.stop(here)
+        here.set_secret("cache-key", scene.secrets["app-key"])
+        scene.start(here)
+        scene.settle()
+        self.assertNotIn("through Redis", here.warnings())
+        eventually(lambda: not scene.log_in(there, "tom"), "the disable is not written under the new key")
+
+    def test_redis_reads_no_name(self):
+        self.confirmed(self.here, "disable", "ottokar", "--connector", "corp")
+        self.assertGreater(self.redis("HLEN", self.KEY), 3)
+        self.assertNotIn("ottokar", repr(self.redis("HGETALL", self.KEY)))
+
+    def test_a_disable_while_redis_is_down_says_so_and_arrives_later(self):
+        server = self.scene.notes["redis"]
+        server.process.kill()
+        try:
+            done = self.here.try_command("users", "disable", "ray", "--connector", "corp", "-o", "json")
+            self.assertEqual((done.returncode, json.loads(done.stdout)["waiting_for"]), (3, ["redis"]))
+            self.assertIn("do not pass through Redis", self.here.warnings())
+        finally:
+            server.start()
+        eventually(lambda: all("through Redis" not in node.warnings() for node in self.scene.nodes), "it still warns")
+        eventually(lambda: not self.scene.log_in(self.there, "ray"), "ray stays in")
+
+    def test_an_empty_node_gets_a_disable_that_redis_has_lost(self):
+        self.confirmed(self.here, "disable", "sam", "--connector", "corp")
+        older = self.redis("DUMP", self.KEY)
+        self.scene.stop(self.there, in_order=False)
+        done = self.here.try_command("users", "disable", "sue", "--connector", "corp", "-o", "json")
+        self.redis("RESTORE", self.KEY, "0", older, "REPLACE")
+        self.scene.empty_disk(self.there)
+        self.scene.start(self.there)
+        self.scene.settle()
+        self.assertEqual(json.loads(done.stdout)["waiting_for"], ["b"])
+        self.assertIsNone(self.scene.log_in(self.there, "sam"))
+        eventually(lambda: not self.scene.log_in(self.there, "sue"), "sue stays in")
+
+
+class RaisingTheLevel(SceneTest):
+    def test_the_copies_are_purged_and_subjects_disables_and_accounts_stay(self):
+        scene = self.make_scene("regions", level="0.3")
+        scene.open()
+        eu, _, us = scene.nodes
+        scene.connect_account("ingeborg", eu, eu)
+        scene.log_in(eu, "leopold")
+        key = scene.personal_key(us, "madison")  # whose session ends with the restart
+        eu.command("users", "disable", "leopold")
+        self.assertIn("ingeborg@corp.test", stored_text(us))
+        self.assertIn("set users.cluster.name", us.try_command("users", "purge").stderr)
+
+        scene.settings["compatibility"] = "0.4"
+        scene.reload_all()
+        self.assertIn("users.cluster.name, which takes effect at the next start", us.warnings())
+        scene.restart_in_place(us)
+        scene.settle()
+        self.assertIn("still shares its users", us.try_command("users", "purge").stderr)
+        for node in scene.nodes[:2]:
+            scene.restart_in_place(node)
+            scene.settle()
+
+        def purge(*flags):
+            nodes = json.loads(us.command("users", "purge", "-o", "json", *flags).stdout)["nodes"]
+            return {each["node"]: (each["removed"], each["kept"], each["unclaimed"]) for each in nodes}
+
+        for flags in (["--dry-run"], []):
+            self.assertEqual(purge(*flags), {"a": (0, 1, 2), "b": (0, 1, 2), "c": (1, 0, 2)})
+        self.assertEqual(purge("--unclaimed"), {"a": (2, 1, 0), "b": (2, 1, 0), "c": (2, 0, 0)})
+        scene.stop(us, in_order=False)
+        scene.start(us)
+        scene.settle()
+        self.assertNotRegex(stored_text(us), "ingeborg|leopold")
+        self.assertIsNone(scene.log_in(us, "leopold"))
+        self.assertEqual(chat(us, key), 200)
+        self.assertTrue(scene.has_account(eu, "ingeborg"))
+        eventually(lambda: scene.has_account(us, "ingeborg"), "the account has not moved")
+        self.assertEqual(scene.subject(us, "inge", "id-ingeborg"), "ingeborg")
+
+
+class OneName(SceneTest):
+    def test_regions_place_one_order_for_their_certificate(self):
+        scene = self.make_scene("regions", sites=["a", "b"], features=())
+        authority = MockAuthority(scene.run)
+        self.addCleanup(authority.close)
+        scene.settings["tls"] = {"front": {"acme": {"directory": authority.directory, "domains": ["app.example.test"]}}}
+        scene.parts["port 80"] = part = Part()
+
+        @part.hook
+        def configure(world, node, config):
+            config["http"]["redirect"] = {"address": f"127.0.0.1:{world.run.ports.next()}"}
+
+        scene.open()
+        eventually(lambda: all(list(node.disk.glob("*/certificate-front")) for node in scene.nodes), "no certificate")
+        self.assertEqual(authority.orders(), 1)
+
+    @slow("it waits for a lease to end")
+    def test_an_account_outlives_a_failover(self):
+        scene = self.make_scene("active-passive")
+        scene.open()
+        leader = scene.any_serving()
+        scene.connect_account("ann", leader, leader)
+        scene.stop(leader, in_order=False)
+        self.assertTrue(scene.has_account(scene.any_serving(), "ann"))
+
+
+class Validation(SceneTest):
+    def validate(self, topology, level, **settings):
+        scene = self.make_scene(topology, level=level)
+        scene.topology.prepare(scene)
+        scene.call_hooks("prepare")
+        scene.seeds = [node := scene.add_node("a")]
+        scene.settings.update(settings)
+        scene.write_config(node)
+        return json.loads(node.try_command("validate", "-o", "json").stdout), node.try_command("validate").stderr
+
+    def test_each_topology_is_warned_of_what_reaches_too_few_nodes(self):
+        keys, accounts, groups = "events.share.personalKeys", "events.share.mcpAccounts", "storage.cluster.name"
+        for topology, level, expected in (
+            ("one-node", "0.3", []),
+            ("regions", "0.3", ["users.cluster.name", groups, keys, accounts]),
+            ("regions", "0.4", [groups]),
+            ("tiers", "0.3", ["events.cluster.name", keys, accounts]),
+            ("redis", "0.3", ["users.redis.enabled", keys]),
+            ("sticky", "0.4", [keys, accounts]),
+            ("active-passive", "0.3", [accounts]),
+        ):
+            with self.subTest(topology=topology, level=level):
+                report, text = self.validate(topology, level)
+                self.assertEqual([each["path"] for each in report["reach"]["warnings"]], expected)
+                self.assertEqual(text.count("warning: "), len(expected))
+
+    def test_a_key_decides_against_the_level(self):
+        for level, cluster in (("0.3", "site"), ("0.4", "world")):
+            _, text = self.validate("regions", level, users={"cluster": {"name": cluster}})
+            self.assertRegex(text, f"names, addresses, groups +cluster {cluster}\n")
+            self.assertNotIn("users.cluster.name", text)
+
+    def test_a_key_that_cannot_work_is_refused(self):
+        for topology, users, words in (
+            ("regions", {"cluster": {"name": "mars"}}, "there is no cluster named"),
+            ("regions", {"redis": {"enabled": True}}, "is for nodes without a cluster"),
+            ("sticky", {"redis": {"cache": "other"}}, "there is no cache of the type redis named"),
+        ):
+            report, _ = self.validate(topology, "0.4", users=users)
+            self.assertFalse(report["valid"])
+            self.assertIn(words, json.dumps(report["problems"]))

@@ -1,0 +1,3 @@
+topology tiers
+log-in ann c
+disable ann a

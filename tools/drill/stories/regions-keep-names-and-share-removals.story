@@ -1,0 +1,3 @@
+topology regions
+visit-once a
+leave-group ann a
