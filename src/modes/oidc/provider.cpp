@@ -59,6 +59,18 @@ void add_client(Provider& provider, Client client) {
   if (added.config.registration.is_on()) provider.registration_terms = &added;
 }
 
+// Clients spell a URL with capitals in its scheme or host, with the usual port, or with a closing slash.
+bool is_same_resource(const std::string& ours, const std::string& theirs) {
+  const auto canonical = [](const std::string& text) {
+    const size_t colon = std::min(text.find(':'), text.size());
+    Result<http::Url> url = http::parse_url(lower(text.substr(0, colon)) + text.substr(colon));
+    if (!url || !url->target.raw.empty() || text.find('#') != std::string::npos) return text;
+    if (!url->target.path.ends_with('/')) url->target.path += '/';
+    return url->text();
+  };
+  return canonical(ours) == canonical(theirs);
+}
+
 // What the clients use between them.
 void describe_clients(const Provider& provider, json::object& metadata) {
   Strings scopes(std::begin(kStandardScopes), std::end(kStandardScopes));
@@ -223,15 +235,15 @@ Result<Strings> requested_audiences(const Params& params, const Strings& allowed
   Strings audiences;
   for (const auto& [name, value] : params) {
     if ((name != "resource" && name != "audience") || contains(audiences, value)) continue;
-    // URL libraries add a slash to a bare origin.
-    const auto is_it = [&wanted = value](const std::string& one) {
-      return one == wanted || (one + "/" == wanted && one == origin_of(one));
+    const bool is_listed = contains(allowed, value);
+    const auto is_it = [is_listed, &wanted = value](const std::string& one) {
+      return is_listed ? one == wanted : is_same_resource(one, wanted);
     };
     if (std::ranges::none_of(allowed, is_it))
       return oauth_error("invalid_target", "The client may not request this resource.");
     if (audiences.size() == kMaxAudiences)
       return oauth_error("invalid_target", "There are more than 8 resources.");
-    audiences.push_back(*std::ranges::find_if(allowed, is_it));
+    if (std::ranges::none_of(audiences, is_it)) audiences.push_back(*std::ranges::find_if(allowed, is_it));
   }
   return audiences;
 }
