@@ -36,7 +36,8 @@ Error token_error(int status, const Result<json::object>& body, bool is_refresh)
   if (!description.empty()) message += ": " + printable(description);
   if (error == "invalid_client" || error == "unauthorized_client" || error == "unsupported_grant_type")
     return Error(Code::protocol, std::move(message), Side::config);
-  if (error == "temporarily_unavailable" || error == "server_error" || error == "slow_down")
+  if (error == "temporarily_unavailable" || error == "server_error" || error == "slow_down" ||
+      error == "internal_error" || error == "service_unavailable" || error == "too_many_requests")
     return Error(Code::unavailable, std::move(message), Side::upstream);
   // Providers refuse a refresh token in many words: invalid_grant, invalid_request, interaction_required,
   // access_denied. A response without any is from something in front of the provider.

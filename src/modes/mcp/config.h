@@ -82,6 +82,7 @@ struct ProviderConfig final : gateway::ModeConfig {
 
   size_t max_request_bytes = 4 << 20;
   size_t max_response_bytes = 32 << 20;
+  size_t max_instruction_bytes = 0;  // of several servers together; 0: no limit
   Duration list_timeout = 10s, list_grace = 3s;
   std::vector<CallLimitConfig> rate_limits;
 
@@ -129,6 +130,7 @@ struct ServerSettings {
   std::string prefix;  // "" = from the app's name
   std::vector<ToolConfig> tools;
   std::string url, tls;
+  std::optional<bool> uses_proxy;  // none: for users' own accounts, and where there is no direct way
   Duration timeout = 10min;
   std::vector<PolicyConfig> policies;
   gateway::OpaConfig opa;
@@ -158,6 +160,10 @@ struct ServerConfig : gateway::ModeConfig {
   ServerSettings settings;
 
   bool has_user_accounts() const override { return settings.outbound.is_per_user(); }
+  void take_defaults(Compatibility level) override {
+    settings.takes_all_forms = level > Compatibility::v0_2;
+    settings.outbound.oauth.prefers_document = level >= Compatibility::v0_4;
+  }
   void check(const gateway::Checks& checks, const std::string& path,
              const gateway::AppConfig& app) const override;
   bool needs_policies() const override { return false; }
@@ -173,7 +179,6 @@ struct ProxyConfig final : ServerConfig {
 
 struct BridgeConfig final : ServerConfig {
   std::string_view type() const override { return "mcpBridge"; }
-  void take_defaults(Compatibility level) override { settings.takes_all_forms = level > Compatibility::v0_2; }
 };
 
 }  // namespace kith::modes::mcp

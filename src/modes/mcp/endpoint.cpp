@@ -103,7 +103,11 @@ class Visit {
 
   Rejection wrong_method(std::string_view allowed) {
     context_.exchange.response_headers().add("Allow", allowed);
-    return rejection("wrong method", 405, kServerError, "Method not allowed.");
+    return rejection(
+        "wrong method", 405, kServerError,
+        place_ == Place::stream
+            ? "Method not allowed. This endpoint speaks Streamable HTTP: begin with a POST of initialize."
+            : "Method not allowed.");
   }
 
   std::optional<Rejection> check_origin_and_method() {
@@ -355,6 +359,7 @@ class McpEndpoint final : public gateway::Mode {
       whole_.scope.spawn(keep_calls_alive(*services));
     }
     whole_.scope.spawn(sweep_sessions(whole_));
+    whole_.scope.spawn(revoke_deleted_accounts(whole_));
     whole_.scope.spawn(announce_reload(whole_));
     if (whole_.provider.has_fetcher.exchange(true)) return;
     for (const App& app : whole_.provider.apps)

@@ -100,11 +100,12 @@ class McpFactory final : public gateway::ModeFactory {
     AccountStore store(stores_, loop);
     const AccountOwner owner{std::move(connector), std::move(subject)};
     for (const App& each : provider_->apps) {
-      if (app.empty()) KITH_CO_TRY_VOID(co_await store.end(owner, each));
-      if (app != each.name) continue;
-      // The user's own wish, which may come any number of times, uses up no key of the row.
+      if (!app.empty() && app != each.name) continue;
       KITH_CO_TRY(const AccountRecord record, co_await store.find(owner, each));
-      if (record.has_account()) KITH_CO_TRY_VOID(co_await store.disconnect(record));
+      if (app.empty()) KITH_CO_TRY_VOID(co_await store.end(owner, each));
+      // The user's own wish, which may come any number of times, uses up no key of the row.
+      if (!app.empty() && record.has_account()) KITH_CO_TRY_VOID(co_await store.disconnect(record));
+      state_->revocations.add({owner, each.tag, record});
     }
     co_return Result<void>();
   }

@@ -148,6 +148,9 @@ Keys<ProviderConfig> provider_keys() {
       key("maxRequestBytes", &P::max_request_bytes, bytes, "The largest message of a client."),
       key("maxResponseBytes", &P::max_response_bytes, bytes,
           "The largest message, or whole list, of a server."),
+      key("maxInstructionBytes", &P::max_instruction_bytes, number<size_t>(0, 1 << 30),
+          "The room that the servers' instructions share, for clients that cut a long text at its end. 0 "
+          "means no limit."),
       key("listTimeout", &P::list_timeout, duration(100ms, 10min),
           "How long a server may take to initialize or to list before it is left out."),
       key("listGrace", &P::list_grace, duration(100ms, 10min),

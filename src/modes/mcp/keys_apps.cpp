@@ -60,6 +60,9 @@ Keys<ServerSettings> server_keys() {
                          "denied."),
                      key("opa", &S::opa, gateway::opa_codec(), "A policy in Rego.")}),
            group<S>("outbound", "The credential that the server gets.", of(&S::outbound, outbound_keys()))}),
+      optional_key("useProxy", &S::uses_proxy, flag(),
+                   "Whether the server is reached through HTTPS_PROXY. By default it is with users' own "
+                   "accounts, and otherwise when no direct connection can be made."),
       key("timeout", &S::timeout, duration(100ms, 24h), "How long the server may be silent during a call."),
       key("rateLimits", &S::rate_limits, call_limits(),
           "Limits on the app's calls, counted across the cluster."),

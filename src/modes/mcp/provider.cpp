@@ -140,6 +140,18 @@ void ServerState::note_failure(const Error& error, bool rests, MonoTime now) {
   ++failure_count_;
 }
 
+bool ServerState::is_resting_for(const HashKey& user, MonoTime now) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = resting_users_.find(user);
+  return found != resting_users_.end() && now < found->second;
+}
+
+void ServerState::rest_for(const HashKey& user, MonoTime now) {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(resting_users_, [now](const auto& entry) { return entry.second <= now; });
+  resting_users_[user] = now + kRestAfterTimeout;
+}
+
 // It is called with every response, so it writes only when something changes.
 void ServerState::note_success() {
   if (health_.load() == Health::up) return;

@@ -40,6 +40,9 @@ class ServerState {
 
   // A server that has timed out is left out of lists for a moment, so that not each of them waits for it.
   bool is_resting(MonoTime now) const { return now < rests_until_.load(); }
+  // The same for one user, whose account alone may be slow.
+  bool is_resting_for(const HashKey& user, MonoTime now) const;
+  void rest_for(const HashKey& user, MonoTime now);
   void note_failure(const Error& error, bool rests, MonoTime now);
   void note_success();
   bool is_down() const { return health_.load() == Health::down; }
@@ -67,6 +70,7 @@ class ServerState {
   // As of its last `initialize`: it keeps state or runs tasks, which only a client with a session can use.
   std::atomic<bool> needs_session{false};
   std::atomic<bool> refuses_initialize{false}, mirrors_arguments{false};
+  std::atomic<bool> needs_proxy{false};    // there was no direct way to it
   std::atomic<uint64_t> fetcher_count{0};  // of a document; only the latest goes on
   std::atomic<uint64_t> allowed_count{0}, denied_count{0};
 
@@ -80,6 +84,7 @@ class ServerState {
   mutable std::mutex mutex_;
   std::string last_error_;
   uint64_t failure_count_ = 0;
+  std::map<HashKey, MonoTime> resting_users_;  // until when
   std::optional<size_t> tool_count_;
   std::shared_ptr<const Mirrored> mirrored_;
   MonoTime mirrored_expires_{};
@@ -105,6 +110,13 @@ struct App {
   std::map<std::string, ExchangeTerms, std::less<>> tool_terms;
   std::shared_ptr<ServerState> state;
 
+  // Whether the server gets a token of each user.
+  bool knows_users() const {
+    return settings.outbound.is_per_user() || settings.outbound.type == OutboundConfig::Type::token_exchange;
+  }
+  bool is_resting(const Principal& who, MonoTime now) const {
+    return knows_users() ? state->is_resting_for(who.user, now) : state->is_resting(now);
+  }
   const ExchangeTerms& terms_for(std::string_view tool) const;
   // Null for a proxy, and while a bridge has no document.
   ApiPtr api() const { return fixed_api || !is_bridge ? fixed_api : state->api(); }

@@ -8,6 +8,7 @@
 #include "modes/mcp/access/audit.h"
 #include "modes/mcp/access/credentials.h"
 #include "modes/mcp/access/tokens.h"
+#include "modes/mcp/accounts/revocations.h"
 #include "modes/mcp/session/session.h"
 
 namespace kith::modes::mcp {
@@ -18,6 +19,7 @@ struct NodeState {
   SessionTable listeners;  // one for each subscriptions/listen
   ExchangeCache exchanged;
   RecentCalls recent;
+  RevocationQueue revocations;
   std::atomic<MonoTime> next_sweep{MonoTime::min()};
   std::atomic<uint64_t> start_count{0};  // of a configuration on a loop
 
@@ -65,6 +67,7 @@ class Call
   Session::InFlight in_flight;
   bool is_modern = false;
   std::map<size_t, CredentialPtr> refused_accounts;  // by the index of the app
+  Strings demanded_scopes;                           // with AccountProblem::lacks_scopes
   bool has_answered_prompt = false;                  // accounts/prompt.h
   Message message;                                   // views into the request's body, or into `text`
   std::string text;

@@ -114,6 +114,13 @@ json::value policy_input(const Principal& who, const App& app, const Target& tar
   return input;
 }
 
+bool is_barred(const Principal& who, const App& app) {
+  Target any;
+  any.is_listing = true;
+  const json::object no_arguments;
+  return !app.policies.empty() && !app.policies.may_allow_any({any, who.claims, who.granted, no_arguments});
+}
+
 Task<Decision> judge(Call& call, const App& app, const Target& target) {
   using Verdict = Decision::Verdict;
   const gateway::OpaConfig& opa = app.settings.opa;

@@ -87,7 +87,8 @@ void check_oauth_client(const gateway::Checks& checks, const std::string& path, 
     reader.error_at(path + ".clientSecret", "needs clientID, and issuer or tokenURL to say who may get it");
   if (!oauth.auth_method.empty() && oauth.client_secret.empty())
     reader.error_at(path + ".tokenEndpointAuthMethod", "needs clientSecret");
-  for (const std::string& url : {oauth.issuer, oauth.authorization_url, oauth.token_url})
+  for (const std::string& url :
+       {oauth.issuer, oauth.authorization_url, oauth.token_url, oauth.revocation_url})
     if (!url.empty() && !identity::oidc::parse_provider_url(url))
       reader.error_at(path, printable(url) + " needs https");
   for (const char* own : {"response_type", "client_id", "redirect_uri", "state", "code_challenge",
@@ -149,6 +150,12 @@ void check_outbound(const gateway::Checks& checks, const std::string& path, cons
   check_headers(reader, path + ".headers", outbound);
   if (outbound.is_per_user()) check_account_pages(checks, path, outbound);
   if (outbound.type == Type::oauth) check_oauth_client(checks, path + ".oauth", outbound.oauth);
+  if (outbound.type == Type::oauth && outbound.oauth.client_id.empty() &&
+      !reader.has(path + ".oauth.preferMetadataDocument")) {
+    reader.note_change({Compatibility::v0_4, true, path + ".oauth.preferMetadataDocument",
+                        "an authorization server that takes metadata documents has to fetch Kith's",
+                        "set preferMetadataDocument: false if it cannot reach Kith"});
+  }
   if (outbound.type == Type::token_exchange) check_exchange(checks, path + ".tokenExchange", outbound);
   if (outbound.type == Type::credential) check_credential(reader, path + ".credential", outbound);
 }

@@ -59,11 +59,19 @@ Keys<OAuthConfig> oauth_client_keys() {
           "Authorization header."),
       key("scopes", &O::scopes, list(scope_text(), "a list of scopes", true),
           "The scopes to ask for. By default, those that the server names."),
+      key("furtherScopes", &O::further_scopes, name_patterns(),
+          "The scopes that users are asked for when the server demands them for a call. An empty list allows "
+          "none."),
+      key("preferMetadataDocument", &O::prefers_document, flag(),
+          "Names Kith by its client ID metadata document also where it could register. The authorization "
+          "server has to reach Kith for that. From the compatibility level 0.4 the default is true."),
       key("issuer", &O::issuer, http::url(),
           "The authorization server. By default, the first that the server names."),
       key("authorizationURL", &O::authorization_url, http::url(),
           "The authorization endpoint of a service without metadata. It needs tokenURL and clientID."),
       key("tokenURL", &O::token_url, http::url(), "Its token endpoint."),
+      key("revocationURL", &O::revocation_url, http::url(),
+          "Where the tokens of a deleted account are revoked (RFC 7009). By default, as the metadata says."),
       key("resource", &O::resource, text("a resource", 1024),
           "The resource to ask for (RFC 8707). By default, that of the server's metadata, which must cover "
           "its URL."),

@@ -24,9 +24,11 @@ struct OAuthConfig {      // outbound.oauth
   crypto::Secret client_secret;
   std::vector<std::string> scopes;  // none: those that the server asks for
   std::string issuer;               // "": the server names it
-  std::string authorization_url, token_url;
-  std::string resource;     // "": the server names it
-  std::string auth_method;  // "": as the metadata says
+  std::string authorization_url, token_url, revocation_url;
+  std::vector<std::string> further_scopes = {"*"};  // patterns of those that the server may ask for later
+  bool prefers_document = false;                    // to a registration
+  std::string resource;                             // "": the server names it
+  std::string auth_method;                          // "": as the metadata says
   std::string tls;
   std::map<std::string, std::string> parameters;
 };

@@ -14,6 +14,9 @@ json::object to_json(const Account& account) {
   add("auth_method", account.client.auth_method);
   add("token_url", account.client.token_url);
   add("resource", account.client.resource);
+  add("revocation_url", account.client.revocation_url);
+  if (!account.further_scopes.empty())
+    fields["further_scopes"] = json::array(account.further_scopes.begin(), account.further_scopes.end());
   fields["connected_ms"] = unix_ms(account.connected);
   fields["issued_ms"] = unix_ms(account.issued);
   if (account.expires != WallTime::max()) fields["expires_ms"] = unix_ms(account.expires);
@@ -30,6 +33,8 @@ Account account_of(const json::object& fields) {
   account.client.auth_method = find_string(fields, "auth_method");
   account.client.token_url = find_string(fields, "token_url");
   account.client.resource = find_string(fields, "resource");
+  account.client.revocation_url = find_string(fields, "revocation_url");
+  account.further_scopes = find_strings(fields, "further_scopes");
   account.connected = time_at(fields, "connected_ms");
   account.issued = time_at(fields, "issued_ms");
   account.expires = time_at(fields, "expires_ms", WallTime::max());

@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/json.h"
 #include "base/time.h"
@@ -21,12 +22,14 @@ struct OAuthClient {
   std::string secret;  // of a registration. That of a configured client stays in the configuration
   std::string auth_method;
   std::string token_url;
-  std::string resource;  // "" = none is named
+  std::string revocation_url;  // "" = none is known
+  std::string resource;        // "" = none is named
 };
 
 struct Account {
   std::string access_token, refresh_token;
-  OAuthClient client;  // without an id for a personal token
+  OAuthClient client;                       // without an id for a personal token
+  std::vector<std::string> further_scopes;  // that were asked for because the server demanded them
   WallTime connected;
   WallTime issued;  // of the access token; no two tokens of an account have the same
   WallTime expires = WallTime::max();

@@ -15,9 +15,10 @@ constexpr Cause kAccountProblems[] = {
     {""},
     {"the user has no account there"},
     {"the server refuses the user's token"},
-    {"the server refuses a token that was just refreshed, so refreshes pause for up to 30 s"}};
+    {"the server refuses a token that was just refreshed, so refreshes pause for up to 30 s"},
+    {"the server demands further scopes"}};
 constexpr Cause kNotRefreshed{"the user's token cannot be refreshed now"};
-constexpr Duration kRefreshTurn = identity::kCallTimeout + 5s;
+constexpr Duration kRefreshTurn = kRefreshTimeout + 5s;
 constexpr Duration kRefreshWait = 2 * kRefreshTurn + 2s;  // a holder that hangs is overtaken
 constexpr Millis kRefreshRetryPause = 2s;
 // A server that refuses a token as new as this, which replaced a refused one, would refuse the next too.
@@ -80,8 +81,8 @@ Error account_error(AccountProblem problem) {
 }
 
 AccountProblem account_problem_of(const Error& error) {
-  for (const AccountProblem one : {AccountProblem::missing, AccountProblem::refused, AccountProblem::paused})
-    if (error.is(kAccountProblems[static_cast<size_t>(one)])) return one;
+  for (size_t i = 1; i < std::size(kAccountProblems); ++i)
+    if (error.is(kAccountProblems[i])) return static_cast<AccountProblem>(i);
   return AccountProblem::none;
 }
 
@@ -98,7 +99,7 @@ Accounts::Accounts(const gateway::Services& node)
 
 void Accounts::note(const AccountOwner& owner, const App& app, std::string_view event,
                     std::string_view error) const {
-  log_.write(event == "failed" ? Level::warn : Level::info, "mcp account",
+  log_.write(event == "failed" || event == "short-lived" ? Level::warn : Level::info, "mcp account",
              {{"event", event},
               {"app", app.name},
               {"connector", owner.connector},
@@ -144,6 +145,18 @@ runtime::Task<Result<CredentialPtr>> Accounts::credential(const Principal& princ
   co_return credential_of(*account, app);
 }
 
+runtime::Task<bool> Accounts::can_step_up(const Principal& principal, const App& app, const Strings& scopes) {
+  const std::optional<AccountOwner> owner = owner_of(principal);
+  if (!owner || scopes.empty()) co_return false;
+  const Result<AccountRecord> record = co_await store.find(*owner, app);
+  const std::optional<Account> account = record ? open_account(*record, sealer) : std::nullopt;
+  if (!account || account->is_personal()) co_return false;
+  const auto is_new = [&account](const std::string& one) {
+    return std::ranges::count(account->further_scopes, one) == 0;
+  };
+  co_return std::ranges::any_of(scopes, is_new);
+}
+
 runtime::Task<Result<void>> Accounts::renew(const AccountOwner& owner, const App& app,
                                             const AccountRecord& record, WallTime issued, bool was_refused) {
   state::SingleFlight& flights = state::accounts_store(node_.stores).single_flight;
@@ -186,6 +199,7 @@ runtime::Task<Accounts::Outcome> Accounts::hold_turn(const AccountOwner& owner, 
   if (!refreshed && refreshed.error().code() != Code::denied) co_return failed(refreshed.error());
   // The user may have disconnected the account meanwhile, or connected another.
   const Result<AccountRecord> latest = co_await store.find(owner, app);
+  if (latest && !latest->has_account() && refreshed) (void)co_await revoke_tokens(node_, app, *account);
   if (latest && latest->connected != record->connected) co_return Outcome();
   account->follows_refusal = was_refused;
   // The old refresh token may be spent, so a store that is away for a moment must not cost the new one.

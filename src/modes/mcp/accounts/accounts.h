@@ -13,9 +13,10 @@ std::optional<AccountOwner> owner_of(const Principal& principal);
 // Why a user's call has no token that the server takes.
 enum class AccountProblem : uint8_t {
   none,
-  missing,  // the user has no account there
-  refused,  // the token, and there is no way to another
-  paused,   // a token that was just refreshed is refused too, so the next refresh waits
+  missing,       // the user has no account there
+  refused,       // the token, and there is no way to another
+  paused,        // a token that was just refreshed is refused too, so the next refresh waits
+  lacks_scopes,  // that the server demands, and that the user has not been asked for
 };
 // The code is denied.
 Error account_error(AccountProblem problem);
@@ -32,6 +33,8 @@ class Accounts {
   // refused: what the server has just answered with 401, or null.
   runtime::Task<Result<CredentialPtr>> credential(const Principal& principal, const App& app,
                                                   const Credential* refused);
+  // Whether a new consent would ask the user for any of these scopes for the first time.
+  runtime::Task<bool> can_step_up(const Principal& principal, const App& app, const Strings& scopes);
   // For the log and the metric. event: a constant.
   void note(const AccountOwner& owner, const App& app, std::string_view event,
             std::string_view error = {}) const;

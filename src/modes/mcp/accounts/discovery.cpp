@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "http/challenge.h"
 #include "identity/jose/strict_json.h"
 #include "identity/oidc/metadata.h"
 #include "modes/mcp/access/server_headers.h"
@@ -11,8 +12,11 @@
 namespace kith::modes::mcp {
 namespace {
 
+using http::challenge_parameter;
+
 constexpr Duration kChallengeTimeout = 5s;
 constexpr size_t kMaxChallengeBody = 64 << 10;
+constexpr size_t kMaxDemandBytes = 1500;  // its scopes travel in a link and in a cookie
 
 Error bad_discovery(std::string what) { return {Code::protocol, std::move(what), Side::upstream}; }
 
@@ -27,18 +31,6 @@ Strings texts_in(const json::object& document, std::string_view name) {
 bool is_true_in(const json::object& document, std::string_view name) {
   const json::value* value = find(document, name);
   return value != nullptr && *value == json::value(true);
-}
-
-// Neither a URL nor a scope has quotes or backslashes (RFC 6750 section 3).
-std::string challenge_parameter(std::string_view challenge, std::string_view name) {
-  const std::string folded = lower(challenge), wanted = std::string(name) + "=";
-  for (size_t at = folded.find(wanted); at != std::string::npos; at = folded.find(wanted, at + 1)) {
-    if (at == 0 || (folded[at - 1] != ' ' && folded[at - 1] != ',')) continue;
-    const std::string_view rest = challenge.substr(at + wanted.size());
-    if (!rest.starts_with('"')) return std::string(rest.substr(0, rest.find_first_of(", ")));
-    return std::string(rest.substr(1, rest.find('"', 1) - 1));
-  }
-  return "";
 }
 
 // A server on the internet must not send Kith's requests into the network.
@@ -61,7 +53,7 @@ runtime::Task<std::string> fetch_challenge(const gateway::Services& node, const 
   http::ClientRequest request;
   request.url = app.url;
   request.tls = *tls;
-  request.use_proxy = true;
+  request.use_proxy = app.settings.uses_proxy.value_or(true);
   request.head_timeout = request.total_timeout = kChallengeTimeout;
   request.head.method = "POST";
   request.head.headers.add("Accept", "application/json, text/event-stream");
@@ -72,9 +64,7 @@ runtime::Task<std::string> fetch_challenge(const gateway::Services& node, const 
   auto fetching = node.client.fetch(std::move(request), std::move(ping), kMaxChallengeBody);
   const Result<http::Client::Whole> response = co_await std::move(fetching);
   if (!response) co_return challenge;
-  for (const http::Header& header : response->head.headers)
-    if (header.is("WWW-Authenticate")) challenge.append(" ").append(header.value);
-  co_return challenge;
+  co_return http::challenge_of(response->head.headers);
 }
 
 // The first of the URLs that has a JSON object; not_found when none has.
@@ -130,12 +120,52 @@ Strings metadata_urls(const http::Url& issuer) {
   return urls;
 }
 
-Result<void> read_server_metadata(const json::object& document, const http::Url& issuer,
-                                  ServerAuthorization& found) {
+bool is_below(std::string_view url, std::string_view issuer) {
+  return no_last_slash(url).starts_with(no_last_slash(issuer) + "/");
+}
+
+// RFC 8414 section 3.3. Atlassian has a document below its issuer for each tenant, which is taken if the
+// operator has named the issuer or the tenant.
+bool is_expected_issuer(const OAuthConfig& config, const http::Url& location, std::string_view named) {
+  if (no_last_slash(named) == no_last_slash(location.text())) return true;
+  return !config.issuer.empty() && named.starts_with(location.origin()) && is_below(location.text(), named);
+}
+
+// What a server of 2025-03-26 without any metadata has.
+json::object default_metadata(const std::string& origin) {
+  json::object document;
+  document["issuer"] = origin;
+  document["authorization_endpoint"] = origin + "/authorize";
+  document["token_endpoint"] = origin + "/token";
+  document["registration_endpoint"] = origin + "/register";
+  document["code_challenge_methods_supported"].emplace_array().emplace_back("S256");
+  return document;
+}
+
+// The server's own choice is tried first where it lies below the configured issuer.
+runtime::Task<Result<json::object>> fetch_server_metadata(const gateway::Services& node, const App& app,
+                                                          const http::Url& issuer, const Strings& named) {
+  const Result<http::Url> tenant = http::parse_url(named.empty() ? "" : named.front());
+  if (tenant && is_below(tenant->text(), issuer.text())) {
+    const Strings urls = metadata_urls(*tenant);
+    Result<json::object> document = co_await fetch_first(node, app, urls);
+    if (document && no_last_slash(find_string(*document, "issuer")) == no_last_slash(issuer.text()))
+      co_return document;
+  }
+  const Strings urls = metadata_urls(issuer);
+  Result<json::object> document = co_await fetch_first(node, app, urls);
+  const bool is_its_own = named.empty() && app.settings.outbound.oauth.issuer.empty() && !app.is_bridge;
+  if (!document && document.error().code() == Code::not_found && is_its_own)
+    co_return default_metadata(issuer.origin());
+  co_return document;
+}
+
+Result<void> read_server_metadata(const OutboundConfig& outbound, const json::object& document,
+                                  const http::Url& issuer, ServerAuthorization& found) {
   found.issuer = find_string(document, "issuer");
-  if (no_last_slash(found.issuer) != no_last_slash(issuer.text()))
+  if (!is_expected_issuer(outbound.oauth, issuer, found.issuer))
     return bad_discovery("the metadata of " + issuer.text() + " is of the issuer '" +
-                         printable(found.issuer) + "'");
+                         printable(found.issuer) + "': set outbound.oauth.issuer to that if it is right");
   if (std::ranges::count(texts_in(document, "code_challenge_methods_supported"), "S256") == 0)
     return bad_discovery(
         found.issuer +
@@ -146,6 +176,8 @@ Result<void> read_server_metadata(const json::object& document, const http::Url&
   KITH_TRY_VOID(named_url(found.authorization_url, issuer));
   KITH_TRY_VOID(named_url(found.token_url, issuer));
   if (!found.registration_url.empty()) KITH_TRY_VOID(named_url(found.registration_url, issuer));
+  if (const std::string_view url = find_string(document, "revocation_endpoint"); named_url(url, issuer))
+    found.revocation_url = url;
   found.sends_issuer = is_true_in(document, "authorization_response_iss_parameter_supported");
   found.takes_client_documents = is_true_in(document, "client_id_metadata_document_supported");
   found.auth_methods = texts_in(document, "token_endpoint_auth_methods_supported");
@@ -154,19 +186,42 @@ Result<void> read_server_metadata(const json::object& document, const http::Url&
 
 std::string joined_scopes(const Strings& scopes) {
   std::string text;
-  for (const std::string& scope : scopes) text.append(text.empty() ? "" : " ").append(scope);
+  add_scopes(text, scopes);
   return text;
 }
 
 }  // namespace
 
+void add_scopes(std::string& scope, const Strings& more) {
+  for (const std::string& one : more)
+    if (std::ranges::count(split(scope, ' '), one) == 0) scope.append(scope.empty() ? "" : " ").append(one);
+}
+
+Strings demanded_scopes(const App& app, const http::Headers& headers) {
+  Strings scopes;
+  for (const http::Header& header : headers) {
+    if (!header.is("WWW-Authenticate") || challenge_parameter(header.value, "error") != "insufficient_scope")
+      continue;
+    const std::string demand = challenge_parameter(header.value, "scope");
+    if (demand.size() > kMaxDemandBytes || printable(demand, kMaxDemandBytes) != demand) break;
+    for (const std::string_view one : split(demand, ' '))
+      if (!one.empty()) scopes.emplace_back(one);
+    break;
+  }
+  const OAuthConfig& config = app.settings.outbound.oauth;
+  const auto is_allowed = [&config](const std::string& one) {
+    return matches_any(config.further_scopes, one) || std::ranges::count(config.scopes, one) > 0;
+  };
+  return std::ranges::all_of(scopes, is_allowed) ? scopes : Strings();
+}
+
 runtime::Task<Result<identity::Answer>> call_authorization_server(const gateway::Services& node,
                                                                   const App& app, std::string url,
-                                                                  identity::Call call) {
+                                                                  identity::Call call, Duration timeout) {
   KITH_CO_TRY(call.url, http::parse_url(url));
   const bool is_server = call.url.origin() == app.url.origin() && !app.settings.tls.empty();
   KITH_CO_TRY(call.tls, tls_profile(node, is_server ? app.settings.tls : app.settings.outbound.oauth.tls));
-  auto exchanging = identity::exchange(node.ports.loop, node.client, std::move(call));
+  auto exchanging = identity::exchange(node.ports.loop, node.client, std::move(call), timeout);
   co_return co_await std::move(exchanging);
 }
 
@@ -190,9 +245,8 @@ runtime::Task<Result<ServerAuthorization>> discover_authorization(const gateway:
   if (config.issuer.empty())
     issuer = named_url(issuers.empty() ? app.url.origin() : issuers.front(), app.url);
   if (!issuer) co_return issuer.error();
-  const Strings urls = metadata_urls(*issuer);
-  KITH_CO_TRY(const json::object document, co_await fetch_first(node, app, urls));
-  KITH_CO_TRY_VOID(read_server_metadata(document, *issuer, found));
+  KITH_CO_TRY(const json::object document, co_await fetch_server_metadata(node, app, *issuer, issuers));
+  KITH_CO_TRY_VOID(read_server_metadata(app.settings.outbound, document, *issuer, found));
   if (!found.scope.empty()) co_return found;
   found.scope = challenge_parameter(challenge, "scope");
   if (found.scope.empty()) found.scope = joined_scopes(texts_in(resource, "scopes_supported"));

@@ -1,56 +1,39 @@
 #include "modes/mcp/accounts/oauth_client.h"
 
 #include <algorithm>
-#include <boost/json/serialize.hpp>
 
 #include "base/json_text.h"
 #include "base/text.h"
-#include "identity/jose/strict_json.h"
+#include "base/text_search.h"
 #include "identity/oidc/flow.h"
 #include "identity/oidc/token_response.h"
+#include "modes/mcp/accounts/registration.h"
 
 namespace kith::modes::mcp {
 namespace {
 
-constexpr size_t kMaxRegistrationAnswer = 64 << 10;
 constexpr size_t kMaxAccountTokenBytes = 16 << 10;  // two of them, sealed, fit a record
 
-bool takes_method(const ServerAuthorization& server, std::string_view method) {
-  return std::ranges::count(server.auth_methods, method) > 0;
+// Of RFC 6749 and OpenID Connect, then GitHub's and Slack's. Any other word may be of an outage, or of a
+// mistake that an operator can mend.
+constexpr std::string_view kDeadGrantErrors[] = {
+    "invalid_grant",    "interaction_required", "login_required",
+    "consent_required", "bad_refresh_token",    "invalid_refresh_token",
+    "token_revoked",    "token_expired",        "account_inactive"};
+
+bool names_dead_grant(std::string_view error, std::string_view description) {
+  const bool is_of_atlassian =
+      error == "unauthorized_client" && icontains(description, "refresh_token is invalid");
+  return is_of_atlassian || std::ranges::count(kDeadGrantErrors, error) > 0;
 }
 
-std::string secret_method(const ServerAuthorization& server) {
-  return takes_method(server, "client_secret_post") ? "client_secret_post" : "client_secret_basic";
-}
-
-// As a public client where that is possible, since the secret of a registration may expire.
-runtime::Task<Result<void>> register_at(const gateway::Services& node, const App& app,
-                                        const ServerAuthorization& server, const ClientAddresses& addresses,
-                                        OAuthClient& client) {
-  client.auth_method = takes_method(server, "none") ? "none" : secret_method(server);
-  json::object metadata = client_metadata(addresses);
-  metadata["token_endpoint_auth_method"] = client.auth_method;
-  if (!server.scope.empty()) metadata["scope"] = server.scope;
-  identity::Call call;
-  call.form = json::serialize(metadata);
-  call.content_type = "application/json";
-  call.max_bytes = kMaxRegistrationAnswer;
-  auto calling = call_authorization_server(node, app, server.registration_url, std::move(call));
-  KITH_CO_TRY(const identity::Answer answer, co_await std::move(calling));
-  const json::object made =
-      identity::jose::parse_strict_object(answer.body, JsonLimits()).value_or(json::object());
-  client.id = find_string(made, "client_id");
-  if (answer.status / 100 != 2 || client.id.empty()) {
-    co_return Error(Code::protocol,
-                    "the registration was refused with status " + std::to_string(answer.status) + " '" +
-                        printable(find_string(made, "error")) + "' " +
-                        printable(find_string(made, "error_description")),
-                    Side::upstream);
-  }
-  client.secret = find_string(made, "client_secret");
-  if (const std::string_view method = find_string(made, "token_endpoint_auth_method"); !method.empty())
-    client.auth_method = method;
-  co_return Result<void>();
+// Slack calls its bearer tokens "user" or "bot", and has a user's in a member. Some servers name no type.
+std::string standard_tokens(std::string_view body) {
+  const std::string_view of_user = member(body, "authed_user");
+  if (is_string(member(of_user, "access_token"))) body = of_user;
+  const std::string type = lower(text_of(member(body, "token_type")));
+  const bool needs_proof = type == "dpop" || type == "mac";
+  return needs_proof ? std::string(body) : with_member(body, "token_type", R"("Bearer")");
 }
 
 Result<identity::oidc::TokenRequest> authenticated_request(const App& app, const OAuthClient& client,
@@ -65,31 +48,45 @@ Result<identity::oidc::TokenRequest> authenticated_request(const App& app, const
   return identity::oidc::token_request({}, {client.id, secret, method}, grant);
 }
 
-runtime::Task<Result<void>> request_tokens(const gateway::Services& node, const App& app, Account& account,
-                                           identity::oidc::Grant grant) {
-  if (!account.client.resource.empty())
-    grant.form += "&resource=" + http::encode_component(account.client.resource);
-  KITH_CO_TRY(identity::oidc::TokenRequest request, authenticated_request(app, account.client, grant));
+runtime::Task<Result<identity::Answer>> post_as_client(const gateway::Services& node, const App& app,
+                                                       const OAuthClient& client, const std::string& url,
+                                                       const identity::oidc::Grant& grant) {
+  KITH_CO_TRY(identity::oidc::TokenRequest request, authenticated_request(app, client, grant));
   identity::Call call;
   call.form = std::move(request.form);
   call.authorization = std::move(request.authorization);
   call.max_bytes = identity::oidc::kMaxTokenResponseBytes;
   call.new_connection = true;
-  const WallTime began = node.ports.loop.wall_now();
-  auto calling = call_authorization_server(node, app, account.client.token_url, std::move(call));
+  auto calling = call_authorization_server(node, app, url, std::move(call),
+                                           grant.is_refresh ? kRefreshTimeout : identity::kCallTimeout);
   KITH_CO_TRY(identity::Answer answer, co_await std::move(calling));
-  // GitHub and Slack send their errors with 200.
   const std::string_view body = trim_json(answer.body);
-  const std::string error = is_json(body) ? text_of(member(body, "error")) : "";
-  if (answer.status == 200 && !error.empty()) answer.status = 400;
-  Result<identity::oidc::Tokens> tokens =
-      identity::oidc::read_token_response(answer.status, answer.content_type, answer.body, true);
-  // An operator can mend a configured client's secret, and then its tokens serve again.
-  if (!tokens && error == "invalid_client" && account.client.id != app.settings.outbound.oauth.client_id)
-    co_return Error(Code::denied, tokens.error().message(), Side::upstream);
-  if (!tokens && error == "incorrect_client_credentials")
-    co_return Error(Code::protocol, tokens.error().message(), Side::config);
-  if (!tokens) co_return std::move(tokens).error();
+  answer.body = std::string(is_json(body) ? body : "");
+  // GitHub and Slack send their errors with 200.
+  if (answer.status == 200 && !text_of(member(answer.body, "error")).empty()) answer.status = 400;
+  co_return answer;
+}
+
+runtime::Task<Result<void>> request_tokens(const gateway::Services& node, const App& app, Account& account,
+                                           identity::oidc::Grant grant) {
+  if (!account.client.resource.empty())
+    identity::oidc::add_field(grant.form, "resource", account.client.resource);
+  const WallTime began = node.ports.loop.wall_now();
+  KITH_CO_TRY(const identity::Answer answer,
+              co_await post_as_client(node, app, account.client, account.client.token_url, grant));
+  Result<identity::oidc::Tokens> tokens = identity::oidc::read_token_response(
+      answer.status, answer.content_type, standard_tokens(answer.body), true);
+  if (!tokens && tokens.error().code() == Code::unavailable) co_return std::move(tokens).error();
+  if (!tokens) {
+    const std::string error = text_of(member(answer.body, "error"));
+    // An operator can mend a configured client's secret, and a document can be fetched again.
+    const bool is_forgotten = error == "invalid_client" && !account.client.id.starts_with("https:") &&
+                              account.client.id != app.settings.outbound.oauth.client_id;
+    if (is_forgotten) co_await forget_registration(node, app);
+    const bool is_dead =
+        is_forgotten || names_dead_grant(error, text_of(member(answer.body, "error_description")));
+    co_return Error(is_dead ? Code::denied : Code::protocol, tokens.error().message(), Side::upstream);
+  }
   if (tokens->access_token.empty() ||
       std::max(tokens->access_token.size(), tokens->refresh_token.size()) > kMaxAccountTokenBytes)
     co_return Error(Code::protocol, "the token endpoint sent no access token, or a token above 16 KiB",
@@ -103,38 +100,20 @@ runtime::Task<Result<void>> request_tokens(const gateway::Services& node, const 
 
 }  // namespace
 
-json::object client_metadata(const ClientAddresses& addresses) {
-  json::object metadata;
-  metadata["client_name"] = "Kith";
-  metadata["application_type"] = addresses.redirect_uri.starts_with("https:") ? "web" : "native";
-  metadata["redirect_uris"].emplace_array().emplace_back(addresses.redirect_uri);
-  metadata["grant_types"] = json::array{"authorization_code", "refresh_token"};
-  metadata["response_types"].emplace_array().emplace_back("code");
-  metadata["token_endpoint_auth_method"] = "none";
-  return metadata;
+std::string secret_method(const ServerAuthorization& server) {
+  const bool takes_form = std::ranges::count(server.auth_methods, "client_secret_post") > 0;
+  return takes_form ? "client_secret_post" : "client_secret_basic";
 }
 
-runtime::Task<Result<OAuthClient>> obtain_client(const gateway::Services& node, const App& app,
-                                                 const ServerAuthorization& server,
-                                                 const ClientAddresses& addresses) {
+OAuthClient configured_client(const App& app, const ServerAuthorization& server) {
   const OAuthConfig& config = app.settings.outbound.oauth;
   OAuthClient client;
+  client.id = config.client_id;
+  client.auth_method = config.auth_method.empty() ? secret_method(server) : config.auth_method;
   client.token_url = server.token_url;
+  client.revocation_url = server.revocation_url;
   client.resource = server.resource;
-  if (!config.client_id.empty()) {
-    client.id = config.client_id;
-    client.auth_method = config.auth_method.empty() ? secret_method(server) : config.auth_method;
-  } else if (!server.registration_url.empty()) {
-    KITH_CO_TRY_VOID(co_await register_at(node, app, server, addresses, client));
-  } else if (server.takes_client_documents && addresses.document_url.starts_with("https:")) {
-    client.id = addresses.document_url;
-  } else {
-    co_return Error(Code::invalid,
-                    server.issuer + " takes no registrations: make a client there with the redirect URI " +
-                        addresses.redirect_uri + ", and set outbound.oauth.clientID",
-                    Side::config);
-  }
-  co_return client;
+  return client;
 }
 
 std::string authorization_request(const App& app, const ServerAuthorization& server,
@@ -165,6 +144,34 @@ runtime::Task<Result<void>> redeem_code(const gateway::Services& node, const App
 
 runtime::Task<Result<void>> refresh_tokens(const gateway::Services& node, const App& app, Account& account) {
   return request_tokens(node, app, account, identity::oidc::refresh_grant(account.refresh_token));
+}
+
+runtime::Task<Result<bool>> revoke_tokens(const gateway::Services& node, const App& app,
+                                          const Account& account) {
+  std::string url = app.settings.outbound.oauth.revocation_url;
+  if (url.empty()) url = account.client.revocation_url;
+  if (url.empty()) {  // release 0.3.0 did not keep it
+    KITH_CO_TRY(const ServerAuthorization server, co_await discover_authorization(node, app));
+    if (server.token_url == account.client.token_url) url = server.revocation_url;
+  }
+  if (url.empty()) co_return false;
+  // Not every server ends the access token with its refresh token. One that does may refuse the second.
+  const std::array<const std::string*, 2> both = {&account.refresh_token, &account.access_token};
+  bool has_revoked = false;
+  for (const std::string* token : both) {
+    if (token->empty()) continue;
+    identity::oidc::Grant request;
+    identity::oidc::add_field(request.form, "token", *token);
+    identity::oidc::add_field(request.form, "token_type_hint",
+                              token == both.front() ? "refresh_token" : "access_token");
+    KITH_CO_TRY(const identity::Answer answer,
+                co_await post_as_client(node, app, account.client, url, request));
+    if (answer.status / 100 != 2 && !has_revoked)
+      co_return Error(Code::protocol, "the revocation endpoint answered " + std::to_string(answer.status),
+                      Side::upstream);
+    has_revoked = true;
+  }
+  co_return true;
 }
 
 }  // namespace kith::modes::mcp

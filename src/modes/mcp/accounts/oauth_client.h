@@ -1,4 +1,4 @@
-// Kith as a client of a server's authorization server: its registration, and its requests for tokens.
+// Kith as a client of a server's authorization server: its requests for tokens, and their revocation.
 #pragma once
 
 #include "modes/mcp/accounts/account.h"
@@ -11,24 +11,26 @@ struct ClientAddresses {
   std::string redirect_uri, document_url;
 };
 
-// What Kith says of itself (RFC 7591 section 2), as a public client.
-json::object client_metadata(const ClientAddresses& addresses);
+// A refresh token may be spent once it is sent, so giving up early would lose the account.
+inline constexpr Duration kRefreshTimeout = 40s;
 
-// The configured client, else a new registration, else our metadata document. Each connection registers anew:
-// an authorization server that has forgotten a client shows its error to the user and never to us.
-// References outlive the tasks.
-runtime::Task<Result<OAuthClient>> obtain_client(const gateway::Services& node, const App& app,
-                                                 const ServerAuthorization& server,
-                                                 const ClientAddresses& addresses);
+// How a secret is sent to this server.
+std::string secret_method(const ServerAuthorization& server);
+// Without an id when none is configured.
+OAuthClient configured_client(const App& app, const ServerAuthorization& server);
 
 std::string authorization_request(const App& app, const ServerAuthorization& server,
                                   const OAuthClient& client, const ClientAddresses& addresses,
                                   std::string_view state, std::string_view verifier);
 
-// Both put the new tokens into the account. denied: the grant or the registration is of no more use.
+// Both put the new tokens into the account. denied: the grant or the registration is certainly dead.
+// References outlive the tasks.
 runtime::Task<Result<void>> redeem_code(const gateway::Services& node, const App& app, Account& account,
                                         const std::string& code, const std::string& redirect_uri,
                                         const std::string& verifier);
 runtime::Task<Result<void>> refresh_tokens(const gateway::Services& node, const App& app, Account& account);
+// RFC 7009. False when the authorization server has no endpoint for it.
+runtime::Task<Result<bool>> revoke_tokens(const gateway::Services& node, const App& app,
+                                          const Account& account);
 
 }  // namespace kith::modes::mcp

@@ -8,7 +8,7 @@
 #include "gateway/login/login.h"
 #include "http/read_body.h"
 #include "modes/mcp/accounts/addresses.h"
-#include "modes/mcp/accounts/oauth_client.h"
+#include "modes/mcp/accounts/registration.h"
 
 namespace kith::modes::mcp {
 namespace {
@@ -17,6 +17,7 @@ using Form = std::map<std::string, std::string>;
 
 constexpr auto kLinkLifetime = 1h;
 constexpr auto kAuthorizationLifetime = 15min;
+constexpr size_t kMaxTabs = 3;  // with an authorization under way; each has a cookie
 constexpr size_t kMaxPersonalToken = 8 << 10;
 constexpr size_t kMaxAccountForm = 32 << 10;
 constexpr uint64_t kMaxChangesPerMinute = 20;  // of a user, since each may be a registration at a server
@@ -64,8 +65,10 @@ class AccountPage {
         query_(form_of(context.request().target.query)) {}
 
   Task<void> serve_link() {
-    if (!take_owner(open_note(services_, "link " + app_.name, query_["ticket"])))
+    const std::optional<json::object> ticket = open_note(services_, "link " + app_.name, query_["ticket"]);
+    if (!take_owner(ticket))
       co_return co_await refuse(400, "This link is invalid or has expired. Ask your agent for a new one.");
+    demanded_ = find_strings(*ticket, "further_scopes");
     if (!context_.session.live || !context_.claims().authenticated(owner_.connector)) {
       gateway::LoginRequest login;
       login.connectors.push_back(owner_.connector);
@@ -81,9 +84,11 @@ class AccountPage {
   }
 
   Task<void> serve_callback() {
-    const http::CookieLookup cookie = http::find_cookie(context_.request().headers, cookie_name());
-    const std::optional<json::object> note =
-        open_note(services_, cookie_binding(query_["state"]), cookie.value.value_or(""));
+    std::optional<json::object> note;
+    for (tab_ = 0; tab_ < kMaxTabs; ++tab_) {
+      note = open_note(services_, cookie_binding(query_["state"]), cookie_value());
+      if (note) break;
+    }
     if (!take_owner(note))
       co_return co_await refuse(
           400, "This authorization has expired, or began in another browser. Open your link again.");
@@ -118,7 +123,11 @@ class AccountPage {
   std::string own_target() { return page_path("connect", app_) + "?ticket=" + query_["ticket"]; }
   // Below this prefix no upstream gets it, and no login clears it away.
   std::string cookie_name() const {
-    return context_.routes.cookies.bookmark_prefix() + "mcp." + path_name(app_.name);
+    return context_.routes.cookies.bookmark_prefix() + "mcp." + path_name(app_.name) +
+           (tab_ > 0 ? "." + std::to_string(tab_) : "");
+  }
+  std::string cookie_value() const {
+    return std::string(http::find_cookie(context_.request().headers, cookie_name()).value.value_or(""));
   }
   // An authorization does not outlast a change of the server or the client.
   std::string cookie_binding(const std::string& state) const {
@@ -143,6 +152,11 @@ class AccountPage {
     notice.message = record.has_account() ? "An account is connected. You can replace or disconnect it."
                                           : "Connect it, and your agents can act as you at " + app_.url.host +
                                                 ". They never see its token.";
+    if (!demanded_.empty()) {
+      std::string scope;
+      add_scopes(scope, demanded_);
+      notice.message = "For what your agent wants to do, " + app_.name + " demands further access: " + scope;
+    }
     if (outbound.type == OutboundConfig::Type::oauth)
       notice.form_html += form_html("authorize", "Continue to " + app_.name);
     if (outbound.takes_personal_tokens()) {
@@ -184,10 +198,27 @@ class AccountPage {
     co_return Result<void>();
   }
 
+  // What the account has stays, or two tools would take each other's scopes away in turn.
+  Strings further_scopes(const AccountRecord& record) const {
+    Strings scopes = open_account(record, accounts_.sealer).value_or(Account()).further_scopes;
+    std::erase_if(scopes, [this](const std::string& one) {
+      return !matches_any(app_.settings.outbound.oauth.further_scopes, one) ||
+             std::ranges::count(demanded_, one) > 0;
+    });
+    scopes.insert(scopes.end(), demanded_.begin(), demanded_.end());
+    return scopes;
+  }
+
   Task<Result<void>> authorize() {
-    KITH_CO_TRY(const ServerAuthorization server, co_await discover_authorization(services_.node, app_));
+    KITH_CO_TRY(ServerAuthorization server, co_await discover_authorization(services_.node, app_));
+    KITH_CO_TRY(const AccountRecord record, co_await accounts_.store.find(owner_, app_));
     Account begun;
-    KITH_CO_TRY(begun.client, co_await obtain_client(services_.node, app_, server, addresses_));
+    begun.further_scopes = further_scopes(record);
+    add_scopes(server.scope, begun.further_scopes);
+    while (tab_ + 1 < kMaxTabs && !cookie_value().empty()) ++tab_;
+    const LastAttempt last = tab_ > 0 ? LastAttempt::unfinished : LastAttempt::none;
+    KITH_CO_TRY(begun.client,
+                co_await obtain_client(services_.node, accounts_.sealer, app_, server, addresses_, last));
     const std::string state = base64url(services_.random_key().view());
     const std::string verifier = base64url(services_.random_key().view());
     json::object note = to_json(begun);
@@ -244,6 +275,12 @@ class AccountPage {
     account.connected = services_.loop.wall_now();
     KITH_CO_TRY_VOID(co_await accounts_.store.connect(owner_, app_, account, accounts_.sealer));
     accounts_.note(owner_, app_, "connected");
+    if (account.refresh_token.empty() && account.expires != WallTime::max()) {
+      accounts_.note(owner_, app_, "short-lived",
+                     "there is no refresh token, so the account expires at " +
+                         format_rfc3339(account.expires) +
+                         ": ask for one by outbound.oauth.scopes or parameters");
+    }
     co_await done("Connected", "Your agents can use your account now. You can close this page.");
     co_return Result<void>();
   }
@@ -253,6 +290,7 @@ class AccountPage {
     if (record.has_account()) {
       KITH_CO_TRY_VOID(co_await accounts_.store.disconnect(record));
       accounts_.note(owner_, app_, "disconnected");
+      services_.state.revocations.add({owner_, app_.tag, record});
     }
     co_await done("Disconnected", "The token is deleted here. You can also revoke it at the service itself.");
     co_return Result<void>();
@@ -284,13 +322,20 @@ class AccountPage {
   const ClientAddresses addresses_;
   Form query_;
   AccountOwner owner_;
+  Strings demanded_;  // scopes, by the link
+  size_t tab_ = 0;    // whose cookie is meant
 };
 
 }  // namespace
 
-std::string account_link(Services& services, const AccountOwner& owner, const App& app) {
+std::string account_link(Services& services, const AccountOwner& owner, const App& app,
+                         const Strings& further_scopes) {
+  json::object note;
+  if (!further_scopes.empty())
+    note["further_scopes"] = json::array(further_scopes.begin(), further_scopes.end());
   return page_url(services, "connect", app) + "?ticket=" +
-         seal_note(services, "link " + app.name, owner, services.loop.wall_now() + kLinkLifetime, {});
+         seal_note(services, "link " + app.name, owner, services.loop.wall_now() + kLinkLifetime,
+                   std::move(note));
 }
 
 bool is_account_page(std::string_view path) {

@@ -10,7 +10,9 @@
 namespace kith::modes::mcp {
 
 // The page where the owner connects, replaces or disconnects the account. It is valid for an hour.
-std::string account_link(Services& services, const AccountOwner& owner, const App& app);
+// further_scopes: that the consent is to have too.
+std::string account_link(Services& services, const AccountOwner& owner, const App& app,
+                         const Strings& further_scopes);
 
 bool is_account_page(std::string_view path);
 Task<void> serve_account_page(Services& services, gateway::RequestContext& context);

@@ -1,5 +1,6 @@
 #include "modes/mcp/accounts/prompt.h"
 
+#include "modes/mcp/access/admission.h"
 #include "modes/mcp/accounts/addresses.h"
 #include "modes/mcp/accounts/pages.h"
 #include "modes/mcp/methods/relay.h"
@@ -64,12 +65,27 @@ std::string advice_for(AccountProblem problem, const App& app) {
     return "The server " + app.name +
            " refused the user's token just after a refresh. Try again in 30 s. Only if that fails too, the "
            "user connects anew by opening ";
+  if (problem == AccountProblem::lacks_scopes)
+    return "The server " + app.name + " demands further scopes for this. The user grants them by opening ";
   return "The user has to connect their account at " + app.name + " first, by opening ";
 }
 
 std::string request_to_user(AccountProblem problem, const App& app) {
+  if (problem == AccountProblem::lacks_scopes) return "Grant further access at " + app.name + ".";
   return problem == AccountProblem::refused ? app.name + " refused your token. Replace it."
                                             : "Connect your account at " + app.name + ".";
+}
+
+// Why the server gives a connected user no tools; "" when it does, or does not respond.
+Task<std::string> why_no_tools(Call& call, const App& app) {
+  if (app.is_bridge) co_return std::string();
+  const MonoTime deadline = call.services.loop.now() + call.services.config.list_grace;
+  const Result<Answer> list = co_await ask(call, app, "tools/list", "{}", deadline);
+  if (list && list->error.empty()) co_return std::string();
+  if (list) co_return " The server lists no tools: " + text_of(member(list->error, "message"));
+  if (list.error().code() != Code::denied) co_return std::string();
+  if (is_unconnected(list.error())) co_return " But " + list.error().message() + ".";
+  co_return " " + refusal_for(call, app, app.usual_terms, list.error()).message;
 }
 
 Task<void> say(Call& call, Reply& reply, std::string text) {
@@ -81,12 +97,7 @@ Task<void> say(Call& call, Reply& reply, std::string text) {
 
 bool may_connect(const Call& call, const App& app) {
   if (!app.settings.outbound.is_per_user() || !may_have_tools(call.services.provider, app)) return false;
-  const Principal& who = *call.principal;
-  Target any;
-  any.is_listing = true;
-  const json::object no_arguments;
-  return owner_of(who) &&
-         (app.policies.empty() || app.policies.may_allow_any({any, who.claims, who.granted, no_arguments}));
+  return owner_of(*call.principal) && !is_barred(*call.principal, app);
 }
 
 std::string connect_tool_entry(const App& app, AccountProblem problem) {
@@ -124,9 +135,11 @@ Task<void> serve_connect_tool(Call& call, Reply& reply, const App& app) {
   Target tool;
   tool.name = "connect_account";
   services.auditor.record(call, app, tool, {"allow", "account link", held ? "ok" : "unconnected"});
-  const std::string link = account_link(services, *owner_of(*call.principal), app);
-  const std::string text = held ? "The user's account at " + app.name +
-                                      " is connected. To replace or disconnect it, the user opens " + link
+  std::string cause;
+  if (held) cause = co_await why_no_tools(call, app);
+  const std::string link = account_link(services, *owner_of(*call.principal), app, call.demanded_scopes);
+  const std::string text = held ? "The user's account at " + app.name + " is connected." + cause +
+                                      " To replace or disconnect it, the user opens " + link
                                 : "To connect their account at " + app.name + ", the user opens " + link;
   const std::string result = text_result(text, false);
   co_await finish_with_result(call, reply, result);
@@ -138,7 +151,7 @@ Task<void> prompt_to_connect(Call& call, Reply& reply, const App& app, AccountPr
     std::string text = "The server " + app.name + " is only for users who can log in at the gateway.";
     co_return co_await say(call, reply, std::move(text));
   }
-  const std::string link = account_link(call.services, *owner, app);
+  const std::string link = account_link(call.services, *owner, app, call.demanded_scopes);
   std::string text = advice_for(problem, app) + link;
   const std::string& method = call.message.method;
   const bool may_ask = method == "tools/call" || method == "prompts/get" || method == "resources/read";

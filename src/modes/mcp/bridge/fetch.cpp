@@ -15,7 +15,10 @@ Task<Result<std::string>> fetch_document(Call& call, const App& app) {
   bare.name = app.name;
   bare.authority = bare.url.authority();
   const bool is_at_api = bare.url.origin() == app.url.origin();
+  bare.state = app.state;
+  bare.settings.uses_proxy = true;
   if (is_at_api) {
+    bare.settings.uses_proxy = app.settings.uses_proxy;
     bare.settings.tls = app.settings.tls;
     bare.settings.outbound.headers = app.settings.outbound.headers;
   }

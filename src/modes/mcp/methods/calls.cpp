@@ -31,8 +31,8 @@ Named read_target(const Message& message) {
     target.kind = method == "tools/call" ? Target::Kind::tool : Target::Kind::prompt;
     target.arguments = member(holder, "arguments");
     if (target.arguments == "null") target.arguments = {};
-  } else if (method == "resources/read" || method == "resources/subscribe" ||
-             method == "resources/unsubscribe") {
+  } else if (method == "resources/read" || method == "resources/directory/read" ||
+             method == "resources/subscribe" || method == "resources/unsubscribe") {
     target.kind = Target::Kind::resource;
   } else if (method == "completion/complete") {
     holder = member(holder, "ref");
@@ -213,6 +213,10 @@ Task<void> serve_call(Call& call, Reply& reply) {
     co_return co_await reply.refuse(id, invalid);
   }
   const App* app = target.kind == Target::Kind::method ? find_extension_app(call, named) : nullptr;
+  if (app == nullptr && call.message.method == "skills/get") {
+    const std::string uri = text_of(member(call.message.params, "uri"));
+    app = co_await find_app(call, Target::Kind::resource, uri);
+  }
   if (target.kind == Target::Kind::resource) app = find_marked_app(provider, named);
   if (target.kind != Target::Kind::method && !named.was_marked)
     app = co_await find_app(call, target.kind, target.name);

@@ -20,13 +20,14 @@ constexpr ListKind kResourceList{"resources/list", "resources", "uri", Target::K
 constexpr ListKind kTemplateList{"resources/templates/list", "resourceTemplates", "uriTemplate",
                                  Target::Kind::resource, kResourcesBit};
 constexpr ListKind kTaskList{"tasks/list", "tasks", "taskId", Target::Kind::method, 0};
+constexpr ListKind kSkillList{"skills/list", "skills", "uri", Target::Kind::method, 0};
 
 constexpr size_t kMaxListPages = 1000;
 constexpr uint64_t kMaxListTtlMs = 60'000;  // a reload may change what a user sees
 constexpr Duration kOwnerLifetime = 30s, kDocumentPoll = 50ms;
 
 struct Listing {
-  enum class State : uint8_t { failed, refused, unsupported, listed };
+  enum class State : uint8_t { failed, refused, unsupported, barred, listed };
   struct Entry {
     std::string name;  // the server's own
     std::string text;
@@ -101,7 +102,7 @@ Task<void> list_operations(Call& call, const App& app, const ListKind& kind, Lis
 
 Task<void> fetch_list(Call& call, const App& app, const ListKind& kind, Listing& listing) {
   if (app.is_bridge) co_return co_await list_operations(call, app, kind, listing);
-  if (app.state->is_resting(call.services.loop.now())) co_return;
+  if (app.is_resting(*call.principal, call.services.loop.now())) co_return;
   const Result<void> fetched = co_await fetch_pages(call, app, kind, listing);
   if (!fetched) {
     listing.entries.clear();
@@ -120,6 +121,15 @@ Task<bool> fetch_list_into(Call& call, const App& app, const ListKind& kind,
   co_return listing.state == Listing::State::listed;
 }
 
+// A name that a barred app has must not pass to another app, so one whose names others could have is asked.
+bool is_left_alone(const Call& call, const App& app, const ListKind& kind) {
+  const auto may_share_names = [&app](const App& other) {
+    return &other != &app && (app.prefix.starts_with(other.prefix) || other.prefix.starts_with(app.prefix));
+  };
+  return !app.is_bridge && is_barred(*call.principal, app) &&
+         !(kind.has_prefix() && std::ranges::any_of(call.services.provider.apps, may_share_names));
+}
+
 // By the index of the app. One that is late counts as failed.
 Task<std::vector<Listing>> fetch_lists(Call& call, const std::vector<const App*>& apps, const ListKind& kind,
                                        Patience patience = Patience::grace) {
@@ -127,9 +137,17 @@ Task<std::vector<Listing>> fetch_lists(Call& call, const std::vector<const App*>
   const Errand errand = [all, list = &kind](Call& own, const App& app) {
     return fetch_list_into(own, app, *list, all);
   };
-  const std::vector<bool> has_ended = co_await gather(call, apps, errand, patience);
   std::vector<Listing> listings(all->size());
+  std::vector<const App*> asked;
   for (const App* app : apps) {
+    if (is_left_alone(call, *app, kind)) {
+      listings[app->index].state = Listing::State::barred;
+    } else {
+      asked.push_back(app);
+    }
+  }
+  const std::vector<bool> has_ended = co_await gather(call, asked, errand, patience);
+  for (const App* app : asked) {
     if (has_ended[app->index]) listings[app->index] = std::move((*all)[app->index]);
     listings[app->index].is_late = !has_ended[app->index];
   }
@@ -246,7 +264,36 @@ const App* nearest_owner(const std::vector<const App*>& apps, const std::vector<
   return owner;
 }
 
+// An extension's list, of the apps whose policies allow its method.
+Task<std::vector<Listing>> fetch_allowed_lists(Call& call, const ListKind& kind) {
+  Target target;
+  target.kind = Target::Kind::method;
+  target.name = kind.method;
+  std::vector<const App*> apps;
+  for (const App* app : call.services.provider.proxies) {
+    const Decision decision = co_await judge(call, *app, target);
+    if (decision.allows()) apps.push_back(app);
+  }
+  co_return co_await fetch_lists(call, apps, kind);
+}
+
+// A skill's files lie in the folder of its SKILL.md, and need be in no list of resources.
+Task<const App*> find_skill_owner(Call& call, std::string_view uri) {
+  const std::vector<Listing> listings = co_await fetch_allowed_lists(call, kSkillList);
+  const std::string below = std::string(uri) + "/";
+  for (const App* app : call.services.provider.proxies)
+    for (const Listing::Entry& skill : listings[app->index].entries)
+      if (skill.name.ends_with("/SKILL.md") &&
+          below.starts_with(skill.name.substr(0, skill.name.rfind('/') + 1)))
+        co_return app;
+  co_return nullptr;
+}
+
 Task<const App*> find_resource_owner(Call& call, std::string_view uri) {
+  if (uri.starts_with("skill:") || uri.ends_with("/SKILL.md")) {
+    const App* owner = co_await find_skill_owner(call, uri);
+    if (owner != nullptr) co_return owner;
+  }
   const Strings uris(1, std::string(uri));
   const std::vector<const App*> owners = co_await find_resource_apps(call, uris);
   co_return owners.front();
@@ -312,7 +359,7 @@ Task<void> serve_list(Call& call, Reply& reply, const ListKind& kind) {
   for (const App& app : provider.apps) {
     Listing& listing = listings[app.index];
     co_await append_allowed(call, app, kind, listing, result);
-    has_list = has_list || listing.state == Listing::State::listed;
+    has_list = has_list || listing.state >= Listing::State::barred;
     has_failure = has_failure || listing.state <= Listing::State::refused;
     ttl_ms = has_failure ? 0 : std::min(ttl_ms, listing.ttl_ms);
   }
@@ -331,18 +378,23 @@ Task<void> serve_list(Call& call, Reply& reply, const ListKind& kind) {
   co_await reply.finish(std::move(response));
 }
 
+// A skill's digests cover its files' URIs, so none can get a mark. Of two with one URI the first counts.
+Task<void> serve_skill_list(Call& call, Reply& reply) {
+  const std::vector<Listing> listings = co_await fetch_allowed_lists(call, kSkillList);
+  std::set<std::string_view> uris;
+  std::string result = R"({"skills":[)";
+  for (const Listing& listing : listings)
+    for (const Listing::Entry& skill : listing.entries)
+      if (uris.insert(skill.name).second) result.append(uris.size() > 1 ? "," : "").append(skill.text);
+  result += call.is_modern ? R"(],"resultType":"complete","cacheScope":"private","ttlMs":0})" : "]}";
+  std::string response = format_result(call.message.id, result);
+  co_await reply.finish(std::move(response));
+}
+
 Task<void> serve_task_list(Call& call, Reply& reply) {
-  Target target;
-  target.kind = Target::Kind::method;
-  target.name = kTaskList.method;
-  std::vector<const App*> apps;
-  for (const App* app : call.services.provider.proxies) {
-    const Decision decision = co_await judge(call, *app, target);
-    if (decision.allows()) apps.push_back(app);
-  }
-  const std::vector<Listing> listings = co_await fetch_lists(call, apps, kTaskList);
+  const std::vector<Listing> listings = co_await fetch_allowed_lists(call, kTaskList);
   std::string tasks;
-  for (const App* app : apps) {
+  for (const App* app : call.services.provider.proxies) {
     for (const Listing::Entry& task : listings[app->index].entries)
       tasks.append(tasks.empty() ? "" : ",")
           .append(with_member(task.text, kTaskList.key, mark_task(quote(task.name), app->tag)));

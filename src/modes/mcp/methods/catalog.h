@@ -20,6 +20,8 @@ const ListKind* find_list_kind(std::string_view method);
 Task<void> serve_list(Call& call, Reply& reply, const ListKind& kind);
 // tasks/list, behind an endpoint with several servers.
 Task<void> serve_task_list(Call& call, Reply& reply);
+// skills/list (SEP-2640), likewise.
+Task<void> serve_skill_list(Call& call, Reply& reply);
 // Whether the app lists its tools now. A failure is not logged.
 Task<bool> can_list_tools(Call& call, const App& app);
 

@@ -1,5 +1,7 @@
 #include "modes/mcp/methods/dispatch.h"
 
+#include "base/utf8.h"
+#include "modes/mcp/access/admission.h"
 #include "modes/mcp/methods/calls.h"
 #include "modes/mcp/methods/catalog.h"
 #include "modes/mcp/methods/fallbacks.h"
@@ -17,8 +19,8 @@ namespace {
 // A session keeps them, for servers that it meets later.
 constexpr size_t kMaxCapabilitiesBytes = 8 << 10, kMaxClientInfoBytes = 1 << 10;
 constexpr Duration kUnusedPoll = 50ms;
-constexpr std::string_view kRoutedExtensions[] = {"io.modelcontextprotocol/tasks",
-                                                  "io.modelcontextprotocol/ui"};
+constexpr std::string_view kRoutedExtensions[] = {
+    "io.modelcontextprotocol/tasks", "io.modelcontextprotocol/ui", "io.modelcontextprotocol/skills"};
 
 // What one of them offers is offered.
 std::string merge_capabilities(std::string_view into, std::string_view from) {
@@ -36,7 +38,7 @@ bool may_decline_discover(const Call& call) {
 
 Task<bool> describe_app(Call& call, const App& app, std::shared_ptr<std::vector<Description>> all) {
   const MonoTime now = call.services.loop.now();
-  if (app.is_bridge || app.state->is_resting(now)) co_return false;
+  if (app.is_bridge || app.is_resting(*call.principal, now)) co_return false;
   Result<Description> found =
       co_await describe(call, app, now + call.services.config.list_timeout, may_decline_discover(call));
   if (!found) {
@@ -52,7 +54,15 @@ Task<std::vector<Description>> describe_apps(Call& call) {
   const Provider& provider = call.services.provider;
   const auto all = std::make_shared<std::vector<Description>>(provider.apps.size());
   const Errand errand = [all](Call& own, const App& app) { return describe_app(own, app, all); };
-  co_await gather(call, provider.by_precedence, errand);
+  std::vector<const App*> apps;
+  for (const App* app : provider.by_precedence) {
+    if (is_barred(*call.principal, *app)) {
+      (*all)[app->index].fit = Description::Fit::either;
+    } else {
+      apps.push_back(app);
+    }
+  }
+  co_await gather(call, apps, errand);
   co_return *all;
 }
 
@@ -92,17 +102,31 @@ std::string capabilities_of_all(const Call& call, const std::vector<Description>
   return all;
 }
 
+// What a short text leaves of its share goes to the longer ones.
+void share_room(Strings& texts, size_t room) {
+  std::multimap<size_t, std::string*> by_size;
+  for (std::string& text : texts) by_size.emplace(text.size(), &text);
+  size_t left = texts.size();
+  for (const auto& [size, text] : by_size) {
+    text->resize(utf8_prefix(*text, room / left--).size());
+    room -= text->size();
+  }
+}
+
 // The members that the results of `initialize` and `server/discover` have in common.
 std::string describe_all(const Call& call, const std::vector<Description>& descriptions) {
-  std::string instructions;
+  Strings texts;
   for (const App* app : call.services.provider.proxies) {
     const std::string text = text_of(descriptions[app->index].instructions);
     if (text.empty()) continue;
-    if (!instructions.empty()) instructions += "\n\n";
+    std::string& section = texts.emplace_back(texts.empty() ? "" : "\n\n");
     if (!app->prefix.empty())
-      instructions.append("About the names that begin with ").append(app->prefix).append(":\n");
-    instructions += text;
+      section.append("About the names that begin with ").append(app->prefix).append(":\n");
+    section += text;
   }
+  if (const size_t room = call.services.config.max_instruction_bytes; room > 0) share_room(texts, room);
+  std::string instructions;
+  for (const std::string& text : texts) instructions += text;
   const std::string result = with_member("{}", "capabilities", capabilities_of_all(call, descriptions));
   return instructions.empty() ? result : with_member(result, "instructions", quote(instructions));
 }
@@ -286,6 +310,8 @@ Task<void> serve_request(Call& call, Reply& reply) {
   if (const ListKind* kind = find_list_kind(method)) return serve_list(call, reply, *kind);
   if (method == "tasks/list" && !call.is_modern && call.services.provider.proxies.size() > 1)
     return serve_task_list(call, reply);
+  if (method == "skills/list" && call.services.provider.proxies.size() > 1)
+    return serve_skill_list(call, reply);
   return serve_call(call, reply);
 }
 

@@ -64,6 +64,10 @@ class Follower {
   static Task<void> run(std::unique_ptr<Follower> self) {
     Call& call = self->call_;
     runtime::Loop& loop = call.services.loop;
+    if (is_barred(*call.principal, self->app_)) {
+      if (self->kind == StreamKind::request) self->feed_.outbox->close();
+      co_return self->note_opened();
+    }
     for (Duration pause = kFirstReconnect;; pause = std::min(pause * 2, kLongestReconnect)) {
       Result<IncomingPtr> incoming = co_await self->connect();
       const MonoTime opened = loop.now();

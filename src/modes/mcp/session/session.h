@@ -27,6 +27,7 @@ struct Link {
   std::string version;
   std::string session_id;  // "" when the server keeps none
   Description description;
+  bool is_borrowed = false;  // another node has begun the session, and ends it
 };
 using LinkPtr = std::shared_ptr<const Link>;
 

@@ -24,7 +24,8 @@ Task<void> run_errand(std::shared_ptr<Gathering> gathering, std::unique_ptr<Call
   Services& services = call->services;
   const std::function<void()> halt = [source = call->stop]() mutable { source.request_stop(); };
   const std::stop_callback<std::function<void()>> on_stop(services.scope.stop_token(), halt);
-  if (!app.state->is_resting(call->started)) app.state->note_asked(call->started);
+  // Its silence towards one user must not shorten the patience of the others.
+  if (!app.knows_users() && !app.state->is_resting(call->started)) app.state->note_asked(call->started);
   const bool is_good = co_await gathering->errand(*call, app);
   const MonoTime now = services.loop.now();
   if (!call->is_stopped() && !app.state->is_resting(now))

@@ -4,6 +4,7 @@
 #include "base/text_search.h"
 #include "http/chars.h"
 #include "modes/mcp/protocol/roots.h"
+#include "modes/mcp/upstream/shared_links.h"
 
 namespace kith::modes::mcp {
 namespace {
@@ -132,12 +133,21 @@ Task<Result<Answer>> collect_answer(Call& call, const App& app, const LinkPtr& l
   }
 }
 
+bool offers_modern_version(const Incoming& incoming) {
+  const Message* message = incoming.message();
+  return message != nullptr && code_of(message->error) == kUnsupportedVersion &&
+         member(member(message->error, "data"), "supported").find(kModernVersion) != std::string_view::npos;
+}
+
 // A request that tells which era a server speaks. The result is empty when it does not know the request.
 Task<Result<std::string>> probe(Call& call, const App& app, Outgoing& request, Link& link,
                                 MonoTime deadline) {
   request.http.deadline = deadline;
   request.http.is_repeatable = true;
   KITH_CO_TRY(IncomingPtr incoming, co_await send_on_link(call, app, request));
+  if (request.link->is_modern && offers_modern_version(*incoming)) {
+    KITH_CO_TRY(incoming, co_await send_on_link(call, app, request));
+  }
   const int status = incoming->status();
   if (status == 401 || status == 403 || status == 429 || status > 501 || status / 100 == 3)
     co_return missing_response(*incoming);
@@ -170,6 +180,8 @@ Task<Result<LinkPtr>> discover(Call& call, const App& app, MonoTime deadline) {
 }
 
 Task<Result<LinkPtr>> initialize_at(Call& call, const App& app, MonoTime deadline) {
+  LinkPtr borrowed = co_await borrow_link(call, app);
+  if (borrowed) co_return borrowed;
   std::string params = call.session->initialize_params();
   if (params.empty()) {
     params = R"({"capabilities":{},"protocolVersion":)" + quote(kLegacyVersions[0]);
@@ -200,11 +212,14 @@ Task<Result<LinkPtr>> initialize_at(Call& call, const App& app, MonoTime deadlin
   std::string initialized = format_request({}, "notifications/initialized", {});
   LinkPtr made = link;
   co_await tell(call, app, made, std::move(initialized));
+  co_await share_link(call, app, *made);
   co_return made;
 }
 
 Task<void> close_link(Call& call, const App& app, LinkPtr link) {
-  if (link->session_id.empty() || app.state->is_resting(call.services.loop.now())) co_return;
+  if (link->session_id.empty() || link->is_borrowed ||
+      app.is_resting(*call.principal, call.services.loop.now()))
+    co_return;
   HttpCall request;
   request.method = "DELETE";
   request.deadline = call.services.loop.now() + kTellTimeout;
@@ -219,9 +234,7 @@ Task<void> close_link(Call& call, const App& app, LinkPtr link) {
 }
 
 Result<void> join_hidden_session(Call& call) {
-  const Principal& who = *call.principal;
-  const HashKey key =
-      hash_of({"hidden", call.services.config.stream_path, who.issuer, who.subject, who.client_id});
+  const HashKey key = hidden_session_key(call);
   SessionPtr session = call.services.state.sessions.find(key);
   if (!session) session = call.services.add_session(key, Session::Kind::hidden, call.principal);
   if (!session || !call.join(std::move(session))) return Error(Code::limit, "there is no room for a session");
@@ -299,6 +312,7 @@ Task<Result<IncomingPtr>> send_request(Call& call, const App& app, Outgoing& req
       co_return incoming;
     const bool is_lost = co_await has_forgotten_session(call, app, request, *incoming);
     if (!is_lost) co_return incoming;
+    co_await withdraw_link(call, app, *request.link);
     call.session->drop_link(request.link);
     call.session->note_change();  // the server may be a new version
     request.last_event_id = {};

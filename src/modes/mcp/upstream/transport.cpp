@@ -4,6 +4,8 @@
 #include "http/client/send_text.h"
 #include "identity/oidc/token_response.h"
 #include "modes/mcp/access/server_headers.h"
+#include "modes/mcp/accounts/discovery.h"
+#include "modes/mcp/accounts/pages.h"
 #include "modes/mcp/resource.h"
 
 namespace kith::modes::mcp {
@@ -53,7 +55,9 @@ Result<void> fill_request(http::ClientRequest& out, const Call& call, const App&
     headers.remove_folded(credential->header);
     headers.add(credential->header, credential->value.reveal_text());
   }
-  out.use_proxy = request.uses_proxy || app.settings.outbound.is_per_user();
+  out.use_proxy =
+      request.uses_proxy ||
+      app.settings.uses_proxy.value_or(app.settings.outbound.is_per_user() || app.state->needs_proxy.load());
   if (!request.body.empty() || request.method.starts_with('P')) out.head.content_length = request.body.size();
   KITH_TRY(out.tls, tls_profile(call.services.node, app.settings.tls));
   out.head_timeout = app.settings.timeout;
@@ -61,6 +65,37 @@ Result<void> fill_request(http::ClientRequest& out, const Call& call, const App&
   if (request.deadline != kNever) out.total_timeout = left;
   if (!request.outlives_call) out.stop = call.stop.get_token();
   return {};
+}
+
+// Where a redirect leads that keeps the method and the origin, as Starlette's from /mcp to /mcp/.
+std::optional<http::Target> moved_target(const App& app, const http::ResponseHead& head) {
+  if (app.is_bridge || (head.status != 307 && head.status != 308)) return std::nullopt;
+  std::string location(head.headers.get("Location"));
+  if (location.starts_with('/') && !location.starts_with("//")) location.insert(0, app.url.origin());
+  // A server behind a TLS terminator names itself with http. The request stays on the app's own scheme.
+  const Result<http::Url> url = http::parse_url(location);
+  if (!url || url->authority() != app.authority) return std::nullopt;
+  return url->target;
+}
+
+// A URL does not tell whether its server is inside the network or beyond HTTPS_PROXY. So unless the app says
+// it, a connection that cannot be made turns this and later requests to the other way.
+Task<Result<std::unique_ptr<http::ClientResponse>>> send_either_way(Services& services, const App& app,
+                                                                    http::ClientRequest& out,
+                                                                    std::string_view body, Duration window) {
+  http::Progress progress;
+  out.progress = &progress;
+  auto sending = http::send_text(services.loop, services.node.client, out, body, window);
+  Result<std::unique_ptr<http::ClientResponse>> response = co_await std::move(sending);
+  out.progress = nullptr;
+  if (response || progress.sent || out.stop.stop_requested()) co_return response;
+  app.state->needs_proxy = out.use_proxy = !out.use_proxy;
+  if (response.error().code() == Code::timeout) co_return response;
+  auto again = http::send_text(services.loop, services.node.client, out, body, window);
+  Result<std::unique_ptr<http::ClientResponse>> second = co_await std::move(again);
+  if (second) co_return second;
+  app.state->needs_proxy = false;
+  co_return response;
 }
 
 // A stream tries its servers again and again, and must not go on sending a user's token that one has refused.
@@ -181,6 +216,9 @@ Task<Result<IncomingPtr>> send_http(Call& call, const App& app, const HttpCall& 
   Services& services = call.services;
   const ExchangeTerms& terms = request.terms != nullptr ? *request.terms : app.usual_terms;
   CredentialPtr refused;
+  std::optional<http::Target> moved;
+  const bool has_two_ways = app.url.scheme == "https" && !app.settings.uses_proxy && !request.uses_proxy &&
+                            !app.settings.outbound.is_per_user();
   const Duration window = request.is_repeatable ? http::kRepeatAnyTime : http::kNeverRepeat;
   for (;;) {
     KITH_CO_TRY(const CredentialPtr credential,
@@ -190,10 +228,24 @@ Task<Result<IncomingPtr>> send_http(Call& call, const App& app, const HttpCall& 
     // On the heap, so that an open stream does not keep it in this frame.
     const auto out = std::make_unique<http::ClientRequest>();
     KITH_CO_TRY_VOID(fill_request(*out, call, app, request, credential.get()));
-    auto sending = http::send_text(services.loop, services.node.client, *out, request.body, window);
+    if (moved) out->url.target = *moved;
+    auto sending = has_two_ways
+                       ? send_either_way(services, app, *out, request.body, window)
+                       : http::send_text(services.loop, services.node.client, *out, request.body, window);
     Result<std::unique_ptr<http::ClientResponse>> response = co_await std::move(sending);
     if (!response) co_return std::move(response).error();
-    const bool is_refused = (*response)->head().status == 401;
+    const http::ResponseHead& head = (*response)->head();
+    if (!moved) {
+      moved = moved_target(app, head);
+      if (moved) continue;
+    }
+    const bool is_refused = head.status == 401;
+    if ((is_refused || head.status == 403) && app.settings.outbound.type == OutboundConfig::Type::oauth) {
+      call.demanded_scopes = demanded_scopes(app, head.headers);
+      const bool can_ask =
+          co_await services.credentials.accounts.can_step_up(*call.principal, app, call.demanded_scopes);
+      if (can_ask) co_return account_error(AccountProblem::lacks_scopes);
+    }
     if (is_refused && app.settings.outbound.is_per_user()) call.refused_accounts[app.index] = credential;
     if (is_refused && !refused && Credentials::is_renewable(app)) {
       refused = credential;
@@ -216,6 +268,8 @@ Error missing_response(const Incoming& incoming) {
     return responded_with(Code::protocol, what + printable(to.substr(0, to.find('?')), kMaxCauseBytes));
   }
   if (status == 401) what += ", so it does not accept the gateway's credential";
+  if (incoming.head().headers.get("WWW-Authenticate").find("insufficient_scope") != std::string_view::npos)
+    what += ", since the token lacks a scope";
   if (status == 413) what += ", so the request is too large for it";
   if (status == 429) what += ", too many requests";
   if (const auto wait = parse_u64(incoming.head().headers.get("Retry-After")))
@@ -234,7 +288,9 @@ void note_failure(Call& call, const App& app, const Error& error, bool was_listi
   services.log.write(is_refusal ? Level::info : Level::warn, "mcp upstream failed",
                      {{"request_id", call.request_id}, {"app", app.name}, {"error", error.message()}});
   if (is_refusal || is_refresh_failure(error)) return;
-  app.state->note_failure(error, was_listing && error.code() == Code::timeout, services.loop.now());
+  const bool rests = was_listing && error.code() == Code::timeout;
+  if (rests && app.knows_users()) app.state->rest_for(call.principal->user, services.loop.now());
+  app.state->note_failure(error, rests && !app.knows_users(), services.loop.now());
   services.node.metrics
       ->counter("mcp_upstream_failures_total", "Requests to MCP servers and APIs that failed.",
                 {{"app", app.name}})
@@ -245,9 +301,12 @@ Refusal refusal_for(const Call& call, const App& app, const ExchangeTerms& terms
   if (is_scope_refusal(error) && !terms.scopes.empty())
     return insufficient_scope(*call.principal, terms.scopes, "");
   if (is_refresh_failure(error))
-    return refusal(200, kInternalError,
-                   "The user's token for " + app.name +
-                       " cannot be refreshed at its authorization server now. Try again later.");
+    return refusal(
+        200, kInternalError,
+        "The user's token for " + app.name +
+            " cannot be refreshed at its authorization server now. Try again later. Only if that lasts, the "
+            "user connects anew by opening " +
+            account_link(call.services, owner_of(*call.principal).value_or(AccountOwner()), app, {}));
   const bool has_cause = error.is(kResponded);
   const std::string cause =
       "The server " + app.name + " " + error.message().substr(0, error.message().find(kRedirectedTo));
