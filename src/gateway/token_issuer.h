@@ -39,6 +39,10 @@ struct IssuedToken {
   std::string connector;                   // likewise
   std::vector<std::string> grants;         // for is_revoked
   WallTime check_again = WallTime::max();  // from when user_claims may be out of date
+  std::string client_name;                 // that the client has given itself, or else the app's
+  state::SessionKey session;               // of the login behind it; zero: there was none
+  // That the user has given to this client (agent_servers.h). nullopt: all.
+  std::optional<std::vector<std::string>> servers;
 };
 
 // Verifies without a request, also opaque tokens, and with every revocation that the node knows of. Of one
@@ -55,6 +59,8 @@ class LocalTokens {
   // Also true when its user is gone or no longer allowed. Expiry is not looked at. The token outlives the
   // task.
   virtual runtime::Task<Result<bool>> is_revoked(const IssuedToken& token) = 0;
+  // Whether the user has changed the token's `servers` since it was verified.
+  virtual runtime::Task<Result<bool>> has_other_servers(const IssuedToken& token) = 0;
 };
 
 class TokenIssuer {

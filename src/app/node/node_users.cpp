@@ -2,10 +2,13 @@
 #include "app/node/node_users.h"
 
 #include <algorithm>
+#include <cstdio>
 
 #include "admin/losses.h"
 #include "app/node/node_parts.h"
 #include "app/node/node_regions.h"
+#include "base/text.h"
+#include "gateway/agent_servers.h"
 #include "identity/connectors/continuity/config.h"
 #include "users/user_backup.h"
 
@@ -13,6 +16,9 @@ namespace kith::app {
 namespace {
 
 constexpr Duration kLookAtStatusesEvery = 100ms;
+constexpr metrics::WarningKind kUsersDeleted{
+    "users_deleted", metrics::Severity::warning,
+    "Check kith users list. Restore a backup or disable the users again, and run kith acknowledge."};
 constexpr metrics::WarningKind kUsersUnsaved{"users_unsaved", metrics::Severity::critical,
                                              "Make room in the state folder, or make it writable."};
 
@@ -104,6 +110,14 @@ state::SessionStore& Node::build_users(state::SessionStore& sessions) {
   if (folder_.is_held() || options.is_out_of_reach) {
     options.path = folder_.path("users.db");
     options.marker = config_.state_path + ".has-disabled-users";
+    // Release 0.3.0 lets an operator empty the folder, and the marker would keep the users shut.
+    runtime::Files& files = runtime_.control_ports().files;
+    if (config_.gateway.compatibility < Compatibility::v0_4 && folder_.is_held() &&
+        !files.exists(options.path) && !files.exists(options.path + ".witness") &&
+        std::remove(options.marker.c_str()) == 0)
+      incidents_.report(kUsersDeleted, "the users' database of " + name_ + " was gone at " +
+                                           format_rfc3339(runtime_.control().wall_now()) +
+                                           ". Unless a member has them, disabled users are admitted again");
     options.key = folder_.is_held() ? journals_.folder_key("users-key")
                                     : Result<crypto::Secret>(Error(Code::io, folder_.problem()));
   }
@@ -164,6 +178,11 @@ void Node::offer_services(state::Stores& stores) {
   services[typeid(identity::PasswordPool)] = &password_pool_;
   services[typeid(gateway::OtherRegions)] = &regions_->others;
   services[typeid(http::BodyBudget)] = &body_budget_;
+  auto& choices = stores.own(std::make_unique<gateway::ChoiceSupport>());
+  choices.is_on_all_nodes = [this] {
+    return std::ranges::all_of(clusters_.all, [](const auto& one) { return one->is_upgraded(); });
+  };
+  services[typeid(gateway::ChoiceSupport)] = &choices;
   services[typeid(identity::LoginLog)] = &login_log_;
   services[typeid(identity::OwnUsers)] = static_cast<identity::OwnUsers*>(&users_->own->directory());
   services[typeid(gateway::PasswordPages)] = static_cast<gateway::PasswordPages*>(&*users_->own);

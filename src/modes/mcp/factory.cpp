@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "modes/mcp/accounts/offers.h"
 #include "modes/mcp/endpoint.h"
 
 namespace kith::modes::mcp {
@@ -37,7 +38,7 @@ bool is_principal_of(const Principal& principal, const Strings& connectors, cons
          });
 }
 
-class McpFactory final : public gateway::ModeFactory {
+class McpFactory final : public gateway::ModeFactory, public gateway::AgentServers {
  public:
   McpFactory(std::shared_ptr<const Provider> provider, const state::Stores& stores, const McpFactory* former)
       : provider_(std::move(provider)),
@@ -91,6 +92,12 @@ class McpFactory final : public gateway::ModeFactory {
       if (sessions.size() == kMaxSessionsShown) break;
     }
     co_return Result<void>();
+  }
+
+  Task<Result<std::vector<gateway::OfferedServer>>> offer_servers(runtime::Loop& here,
+                                                                  const gateway::AgentGrant& grant) override {
+    AccountStore store(stores_, here);
+    co_return co_await list_offers(store, *provider_, grant);
   }
 
   // Also of an app that has another type now, since that may change back.

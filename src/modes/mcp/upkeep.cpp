@@ -17,15 +17,27 @@ Task<bool> pause_for(Services& services, Duration time) {
   return runtime::sleep(services.loop, time, services.scope.stop_token());
 }
 
+bool is_stream(const Call& call) {
+  return call.message.method.empty() || call.message.method == "subscriptions/listen";
+}
+
 // A call that is stopped may take others along, so the list is not walked meanwhile.
-void halt_calls_of(Services& services, const std::set<PrincipalPtr>& revoked) {
+void halt_calls_of(Services& services, const std::map<PrincipalPtr, Call::Halt>& halts) {
   std::vector<std::stop_source> stops;
+  std::vector<SessionPtr> changed;
   for (Call& call : services.calls) {
-    if (call.is_stopped() || !revoked.contains(call.principal)) continue;
-    call.halted = Call::Halt::revoked;
+    const auto halt = halts.find(call.principal);
+    if (call.is_stopped() || halt == halts.end()) continue;
+    // The client's next stream follows the servers that it has now, and tells it of the change.
+    if (halt->second == Call::Halt::restart) {
+      if (!is_stream(call) || !call.session) continue;
+      changed.push_back(call.session);
+    }
+    call.halted = halt->second;
     stops.push_back(call.stop);
   }
   for (std::stop_source& stop : stops) stop.request_stop();
+  for (const SessionPtr& session : changed) session->note_change();
 }
 
 }  // namespace
@@ -35,16 +47,19 @@ Task<void> watch_revocations(Services& services) {
   for (;;) {
     const bool has_slept = co_await pause_for(services, interval);
     if (!has_slept) co_return;
-    std::set<PrincipalPtr> present, revoked;
+    std::set<PrincipalPtr> present;
+    std::map<PrincipalPtr, Call::Halt> halts;
     for (const Call& call : services.calls) present.insert(call.principal);
     size_t count = 0;
     for (const PrincipalPtr& principal : present) {
       const Result<bool> has_ended = co_await services.tokens.is_revoked(*principal);
-      if (has_ended && *has_ended) revoked.insert(principal);
+      const Result<bool> has_changed = co_await services.tokens.has_other_servers(*principal);
+      if (has_changed && *has_changed) halts[principal] = Call::Halt::restart;
+      if (has_ended && *has_ended) halts[principal] = Call::Halt::revoked;
       if (++count % kChecksPerTurn == 0) co_await pause_for(services, 1ms);
       if (services.scope.stopping()) co_return;
     }
-    if (!revoked.empty()) halt_calls_of(services, revoked);
+    if (!halts.empty()) halt_calls_of(services, halts);
   }
 }
 

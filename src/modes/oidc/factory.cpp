@@ -6,6 +6,7 @@
 #include "gateway/token_issuer.h"
 #include "modes/oidc/clients/registration.h"
 #include "modes/oidc/endpoints.h"
+#include "modes/oidc/grants/agents_section.h"
 #include "modes/oidc/tokens/local_tokens.h"
 #include "platform/limits.h"
 #include "platform/pool.h"
@@ -77,7 +78,9 @@ json::object describe_client(const Client& client) {
   return described;
 }
 
-class ProviderFactory final : public gateway::ModeFactory, private gateway::TokenIssuer {
+class ProviderFactory final : public gateway::ModeFactory,
+                              public gateway::AccountSection,
+                              private gateway::TokenIssuer {
   using Written = Task<Result<state::SessionWrite>>;
 
  public:
@@ -96,6 +99,16 @@ class ProviderFactory final : public gateway::ModeFactory, private gateway::Toke
     return make_endpoints(services, *provider_, *state_, secrets_ ? secrets_ : services.node.cookie_keys);
   }
   gateway::TokenIssuer* token_issuer() override { return this; }
+
+  Task<Result<Content>> describe_section(gateway::AccountUser user) override {
+    const gateway::Sealer sealer =
+        provider_sealer(*provider_, secrets_ ? secrets_ : user.node.cookie_keys, user.node.ports.entropy);
+    co_return co_await describe_agents(*provider_, *this, sealer, user);
+  }
+  Task<Result<void>> act_on_section(gateway::AccountUser user, std::string action,
+                                    std::string subject) override {
+    return change_agent(*provider_, user, std::move(action), std::move(subject));
+  }
 
   // Other nodes may have listed a key that this one has never loaded.
   std::vector<std::string> notices(WallTime now) const override {

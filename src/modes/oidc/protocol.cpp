@@ -53,7 +53,9 @@ Result<Params> Params::parse(std::string_view text) {
     Result<std::string> value = http::decode_component(encoded, true);
     if (!name || !value) return invalid_request("A parameter is not form-encoded correctly.");
     if (value->empty()) continue;
-    if (params.has(*name) && *name != "resource" && *name != "audience")
+    const bool is_box = name->starts_with(kServerBox);
+    if (is_box) --count;
+    if (!is_box && params.has(*name) && *name != "resource" && *name != "audience")
       return invalid_request("A parameter is given twice.");
     params.pairs_.emplace_back(std::move(*name), std::move(*value));
   }

@@ -18,6 +18,8 @@ using Strings = std::vector<std::string>;
 class Params {
  public:
   static constexpr size_t kMaxCount = 100;
+  // Begins the names of the consent page's boxes, which only the size of the form limits.
+  static constexpr std::string_view kServerBox = "kith_server.";
   static constexpr size_t kMaxFormBytes = 64 << 10;  // several tokens with many claims
 
   // invalid_request for a bad encoding, and for a name that occurs twice unless it is `resource` or

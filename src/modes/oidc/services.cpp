@@ -12,6 +12,13 @@ constexpr uint8_t kPackedInline = 0, kPackedInCache = 1;
 
 }  // namespace
 
+gateway::Sealer provider_sealer(const Provider& provider, std::shared_ptr<const state::CookieKeys> secrets,
+                                runtime::Entropy& entropy) {
+  return {std::move(secrets), "kith oidc sealed 1 " + provider.issuer(), entropy};
+}
+
+std::string cache_key(std::string_view key) { return state::key_in(kCacheSpace, key); }
+
 Services::Services(const gateway::ModeServices& services, const Provider& provider_in, NodeState& state,
                    const std::shared_ptr<const state::CookieKeys>& secrets)
     : provider(provider_in),
@@ -24,7 +31,7 @@ Services::Services(const gateway::ModeServices& services, const Provider& provid
       attributes(services.attributes),
       logouts(state.logouts),
       grants(provider, loop, &node.store),
-      sealer(secrets, "kith oidc sealed 1 " + provider.issuer(), node.ports.entropy),
+      sealer(provider_sealer(provider, secrets, node.ports.entropy)),
       position_keys(secrets, "kith oidc position 1"),
       log(node.log.named("oidc")),
       signer(provider, state.keys, *secrets, sealer, loop, *state.signing_pool, log) {
@@ -39,11 +46,11 @@ Result<std::shared_ptr<const crypto::TlsContext>> Services::tls_of(const Client&
 }
 
 Task<Result<std::optional<Bytes>>> Services::cache_get(std::string_view key, Dot at_least) {
-  return provider.store->cache.get(loop, state::key_in(kCacheSpace, key), at_least, deadline());
+  return provider.store->cache.get(loop, cache_key(key), at_least, deadline());
 }
 
 Task<Result<Dot>> Services::cache_set(std::string_view key, Bytes value, Duration lifetime, bool spread) {
-  std::string name = state::key_in(kCacheSpace, key);
+  std::string name = cache_key(key);
   const bool waits = spread && !provider.store->records.is_elsewhere();
   const state::WriteTerms terms(waits ? loop.now() + kCacheSpreadPatience : deadline(),
                                 spread ? state::AckLevel::all : state::AckLevel::local);

@@ -98,6 +98,11 @@ class Services {
   metrics::RaisedGauges faults_{node.metrics.get()};
 };
 
+// Those of Services, for who has none.
+gateway::Sealer provider_sealer(const Provider& provider, std::shared_ptr<const state::CookieKeys> secrets,
+                                runtime::Entropy& entropy);
+std::string cache_key(std::string_view key);
+
 // Bytes that a client or a code carries, inline if they are at most `max_inline`, else in the cache with a
 // reference in their place. The result is not sealed.
 Task<Result<Bytes>> pack(Services& services, Bytes content, size_t max_inline, Duration lifetime);

@@ -17,6 +17,10 @@ Decision decided(Decision::Verdict verdict, std::string_view reason, std::string
   return {.verdict = verdict, .reason = reason, .message = std::move(message)};
 }
 
+bool is_withheld(const Principal& who, const App& app) {
+  return who.local && who.local->servers && std::ranges::count(*who.local->servers, app.name) == 0;
+}
+
 // A list is filtered by asking about the call that each of its entries would lead to.
 std::string_view method_for_policy(const Call& call, const Target& target) {
   if (!target.is_listing) return call.message.method;
@@ -115,6 +119,7 @@ json::value policy_input(const Principal& who, const App& app, const Target& tar
 }
 
 bool is_barred(const Principal& who, const App& app) {
+  if (is_withheld(who, app)) return true;
   Target any;
   any.is_listing = true;
   const json::object no_arguments;
@@ -123,6 +128,11 @@ bool is_barred(const Principal& who, const App& app) {
 
 Task<Decision> judge(Call& call, const App& app, const Target& target) {
   using Verdict = Decision::Verdict;
+  if (is_withheld(*call.principal, app)) {
+    co_return decided(Verdict::deny, "withheld",
+                      "The user has not given the server " + app.name +
+                          " to this agent. The user can give it on their account page, or at a new login.");
+  }
   const gateway::OpaConfig& opa = app.settings.opa;
   json::object arguments;
   if (!target.arguments.empty() && (opa.is_set() || app.policies.reads_arguments())) {

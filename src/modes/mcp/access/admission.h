@@ -9,7 +9,8 @@ namespace kith::modes::mcp {
 json::value policy_input(const Principal& who, const App& app, const Target& target, std::string_view method,
                          json::object http, json::object arguments);
 
-// Whether the app's own policies allow the caller nothing. Such a server is not even asked for its lists.
+// Whether the user withholds the app from this agent, or its own policies allow the caller nothing. Such a
+// server is not even asked for its lists.
 bool is_barred(const Principal& who, const App& app);
 
 // An app without any policy allows everything. Arguments outlive the tasks.

@@ -99,6 +99,7 @@ void Auditor::write_line(const Call& call, std::string_view app, const Target& t
              {"user_id", who.user_id},
              {"issuer", who.issuer},
              {"client_id", who.client_id},
+             {"client_name", who.client_name},
              {"actor", who.actor},
              {"client_ip", call.address.text()},
              {"duration_us", (node_.ports.loop.now() - call.started) / 1us}});

@@ -20,10 +20,11 @@ HashKey hash_of(std::initializer_list<std::string_view> parts);
 // Without a token, where none is required, all texts are empty.
 struct Principal : gateway::VerifiedToken {
   std::string issuer, subject;
-  std::string user_id;    // the name that administrators know: the subject at a connector, or the token's
-  std::string client_id;  // of the agent
-  std::string actor;      // who acts for the subject, if the token was exchanged before
-  Strings granted;        // scopes
+  std::string user_id;      // the name that administrators know: the subject at a connector, or the token's
+  std::string client_id;    // of the agent
+  std::string client_name;  // for people, and not verified; "" = not known
+  std::string actor;        // who acts for the subject, if the token was exchanged before
+  Strings granted;          // scopes
   json::object claims;
   HashKey user;  // of issuer and subject
   HashKey token_hash;

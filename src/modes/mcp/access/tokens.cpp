@@ -148,6 +148,10 @@ Task<Strings> TokenVerifier::issuers() {
 
 Task<Result<PrincipalPtr>> TokenVerifier::verify(std::string_view token) {
   PrincipalPtr principal = std::static_pointer_cast<const Principal>(memo_.find(token, 0, loop_.wall_now()));
+  if (principal && principal->local) {
+    KITH_CO_TRY(const bool has_changed, co_await has_other_servers(*principal));
+    if (has_changed) principal.reset();
+  }
   if (!principal || is_outdated(*principal)) {
     KITH_CO_TRY(principal, co_await verify_anew(token));
     memo_.note(principal);
@@ -159,6 +163,11 @@ Task<Result<PrincipalPtr>> TokenVerifier::verify(std::string_view token) {
   }
   if (has_ended) co_return invalid_token("it has been revoked");
   co_return principal;
+}
+
+Task<Result<bool>> TokenVerifier::has_other_servers(const Principal& principal) {
+  if (!principal.local || !local_) co_return false;
+  co_return co_await local_->has_other_servers(*principal.local);
 }
 
 // Its key, or its user's groups at SCIM, may have changed.
@@ -225,6 +234,7 @@ Result<std::shared_ptr<Principal>> TokenVerifier::verify_key(std::string_view va
   std::shared_ptr<Principal> principal =
       make_principal(value, std::move(claims), std::string(kAgentKeyIssuer), std::move(subject));
   principal->key = std::move(key);
+  principal->client_name = find_string(principal->claims, "name");
   principal->verify_again = loop_.wall_now() + kVerifiedFor;
   return principal;
 }
@@ -281,6 +291,7 @@ TokenVerifier::Made TokenVerifier::verify_local(const Server& server, std::strin
   principal->verify_again =
       std::min({time_claim(issued->claims, "exp"), loop_.wall_now() + kVerifiedFor, issued->check_again});
   if (!issued->user_id.empty()) principal->provisioned = revision;
+  principal->client_name = issued->client_name;
   principal->local = std::move(issued);
   co_return principal;
 }

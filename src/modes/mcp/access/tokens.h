@@ -26,6 +26,8 @@ class TokenVerifier {
   // Arguments outlive the tasks.
   Task<Result<PrincipalPtr>> verify(std::string_view token);
   Task<Result<bool>> is_revoked(const Principal& principal);
+  // Whether the user has given the agent other servers since its token was verified.
+  Task<Result<bool>> has_other_servers(const Principal& principal);
   // As the servers spell them, where that is known.
   Task<Strings> issuers();
 

@@ -7,6 +7,7 @@
 #include "modes/oidc/browser/authorization_request.h"
 #include "modes/oidc/browser/interaction.h"
 #include "modes/oidc/clients/registration.h"
+#include "modes/oidc/grants/server_choice.h"
 #include "modes/oidc/grants/user_claims.h"
 #include "modes/oidc/tokens/codes.h"
 
@@ -187,8 +188,7 @@ class Authorizer {
     question.message = client.name + " asks for access to your account.";
     if (registered_) question.message = describe_registered_client(client, target_.redirect_uri);
     question.action = own_target();
-    co_await ask_consent(services_, context_, client, approval.authorization, question);
-    co_return Result<void>();
+    co_return co_await ask_consent(services_, context_, client, approval.authorization, question);
   }
 
   Task<Result<void>> read_hint() {
@@ -270,16 +270,19 @@ class Authorizer {
 
   // Whether the user has allowed all of it, now or before. What was allowed is cached, and asked again if
   // lost.
-  Task<Result<bool>> settle_consent(const Authorization& authorization) {
+  Task<Result<bool>> settle_consent(Authorization& authorization) {
     if (!target_.client->config.require_consent) co_return true;
     const Consent given = read_consent(services_, context_, form_, own_target());
     if (given == Consent::denied)
       co_return oauth_error("access_denied", "The user did not allow this application.");
+    bool withholds = false;
+    if (given == Consent::allowed) {
+      KITH_CO_TRY(withholds,
+                  co_await take_chosen_servers(services_, context_, *target_.client, form_, authorization));
+    }
     // Any program on the user's device can claim a registered client's ID, so nothing is remembered.
     if (registered_) co_return given == Consent::allowed;
-    const store::Key person =
-        gateway::scope_of(authorization.user->connector, authorization.user->connector_subject);
-    const std::string key = "consent:" + person.hex() + ":" + authorization.client_id;
+    const std::string key = consent_key(authorization);
     KITH_CO_TRY(const std::optional<Bytes> before, co_await services_.cache_get(key));
     Strings allowed = before ? split_words(as_text(*before)) : Strings();
     const size_t count = allowed.size();
@@ -291,7 +294,8 @@ class Authorizer {
       if (!contains(allowed, one)) allowed.push_back(one);
     if (given == Consent::not_given)
       co_return allowed.size() == count && !contains(request_.prompts, "consent");
-    Bytes value = to_bytes(join_words(allowed));
+    // Who has withheld a server is asked again, since a login without the page gets all.
+    Bytes value = to_bytes(withholds ? "\"withheld\"" : join_words(allowed));
     KITH_CO_TRY_VOID(co_await services_.cache_set(key, std::move(value), kConsentLifetime, true));
     co_return true;
   }

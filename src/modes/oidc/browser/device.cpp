@@ -153,6 +153,9 @@ Task<Result<void>> verify_device(Services& services, RequestContext& context, co
     KITH_CO_TRY(const Params form, co_await read_params(context));
     consent = context.request().method == "POST" ? read_consent(services, context, form, target)
                                                  : Consent::not_given;
+    if (consent == Consent::allowed)
+      KITH_CO_TRY_VOID(
+          co_await take_chosen_servers(services, context, client, form, approval->authorization));
   }
   if (consent == Consent::not_given) {
     Question question;
@@ -160,8 +163,7 @@ Task<Result<void>> verify_device(Services& services, RequestContext& context, co
     question.message = "Allow this only if you started it yourself and your device shows the code " +
                        with_dash(user_code) + ".";
     question.action = target;
-    co_await ask_consent(services, context, client, approval->authorization, question);
-    co_return Result<void>();
+    co_return co_await ask_consent(services, context, client, approval->authorization, question);
   }
   if (consent == Consent::allowed) {
     KITH_CO_TRY_VOID(co_await record_approval(services, context, client, *approval));

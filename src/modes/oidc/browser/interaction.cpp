@@ -8,6 +8,7 @@
 #include "gateway/recheck/user_checks.h"
 #include "gateway/session/signal_scopes.h"
 #include "gateway/tokens/refresh_phase.h"
+#include "modes/oidc/grants/server_choice.h"
 #include "modes/oidc/grants/user_claims.h"
 
 namespace kith::modes::oidc {
@@ -28,6 +29,27 @@ std::string_view describe_scope(const Client& client, std::string_view scope) {
   for (const auto& [name, description] : kScopeDescriptions)
     if (name == scope) return description;
   return scope;
+}
+
+// A form that a script posts has no boxes, and means all. The last box tells that from a user who ticks none.
+std::string servers_html(const OfferedServers& offered, const std::string& caveat) {
+  if (offered.empty()) return "";
+  std::string html = "<fieldset><legend>Servers that it can use as you</legend>\n";
+  for (const gateway::OfferedServer& server : offered) {
+    const std::string name = escape_html(server.name);
+    html.append(R"(<label><input type="checkbox" name=")")
+        .append(Params::kServerBox)
+        .append(name)
+        .append(R"(" value=")")
+        .append(name);
+    html.append("\" checked> ")
+        .append(name)
+        .append(" <small>")
+        .append(escape_html(server.access))
+        .append("</small></label>\n");
+  }
+  return html + "<p>If you leave all ticked, it also gets servers that are added later." + caveat + "</p>\n" +
+         R"(<input type="checkbox" name="kith_chosen" value="yes" checked hidden></fieldset>)" + "\n";
 }
 
 std::string consent_binding(const RequestContext& context, std::string_view action) {
@@ -113,8 +135,10 @@ void name_all_audiences(const Client& client, Authorization& authorization) {
   authorization.audiences.emplace(authorization.audiences.begin(), kUnchosenAudiences);
 }
 
-Task<void> ask_consent(Services& services, RequestContext& context, const Client& client,
-                       const Authorization& authorization, const Question& question) {
+Task<Result<void>> ask_consent(Services& services, RequestContext& context, const Client& client,
+                               const Authorization& authorization, const Question& question) {
+  KITH_CO_TRY(const OfferedServers offered,
+              co_await find_offered_servers(services.loop, context.routes, client, authorization));
   std::string html = "<ul>\n";
   for (const std::string& scope : authorization.scopes)
     html += "<li>" + escape_html(describe_scope(client, scope)) + "</li>\n";
@@ -123,13 +147,30 @@ Task<void> ask_consent(Services& services, RequestContext& context, const Client
   html += "</ul>\n<form method=\"post\" action=\"" + escape_html(question.action) + "\">\n";
   html += R"(<input type="hidden" name="kith_consent" value=")" +
           seal_stamped(services, consent_binding(context, question.action)) + "\">\n";
+  html += servers_html(offered, choice_caveat(services.node.stores));
   html += "<button type=\"submit\" name=\"decision\" value=\"allow\">Allow</button>\n";
   html += "<button type=\"submit\" name=\"decision\" value=\"deny\">Deny</button>\n</form>\n";
   context.reason = "consent";
-  return gateway::answer_notice(context, {.kind = gateway::PageKind::login,
-                                          .title = question.title,
-                                          .message = question.message,
-                                          .form_html = std::move(html)});
+  auto answering = gateway::answer_notice(context, {.kind = gateway::PageKind::login,
+                                                    .title = question.title,
+                                                    .message = question.message,
+                                                    .form_html = std::move(html)});
+  co_await std::move(answering);
+  co_return Result<void>();
+}
+
+Task<Result<bool>> take_chosen_servers(Services& services, const RequestContext& context,
+                                       const Client& client, const Params& form,
+                                       Authorization& authorization) {
+  Strings ticked;
+  for (const auto& field : form)
+    if (field.first.starts_with(Params::kServerBox)) ticked.push_back(field.second);
+  if (!form.has("kith_chosen") && ticked.empty()) co_return false;
+  KITH_CO_TRY(const OfferedServers offered,
+              co_await find_offered_servers(services.loop, context.routes, client, authorization));
+  const ServerChoice choice = choice_among(offered, ticked);
+  put_choice(authorization, choice);
+  co_return choice.has_value();
 }
 
 bool is_consent_form(const Params& form) { return form.has("kith_consent"); }

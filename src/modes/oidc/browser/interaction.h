@@ -34,12 +34,17 @@ struct Question {
   std::string message;
   std::string action;  // a local target
 };
-Task<void> ask_consent(Services& services, RequestContext& context, const Client& client,
-                       const Authorization& authorization, const Question& question);
+Task<Result<void>> ask_consent(Services& services, RequestContext& context, const Client& client,
+                               const Authorization& authorization, const Question& question);
 enum class Consent : uint8_t { not_given, denied, allowed };
 bool is_consent_form(const Params& form);
 Consent read_consent(const Services& services, const RequestContext& context, const Params& form,
                      std::string_view action);
+
+// Puts the servers that the user has ticked into the authorization. True when any is withheld.
+Task<Result<bool>> take_chosen_servers(Services& services, const RequestContext& context,
+                                       const Client& client, const Params& form,
+                                       Authorization& authorization);
 
 // An error for the user, where the client cannot be told.
 Task<void> show_error(Services& services, RequestContext& context, const Error& error);

@@ -76,8 +76,8 @@ std::shared_ptr<Client> derive_client(const Client& terms, std::string id, Clien
 
 std::shared_ptr<const Client> open_registered_client(const Services& services, const Client& terms,
                                                      const std::string& id) {
-  const std::optional<Bytes> plain =
-      services.sealer.open_stored(std::string_view(id).substr(kRegisteredPrefix.size()), kRegistrationBinding);
+  const std::optional<Bytes> plain = services.sealer.open_stored(
+      std::string_view(id).substr(kRegisteredPrefix.size()), kRegistrationBinding);
   if (!plain) return nullptr;
   Reader in(*plain);
   ClientMetadata metadata;
@@ -192,6 +192,16 @@ Task<Result<std::shared_ptr<const Client>>> find_registered_client(Services& ser
   }
   client = derive_client(*terms, std::move(id), std::move(metadata));
   co_return client;
+}
+
+std::string client_name_of(const Provider& provider, const gateway::Sealer& sealer, const std::string& id) {
+  if (const Client* configured = provider.find_client(id)) return configured->name;
+  if (!id.starts_with(kRegisteredPrefix)) return web_origin_of(id).value_or(http::Url()).host;
+  const Bytes plain =
+      sealer.open_stored(id.substr(kRegisteredPrefix.size()), kRegistrationBinding).value_or(Bytes());
+  Reader in(plain);
+  const std::string name = in.string(kMaxSealedMetadata);
+  return name.empty() ? "An application" : name;
 }
 
 bool matches_on_localhost(const Strings& registered, std::string_view requested) {

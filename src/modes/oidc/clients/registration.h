@@ -25,6 +25,9 @@ Task<Result<std::shared_ptr<const Client>>> find_registered_client(Services& ser
                                                                    const RequestContext& context,
                                                                    std::string id, Redirects redirects);
 
+// The app's name, the name that a client has registered, or the host of its metadata document.
+std::string client_name_of(const Provider& provider, const gateway::Sealer& sealer, const std::string& id);
+
 // Native apps register http://localhost/callback, and then listen on any port.
 bool matches_on_localhost(const Strings& registered, std::string_view requested);
 // What the consent page says, since the client has chosen its name itself.

@@ -1,5 +1,7 @@
 #include "modes/oidc/tokens/local_tokens.h"
 
+#include "modes/oidc/clients/registration.h"
+#include "modes/oidc/grants/server_choice.h"
 #include "modes/oidc/grants/user_claims.h"
 #include "modes/oidc/tokens/tokens.h"
 
@@ -24,6 +26,13 @@ class TokenVerifier final : public gateway::LocalTokens {
     if (user) issued->connector = user->connector;
     if (user && client != nullptr)
       issued->user_claims = claims_for_policies(*client, *user, token->user.identities);
+    issued->client_name =
+        client_name_of(services_.provider, services_.sealer, std::string(token->client_id()));
+    if (user) {
+      issued->session = user->session;
+      const ServerChoice first = first_choice(token->stored.grant.authorization);
+      KITH_CO_TRY(issued->servers, co_await choices_.find(GrantStore::key_of(token->stored.ref.id), first));
+    }
     issued->check_again = token->user.until;
     issued->claims = std::move(token->claims);
     issued->grants = std::move(token->grants);
@@ -58,9 +67,18 @@ class TokenVerifier final : public gateway::LocalTokens {
     co_return co_await services_.grants.is_token_revoked(find_string(token.claims, "jti"));
   }
 
+  Task<Result<bool>> has_other_servers(const gateway::IssuedToken& token) override {
+    const std::optional<GrantRef> ref = GrantRef::parse(token.grants.front());
+    if (!ref || token.user_id.empty()) co_return false;
+    KITH_CO_TRY(const ServerChoice present,
+                co_await choices_.find(GrantStore::key_of(ref->id), token.servers));
+    co_return present != token.servers;
+  }
+
  private:
   const std::shared_ptr<const state::CookieKeys> secrets_;
   Services services_;
+  ChangedChoices choices_{services_.provider, services_.loop};
 };
 
 }  // namespace

@@ -1,0 +1,38 @@
+// The servers that a user can give to an agent, or withhold from it. The mode that issues tokens asks the
+// user, and keeps the choice with the grant. The ModeFactory that has the servers derives from AgentServers.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/json.h"
+#include "runtime/ports.h"
+
+namespace kith::gateway {
+
+struct AgentGrant {
+  std::string connector, subject;  // the user
+  std::vector<std::string> audiences, scopes;
+  json::object claims;  // as policies will see them
+};
+
+struct OfferedServer {
+  std::string name;
+  std::string access;  // for the user, in plain text
+};
+
+// A service of the node, for any thread. A node before release 0.4.0 gives each agent all servers.
+struct ChoiceSupport {
+  std::function<bool()> is_on_all_nodes;
+};
+
+class AgentServers {
+ public:
+  virtual ~AgentServers() = default;
+  // Those that a token of the grant could use. On any loop; the grant outlives the task.
+  virtual runtime::Task<Result<std::vector<OfferedServer>>> offer_servers(runtime::Loop& here,
+                                                                          const AgentGrant& grant) = 0;
+};
+
+}  // namespace kith::gateway
