@@ -49,7 +49,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     case 1: check_refresh_token(as_text(bytes)); break;
     case 2: check_redirect_uri(as_text(bytes)); break;
     case 3:
-      (void)verify_dpop_proof(as_text(bytes), {"POST", "https://id.example.test/token", ""}, WallTime());
+      (void)identity::oidc::verify_dpop_proof(as_text(bytes), {"POST", {"https://id.example.test/token"}, ""},
+                                              WallTime());
       break;
     default:
       check_record(decode_grant(bytes), bytes);

@@ -28,6 +28,7 @@ struct SessionConfig {  // session
   Duration idle_timeout = 0s;      // lifetime.idleTimeout; 0 = off
   Duration login_timeout = 30min;  // lifetime.loginTimeout
   size_t max_per_user = 0;         // maxPerUser; 0 = no limit
+  bool shares_dpop_proofs = true;  // dpopReplayCheck
   enum class Store : uint8_t { local, cluster, redis };
   Store store = Store::local;                     // store.type
   size_t local_capacity = 50'000;                 // store.local.capacity: oldest used is dropped when full

@@ -94,6 +94,7 @@ struct RequestContext {
   bool is_user_unconfirmed = false;  // the last check of the session's user has failed
   Bearer bearer = Bearer::ignored;
   std::string bearer_error;  // why it is not valid, for the log
+  bool has_bad_proof = false;  // of DPoP (tokens/possession.h)
   bool is_preflight = false;  // it passes by allowPreflight alone
   std::stop_source client_gone{
       std::nostopstate};  // asked to stop when the client has left, where we hear of it

@@ -133,6 +133,10 @@ Keys<SessionConfig> session_keys() {
           "session. 0 "
           "means no limit.")
           .needs_restart(&SessionConfig::max_per_user),
+      key("dpopReplayCheck", &SessionConfig::shares_dpop_proofs,
+          choice<bool>({{"store", true}, {"node", false}}),
+          "Who remembers the DPoP proofs of requests to apps. The session store costs a round trip for "
+          "each request. With node, a copied request works once more at each other node, within a minute."),
       group<SessionConfig>("store", "The session store.", std::move(store)),
       key("maxLifetimeSeconds", &SessionConfig::max_timeout, seconds(315'360'000),
           "lifetime.maxTimeout in seconds")

@@ -5,6 +5,7 @@
 #include "gateway/hooks/phases.h"
 #include "gateway/policy/wildcards.h"
 #include "gateway/session/signal_scopes.h"
+#include "gateway/tokens/possession.h"
 #include "gateway/upstream/headers.h"
 #include "gateway/user_apps.h"
 #include "identity/health.h"
@@ -77,6 +78,7 @@ Result<std::shared_ptr<const Routes>> make_routes(GatewayConfig config, const Pl
                                                 .logout_path = {}});
   const GatewayConfig& from = routes->config;
   routes->receives_signals = receives_signals(from);
+  routes->seen_proofs = former != nullptr ? former->seen_proofs : std::make_shared<SeenProofs>();
   routes->connector_health = std::make_shared<identity::ConnectorHealth>(
       from.connectors, former != nullptr ? former->connector_health.get() : nullptr);
   routes->cookies = CookieJar(from.session.cookie);

@@ -20,6 +20,8 @@ class ConnectorHealth;
 
 namespace kith::gateway {
 
+class SeenProofs;
+
 struct App {
   AppConfig config;
   PolicySet policies;
@@ -44,6 +46,7 @@ struct Routes {
   // Set by the one loop that looks after the event streams.
   std::shared_ptr<std::atomic<bool>> signals_started = std::make_shared<std::atomic<bool>>(false);
   std::shared_ptr<identity::ConnectorHealth> connector_health{};
+  std::shared_ptr<SeenProofs> seen_proofs{};
 };
 
 // Fails (side config) on a bad route pattern, regular expression, trusted proxy, header name or URL.

@@ -27,6 +27,8 @@ struct BearerIdentity {
   Identity identity;
   WallTime issued;        // zero when the token does not say
   WallTime verify_again;  // by then it has expired, or its key may have been withdrawn
+  // cnf.jkt. Unless it is "", the caller has to demand a DPoP proof of that key.
+  std::string bound_key{};
 };
 
 class BearerVerifier {

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "gateway/answers.h"
 #include "gateway/recheck/provisioned.h"
+#include "gateway/tokens/possession.h"
 #include "identity/connector.h"
 #include "identity/ldap/names.h"
 #include "identity/user_names.h"
@@ -105,7 +106,7 @@ std::shared_ptr<const VerifiedToken> BearerPhase::remembered(std::string_view te
 bool BearerPhase::recognize(RequestContext& context) {
   const Credentials credentials = credentials_of(context.request().headers);
   context.bearer = Bearer::absent;
-  if (!credentials.token) return true;
+  if (!credentials.token) return context.session.live || dpop_token_of(context.request().headers).empty();
   if (credentials.ambiguous) {
     reject(context,
            Error(Code::unauthenticated, "the request has several Authorization fields", Side::client));
@@ -113,13 +114,14 @@ bool BearerPhase::recognize(RequestContext& context) {
   }
   if (store_.is_elsewhere()) return false;
   const auto token = remembered(*credentials.token, context);
-  if (!token) return false;
+  if (!token || !token->bound_key.empty()) return false;
   admit(context, token, store_.marked_at(token->scopes, context.now));
   return true;
 }
 
 runtime::Task<void> BearerPhase::verify(RequestContext& context) {
-  std::string text(credentials_of(context.request().headers).token.value_or(""));
+  const http::Headers& headers = context.request().headers;
+  std::string text(credentials_of(headers).token.value_or(dpop_token_of(headers)));
   std::shared_ptr<const VerifiedToken> token = remembered(text, context);
   if (!token) {
     auto verified = co_await ask_connectors(std::move(text), index_of(context));
@@ -129,6 +131,10 @@ runtime::Task<void> BearerPhase::verify(RequestContext& context) {
     }
     token = std::move(*verified);
   }
+  const Result<DpopProof> proof = read_proof(context);
+  Result<void> held = proof ? check_possession(*proof, token->bound_key) : proof.error();
+  if (held) held = co_await spend_proof(loop_, routes_, *proof);
+  if (!held) co_return reject(context, held.error());
   std::vector<store::Key> scopes = token->scopes;
   const Result<WallTime> marked =
       co_await store_.look_marked(loop_, std::move(scopes), loop_.now() + SessionManager::kStoreTimeout);
@@ -165,6 +171,7 @@ runtime::Task<Result<std::shared_ptr<const VerifiedToken>>> BearerPhase::ask_con
     // A provider whose clock is ahead must not lift a token that we have seen over a later revocation.
     token->issued = std::min(found->issued, loop_.wall_now());
     token->verify_again = std::min(token->verify_again, found->verify_again);
+    token->bound_key = found->bound_key;
     add_bearer_scopes(token->scopes, found->identity);
     token->body.identities.push_back(std::move(found->identity));
   }
@@ -190,6 +197,7 @@ void BearerPhase::admit(RequestContext& context, const std::shared_ptr<const Ver
 void BearerPhase::reject(RequestContext& context, const Error& error) {
   context.bearer = error.code() == Code::not_found ? Bearer::foreign : Bearer::unjudged;
   context.bearer_error = error.message();
+  context.has_bad_proof = error.is(identity::oidc::kInvalidProof);
   if (error.code() != Code::unauthenticated) return;
   context.bearer = Bearer::invalid;
   context.session = {};
@@ -212,7 +220,9 @@ std::optional<runtime::Task<void>> BearerPhase::refuse(RequestContext& context) 
                         std::move(extra));
   }
   context.reason = "invalid token";
-  extra.add("WWW-Authenticate", std::string(kBearerChallenge) + ", error=\"invalid_token\"");
+  const bool is_bearer = dpop_token_of(context.request().headers).empty();
+  extra.add("WWW-Authenticate", is_bearer ? std::string(kBearerChallenge) + ", error=\"invalid_token\""
+                                          : dpop_challenge(context));
   return answer_error(context, 401, "The bearer token is not valid here.", std::move(extra));
 }
 

@@ -6,6 +6,9 @@
 //   an invalid one of ours      leaves the request without any identity
 //   any other token             is the application's own business: the cookie counts, if there is one
 //
+// A token in `Authorization: DPoP` counts with its proof (possession.h), and only without a live session:
+// an application behind the login may check such tokens itself.
+//
 // The phase itself answers nothing, so that open locations stay open. Where a policy then asks for a login,
 // refuse() answers in its place.
 #pragma once

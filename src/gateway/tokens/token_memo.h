@@ -22,6 +22,7 @@ struct VerifiedToken {
   std::vector<store::Key> scopes;  // a mark on one of them revokes it ...
   WallTime issued{};               // ... unless the mark is older than this
   WallTime verify_again{};
+  std::string bound_key{};   // cnf.jkt (possession.h); "" = it is a bearer token
   uint64_t provisioned = 0;  // the revision of SCIM's groups in `body`; 0: its connectors have no `scim`
 };
 

@@ -16,8 +16,10 @@ Result<void> check_purpose(const jose::Token& token) {
   if (!typ.empty() && !iequals(typ, "JWT") && !iequals(typ, "at+jwt") && !iequals(typ, "application/at+jwt"))
     return bad_access("a token of the type '" + printable(typ, 40) + "' is no access token");
   if (find(token.claims, "events") != nullptr) return bad_access("it is a logout or security event token");
-  // RFC 9449 section 7.2, RFC 8705 section 3.
-  if (find(token.claims, "cnf") != nullptr) return bad_access("it is bound to a key, and so no bearer token");
+  // Of the ways to bind a token, only DPoP can be checked: not RFC 8705's certificates.
+  const json::object& binding = object_at(token.claims, "cnf");
+  if (token.claims.contains("cnf") && (find_string(binding, "jkt").empty() || binding.contains("x5t#S256")))
+    return bad_access("it is bound to a key, and so no bearer token");
   return {};
 }
 
@@ -79,6 +81,7 @@ Result<AccessSubject> check_access(const jose::Token& token, const AccessExpecta
   }
   KITH_TRY(out.subject, read_subject(token.claims, expected.now, subject_claim));
   out.subject.issuer = std::move(issuer);
+  out.bound_key = find_string(object_at(token.claims, "cnf"), "jkt");
   return out;
 }
 

@@ -23,8 +23,9 @@ struct AccessExpectation {
 
 struct AccessSubject {
   Subject subject;
-  WallTime issued;   // zero when the token does not say
-  WallTime expires;  // at most max_age after `issued`
+  WallTime issued;          // zero when the token does not say
+  WallTime expires;         // at most max_age after `issued`
+  std::string bound_key{};  // as of BearerIdentity
 };
 
 // token has a verified signature. unauthenticated when any check fails; the message names it.

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "gateway/answers.h"
+#include "gateway/tokens/possession.h"
 #include "http/read_body_in_turn.h"
 #include "identity/oidc/token_response.h"
 #include "modes/mcp/accounts/pages.h"
@@ -76,6 +77,11 @@ class Visit {
     if (!rejected && method() == "OPTIONS") co_return co_await serve_preflight();
     if (!rejected && services_.config.oauth_enabled) rejected = co_await authenticate();
     if (!rejected) rejected = co_await find_session();
+    // The session's node checks the proof again, so it alone may spend it.
+    if (!rejected && !is_forwarded_ && !proof_.thumbprint.empty()) {
+      const Result<void> spent = co_await gateway::spend_proof(services_.loop, context_.routes, proof_);
+      if (!spent) rejected = refuse_token(spent.error());
+    }
     if (!rejected && !is_forwarded_) {
       Outcome serving = method() == "POST" ? serve_post() : serve_without_body();
       rejected = co_await std::move(serving);
@@ -150,17 +156,36 @@ class Visit {
     return rejected;
   }
 
+  Rejection refuse_token(const Error& error) const {
+    services_.log.info("bearer token refused",
+                       {{"request_id", context_.request_id}, {"error", error.message()}});
+    if (error.code() != Code::unauthenticated)
+      return try_again("token not verified", "The token cannot be verified now. Try again in a moment.");
+    if (!error.is(identity::oidc::kInvalidProof)) return unauthorized(true);
+    Rejection rejected = rejection("invalid token", 401, kAccessDenied, error.message());
+    rejected.refused.challenge = R"(error="invalid_dpop_proof")";
+    return rejected;
+  }
+
+  Result<void> check_possession(bool has_proof) {
+    if (has_proof) {
+      Strings origins;
+      origins.reserve(services_.provider.resources.size());
+      for (const auto& resource : services_.provider.resources) origins.push_back(resource.second.origin());
+      KITH_TRY(proof_, gateway::read_proof(context_, std::move(origins)));
+    }
+    return gateway::check_possession(proof_, principal_->bound_key);
+  }
+
   Outcome authenticate() {
-    const std::string_view token = bearer_token_of(headers());
+    const std::string_view bearer = bearer_token_of(headers());
+    const std::string_view token = bearer.empty() ? gateway::dpop_token_of(headers()) : bearer;
     if (token.empty()) co_return unauthorized(false);
     Result<PrincipalPtr> verified = co_await services_.tokens.verify(token);
-    if (!verified) {
-      services_.log.info("bearer token refused",
-                         {{"request_id", context_.request_id}, {"error", verified.error().message()}});
-      if (verified.error().code() == Code::unauthenticated) co_return unauthorized(true);
-      co_return try_again("token not verified", "The token cannot be verified now. Try again in a moment.");
-    }
+    if (!verified) co_return refuse_token(verified.error());
     principal_ = *std::move(verified);
+    if (const Result<void> held = check_possession(bearer.empty()); !held)
+      co_return refuse_token(held.error());
     const Strings& required = services_.config.required_scopes;
     const auto is_granted = [this](const std::string& scope) {
       return std::ranges::count(principal_->granted, scope) > 0;
@@ -330,6 +355,7 @@ class Visit {
   gateway::RequestContext& context_;
   const Place place_;
   PrincipalPtr principal_;
+  gateway::DpopProof proof_;
   SessionPtr session_;
   Reply reply_;
   bool is_forwarded_ = false, was_halted_ = false;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 
+#include "gateway/tokens/possession.h"
+
 namespace kith::modes::mcp {
 namespace {
 
@@ -45,7 +47,7 @@ std::string challenge_for(const Provider& provider, const gateway::RequestContex
   const std::string& path = context.request().target.path;
   const Resource resource =
       resource_for(provider, context, path == provider.message_path ? provider.sse_path : path);
-  std::string challenge = "Bearer ";
+  std::string challenge = gateway::dpop_token_of(context.request().headers).empty() ? "Bearer " : "DPoP ";
   if (!parameters.empty()) challenge.append(parameters).append(", ");
   challenge.append("resource_metadata=\"").append(resource.origin).append(provider.config.metadata_path);
   return challenge.append(resource.path == "/" ? "" : resource.path).append("\"");

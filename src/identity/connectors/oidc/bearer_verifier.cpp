@@ -98,6 +98,7 @@ runtime::Task<Result<BearerIdentity>> OidcBearerVerifier::verify(std::string tok
   bearer.identity.tokens.access_token = std::move(token);
   bearer.identity.tokens.expires = accepted.access.expires;
   bearer.issued = accepted.access.issued;
+  bearer.bound_key = accepted.access.bound_key;
   bearer.verify_again = accepted.verify_again;
   co_return bearer;
 }

@@ -5,6 +5,7 @@
 #include "gateway/config.h"
 #include "gateway/recheck/user_checks.h"
 #include "gateway/token_issuer.h"
+#include "gateway/tokens/possession.h"
 #include "gateway/tokens/refresh_phase.h"
 #include "gateway/user_apps.h"
 #include "identity/connector.h"
@@ -106,16 +107,28 @@ runtime::Task<PersonalCallers::Found> PersonalCallers::authenticate(const gatewa
 
 // Verified each time, so that a revocation holds from when this node knows of it.
 runtime::Task<PersonalCallers::Found> PersonalCallers::find_token(const gateway::RequestContext& context) {
+  // Beside that header, the others hold what is meant for a provider.
+  const bool has_gateway_header = std::ranges::any_of(context.request().headers, is_gateway_key_header);
   size_t tried = 0;
+  const gateway::DpopProof proof = gateway::read_proof(context).value_or(gateway::DpopProof());
   for (const http::Header& header : context.request().headers) {
-    const std::string_view value = credential_in(header);
+    if (has_gateway_header && !is_gateway_key_header(header)) continue;
+    const bool is_bound = !proof.thumbprint.empty() && header.is("Authorization");
+    const std::string_view value =
+        is_bound ? gateway::dpop_token_of(context.request().headers) : credential_in(header);
     if (value.empty() || value.starts_with(kAuthKeyPrefix) || ++tried > kMaxTriedTokens) continue;
     auto finding =
-        tokens_->find_bearer(std::string(value), std::string(find_string(login_offer_, "client_id")));
+        tokens_->find_bearer(std::string(value), std::string(find_string(login_offer_, "client_id")),
+                             is_bound ? proof.thumbprint : "");
     Result<std::optional<identity::Identity>> bearer = co_await std::move(finding);
     if (!bearer) co_return Error(Code::unavailable, "The token cannot be verified right now.");
     std::optional<identity::Identity>& who = *bearer;
     if (!who) continue;
+    if (is_bound) {
+      const Result<void> spent = co_await gateway::spend_proof(loop_, context.routes, proof);
+      if (!spent && spent.error().code() == Code::unavailable) co_return spent.error();
+      if (!spent) continue;
+    }
     auto holder = std::make_shared<Holder>();
     holder->identities.push_back(*who);
     KITH_CO_TRY(Person person, person_of(service_, std::move(*who), stores_.rows(), context.now));

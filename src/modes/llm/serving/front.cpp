@@ -9,6 +9,7 @@
 #include "gateway/login_notes.h"
 #include "gateway/policy/access.h"
 #include "gateway/router.h"
+#include "gateway/tokens/possession.h"
 #include "modes/llm/personal/key_rows.h"
 #include "modes/llm/rows/auth_key.h"
 #include "modes/llm/serving/budget_watch.h"
@@ -337,6 +338,10 @@ class Front final : public gateway::Mode {
                         {503, "The token cannot be verified right now.", "token_not_verified", ""},
                         one_header("Retry-After", "5"));
     context.reason = "no valid key";
+    if (!gateway::dpop_token_of(context.request().headers).empty())
+      return send_error(context, dialect,
+                        {401, "The token or its DPoP proof is not valid here.", "invalid_api_key", ""},
+                        one_header("WWW-Authenticate", gateway::dpop_challenge(context)));
     return send_error(context, dialect,
                       {401,
                        "The API key is missing, wrong, expired or deactivated. Send it as Authorization: "

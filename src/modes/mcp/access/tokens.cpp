@@ -57,6 +57,7 @@ std::shared_ptr<Principal> make_principal(std::string_view token, json::object c
   if (const json::value* act = find(claims, "act"); act != nullptr && act->is_object())
     principal->actor = find_string(act->get_object(), "sub");
   principal->granted = scopes_of(claims);
+  principal->bound_key = find_string(object_at(claims, "cnf"), "jkt");
   principal->user = hash_of({principal->issuer, principal->subject});
   principal->token_hash = hash_of({token});
   principal->claims = std::move(claims);
@@ -278,7 +279,6 @@ TokenVerifier::Made TokenVerifier::verify_local(const Server& server, std::strin
   const uint64_t revision = follows_scim ? users_->revision() : 0;
   KITH_CO_TRY(std::optional<gateway::IssuedToken> issued, co_await local_->verify(std::move(text)));
   if (!issued) co_return invalid_token("it is invalid, expired or revoked");
-  if (issued->claims.contains("cnf")) co_return invalid_token("it is bound to a key, and so no bearer token");
   KITH_CO_TRY_VOID(check_endpoint_of(issued->claims));
   KITH_CO_TRY_VOID(check_audience(issued->claims, accepted_audiences(server.config)));
   json::object claims = issued->claims;

@@ -18,6 +18,8 @@ Task<Result<identity::BearerIdentity>> verify_at_connectors(Services& services, 
     if (verifier == nullptr || !contains(request.client.config.policy.idps, connector->name())) continue;
     auto verifying = verifier->verify(request.params.get("subject_token"));
     Result<identity::BearerIdentity> verified = co_await std::move(verifying);
+    if (verified && !verified->bound_key.empty() && verified->bound_key != request.dpop.thumbprint)
+      co_return Error(Code::unauthenticated, "it is bound to a key, and so no bearer token", Side::client);
     if (verified) co_return verified;
     identity::keep_most_telling(failure, std::move(verified).error());
   }

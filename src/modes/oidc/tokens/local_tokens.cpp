@@ -39,12 +39,12 @@ class TokenVerifier final : public gateway::LocalTokens {
     co_return issued;
   }
 
-  Task<Result<std::optional<identity::Identity>>> find_bearer(std::string text,
-                                                              std::string client_id) override {
+  Task<Result<std::optional<identity::Identity>>> find_bearer(std::string text, std::string client_id,
+                                                              std::string proven_key) override {
     std::optional<identity::Identity> bearer;
     KITH_CO_TRY(std::optional<AccessToken> token,
                 co_await find_usable_token(services_, text, gateway::Patience::request));
-    if (!token || token->client_id() != client_id || !token->dpop_thumbprint().empty()) co_return bearer;
+    if (!token || token->client_id() != client_id || token->dpop_thumbprint() != proven_key) co_return bearer;
     const Authorization& granted = token->stored.grant.authorization;
     if (granted.client_id != client_id || !granted.user || granted.user->identities.empty()) co_return bearer;
     for (identity::Identity& each : token->user.identities)

@@ -1,0 +1,82 @@
+#include "gateway/tokens/possession.h"
+
+#include "base/text.h"
+#include "gateway/config.h"
+
+namespace kith::gateway {
+namespace {
+
+constexpr Duration kProofClaimTimeout = 3s;
+constexpr size_t kMaxProofsPerTurn = 2'000'000;  // 16,000 a second, in about 80 MB
+// The store keeps proofs beside sessions and the ids of logins, which must still find room.
+constexpr size_t kCapacityPerSharedProof = 20;
+
+}  // namespace
+
+std::string_view dpop_token_of(const http::Headers& headers) {
+  constexpr std::string_view kScheme = "DPoP ";
+  const std::string_view value = headers.get("Authorization");
+  const bool has_scheme =
+      iequals(value.substr(0, kScheme.size()), kScheme) && headers.count("Authorization") == 1;
+  return has_scheme ? trim(value.substr(kScheme.size())) : std::string_view();
+}
+
+Result<DpopProof> read_proof(const RequestContext& context, std::vector<std::string> origins) {
+  const http::RequestHead& request = context.request();
+  const std::string_view token = dpop_token_of(request.headers);
+  if (token.empty()) return DpopProof();
+  if (request.headers.count("DPoP") != 1)
+    return identity::oidc::invalid_proof("The request needs one DPoP header.");
+  origins.push_back(context.client.origin());
+  origins.push_back("https://" + context.client.authority);  // TLS may end at a balancer that is not trusted
+  for (std::string& url : origins)
+    url += request.target.raw.empty() ? request.target.path : request.target.raw;
+  return identity::oidc::verify_dpop_proof(request.headers.get("DPoP"),
+                                           {request.method, std::move(origins), token}, context.now);
+}
+
+Result<void> check_possession(const DpopProof& proof, std::string_view bound_key) {
+  if (proof.thumbprint == bound_key) return {};
+  return Error(Code::unauthenticated,
+               proof.thumbprint.empty() ? "it is bound to a key, and so no bearer token"
+                                        : "it is not bound to the key of the DPoP proof",
+               Side::client);
+}
+
+runtime::Task<Result<void>> spend_proof(runtime::Loop& loop, const Routes& routes, const DpopProof& proof) {
+  if (proof.thumbprint.empty()) co_return Result<void>();
+  const SessionConfig& session = routes.config.session;
+  const bool is_shared = session.shares_dpop_proofs && session.store != SessionConfig::Store::local;
+  state::Claim claim = routes.seen_proofs->claim(
+      proof, loop.now(), is_shared ? session.cluster_capacity / kCapacityPerSharedProof : kMaxProofsPerTurn);
+  if (is_shared && claim == state::Claim::first) {
+    auto claiming = routes.stores->main().seen_ids.claim(loop, "dpop", proof.thumbprint, proof.id,
+                                                         proof.issued + identity::oidc::kProofWindow,
+                                                         loop.now() + kProofClaimTimeout);
+    claim = co_await std::move(claiming);
+  }
+  if (claim == state::Claim::first) co_return Result<void>();
+  if (claim == state::Claim::seen)
+    co_return identity::oidc::invalid_proof("The DPoP proof has been used before.");
+  co_return Error(Code::unavailable, "it is not known whether the DPoP proof has been used before");
+}
+
+std::string dpop_challenge(const RequestContext& context) {
+  return std::string(R"(DPoP realm="kith", error=")") +
+         (context.has_bad_proof ? "invalid_dpop_proof" : "invalid_token") + "\"";
+}
+
+// A proof is valid for two windows, and is remembered for at least one turn of that length.
+state::Claim SeenProofs::claim(const DpopProof& proof, MonoTime now, size_t most) {
+  const size_t hash = std::hash<std::string>()(proof.thumbprint + proof.id);
+  std::unordered_set<size_t> dropped;  // freed outside the lock
+  const std::lock_guard lock(mutex_);
+  if (now >= next_turn_) {
+    dropped = std::exchange(older_, std::exchange(younger_, {}));
+    next_turn_ = now + 2 * identity::oidc::kProofWindow;
+  }
+  if (younger_.size() >= most) return state::Claim::unavailable;
+  return !older_.contains(hash) && younger_.insert(hash).second ? state::Claim::first : state::Claim::seen;
+}
+
+}  // namespace kith::gateway

@@ -1,0 +1,42 @@
+// Access tokens that are bound to a key (RFC 9449 section 7), for every mode that takes tokens. A proof is
+// read first, then held against the verified token, and spent last, so that only a valid token causes a
+// write.
+#pragma once
+
+#include <mutex>
+#include <unordered_set>
+
+#include "gateway/context.h"
+#include "identity/oidc/dpop.h"
+
+namespace kith::gateway {
+
+using identity::oidc::DpopProof;
+
+// Of `Authorization: DPoP`. Empty for any other scheme, and beside a second field.
+std::string_view dpop_token_of(const http::Headers& headers);
+
+// Without a thumbprint when the request has no such token. origins: further ones by which clients know us.
+// Fails with identity::oidc::invalid_proof().
+Result<DpopProof> read_proof(const RequestContext& context, std::vector<std::string> origins = {});
+// bound_key: the token's cnf.jkt, or "". unauthenticated unless that is the proof's key.
+Result<void> check_possession(const DpopProof& proof, std::string_view bound_key);
+// Fails with invalid_proof() at its second use, and with unavailable. The references outlive the task.
+runtime::Task<Result<void>> spend_proof(runtime::Loop& loop, const Routes& routes, const DpopProof& proof);
+
+// For WWW-Authenticate, after a request with such a token was refused.
+std::string dpop_challenge(const RequestContext& context);
+
+// The proofs that one node has seen. For any thread.
+class SeenProofs {
+ public:
+  // unavailable beyond `most` proofs in one turn.
+  state::Claim claim(const DpopProof& proof, MonoTime now, size_t most);
+
+ private:
+  std::mutex mutex_;
+  std::unordered_set<size_t> younger_, older_;
+  MonoTime next_turn_ = MonoTime::min();
+};
+
+}  // namespace kith::gateway
