@@ -171,6 +171,8 @@ class Connector {
   virtual Refresher* refresher() { return nullptr; }
   virtual Rechecker* rechecker() { return nullptr; }
   virtual BearerVerifier* bearer_verifier() { return nullptr; }
+  // False: it only verifies tokens, and no browser is sent to it.
+  virtual bool has_logins() const { return true; }
 };
 
 }  // namespace kith::identity

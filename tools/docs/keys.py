@@ -34,6 +34,7 @@ PAGES = {
     "telemetry": Page("Telemetry", "telemetry", "telemetry"),
     "oidc-connector": Page("OpenID Connect connector", "login", "connectors connectors:oidc"),
     "oauth-connector": Page("GitHub and OAuth 2.0 connectors", "github", "connectors:github connectors:oauth2"),
+    "workload-connector": Page("Workload connector", "api-clients", "connectors:workload"),
     "saml-connector": Page("SAML connector", "saml-connector", "connectors:saml"),
     "ldap-connector": Page("LDAP and local connectors", "ldap-connector", "connectors:ldap connectors:local"),
     "continuity": Page("Continuity connector", "continuity", "connectors:continuity"),

@@ -111,7 +111,10 @@ Ticket LoginFlow::checked(const RequestContext& context, LoginRequest request) c
   };
   request.return_url = request.return_url.empty() ? own_target(context) : allowed(request.return_url);
   if (!request.failure_url.empty()) request.failure_url = allowed(request.failure_url);
-  std::erase_if(request.connectors, [this](const std::string& name) { return !find_connector(name); });
+  std::erase_if(request.connectors, [this](const std::string& name) {
+    const identity::Connector* connector = find_connector(name);
+    return connector == nullptr || !connector->has_logins();
+  });
   if (request.options.prompt == identity::Prompt::none && !request.connectors.empty())
     request.connectors.resize(1);
   if (factors_ != nullptr) factors_->narrow(context, request);

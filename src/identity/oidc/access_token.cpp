@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/pattern.h"
 #include "base/text.h"
 #include "identity/jose/strict_json.h"
 
@@ -80,6 +81,8 @@ Result<AccessSubject> check_access(const jose::Token& token, const AccessExpecta
     if (find(token.claims, name) != nullptr) subject_claim = name;
   }
   KITH_TRY(out.subject, read_subject(token.claims, expected.now, subject_claim));
+  if (!expected.subjects.empty() && !matches_any(expected.subjects, out.subject.subject))
+    return bad_access("the subject '" + printable(out.subject.subject) + "' is not in `subjects`");
   out.subject.issuer = std::move(issuer);
   out.bound_key = find_string(object_at(token.claims, "cnf"), "jkt");
   return out;

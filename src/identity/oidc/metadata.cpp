@@ -139,8 +139,10 @@ Result<Metadata> parse_metadata(std::string_view document, std::string_view well
 
   const EndpointReader read(object, well_known_url.starts_with("https:"), rules.plain_http);
   const Endpoints& ours = rules.endpoints;
-  KITH_TRY(metadata.authorization_endpoint, read.required("authorization_endpoint", ours.authorization));
-  KITH_TRY(metadata.token_endpoint, read.required("token_endpoint", ours.token));
+  if (rules.needs_logins) {
+    KITH_TRY(metadata.authorization_endpoint, read.required("authorization_endpoint", ours.authorization));
+    KITH_TRY(metadata.token_endpoint, read.required("token_endpoint", ours.token));
+  }
   KITH_TRY(metadata.jwks_uri, read.required("jwks_uri", ours.jwks));
   KITH_TRY(metadata.userinfo_endpoint, read.optional("userinfo_endpoint", ours.userinfo));
   KITH_TRY(metadata.end_session_endpoint, read.optional("end_session_endpoint", ours.end_session));

@@ -44,6 +44,7 @@ struct MetadataRules {
   bool plain_http = false;   // http:// is fine for any host
   Endpoints endpoints{};
   std::string bare_issuer{};  // is fine too, with or without a closing slash
+  bool needs_logins = true;  // false: only its keys are used, and Kubernetes publishes no more
 };
 
 enum class Reach : uint8_t {

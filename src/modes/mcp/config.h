@@ -23,6 +23,7 @@ struct AuthorizationServerConfig {  // authorization.oauth.servers[]
   bool allow_plain_http = false;
   Duration refresh_interval = 1h;
   Strings audiences;
+  Strings subjects;  // patterns; none: any
   Duration clock_skew = 0s;
   Duration max_age = 24h;
 

@@ -79,6 +79,9 @@ Keys<AuthorizationServerConfig> authorization_server_keys() {
                "A token must be for one of these. List the URL at which clients reach the gateway: it is "
                "also the resource that they are told to ask for.")
                .required(),
+           key("subjects", &S::subjects, name_patterns(),
+               "A token's sub must be one of these. Set it for an issuer that signs for strangers too, such "
+               "as a CI service."),
            group<S>("jwt", "Times in a token.",
                     {key("clockSkew", &S::clock_skew, duration(0s, 10min),
                          "How far the server's clock may differ. Without it, exp is exact and nbf may be a "

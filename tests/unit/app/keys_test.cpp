@@ -2022,7 +2022,7 @@ TEST(Keys, a_key_file_that_others_may_read_is_refused) {
 const std::set<std::string> kTypesTestedElsewhere = {
     "oidc app",       "saml app",       "mcpProxy app",        "mcpBridge app",
     "saml connector", "ldap connector", "continuity connector", "github connector",
-    "oauth2 connector"};
+    "oauth2 connector", "workload connector"};
 const std::vector<std::string> kPartsTestedElsewhere = {
     "oidcProvider", "samlProvider", "ldapProvider",  "mcpProvider", "llm",
     "providers",    "resilience",   "hooks",         "apis[]",      "apis",

@@ -32,7 +32,7 @@ TEST(Schema, tells_editors_types_defaults_and_what_is_refused) {
   const json::object& app = at(root, "apps").at("items").at("anyOf").as_array()[0].as_object();
   EXPECT_EQ(app.at("required").as_array(), (json::array{"name", "type", "routePatterns", "upstream"}));
   EXPECT_FALSE(at(app, "type").contains("default")) << "it is required";
-  EXPECT_EQ(at(root, "connectors").at("items").at("anyOf").as_array().size(), 7U);
+  EXPECT_EQ(at(root, "connectors").at("items").at("anyOf").as_array().size(), 8U);
 }
 
 TEST(Schema, every_key_has_a_meaning_and_no_key_is_listed_twice_for_one_type) {

@@ -35,6 +35,7 @@ OidcBearerVerifier::OidcBearerVerifier(Provider& provider, AccessExpectation bas
   if (expected_.audiences.empty()) expected_.audiences.push_back(config.client_id);
   expected_.client_is_audience = provider.habits().client_is_audience;
   expected_.max_age = config.bearer_tokens.max_age;
+  expected_.subjects = config.bearer_tokens.subjects;
 }
 
 void OidcBearerVerifier::learn_issuers(const Metadata& metadata) {

@@ -5,6 +5,7 @@
 #include "http/keys.h"
 #include "identity/connector_type.h"
 #include "identity/connectors/oidc/provider.h"
+#include "identity/connectors/oidc/workload.h"
 
 namespace kith::identity {
 namespace {
@@ -117,6 +118,7 @@ void warn_of_surprises(const OidcConnectorConfig& config, config::Reader& reader
 void OidcConnectorConfig::check_keys(const ConnectorChecks& checks, const std::string& path) const {
   config::Reader& reader = checks.reader;
   http::check_tls_reference(reader, checks.profiles, path + ".tls", tls);
+  if (only_verifies) return;
   config::check_twice(reader, path + ".oauthLoginRedirect", path + ".oauthRedirectURL");
   config::check_twice(reader, path + ".oauthLogoutRedirect", path + ".oidcLogoutCallbackURL");
   config::check_twice(reader, path + ".oauthLogoutRedirect", path + ".logoutCallbackURL");
@@ -144,6 +146,7 @@ void OidcConnectorConfig::check_keys(const ConnectorChecks& checks, const std::s
 std::string OidcConnectorConfig::why_no_groups(const ConnectorChecks& checks, const std::string& path,
                                                bool is_needed) const {
   const std::string_view provider = oidc::habits_of(*this).type;
+  if (only_verifies) return "";
   if (provider == "google") return is_needed ? "Google sends none" : "";
   if (provider == "cognito") return is_needed ? "Cognito names them cognito:groups" : "";
   const bool needs_scope = provider == "oidc" || provider == "okta";
@@ -164,6 +167,7 @@ std::string OidcConnectorConfig::why_no_logout() const {
 }
 
 Result<void> OidcConnectorConfig::check() const {
+  if (only_verifies) return oidc::check_workload(*this);
   KITH_TRY_VOID(check_provider(*this));
   KITH_TRY_VOID(check_credentials(*this));
   KITH_TRY_VOID(check_directory(*this));

@@ -24,6 +24,7 @@ struct BearerTokensConfig {  // bearerTokens
   bool enabled = false;
   std::vector<std::string> audiences;  // empty = the client id
   std::vector<std::string> issuers;    // beside the provider's own
+  std::vector<std::string> subjects;   // patterns; empty = any
   Duration max_age = 24h;              // maxAge
 };
 
@@ -63,7 +64,9 @@ struct OidcConnectorConfig final : ConnectorSettings {
   bool offline_access = false;     // offlineAccess.enabled
   Duration refresh_interval = 1h;  // offlineAccess.refreshInterval
   BearerTokensConfig bearer_tokens;
-  std::string domain;  // of Okta's API, where nothing else names it; accepted for Auth0
+  std::string domain;           // of Okta's API, where nothing else names it; accepted for Auth0
+  bool only_verifies = false;   // tokens, as the type workload does
+  std::string jwks_file, jwks;  // of a workload: its key set, in place of a URL
 
   std::string graph_url;           // graphURL; "" = Graph is not asked
   bool always_asks_graph = false;  // graphGroups.always
@@ -71,7 +74,9 @@ struct OidcConnectorConfig final : ConnectorSettings {
   crypto::Secret api_token;        // apiToken, of Okta
 
   bool has_attributes() const override { return !graph_url.empty() || !api_token.empty(); }
-  bool has_logins() const override { return !has_attributes() || !login_redirect_urls.empty(); }
+  bool has_logins() const override {
+    return !only_verifies && (!has_attributes() || !login_redirect_urls.empty());
+  }
   void check_keys(const ConnectorChecks& checks, const std::string& path) const override;
   std::string why_no_groups(const ConnectorChecks& checks, const std::string& path,
                             bool is_needed) const override;

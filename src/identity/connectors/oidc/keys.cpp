@@ -7,6 +7,7 @@
 #include "identity/connector_type.h"
 #include "identity/connectors/oidc/config.h"
 #include "identity/connectors/oidc/habits.h"
+#include "identity/connectors/oidc/workload.h"
 
 namespace kith::identity::oidc {
 
@@ -312,6 +313,7 @@ std::vector<ConnectorType> connector_types() {
   std::vector<ConnectorType> types;
   types.reserve(names.size());
   for (const std::string& type : names) types.push_back(connector_type(type, codec));
+  types.push_back(workload_type());
   return types;
 }
 

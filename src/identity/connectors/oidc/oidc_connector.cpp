@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "identity/authentication.h"
 #include "identity/connectors.h"
+#include "identity/connectors/oidc/workload.h"
 #include "identity/group_mapping.h"
 #include "identity/health.h"
 #include "identity/oidc/flow.h"
@@ -239,6 +240,7 @@ Result<std::unique_ptr<Connector>> OidcConnectorConfig::make(const ConnectorServ
     if (it == services.tls.end()) return Error(Code::invalid, "no TLS profile '" + tls + "'", Side::config);
     slot = it->second;
   }
+  if (only_verifies) return oidc::make_workload_connector(*this, services, std::move(slot));
   return std::unique_ptr<Connector>(std::make_unique<oidc::OidcConnector>(*this, services, std::move(slot)));
 }
 

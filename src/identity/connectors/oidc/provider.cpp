@@ -86,7 +86,8 @@ MetadataRules metadata_rules(const OidcConnectorConfig& config) {
           .any_issuer = habits_of(config).is_entra,
           .has_tenants = !config.tenants.empty(),
           .plain_http = config.allow_plain_http,
-          .endpoints = config.endpoints};
+          .endpoints = config.endpoints,
+          .needs_logins = !config.only_verifies};
 }
 
 std::string random_text(runtime::Entropy& entropy) {
@@ -129,6 +130,12 @@ Call Provider::call_to(http::Url url, size_t max_bytes) const {
 }
 
 runtime::Task<Result<Metadata>> Provider::fetch_metadata() {
+  if (config_.only_verifies && !(config_.jwks.empty() && config_.endpoints.jwks.empty())) {
+    Metadata given;
+    given.issuer = config_.issuer;
+    given.jwks_uri = http::parse_url(config_.endpoints.jwks).value_or(http::Url());
+    co_return given;
+  }
   const std::string from = discovery_url(config_);
   http::Url url = http::parse_url(from).value();
   // A document that was read before is kept, and is better than none.
@@ -154,6 +161,10 @@ runtime::Task<Result<Metadata>> Provider::fetch_metadata() {
 }
 
 runtime::Task<Result<Provider::Keys>> Provider::fetch_keys() {
+  if (!config_.jwks.empty()) {
+    KITH_CO_TRY(jose::KeySet given, jose::KeySet::parse(config_.jwks));
+    co_return Keys{std::move(given), options_.times.refresh};
+  }
   KITH_CO_TRY(const MetadataPtr known, co_await metadata_.get());
   http::Url url = known->jwks_uri;
   KITH_CO_TRY(const Answer answer,

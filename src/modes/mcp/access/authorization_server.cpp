@@ -24,13 +24,20 @@ OidcConnectorConfig provider_config(const AuthorizationServerConfig& server,
   config.allow_plain_http = server.allow_plain_http;
   config.bearer_tokens.audiences = accepted_audiences(server);
   config.bearer_tokens.max_age = server.max_age;
+  config.only_verifies = true;
   if (connector == nullptr) return config;
+  if (connector->only_verifies) {
+    config.bearer_tokens.subjects = connector->bearer_tokens.subjects;
+    config.endpoints.jwks = connector->endpoints.jwks;
+    config.jwks = connector->jwks;
+  }
   if (config.issuer.empty()) config.issuer = connector->issuer;
   config.name = connector->name;
   config.id_claim = connector->id_claim;
   config.tenants = connector->tenants;
   // The connector's credentials go to its own provider alone.
-  if (connector->has_attributes() && identity::oidc::discovery_url(config) == identity::oidc::discovery_url(*connector)) {
+  if (connector->has_attributes() &&
+      identity::oidc::discovery_url(config) == identity::oidc::discovery_url(*connector)) {
     OidcConnectorConfig whole = *connector;
     whole.bearer_tokens = config.bearer_tokens;
     whole.issuer = config.issuer;

@@ -112,26 +112,6 @@ std::string_view to_string(Target::Kind kind) {
   return kNames[static_cast<size_t>(kind)];
 }
 
-bool matches_pattern(std::string_view pattern, std::string_view name) {
-  const size_t first = pattern.find('*'), last = pattern.rfind('*');
-  if (first == std::string_view::npos) return pattern == name;
-  const std::string_view head = pattern.substr(0, first), tail = pattern.substr(last + 1);
-  if (name.size() < head.size() + tail.size() || !name.starts_with(head) || !name.ends_with(tail))
-    return false;
-  name = name.substr(head.size(), name.size() - head.size() - tail.size());
-  if (first == last) return true;
-  for (const std::string_view piece : split(pattern.substr(first + 1, last - first - 1), '*')) {
-    const size_t at = name.find(piece);
-    if (at == std::string_view::npos) return false;
-    name.remove_prefix(at + piece.size());
-  }
-  return true;
-}
-
-bool matches_any(const Strings& patterns, std::string_view name) {
-  return std::ranges::any_of(patterns, [name](const std::string& one) { return matches_pattern(one, name); });
-}
-
 bool has_ambiguous_names(const json::object& object) {
   if (object.size() < 2) return false;
   Strings names;

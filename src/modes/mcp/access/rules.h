@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/json.h"
+#include "base/pattern.h"
 #include "modes/mcp/tool_names.h"
 
 namespace kith::modes::mcp {
@@ -34,9 +35,6 @@ struct Decision {
   bool allows() const { return verdict == Verdict::allow; }
 };
 
-// In a pattern, * stands for any text.
-bool matches_pattern(std::string_view pattern, std::string_view name);
-bool matches_any(const Strings& patterns, std::string_view name);
 // Whether two members differ in case alone, so that a server might read the one that no policy looked at.
 bool has_ambiguous_names(const json::object& object);
 

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/codec.h"
+#include "base/pattern.h"
 #include "gateway/config.h"
 #include "gateway/provisioning.h"
 #include "gateway/tokens/bearer_phase.h"
@@ -263,6 +264,9 @@ TokenVerifier::Made TokenVerifier::verify_anew(std::string_view token) {
     if (server->foreign && !claimed) continue;
     Made making = server->foreign ? verify_foreign(*server, token) : verify_local(*server, token);
     Result<std::shared_ptr<Principal>> made = co_await std::move(making);
+    const Strings& subjects = server->config.subjects;
+    if (made && !subjects.empty() && !matches_any(subjects, (*made)->subject))
+      made = invalid_token("its subject '" + printable((*made)->subject) + "' is not in subjects");
     if (made) co_return made;
     // A likelier issuer that is down may yet accept the token, whatever the others say.
     if (!failure || failure->code() != Code::unavailable)

@@ -1,0 +1,97 @@
+"""Tokens that DPoP binds to a key, and the tokens of workloads, at the proxy and at both gateways."""
+
+import json
+
+from agent_scene import AgentTest
+from harness import mcp, oidc, upstream
+from harness.mcp_server import MODERN
+from harness.mock_provider import WELL_KNOWN, MockProvider, RsaKey
+from harness.model_provider import ModelProvider
+
+DOORS = (("GET", "/echo"), ("GET", "/v1/models"), ("POST", "/mcp"))
+JOB, POD = "repo:acme/shop:ref:refs/heads/main", "system:serviceaccount:shop:worker"
+KUBERNETES = "https://kubernetes.example.test"
+
+
+class InCluster(AgentTest):
+    @classmethod
+    def prepare(cls):
+        idp, cls.site, cls.models = map(cls.serve, (MockProvider, upstream.Upstream, ModelProvider))
+        cls.corp, cls.actions = idp.realm("corp"), idp.realm("actions")
+        only_keys = {"issuer": cls.actions.url, "jwks_uri": cls.actions.url + "/keys"}
+        cls.actions.replies["metadata"] = lambda _: (200, only_keys, {})
+        cls.keys = cls.run_.path("keys.json", json.dumps({"keys": [idp.key.jwk]}))
+        cls.key = oidc.RsaKey(cls.run_, "client")
+
+    @classmethod
+    def configure(cls, config):
+        workload, names = {"type": "workload", "audiences": [mcp.AUDIENCE]}, ["corp", "actions", "pods"]
+        config["connectors"] += [
+            cls.corp.connector(
+                "corp", cls.provider.issuer, bearerTokens={"enabled": True, "audiences": [mcp.AUDIENCE]}
+            ),
+            {**workload, "name": "actions", "issuer": cls.actions.url, "subjects": ["repo:acme/*"]},
+            {**workload, "name": "pods", "issuer": KUBERNETES, "subjects": [POD], "jwksFile": str(cls.keys)},
+        ]
+        policy = {"location": "/", "authentication": {"idps": names}, "authorization": {"allowAll": True}}
+        config["apps"][0].update(upstream=cls.site.url, policies=[policy])
+        config["llm"] = {"policies": [policy]}
+        config["providers"] = {"openai": cls.models.config("openai", models=["gpt-5"])}
+        servers = config["mcpProvider"]["authorization"]["oauth"]["servers"]
+        servers += [{**servers[0], "wellKnownEndpoint": realm.url + WELL_KNOWN} for realm in (cls.corp, cls.actions)]
+        config["apps"].append(mcp.proxy_app("tools", cls.upstream.url))
+
+    def send(self, door, token, proof=None, node=0):
+        headers, body = mcp.Client(self.nodes, token, MODERN).call_to_repeat("tools_echo", {})
+        if proof:
+            headers.update({"Authorization": f"DPoP {token}", "DPoP": proof})
+        browser = self.browser("none").route(self.nodes[node].address)
+        return browser.request(*door, body if door[0] == "POST" else None, headers)
+
+    def bound_token(self):
+        return self.corp.token(aud=mcp.AUDIENCE, cnf={"jkt": self.key.thumbprint})
+
+    def proof(self, door, token, key=None, **claims):
+        return (key or self.key).dpop(door[0], self.provider.issuer + door[1], **{"ath": oidc.sha256(token), **claims})
+
+    def test_a_proof_counts_once(self):
+        token = self.bound_token()
+        for door in DOORS:
+            proof = self.proof(door, token)
+            statuses = [self.send(door, token, proof, node).status for node in (0, 0, -1)]
+            self.assertEqual(statuses, [200, 401, 401], door)
+
+
+class AtOneNode(InCluster):
+    layout = "node"
+
+    @classmethod
+    def configure(cls, config):
+        super().configure(config)
+        config["session"]["dpopReplayCheck"] = "node"
+
+    def test_a_bound_token_needs_a_proof_of_its_key_for_this_request(self):
+        token, other_key = self.bound_token(), oidc.RsaKey(self.run_, "other")
+        for door in DOORS:
+            self.assertEqual(self.send(door, token, self.proof(door, token)).status, 200, door)
+            self.assertEqual(self.send(door, token).status, 401, door)
+            for wrong in ({"key": other_key}, {"htm": "PUT"}, {"htu": oidc.API + door[1]}, {"ath": "x"}, {"iat": 1}):
+                refused = self.send(door, token, self.proof(door, token, **wrong))
+                self.assertEqual(refused.status, 401, (door, wrong))
+                self.assertIn("DPoP", refused.header("WWW-Authenticate"))
+            unbound = self.corp.token(aud=mcp.AUDIENCE)
+            self.assertEqual(self.send(door, unbound, self.proof(door, unbound)).status, 401, door)
+
+    def test_the_gateway_takes_a_bound_token_of_its_own_provider(self):
+        proof = {"DPoP": self.key.dpop("POST", self.provider.issuer + "/oauth2/token")}
+        token = self.party().login(self.browser(), "lead1", proof, resource=mcp.AUDIENCE)["access_token"]
+        self.assertEqual(self.send(DOORS[2], token, self.proof(DOORS[2], token)).status, 200)
+        self.assertEqual(self.send(DOORS[2], token).status, 401)
+
+    def test_a_workload_needs_the_issuer_an_audience_and_a_subject_of_its_connector(self):
+        stranger = RsaKey()
+        for claims, doors in (({"sub": JOB}, DOORS), ({"sub": POD, "iss": KUBERNETES}, DOORS[:2])):
+            for door in doors:
+                for wrong in ({}, {"sub": "repo:acme-fans/shop"}, {"aud": "other"}, {"exp": 1}, {"key": stranger}):
+                    token = self.actions.token(**{"aud": mcp.AUDIENCE, **claims, **wrong})
+                    self.assertEqual(self.send(door, token).status, 401 if wrong else 200, (door, claims, wrong))
