@@ -4,6 +4,7 @@
 
 #include "gateway/config.h"
 #include "gateway/hook_definition.h"
+#include "gateway/mode_config.h"
 
 namespace kith::gateway {
 
@@ -23,6 +24,7 @@ void drop_unused_tokens(identity::Identity& identity, const GatewayConfig& confi
   const std::string name = identity.connector + ".access_token";
   for (const AppConfig& app : config.apps) {
     if (hooks_use_access_token(app)) return;
+    if (app.mode && app.mode->uses_access_token_of(identity::provider_of(identity))) return;
     for (const HeaderConfig& header : app.headers) {
       for (const Template::Part& part : header.value.parts) {
         if (part.is_claim && part.text == name) return;

@@ -7,7 +7,7 @@
 
 namespace kith::gateway {
 
-// Clears the access token unless a header of some app has `{{ CONNECTOR.access_token }}`.
+// Clears the access token unless a header of some app has `{{ CONNECTOR.access_token }}`, or a mode uses it.
 void drop_unused_tokens(identity::Identity& identity, const GatewayConfig& config);
 
 }  // namespace kith::gateway

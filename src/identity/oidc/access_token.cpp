@@ -12,9 +12,13 @@ namespace {
 Error bad_access(std::string message) { return {Code::unauthenticated, std::move(message), Side::client}; }
 
 // The issuer's keys also sign tokens that grant nothing (RFC 8725 section 3.12).
-Result<void> check_purpose(const jose::Token& token) {
+Result<void> check_purpose(const jose::Token& token, TokenUse use) {
   const std::string& typ = token.header.typ;
-  if (!typ.empty() && !iequals(typ, "JWT") && !iequals(typ, "at+jwt") && !iequals(typ, "application/at+jwt"))
+  if (use == TokenUse::assertion_grant && !iequals(typ, "oauth-id-jag+jwt") &&
+      !iequals(typ, "application/oauth-id-jag+jwt"))
+    return bad_access("its typ is not oauth-id-jag+jwt");
+  if (use == TokenUse::access && !typ.empty() && !iequals(typ, "JWT") && !iequals(typ, "at+jwt") &&
+      !iequals(typ, "application/at+jwt"))
     return bad_access("a token of the type '" + printable(typ, 40) + "' is no access token");
   if (find(token.claims, "events") != nullptr) return bad_access("it is a logout or security event token");
   // Of the ways to bind a token, only DPoP can be checked: not RFC 8705's certificates.
@@ -71,7 +75,7 @@ Result<void> check_lifetime(const json::object& claims, const AccessExpectation&
 
 Result<AccessSubject> check_access(const jose::Token& token, const AccessExpectation& expected) {
   AccessSubject out;
-  KITH_TRY_VOID(check_purpose(token));
+  KITH_TRY_VOID(check_purpose(token, expected.use));
   KITH_TRY(std::string issuer, check_issuers(token.claims, expected));
   KITH_TRY_VOID(check_audiences(token.claims, expected));
   KITH_TRY_VOID(check_lifetime(token.claims, expected, out));

@@ -9,12 +9,16 @@
 
 namespace kith::identity::oidc {
 
+// An identity assertion grant (draft-ietf-oauth-identity-assertion-authz-grant) is checked alike.
+enum class TokenUse : uint8_t { access, assertion_grant };
+
 struct AccessExpectation {
   std::vector<std::string> issuers;  // any of them
   Tenants tenants{};
   std::vector<std::string> audiences;   // any of them
   std::vector<std::string> subjects{};  // patterns; none: any
-  bool client_is_audience = false;      // a token without `aud` is for the client in `client_id`
+  TokenUse use = TokenUse::access;
+  bool client_is_audience = false;  // a token without `aud` is for the client in `client_id`
   Duration max_age{};
   WallTime now;
   Duration clock_skew{};  // zero: `exp` is exact, and `iat` and `nbf` may be kClockSkew ahead

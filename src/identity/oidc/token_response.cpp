@@ -149,7 +149,8 @@ Result<Tokens> read_token_response(int status, std::string_view content_type, st
   auto odd = [](char c) { return c <= ' ' || c > '~'; };
   if (!access_token || std::ranges::any_of(access_token->value_or(""), odd))
     return wrong("the token endpoint sent a malformed access token");
-  if (!access_token->value_or("").empty() && !iequals(find_string(*object, "token_type"), "Bearer"))
+  const bool is_grant = find_string(*object, "issued_token_type") == kAssertionGrantType;  // of the type N_A
+  if (!is_grant && !access_token->value_or("").empty() && !iequals(find_string(*object, "token_type"), "Bearer"))
     return wrong("the token is not a bearer token");
   if (tokens.id_token.empty() && (!is_refresh || tokens.access_token.empty()))
     return wrong("the token endpoint sent no ID token");

@@ -17,6 +17,8 @@ inline constexpr size_t kMaxTokenResponseBytes = 256
                                                  << 10;  // two tokens of jose::kMaxTokenBytes, and a third
 inline constexpr size_t kMaxUserinfoBytes = 128 << 10;
 
+inline constexpr std::string_view kAssertionGrantType = "urn:ietf:params:oauth:token-type:id-jag";
+
 // automatic: client_secret_basic where the provider takes it, else client_secret_post; without a secret,
 // none.
 enum class ClientAuth : uint8_t { automatic, client_secret_basic, client_secret_post, private_key_jwt, none };

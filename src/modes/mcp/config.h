@@ -171,6 +171,10 @@ struct ServerConfig : gateway::ModeConfig {
   Result<std::shared_ptr<gateway::ModeFactory>> build(const gateway::ModeSetup& /*setup*/) const override {
     return std::shared_ptr<gateway::ModeFactory>();
   }
+  bool uses_access_token_of(std::string_view connector) const override {
+    return settings.outbound.exchange == OutboundConfig::Exchange::on_behalf_of &&
+           settings.outbound.idp == connector;
+  }
   bool is_bridge() const { return type() == "mcpBridge"; }
 };
 

@@ -11,8 +11,8 @@ namespace {
 constexpr size_t kMaxSessionsShown = 100;  // of one user
 
 json::object app_status(const App& app) {
-  constexpr std::string_view kOutbound[] = {"unprotected", "tokenExchange", "credential", "oauth",
-                                            "personalToken"};
+  constexpr std::string_view kOutbound[] = {"unprotected",   "tokenExchange",     "credential",       "oauth",
+                                            "personalToken", "clientCredentials", "enterpriseManaged"};
   json::object status;
   status["name"] = app.name;
   status["type"] = app.is_bridge ? "mcpBridge" : "mcpProxy";

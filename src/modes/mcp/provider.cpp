@@ -21,8 +21,19 @@ ExchangeTerms make_terms(const OutboundConfig& outbound, const ExchangeTermsConf
     scopes.append(scope.name).append(" ");
   }
   terms.ttl = config.ttl > 0s ? config.ttl : outbound.usual.ttl;
-  terms.hash = hash_of({outbound.idp, outbound.audience, outbound.is_delegation ? "delegation" : "", scopes,
-                        format_duration(terms.ttl)});
+  terms.hash = hash_of({outbound.idp, outbound.audience, std::to_string(static_cast<int>(outbound.exchange)),
+                        scopes, format_duration(terms.ttl)});
+  return terms;
+}
+
+// Of a token from the server's own authorization server. A reload that changes none of this keeps it.
+ExchangeTerms make_client_terms(const App& app) {
+  const OutboundConfig& outbound = app.settings.outbound;
+  const OAuthConfig& oauth = outbound.oauth;
+  ExchangeTerms terms;
+  terms.hash = hash_of({app.tag, outbound.managing_idp, oauth.client_id, oauth.client_secret.reveal_text(),
+                        oauth.issuer, oauth.token_url, oauth.resource});
+  for (const std::string& scope : oauth.scopes) terms.hash = hash_of({terms.hash.hex(), scope});
   return terms;
 }
 
@@ -57,9 +68,12 @@ Result<App> compile_app(const std::string& name, const ServerConfig& config, con
   app.tag = hash_of({name, app.url.text()}).hex().substr(0, kTagDigits);
   KITH_TRY(app.policies, Policies::compile(settings.policies));
   app.fixed_credential = make_fixed_credential(settings.outbound);
-  app.usual_terms = make_terms(settings.outbound, settings.outbound.usual);
+  app.usual_terms = settings.outbound.is_without_consent()
+                        ? make_client_terms(app)
+                        : make_terms(settings.outbound, settings.outbound.usual);
   for (const ExchangeTermsConfig& tool : settings.outbound.tools)
-    app.tool_terms.emplace(tool.tool, make_terms(settings.outbound, tool));
+    if (!settings.outbound.is_without_consent())
+      app.tool_terms.emplace(tool.tool, make_terms(settings.outbound, tool));
   const App* before = former != nullptr ? former->find_by_tag(app.tag) : nullptr;
   app.state = before != nullptr ? before->state : std::make_shared<ServerState>();
   return app;

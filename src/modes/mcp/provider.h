@@ -110,10 +110,7 @@ struct App {
   std::map<std::string, ExchangeTerms, std::less<>> tool_terms;
   std::shared_ptr<ServerState> state;
 
-  // Whether the server gets a token of each user.
-  bool knows_users() const {
-    return settings.outbound.is_per_user() || settings.outbound.type == OutboundConfig::Type::token_exchange;
-  }
+  bool knows_users() const { return settings.outbound.knows_users(); }
   bool is_resting(const Principal& who, MonoTime now) const {
     return knows_users() ? state->is_resting_for(who.user, now) : state->is_resting(now);
   }

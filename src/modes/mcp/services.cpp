@@ -91,7 +91,7 @@ Services::Services(const gateway::ModeServices& services, const Provider& provid
       scope(services.scope),
       log(node.log.named("mcp")),
       tokens(services, config),
-      credentials(node, state.exchanged),
+      credentials(node, services.user_checks, state.exchanged),
       auditor(node, provider, state.recent),
       session_gauge(node.metrics->gauge("mcp_sessions", "MCP sessions that this node owns.")),
       sees_all_fallbacks(!services.routes.config.http.routing.enabled ||

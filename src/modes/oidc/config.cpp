@@ -118,7 +118,8 @@ Result<std::string> ClientConfig::id_for_logins() const {
 }
 
 bool ClientConfig::has_users() const {
-  return uses_redirects() || allows(GrantType::password) || allows(GrantType::device_code);
+  return uses_redirects() || allows(GrantType::password) || allows(GrantType::device_code) ||
+         allows(GrantType::jwt_bearer);
 }
 
 }  // namespace kith::modes::oidc

@@ -74,18 +74,20 @@ enum class GrantType : uint8_t {
   password,
   token_exchange,
   device_code,
+  jwt_bearer,
   implicit,        // both of the next two
   implicit_id,     // an ID token from the authorization endpoint
   implicit_token,  // an access token from there
 };
 // By GrantType.
-inline constexpr std::array<std::string_view, 9> kGrantTypeNames = {
+inline constexpr std::array<std::string_view, 10> kGrantTypeNames = {
     "authorization_code",
     "refresh_token",
     "client_credentials",
     "password",
     "urn:ietf:params:oauth:grant-type:token-exchange",
     "urn:ietf:params:oauth:grant-type:device_code",
+    "urn:ietf:params:oauth:grant-type:jwt-bearer",
     "implicit",
     "implicit_id",
     "implicit_token"};

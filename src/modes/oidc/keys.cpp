@@ -250,6 +250,7 @@ Codec<GrantType> grant_type() {
     words.emplace_back(kGrantTypeNames[i], static_cast<GrantType>(i));
   words.emplace_back("token_exchange", GrantType::token_exchange);
   words.emplace_back("device_code", GrantType::device_code);
+  words.emplace_back("jwt_bearer", GrantType::jwt_bearer);
   return choice<GrantType>(std::move(words));
 }
 

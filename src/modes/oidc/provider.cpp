@@ -97,6 +97,9 @@ void describe_clients(const Provider& provider, json::object& metadata) {
   metadata["scopes_supported"] = to_array(scopes);
   metadata["claims_supported"] = to_array(claims);
   metadata["grant_types_supported"] = to_array(grants);
+  if (contains(grants, name_of(GrantType::jwt_bearer)))
+    metadata["authorization_grant_profiles_supported"] =
+        to_array({"urn:ietf:params:oauth:grant-profile:id-jag"});
   metadata["response_types_supported"] = to_array(responses);
 }
 

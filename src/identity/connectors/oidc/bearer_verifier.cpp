@@ -31,7 +31,7 @@ OidcBearerVerifier::OidcBearerVerifier(Provider& provider, AccessExpectation bas
   expected_.issuers = config.bearer_tokens.issuers;
   expected_.tenants.allowed = config.tenants;
   expected_.tenants.claim = provider.tenants().claim;
-  expected_.audiences = config.bearer_tokens.audiences;
+  if (expected_.use == TokenUse::access) expected_.audiences = config.bearer_tokens.audiences;
   if (expected_.audiences.empty()) expected_.audiences.push_back(config.client_id);
   expected_.client_is_audience = provider.habits().client_is_audience;
   expected_.max_age = config.bearer_tokens.max_age;

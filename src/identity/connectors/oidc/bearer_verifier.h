@@ -17,7 +17,8 @@ struct AcceptedToken {
 
 class OidcBearerVerifier final : public BearerVerifier {
  public:
-  // `base` gives what the provider's configuration does not: the clock skew and the names of keys.
+  // `base` gives what the provider's configuration does not: the clock skew, the names of keys, and the
+  // audience of a grant.
   explicit OidcBearerVerifier(Provider& provider, AccessExpectation base = {}, Users* users = nullptr);
 
   // Fails as verify(). The token outlives the task.

@@ -4,10 +4,13 @@
 
 #include <string>
 
+#include "config/schema.h"
 #include "identity/connectors/oidc/config.h"
 #include "identity/jose/signing_key.h"
 
 namespace kith::identity::oidc {
+
+config::Keys<ClientAssertionConfig> client_assertion_keys();
 
 // Immutable; copies share the key, and any thread may sign.
 class ClientAssertion {

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "http/keys.h"
 #include "identity/connector_type.h"
+#include "identity/connectors/oidc/client_assertion.h"
 #include "identity/connectors/oidc/config.h"
 #include "identity/connectors/oidc/habits.h"
 #include "identity/connectors/oidc/workload.h"
@@ -292,6 +293,8 @@ Keys<Oidc> other_keys() {
 }
 
 }  // namespace
+
+Keys<ClientAssertionConfig> client_assertion_keys() { return assertion_keys(); }
 
 std::vector<ConnectorType> connector_types() {
   std::vector<std::string> names;

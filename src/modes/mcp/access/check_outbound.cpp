@@ -7,7 +7,9 @@
 #include "gateway/upstream/headers.h"
 #include "http/chars.h"
 #include "http/keys.h"
+#include "identity/connectors/oidc/client_assertion.h"
 #include "identity/connectors/oidc/config.h"
+#include "identity/connectors/oidc/provider.h"
 #include "identity/keys.h"
 #include "identity/oidc/metadata.h"
 #include "modes/mcp/accounts/addresses.h"
@@ -16,14 +18,37 @@
 namespace kith::modes::mcp {
 namespace {
 
+// Null after an error.
+const identity::OidcConnectorConfig* check_exchanger(const gateway::Checks& checks, const std::string& path,
+                                                     const std::string& name) {
+  identity::check_reference(checks.reader, checks.gateway.connectors, path, name);
+  for (const identity::ConnectorConfig& connector : checks.gateway.connectors) {
+    if (!connector || connector->name != name) continue;
+    const auto* oidc = dynamic_cast<const identity::OidcConnectorConfig*>(connector.get());
+    if (oidc != nullptr && !oidc->only_verifies) return oidc;
+    checks.reader.error_at(path, "only an OpenID Connect connector can exchange tokens");
+  }
+  return nullptr;
+}
+
+void check_managing_idp(const gateway::Checks& checks, const std::string& path,
+                        const OutboundConfig& outbound) {
+  const identity::OidcConnectorConfig* idp = check_exchanger(checks, path + ".idp", outbound.managing_idp);
+  if (!checks.reader.has("oidcProvider"))
+    checks.reader.error_at(path,
+                           "needs oidcProvider, since a grant is asked for with the user's login at Kith");
+  if (idp != nullptr && !idp->offline_access)
+    checks.reader.warn_at(
+        path + ".idp",
+        "without offlineAccess at this connector, calls fail once the user's ID token has expired");
+}
+
 void check_exchange(const gateway::Checks& checks, const std::string& path, const OutboundConfig& outbound) {
   config::Reader& reader = checks.reader;
-  identity::check_reference(reader, checks.gateway.connectors, path + ".idp", outbound.idp);
-  for (const identity::ConnectorConfig& connector : checks.gateway.connectors) {
-    if (connector && connector->name == outbound.idp &&
-        dynamic_cast<const identity::OidcConnectorConfig*>(connector.get()) == nullptr)
-      reader.error_at(path + ".idp", "only an OpenID Connect connector can exchange tokens");
-  }
+  const identity::OidcConnectorConfig* idp = check_exchanger(checks, path + ".idp", outbound.idp);
+  if (idp != nullptr && identity::oidc::habits_of(*idp).is_entra &&
+      outbound.exchange != OutboundConfig::Exchange::on_behalf_of)
+    reader.warn_at(path, "Entra ID does not take this exchange: set type to onBehalfOf");
   config::check_unique(reader, path + ".tools", outbound.tools, [](const auto& one) { return one.tool; });
   const ProviderConfig* provider = find_provider(checks.gateway);
   if (provider != nullptr && !provider->oauth_enabled)
@@ -76,13 +101,41 @@ void check_headers(config::Reader& reader, const std::string& path, const Outbou
   }
 }
 
-void check_oauth_client(const gateway::Checks& checks, const std::string& path, const OAuthConfig& oauth) {
+void check_client_without_consent(config::Reader& reader, const std::string& path,
+                                  const OutboundConfig& outbound) {
+  const OAuthConfig& oauth = outbound.oauth;
+  if (oauth.client_id.empty() || (oauth.client_secret.empty() && oauth.assertion.private_key.empty()))
+    reader.error_at(path, "needs clientID, and clientSecret or clientAssertion");
+  if (outbound.type == OutboundConfig::Type::enterprise_managed && oauth.issuer.empty())
+    reader.error_at(path, "needs issuer, which is the audience of the grants");
+  for (const char* key :
+       {".authorizationURL", ".parameters", ".furtherScopes", ".revocationURL", ".preferMetadataDocument"})
+    if (reader.has(path + key)) reader.error_at(path + key, "needs the type oauth");
+}
+
+void check_client_key(config::Reader& reader, const std::string& path, const OAuthConfig& oauth) {
+  if (const auto key = identity::oidc::ClientAssertion::make(oauth.assertion); !key)
+    reader.error_at(path, key.error().message());
+  if (!oauth.client_secret.empty()) reader.error_at(path, "does not go with clientSecret");
+  if (oauth.client_id.empty() || (oauth.issuer.empty() && oauth.token_url.empty()))
+    reader.error_at(path, "needs clientID, and issuer or tokenURL");
+}
+
+void check_oauth_client(const gateway::Checks& checks, const std::string& path,
+                        const OutboundConfig& outbound) {
   config::Reader& reader = checks.reader;
+  const OAuthConfig& oauth = outbound.oauth;
   http::check_tls_reference(reader, checks.gateway.tls, path + ".tls", oauth.tls);
   const bool has_endpoints = !oauth.token_url.empty();
-  if (has_endpoints == oauth.authorization_url.empty() || (has_endpoints && oauth.client_id.empty()))
-    reader.error_at(path, "authorizationURL and tokenURL need each other, and clientID");
-  if (has_endpoints && !oauth.issuer.empty()) reader.error_at(path + ".issuer", "does not go with tokenURL");
+  if (outbound.is_without_consent()) {
+    check_client_without_consent(reader, path, outbound);
+  } else {
+    if (has_endpoints == oauth.authorization_url.empty() || (has_endpoints && oauth.client_id.empty()))
+      reader.error_at(path, "authorizationURL and tokenURL need each other, and clientID");
+    if (has_endpoints && !oauth.issuer.empty())
+      reader.error_at(path + ".issuer", "does not go with tokenURL");
+  }
+  if (reader.has(path + ".clientAssertion")) check_client_key(reader, path + ".clientAssertion", oauth);
   if (!oauth.client_secret.empty() && (oauth.client_id.empty() || (!has_endpoints && oauth.issuer.empty())))
     reader.error_at(path + ".clientSecret", "needs clientID, and issuer or tokenURL to say who may get it");
   if (!oauth.auth_method.empty() && oauth.client_secret.empty())
@@ -134,8 +187,9 @@ void check_outbound(const gateway::Checks& checks, const std::string& path, cons
   config::Reader& reader = checks.reader;
   if (reader.failed(path)) return;
   using Type = OutboundConfig::Type;
-  for (const auto& [type, name] :
-       {std::pair(Type::token_exchange, "tokenExchange"), {Type::credential, "credential"}}) {
+  for (const auto& [type, name] : {std::pair(Type::token_exchange, "tokenExchange"),
+                                   {Type::credential, "credential"},
+                                   {Type::enterprise_managed, "enterpriseManaged"}}) {
     const std::string block = (path + ".").append(name);
     if (outbound.type == type && !reader.has(block))
       return reader.error_at(path, std::string("needs the key ") + name);
@@ -145,11 +199,14 @@ void check_outbound(const gateway::Checks& checks, const std::string& path, cons
     return reader.error_at(path, "needs the key personalToken");
   if (!outbound.is_per_user() && reader.has(path + ".personalToken"))
     reader.error_at(path + ".personalToken", "needs the type personalToken or oauth");
-  if (outbound.type != Type::oauth && reader.has(path + ".oauth"))
-    reader.error_at(path + ".oauth", "needs the type oauth");
+  const bool is_client = outbound.type == Type::oauth || outbound.is_without_consent();
+  if (!is_client && reader.has(path + ".oauth"))
+    reader.error_at(path + ".oauth", "needs the type oauth, clientCredentials or enterpriseManaged");
   check_headers(reader, path + ".headers", outbound);
   if (outbound.is_per_user()) check_account_pages(checks, path, outbound);
-  if (outbound.type == Type::oauth) check_oauth_client(checks, path + ".oauth", outbound.oauth);
+  if (is_client) check_oauth_client(checks, path + ".oauth", outbound);
+  if (outbound.type == Type::enterprise_managed)
+    check_managing_idp(checks, path + ".enterpriseManaged", outbound);
   if (outbound.type == Type::oauth && outbound.oauth.client_id.empty() &&
       !reader.has(path + ".oauth.preferMetadataDocument")) {
     reader.note_change({Compatibility::v0_4, true, path + ".oauth.preferMetadataDocument",

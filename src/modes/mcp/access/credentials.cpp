@@ -12,7 +12,8 @@ constexpr Duration kAssumedLifetime = 1min;  // of a token without expires_in
 constexpr Duration kLongestCached = 1h;
 constexpr Duration kNoActorFor = 10min;
 
-HashKey cache_key(const Principal& principal, const ExchangeTerms& terms) {
+HashKey cache_key(const Principal& principal, const App& app, const ExchangeTerms& terms) {
+  if (!app.knows_users()) return terms.hash;
   HashKey key = principal.token_hash;
   for (size_t i = 0; i < key.bytes.size(); ++i) key.bytes[i] ^= terms.hash.bytes[i];
   return key;
@@ -82,9 +83,10 @@ Task<Result<CredentialPtr>> Credentials::get(const Principal& principal, const A
   if (!is_renewable(app)) co_return app.fixed_credential;
   if (app.settings.outbound.is_per_user()) co_return co_await accounts.credential(principal, app, refused);
   // The identity provider must not get to see it.
-  if (principal.key) co_return Error(Code::denied, "a managed key cannot be exchanged", Side::client);
+  if (principal.key && app.knows_users())
+    co_return Error(Code::denied, "a managed key cannot be exchanged", Side::client);
   runtime::Loop& loop = node_.ports.loop;
-  const HashKey key = cache_key(principal, terms);
+  const HashKey key = cache_key(principal, app, terms);
   if (refused != nullptr) cache_.erase(key);
   if (CredentialPtr cached = cache_.find(key, loop.now())) co_return cached;
   if (const auto under_way = flights_.find(key); under_way != flights_.end()) {
@@ -94,7 +96,7 @@ Task<Result<CredentialPtr>> Credentials::get(const Principal& principal, const A
   }
   const auto flight = std::make_shared<Flight>();
   flights_.emplace(key, flight);
-  Result<CredentialPtr> result = co_await exchange(principal, app, terms);
+  Result<CredentialPtr> result = co_await fetch(principal, app, terms);
   flights_.erase(key);
   const char* outcome = result ? "ok" : result.error().code() == Code::denied ? "denied" : "failed";
   node_.metrics
@@ -107,29 +109,41 @@ Task<Result<CredentialPtr>> Credentials::get(const Principal& principal, const A
   co_return result;
 }
 
-Task<Result<CredentialPtr>> Credentials::exchange(const Principal& principal, const App& app,
-                                                  const ExchangeTerms& terms) {
+TokensTask Credentials::exchange(const Principal& principal, const App& app, const ExchangeTerms& terms) {
   const OutboundConfig& outbound = app.settings.outbound;
-  identity::oidc::Provider* provider = find_exchanger(node_, outbound.idp);
-  if (provider == nullptr) co_return Error(Code::internal, "no connector " + outbound.idp, Side::config);
+  const bool is_managed = outbound.type == OutboundConfig::Type::enterprise_managed;
+  const std::string& idp = is_managed ? outbound.managing_idp : outbound.idp;
+  identity::oidc::Provider* provider = find_exchanger(node_, idp);
+  if (provider == nullptr) co_return Error(Code::internal, "no connector " + idp, Side::config);
+  const ForCaller caller{node_, logins_, *provider, principal};
+  if (is_managed) co_return co_await request_managed_token(caller, app);
+  if (outbound.exchange == OutboundConfig::Exchange::on_behalf_of)
+    co_return co_await request_on_behalf(caller, app, terms);
   KITH_CO_TRY(identity::oidc::Provider::MetadataPtr metadata, co_await provider->metadata());
   crypto::Secret actor;
-  if (outbound.is_delegation) {
+  if (outbound.exchange == OutboundConfig::Exchange::delegation) {
     KITH_CO_TRY(actor, co_await actor_token(*provider));
   }
   identity::oidc::Grant grant = exchange_grant(principal, app, terms, actor);
-  const MonoTime began = node_.ports.loop.now();
   Result<identity::oidc::Tokens> tokens =
       co_await provider->request_tokens(std::move(metadata), std::move(grant));
   // It may have been our own token that was refused.
   if (!tokens && !actor.empty() && !is_scope_refusal(tokens.error())) actors_.erase(outbound.idp);
+  co_return tokens;
+}
+
+Task<Result<CredentialPtr>> Credentials::fetch(const Principal& principal, const App& app,
+                                               const ExchangeTerms& terms) {
+  const MonoTime began = node_.ports.loop.now();
+  TokensTask requesting = app.knows_users() ? exchange(principal, app, terms) : request_own_token(node_, app);
+  Result<identity::oidc::Tokens> tokens = co_await std::move(requesting);
   if (!tokens) co_return std::move(tokens).error();
   if (tokens->access_token.empty() || tokens->access_token == principal.text)
     co_return Error(Code::protocol, "the provider sent no new access token", Side::upstream);
   auto credential = std::make_shared<Credential>();
   credential->header = "Authorization";
   credential->value = crypto::Secret(to_bytes("Bearer " + tokens->access_token));
-  cache_.put(cache_key(principal, terms), credential, began + usable_time(*tokens, terms.ttl), began);
+  cache_.put(cache_key(principal, app, terms), credential, began + usable_time(*tokens, terms.ttl), began);
   co_return CredentialPtr(std::move(credential));
 }
 

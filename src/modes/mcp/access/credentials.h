@@ -1,17 +1,15 @@
 // What a server gets in place of the client's token: a fixed credential, the token of the user's own account,
-// or a token from an exchange (RFC 8693). An exchanged token is cached for the very token that it was
-// exchanged for, so it serves no other user, and no other token of the same user that may have fewer scopes.
+// or a token from an exchange (RFC 8693, or server_tokens.h). An exchanged token is cached for the very token
+// that it was exchanged for, so it serves no other user, and no other token of the same user that may have
+// fewer scopes.
 #pragma once
 
 #include <mutex>
 
 #include "base/lru_cache.h"
+#include "modes/mcp/access/server_tokens.h"
 #include "modes/mcp/accounts/accounts.h"
 #include "runtime/sync.h"
-
-namespace kith::identity::oidc {
-class Provider;
-}
 
 namespace kith::modes::mcp {
 
@@ -41,8 +39,8 @@ bool is_scope_refusal(const Error& error);
 // Of one loop. Arguments outlive the tasks.
 class Credentials {
  public:
-  Credentials(const gateway::Services& node, ExchangeCache& cache)
-      : accounts(node), node_(node), cache_(cache) {}
+  Credentials(const gateway::Services& node, gateway::UserChecks& logins, ExchangeCache& cache)
+      : accounts(node), node_(node), logins_(logins), cache_(cache) {}
 
   // Null for an unprotected app. denied when the identity provider refuses this user, or is_unconnected().
   // refused: what the server has just answered with 401, or null.
@@ -50,8 +48,7 @@ class Credentials {
                                   const Credential* refused = nullptr);
   // Whether another credential may be had after a refusal.
   static bool is_renewable(const App& app) {
-    return app.settings.outbound.type == OutboundConfig::Type::token_exchange ||
-           app.settings.outbound.is_per_user();
+    return app.knows_users() || app.settings.outbound.is_without_consent();
   }
 
   Accounts accounts;
@@ -66,11 +63,12 @@ class Credentials {
     MonoTime expires = MonoTime::min();
   };
 
-  Task<Result<CredentialPtr>> exchange(const Principal& principal, const App& app,
-                                       const ExchangeTerms& terms);
+  Task<Result<CredentialPtr>> fetch(const Principal& principal, const App& app, const ExchangeTerms& terms);
+  TokensTask exchange(const Principal& principal, const App& app, const ExchangeTerms& terms);
   Task<Result<crypto::Secret>> actor_token(identity::oidc::Provider& provider);
 
   const gateway::Services& node_;
+  gateway::UserChecks& logins_;
   ExchangeCache& cache_;
   std::map<HashKey, std::shared_ptr<Flight>> flights_;
   std::map<std::string, ActorToken> actors_;  // by connector

@@ -1,6 +1,7 @@
 // The keys of `authorization.outbound`.
 
 #include "http/keys.h"
+#include "identity/connectors/oidc/client_assertion.h"
 #include "modes/mcp/keys.h"
 
 namespace kith::modes::mcp {
@@ -26,10 +27,12 @@ Keys<OutboundConfig> exchange_keys() {
                                     .required()} +
       exchange_terms_keys("The lifetime of this tool's tokens.", "The scopes of this tool's tokens.");
   return Keys<O>{
-             key("type", &O::is_delegation, choice<bool>({{"delegation", true}, {"impersonation", false}}),
+             key("type", &O::exchange,
+                 choice<O::Exchange>({{"delegation", O::Exchange::delegation},
+                                      {"impersonation", O::Exchange::impersonation},
+                                      {"onBehalfOf", O::Exchange::on_behalf_of}}),
                  "With delegation, the gateway sends a token of its own as the actor_token, if the provider "
-                 "gives "
-                 "it one by client credentials."),
+                 "gives it one by client credentials. Entra ID takes only onBehalfOf."),
              key("idp", &O::idp, name("the name of a connector", false),
                  "The OpenID Connect connector whose provider exchanges tokens, and whose client the gateway "
                  "is.")
@@ -54,6 +57,10 @@ Keys<OAuthConfig> oauth_client_keys() {
           "A client that you have made at the authorization server. By default Kith registers itself."),
       key("clientSecret", &O::client_secret, secret("a client secret"),
           "Its secret. It needs issuer or tokenURL, so that the server cannot choose who gets it."),
+      group<O>(
+          "clientAssertion",
+          "In place of the secret, a key for private_key_jwt. With issuer, that is the default audience.",
+          of(&O::assertion, identity::oidc::client_assertion_keys())),
       key("tokenEndpointAuthMethod", &O::auth_method, method,
           "How the secret is sent. By default in the form if the metadata offers that, else in the "
           "Authorization header."),
@@ -101,16 +108,27 @@ Keys<OutboundConfig> outbound_keys() {
                            {"tokenExchange", O::Type::token_exchange},
                            {"credential", O::Type::credential},
                            {"oauth", O::Type::oauth},
-                           {"personalToken", O::Type::personal_token}}),
-          "What the server gets: nothing, an exchanged token, a fixed credential, or the token of the user's "
-          "own account there, by OAuth or as the user has stored it. It never gets the client's token.")
+                           {"personalToken", O::Type::personal_token},
+                           {"clientCredentials", O::Type::client_credentials},
+                           {"enterpriseManaged", O::Type::enterprise_managed}}),
+          "What the server gets: nothing, an exchanged token, a fixed credential, the token of the user's "
+          "own account there (by OAuth, or as the user has stored it), a token of Kith's own, or one that "
+          "the company's identity provider grants for the user. It never gets the client's token.")
           .required(),
       group<O>("tokenExchange", "Token exchange (RFC 8693).", exchange_keys()),
       group<O>("credential", "One credential for all users.",
                {key("bearerToken", &O::bearer_token, secret("a token"), "Sent as Authorization: Bearer."),
                 key("header", &O::header, text("a header name", 100), "In place of that, a header ..."),
                 key("value", &O::header_value, secret("the value of a header"), "... and its value.")}),
-      group<O>("oauth", "How users connect their own accounts.", of(&O::oauth, oauth_client_keys())),
+      group<O>(
+          "enterpriseManaged", "Identity assertion grants (ID-JAG).",
+          {key("idp", &O::managing_idp, name("the name of a connector", false),
+               "The OpenID Connect connector at which users log in, and whose provider issues the grants.")
+               .required()}),
+      group<O>("oauth",
+               "Kith as a client of the server's authorization server, for the types oauth, "
+               "clientCredentials and enterpriseManaged.",
+               of(&O::oauth, oauth_client_keys())),
       group<O>("personalToken", "Users store a token of their own. With the type oauth they have the choice.",
                {key("instructions", &O::token_instructions, text("a text", 1024),
                     "Tells users where to get a token.")

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "gateway/app_config.h"
+#include "identity/connectors/oidc/config.h"
 
 namespace kith::modes::mcp {
 
@@ -22,8 +23,9 @@ struct ExchangeTermsConfig {  // tokenExchange itself, and each of its tools[]
 struct OAuthConfig {      // outbound.oauth
   std::string client_id;  // "": Kith registers itself
   crypto::Secret client_secret;
-  std::vector<std::string> scopes;  // none: those that the server asks for
-  std::string issuer;               // "": the server names it
+  identity::ClientAssertionConfig assertion;  // in place of the secret
+  std::vector<std::string> scopes;            // none: those that the server asks for
+  std::string issuer;                         // "": the server names it
   std::string authorization_url, token_url, revocation_url;
   std::vector<std::string> further_scopes = {"*"};  // patterns of those that the server may ask for later
   bool prefers_document = false;                    // to a registration
@@ -40,11 +42,21 @@ struct ServerHeaderConfig {  // outbound.headers[]
 };
 
 struct OutboundConfig {  // authorization.outbound
-  enum class Type : uint8_t { unprotected, token_exchange, credential, oauth, personal_token };
+  enum class Type : uint8_t {
+    unprotected,
+    token_exchange,
+    credential,
+    oauth,
+    personal_token,
+    client_credentials,
+    enterprise_managed
+  };
   Type type = Type::unprotected;
 
-  bool is_delegation = true;
+  enum class Exchange : uint8_t { delegation, impersonation, on_behalf_of };
+  Exchange exchange = Exchange::delegation;
   std::string idp, audience;
+  std::string managing_idp;  // enterpriseManaged.idp
   ExchangeTermsConfig usual;
   std::vector<ExchangeTermsConfig> tools;
 
@@ -58,6 +70,14 @@ struct OutboundConfig {  // authorization.outbound
 
   // Whether each user has an account of their own at the server.
   bool is_per_user() const { return type == Type::oauth || type == Type::personal_token; }
+  // Whether Kith gets tokens from the server's authorization server, and no user is asked.
+  bool is_without_consent() const {
+    return type == Type::client_credentials || type == Type::enterprise_managed;
+  }
+  // Whether the server gets a token of each user.
+  bool knows_users() const {
+    return is_per_user() || type == Type::token_exchange || type == Type::enterprise_managed;
+  }
   bool takes_personal_tokens() const { return type == Type::personal_token || !token_instructions.empty(); }
 };
 

@@ -166,14 +166,15 @@ Result<void> read_server_metadata(const OutboundConfig& outbound, const json::ob
   if (!is_expected_issuer(outbound.oauth, issuer, found.issuer))
     return bad_discovery("the metadata of " + issuer.text() + " is of the issuer '" +
                          printable(found.issuer) + "': set outbound.oauth.issuer to that if it is right");
-  if (std::ranges::count(texts_in(document, "code_challenge_methods_supported"), "S256") == 0)
+  const bool has_browser = !outbound.is_without_consent();
+  if (has_browser && std::ranges::count(texts_in(document, "code_challenge_methods_supported"), "S256") == 0)
     return bad_discovery(
         found.issuer +
         " does not say that it supports PKCE: set outbound.oauth.authorizationURL and tokenURL if it does");
   found.authorization_url = find_string(document, "authorization_endpoint");
   found.token_url = find_string(document, "token_endpoint");
   found.registration_url = find_string(document, "registration_endpoint");
-  KITH_TRY_VOID(named_url(found.authorization_url, issuer));
+  if (has_browser) KITH_TRY_VOID(named_url(found.authorization_url, issuer));
   KITH_TRY_VOID(named_url(found.token_url, issuer));
   if (!found.registration_url.empty()) KITH_TRY_VOID(named_url(found.registration_url, issuer));
   if (const std::string_view url = find_string(document, "revocation_endpoint"); named_url(url, issuer))
@@ -231,6 +232,7 @@ runtime::Task<Result<ServerAuthorization>> discover_authorization(const gateway:
   ServerAuthorization found;
   found.scope = joined_scopes(config.scopes);
   if (!config.token_url.empty()) {
+    found.issuer = config.issuer;
     found.authorization_url = config.authorization_url;
     found.token_url = config.token_url;
     found.resource = config.resource;
@@ -250,6 +252,7 @@ runtime::Task<Result<ServerAuthorization>> discover_authorization(const gateway:
   if (!found.scope.empty()) co_return found;
   found.scope = challenge_parameter(challenge, "scope");
   if (found.scope.empty()) found.scope = joined_scopes(texts_in(resource, "scopes_supported"));
+  if (app.settings.outbound.is_without_consent()) co_return found;
   // No resource lists it. Alone it would take the place of the default scopes.
   if (!found.scope.empty() && found.scope.find("offline_access") == std::string::npos &&
       std::ranges::count(texts_in(document, "scopes_supported"), "offline_access") > 0)

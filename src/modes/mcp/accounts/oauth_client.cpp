@@ -5,6 +5,7 @@
 #include "base/json_text.h"
 #include "base/text.h"
 #include "base/text_search.h"
+#include "identity/connectors/oidc/provider.h"
 #include "identity/oidc/flow.h"
 #include "identity/oidc/token_response.h"
 #include "modes/mcp/accounts/registration.h"
@@ -36,10 +37,20 @@ std::string standard_tokens(std::string_view body) {
   return needs_proof ? std::string(body) : with_member(body, "token_type", R"("Bearer")");
 }
 
-Result<identity::oidc::TokenRequest> authenticated_request(const App& app, const OAuthClient& client,
+Result<identity::oidc::TokenRequest> authenticated_request(runtime::Ports& ports, const App& app,
+                                                           const OAuthClient& client,
                                                            const identity::oidc::Grant& grant) {
   using identity::oidc::ClientAuth;
   const OAuthConfig& config = app.settings.outbound.oauth;
+  if (client.id == config.client_id && !config.assertion.private_key.empty()) {
+    KITH_TRY(const auto key, identity::oidc::ClientAssertion::make(config.assertion));
+    std::string audience = config.assertion.audience;
+    if (audience.empty()) audience = config.issuer.empty() ? client.token_url : config.issuer;
+    const std::string assertion =
+        key.sign(client.id, audience, identity::oidc::random_text(ports.entropy), ports.loop.wall_now());
+    return identity::oidc::token_request(
+        {}, {client.id, config.client_secret, ClientAuth::private_key_jwt, assertion}, grant);
+  }
   const crypto::Secret secret =
       client.id == config.client_id ? config.client_secret : crypto::Secret(client.secret);
   ClientAuth method = client.auth_method == "client_secret_post" ? ClientAuth::client_secret_post
@@ -51,7 +62,7 @@ Result<identity::oidc::TokenRequest> authenticated_request(const App& app, const
 runtime::Task<Result<identity::Answer>> post_as_client(const gateway::Services& node, const App& app,
                                                        const OAuthClient& client, const std::string& url,
                                                        const identity::oidc::Grant& grant) {
-  KITH_CO_TRY(identity::oidc::TokenRequest request, authenticated_request(app, client, grant));
+  KITH_CO_TRY(identity::oidc::TokenRequest request, authenticated_request(node.ports, app, client, grant));
   identity::Call call;
   call.form = std::move(request.form);
   call.authorization = std::move(request.authorization);
@@ -66,6 +77,8 @@ runtime::Task<Result<identity::Answer>> post_as_client(const gateway::Services& 
   if (answer.status == 200 && !text_of(member(answer.body, "error")).empty()) answer.status = 400;
   co_return answer;
 }
+
+}  // namespace
 
 runtime::Task<Result<void>> request_tokens(const gateway::Services& node, const App& app, Account& account,
                                            identity::oidc::Grant grant) {
@@ -97,8 +110,6 @@ runtime::Task<Result<void>> request_tokens(const gateway::Services& node, const 
   account.expires = tokens->expires_in ? began + *tokens->expires_in : WallTime::max();
   co_return Result<void>();
 }
-
-}  // namespace
 
 std::string secret_method(const ServerAuthorization& server) {
   const bool takes_form = std::ranges::count(server.auth_methods, "client_secret_post") > 0;

@@ -1,6 +1,7 @@
 // Kith as a client of a server's authorization server: its requests for tokens, and their revocation.
 #pragma once
 
+#include "identity/oidc/token_response.h"
 #include "modes/mcp/accounts/account.h"
 #include "modes/mcp/accounts/discovery.h"
 
@@ -23,8 +24,10 @@ std::string authorization_request(const App& app, const ServerAuthorization& ser
                                   const OAuthClient& client, const ClientAddresses& addresses,
                                   std::string_view state, std::string_view verifier);
 
-// Both put the new tokens into the account. denied: the grant or the registration is certainly dead.
+// These put the new tokens into the account. denied: the grant or the registration is certainly dead.
 // References outlive the tasks.
+runtime::Task<Result<void>> request_tokens(const gateway::Services& node, const App& app, Account& account,
+                                           identity::oidc::Grant grant);
 runtime::Task<Result<void>> redeem_code(const gateway::Services& node, const App& app, Account& account,
                                         const std::string& code, const std::string& redirect_uri,
                                         const std::string& verifier);

@@ -307,6 +307,11 @@ Refusal refusal_for(const Call& call, const App& app, const ExchangeTerms& terms
             " cannot be refreshed at its authorization server now. Try again later. Only if that lasts, the "
             "user connects anew by opening " +
             account_link(call.services, owner_of(*call.principal).value_or(AccountOwner()), app, {}));
+  if (error.is(kNoLogin))
+    return refusal(
+        200, kAccessDenied,
+        "The server " + app.name +
+            " needs a recent login of the user at the company's identity provider. Log the agent in again.");
   const bool has_cause = error.is(kResponded);
   const std::string cause =
       "The server " + app.name + " " + error.message().substr(0, error.message().find(kRedirectedTo));

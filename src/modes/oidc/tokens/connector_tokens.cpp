@@ -11,6 +11,8 @@
 namespace kith::modes::oidc {
 namespace {
 
+Error invalid_subject() { return invalid_request("The subject token is invalid, expired or revoked."); }
+
 Task<Result<identity::BearerIdentity>> verify_at_connectors(Services& services, const TokenRequest& request) {
   std::optional<Error> failure;
   for (const auto& connector : services.node.connectors) {
@@ -36,10 +38,10 @@ Task<Result<bool>> is_revoked_since(Services& services, const Approval& approval
 }
 
 Task<Result<Approval>> approve_bearer(Services& services, const TokenRequest& request,
-                                      gateway::Identities& identities) {
+                                      gateway::Identities& identities, const std::string& scope) {
   const Client& client = request.client;
   const Error refusal = invalid_request("The client may not act for this subject.");
-  KITH_CO_TRY(Strings scopes, services.provider.grant_scopes(client, request.params.get("scope")));
+  KITH_CO_TRY(Strings scopes, services.provider.grant_scopes(client, scope));
   std::erase(scopes, "offline_access");
   auto checking = services.user_checks.check(identities, {identity::Credential::bearer_token}, {},
                                              gateway::Patience::issuance);
@@ -62,27 +64,33 @@ Task<Result<std::optional<AccessToken>>> adopt_connector_token(Services& service
   Result<identity::BearerIdentity> bearer = co_await verify_at_connectors(services, request);
   if (!bearer && bearer.error().code() == Code::not_found) co_return token;
   if (!bearer && bearer.error().code() != Code::unauthenticated) co_return bearer.error();
-  const Error invalid = invalid_request("The subject token is invalid, expired or revoked.");
-  const WallTime now = services.loop.wall_now();
-  if (!bearer || bearer->identity.tokens.expires <= now) {
+  if (!bearer || bearer->identity.tokens.expires <= services.loop.wall_now()) {
     services.log.info("subject token refused",
                       {{"request_id", request.context.request_id},
                        {"error", bearer ? "it has expired" : bearer.error().message()}});
-    co_return invalid;
+    co_return invalid_subject();
   }
+  co_return co_await adopt_bearer(services, request, *bearer, request.params.get("scope"));
+}
+
+Task<Result<std::optional<AccessToken>>> adopt_bearer(Services& services, const TokenRequest& request,
+                                                      identity::BearerIdentity& bearer,
+                                                      const std::string& scope) {
+  std::optional<AccessToken> token;
   const WallTime expires =
-      std::min(bearer->identity.tokens.expires, later_by(now, request.client.config.access_token_lifetime));
+      std::min(bearer.identity.tokens.expires,
+               later_by(services.loop.wall_now(), request.client.config.access_token_lifetime));
   gateway::Identities identities;
-  identities.push_back(std::move(bearer->identity));
+  identities.push_back(std::move(bearer.identity));
   identities.front().claims[std::string(identity::kOfTokenClaim)].values.emplace_back("true");
   if (!identities.front().claims.contains("auth_time")) identity::note_untimed(identities.front());
-  KITH_CO_TRY(Approval approval, co_await approve_bearer(services, request, identities));
+  KITH_CO_TRY(Approval approval, co_await approve_bearer(services, request, identities, scope));
   std::vector<store::Key> of_names;
   gateway::add_bearer_scopes(of_names, identities.front());
-  for (const store::Key& scope : of_names)
-    if (!contains(approval.owners, scope)) approval.owners.push_back(scope);
-  KITH_CO_TRY(const bool is_revoked, co_await is_revoked_since(services, approval, bearer->issued));
-  if (is_revoked) co_return invalid;
+  for (const store::Key& owner : of_names)
+    if (!contains(approval.owners, owner)) approval.owners.push_back(owner);
+  KITH_CO_TRY(const bool is_revoked, co_await is_revoked_since(services, approval, bearer.issued));
+  if (is_revoked) co_return invalid_subject();
 
   Grant grant;
   grant.authorization = approval.authorization;

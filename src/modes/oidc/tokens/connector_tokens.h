@@ -3,6 +3,7 @@
 // own.
 #pragma once
 
+#include "identity/tokens.h"
 #include "modes/oidc/tokens/token_endpoint.h"
 
 namespace kith::modes::oidc {
@@ -12,5 +13,10 @@ namespace kith::modes::oidc {
 // user may not use the client.
 Task<Result<std::optional<AccessToken>>> adopt_connector_token(Services& services,
                                                                const TokenRequest& request);
+
+// The same for a user whom a connector has verified. The grant ends with the identity's tokens.expires.
+Task<Result<std::optional<AccessToken>>> adopt_bearer(Services& services, const TokenRequest& request,
+                                                      identity::BearerIdentity& bearer,
+                                                      const std::string& scope);
 
 }  // namespace kith::modes::oidc

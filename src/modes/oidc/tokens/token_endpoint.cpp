@@ -324,9 +324,9 @@ Task<Result<std::string>> serve_token(Services& services, const ClientRequest& r
     co_return oauth_error("invalid_dpop_proof", "The client must send a DPoP proof.");
   const TokenRequest token_request{request, type, std::move(dpop)};
   // By GrantType.
-  static constexpr std::array kGrants = {grant_authorization_code, grant_refresh_token,
-                                         grant_client_credentials, grant_password,
-                                         grant_token_exchange,     grant_device_code};
+  static constexpr std::array kGrants = {
+      grant_authorization_code, grant_refresh_token, grant_client_credentials, grant_password,
+      grant_token_exchange,     grant_device_code,   grant_assertion};
   Task<Result<std::string>> granting = kGrants[static_cast<size_t>(type)](services, token_request);
   co_return co_await std::move(granting);
 }

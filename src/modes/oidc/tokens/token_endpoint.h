@@ -20,6 +20,8 @@ Task<Result<std::string>> grant_authorization_code(Services& services,
 Task<Result<std::string>> grant_device_code(Services& services, const TokenRequest& request);  // device.cpp
 Task<Result<std::string>> grant_token_exchange(Services& services,
                                                const TokenRequest& request);  // token_exchange.cpp
+Task<Result<std::string>> grant_assertion(Services& services,
+                                          const TokenRequest& request);  // assertion_grant.cpp
 
 // Stores the grant and issues its first tokens. The family's secret is a function of `seed`, so a second call
 // with the same id and seed gives tokens of the same grant.
