@@ -111,6 +111,15 @@ struct ProviderConfig final : gateway::ModeConfig {
 // Null when the configuration has none.
 const ProviderConfig* find_provider(const gateway::GatewayConfig& gateway);
 
+struct ApprovalConfig {  // approval of a policy
+  enum class By : uint8_t { user, group };
+  By by = By::user;
+  Strings groups;
+  std::string idp;  // of the approvers; "" = the caller's own connector
+  bool needs_second_factor = false;
+  Duration lifetime = 10min;
+};
+
 struct PolicyConfig {  // authorization.inbound.policies[]
   Strings tools, prompts, resources, methods;
   Strings scopes;
@@ -118,6 +127,7 @@ struct PolicyConfig {  // authorization.inbound.policies[]
   gateway::Rule::Join aggregation = gateway::Rule::Join::all;
   std::vector<gateway::Rule> rules;
   std::string message;
+  std::optional<ApprovalConfig> approval;
 };
 
 struct ToolConfig {  // tools[] of an app

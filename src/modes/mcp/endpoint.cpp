@@ -8,6 +8,7 @@
 #include "http/read_body_in_turn.h"
 #include "identity/oidc/token_response.h"
 #include "modes/mcp/accounts/pages.h"
+#include "modes/mcp/approvals/approval_page.h"
 #include "modes/mcp/bridge/fetch.h"
 #include "modes/mcp/methods/dispatch.h"
 #include "modes/mcp/methods/streams.h"
@@ -397,6 +398,7 @@ class McpEndpoint final : public gateway::Mode {
 
   Task<void> serve(gateway::RequestContext& context) override {
     const std::string_view path = context.request().target.path;
+    if (path == kApprovalPath) return serve_approval_page(whole_, context);
     if (is_account_page(path)) return serve_account_page(whole_, context);
     if (Services* described = find_described(path)) return serve_metadata(*described, context);
     for (Services* services : served_)

@@ -90,6 +90,10 @@ Told judge_by_policies(const Asked& asked, json::object& told) {
   const Decision decision = asked.judge(asked.app.policies);
   if (!decision.policy) return {"deny", "no policy names the tool " + asked.target.name};
   told["policy"] = describe_policy(asked, *decision.policy);
+  if (decision.allows() && decision.approval != nullptr) {
+    told["approval"] = decision.approval->groups.empty() ? "user" : "group";
+    return {"allow", "the policy allows it, once a person has approved the call"};
+  }
   if (decision.allows()) return {"allow", "the policy allows it"};
   if (std::optional<Told> lacking = lacks_scope(decision.scopes, asked.who.granted))
     return *std::move(lacking);

@@ -8,6 +8,7 @@
 #include "http/chars.h"
 #include "http/keys.h"
 #include "modes/mcp/access/agent_keys.h"
+#include "modes/mcp/plane_link.h"
 
 namespace kith::modes::mcp {
 
@@ -204,6 +205,7 @@ gateway::ModeType mode_type() {
   static const admin::Extension extension{
       .kinds = agent_key_kinds(),
       .openapi = {agent_key_openapi()},
+      .attach = PlaneLink::attach,
       .status =
           admin::StatusRoute{
               "/mcp", ProviderConfig::kType, "getMcpGateway",

@@ -11,6 +11,30 @@ using namespace config;
 
 namespace {
 
+Codec<ApprovalConfig> approval_codec() {
+  using A = ApprovalConfig;
+  const auto by = choice<A::By>({{"user", A::By::user}, {"group", A::By::group}});
+  const Keys<A> keys = {
+      key("by", &A::by, by,
+          "Who approves: the agent's own user, or another person of one of the groups. With groups the "
+          "default is group."),
+      key("groups", &A::groups, list(text("a group", 1024), "a list of groups", true),
+          "The groups of the approvers."),
+      key("idp", &A::idp, name("the name of a connector", false),
+          "The connector of the approvers. By default it is the caller's, so calls with a managed key need "
+          "this."),
+      key("secondFactor", &A::needs_second_factor, flag(),
+          "Demands that Kith has checked the approver's second factor in the last five minutes."),
+      key("lifetime", &A::lifetime, duration(1s, 24h),
+          "How long after the first call an approval can be given and used.")};
+  Codec<A> codec = object_or_value<A>(keys, &A::by, by);
+  codec.read = [read = codec.read](config::Reader& reader, const Node& node, A& out) {
+    if (std::ranges::count(node.entries, "groups", &Entry::key) > 0) out.by = A::By::group;
+    read(reader, node, out);
+  };
+  return codec;
+}
+
 Keys<PolicyConfig> tool_policy_keys() {
   using P = PolicyConfig;
   using Join = gateway::Rule::Join;
@@ -28,6 +52,8 @@ Keys<PolicyConfig> tool_policy_keys() {
       key("rules", &P::rules, gateway::rules_codec(),
           "Conditions on {{ token.CLAIM }}, {{ arguments.NAME }} and {{ mcp.name }}."),
       key("message", &P::message, text(), "What a client reads when the policy denies its call."),
+      optional_key("approval", &P::approval, approval_codec(),
+                   "A person approves each call that the policy allows. The short form is approval: user."),
   };
 }
 

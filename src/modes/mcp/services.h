@@ -36,6 +36,7 @@ struct NodeState {
 
 struct Services;
 class Reply;
+class ApprovalGate;
 
 class Call
     : public boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
@@ -66,10 +67,11 @@ class Call
   SessionPtr session;
   Session::InFlight in_flight;
   bool is_modern = false;
-  std::map<size_t, CredentialPtr> refused_accounts;  // by the index of the app
-  Strings demanded_scopes;                           // with AccountProblem::lacks_scopes
-  bool has_answered_prompt = false;                  // accounts/prompt.h
-  Message message;                                   // views into the request's body, or into `text`
+  std::map<size_t, CredentialPtr> refused_accounts;               // by the index of the app
+  Strings demanded_scopes;                                        // with AccountProblem::lacks_scopes
+  ApprovalGate* approval = nullptr;                               // that it has passed, while it is relayed
+  bool has_answered_prompt = false, has_accepted_prompt = false;  // accounts/prompt.h
+  Message message;  // views into the request's body, or into `text`
   std::string text;
   std::string request_id;
   IpAddress address;

@@ -37,7 +37,7 @@ def initialize(node: Node, bearer: str) -> Response:
     return node.send("POST", "/mcp", message, bearer, Accept="application/json, text/event-stream")
 
 
-def _ask(world: World, user: str, node: Any, method: str, **params: Any) -> str:
+def ask(world: World, user: str, node: Any, method: str, **params: Any) -> str:
     world.outwait_sweeps()
     try:
         return json.dumps(
@@ -49,7 +49,7 @@ def _ask(world: World, user: str, node: Any, method: str, **params: Any) -> str:
 
 def _submit(world: World, user: str, at: Node, **fields: str) -> None:
     cookie = logged_in(world, user, at)
-    told = _ask(world, user, at, "tools/call", name="notes_connect_account", arguments={})
+    told = ask(world, user, at, "tools/call", name="notes_connect_account", arguments={})
     link = re.search(r"/\.kith/mcp/connect/[\w?=/-]+", told)
     proof = link and re.search(
         'name="proof" value="([^"]+)"', at.send("GET", link[0], Cookie=cookie, Accept="text/html").text
@@ -67,7 +67,7 @@ def connect_account(world: World, user: str, at: Node) -> None:
     """{user} connects an account at {at}."""
     _submit(world, user, at, action="store", token="dummy")
     world.model.drop(of("MCP account", user=user))
-    account = Fact("MCP account", lambda node: "notes_echo" in _ask(world, user, node, "tools/list"), user)
+    account = Fact("MCP account", lambda node: "notes_echo" in ask(world, user, node, "tools/list"), user)
     world.give(account, at, world.write(Store.GRANTS, at))
 
 

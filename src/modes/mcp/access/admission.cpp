@@ -146,11 +146,13 @@ Task<Decision> judge(Call& call, const App& app, const Target& target) {
           "The arguments have a name twice, have names that differ in case alone, or are too deep.");
     arguments = *std::move(parsed);
   }
+  Decision allowed = decided(Verdict::allow, "opa");
   if (!app.policies.empty()) {
     const OtherNames others = app.other_names(target);
     const Policies::Input input{target, call.principal->claims, call.principal->granted, arguments, &others};
     Decision own = app.policies.judge(input);
     if (!own.allows() || !opa.is_set()) co_return own;
+    allowed.approval = own.approval;
   }
   if (!opa.is_set()) co_return decided(Verdict::allow, "no policy is set");
   json::object http =
@@ -158,7 +160,7 @@ Task<Decision> judge(Call& call, const App& app, const Target& target) {
   const json::value input = policy_input(*call.principal, app, target, method_for_policy(call, target),
                                          std::move(http), std::move(arguments));
   gateway::OpaDecision decision = co_await gateway::ask_opa(call.services.node, opa, input);
-  if (decision.allows()) co_return decided(Verdict::allow, "opa");
+  if (decision.allows()) co_return allowed;
   if (decision.outcome == gateway::OpaDecision::Outcome::failed)
     co_return decided(Verdict::failed, "opa failed");
   co_return decided(Verdict::deny, "opa", std::move(decision.external_message));

@@ -154,20 +154,7 @@ void check_oauth_client(const gateway::Checks& checks, const std::string& path,
 void check_account_pages(const gateway::Checks& checks, const std::string& path,
                          const OutboundConfig& outbound) {
   config::Reader& reader = checks.reader;
-  const ProviderConfig* provider = find_provider(checks.gateway);
-  if (provider == nullptr) return;
-  if (!provider->oauth_enabled || checks.gateway.connectors.empty())
-    return reader.error_at(path,
-                           "users connect their accounts after a login, which needs "
-                           "mcpProvider.authorization.oauth and a connector");
-  const std::optional<http::Url> site = accounts_site(*provider);
-  const auto is_site = [&site](const std::string& host) {
-    return iequals(gateway::host_name(host), gateway::host_name(site->authority()));
-  };
-  if (!site || (!provider->hosts.empty() && std::ranges::none_of(provider->hosts, is_site)))
-    reader.error_at(path, "needs mcpProvider.accountsURL, with a host on which the gateway is served");
-  if (!provider->accounts_url.empty() && site && site->target.text() != "/")
-    reader.error_at("mcpProvider.accountsURL", "is an origin, without a path");
+  check_pages(checks, path);
   Strings names;
   for (const gateway::AppConfig& app : checks.gateway.apps) {
     const auto* server = gateway::find_mode<ServerConfig>(app);
@@ -182,6 +169,24 @@ void check_account_pages(const gateway::Checks& checks, const std::string& path,
 }
 
 }  // namespace
+
+void check_pages(const gateway::Checks& checks, const std::string& path) {
+  config::Reader& reader = checks.reader;
+  const ProviderConfig* provider = find_provider(checks.gateway);
+  if (provider == nullptr) return;
+  if (!provider->oauth_enabled || checks.gateway.connectors.empty())
+    return reader.error_at(path,
+                           "users approve calls and connect their accounts after a login, which needs "
+                           "mcpProvider.authorization.oauth and a connector");
+  const std::optional<http::Url> site = accounts_site(*provider);
+  const auto is_site = [&site](const std::string& host) {
+    return iequals(gateway::host_name(host), gateway::host_name(site->authority()));
+  };
+  if (!site || (!provider->hosts.empty() && std::ranges::none_of(provider->hosts, is_site)))
+    reader.error_at(path, "needs mcpProvider.accountsURL, with a host on which the gateway is served");
+  if (!provider->accounts_url.empty() && site && site->target.text() != "/")
+    reader.error_at("mcpProvider.accountsURL", "is an origin, without a path");
+}
 
 void check_outbound(const gateway::Checks& checks, const std::string& path, const OutboundConfig& outbound) {
   config::Reader& reader = checks.reader;

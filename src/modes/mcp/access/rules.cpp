@@ -228,7 +228,7 @@ bool Policies::passes(const Policy& policy, const Input& input) {
     return all_or_any(rule.join, rule.conditions,
                       [&input](const Condition& one) { return holds(one, input); });
   };
-  return config.rules.empty() ? config.allow_all || !config.scopes.empty()
+  return config.rules.empty() ? config.allow_all || !config.scopes.empty() || config.approval.has_value()
                               : all_or_any(config.aggregation, policy.rules, is_true);
 }
 
@@ -267,6 +267,14 @@ Decision Policies::judge(const Input& input) const {
   });
   if (earlier == policy) return own;
   Decision other = judge_by(*earlier, input);
+  if (own.approval == nullptr) {
+    own.approval = other.approval;
+  } else if (other.approval != nullptr) {
+    const auto terms = [](const ApprovalConfig& one) {
+      return std::tie(one.groups, one.idp, one.needs_second_factor);
+    };
+    if (terms(*own.approval) != terms(*other.approval)) return {.reason = "two approvals"};
+  }
   if (other.allows()) return own;
   for (const std::string& scope : own.scopes)
     if (!other.scopes.empty() && std::ranges::count(other.scopes, scope) == 0) other.scopes.push_back(scope);
@@ -286,6 +294,7 @@ Decision Policies::judge_by(const Policy& policy, const Input& input) const {
     decision = {Decision::Verdict::insufficient_scope, "scope", config.message, config.scopes};
   }
   decision.policy = static_cast<size_t>(&policy - policies_.data());
+  if (config.approval) decision.approval = &*config.approval;
   return decision;
 }
 

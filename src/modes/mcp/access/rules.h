@@ -27,10 +27,11 @@ std::string_view to_string(Target::Kind kind);
 struct Decision {
   enum class Verdict : uint8_t { deny, failed, insufficient_scope, allow };
   Verdict verdict = Verdict::deny;
-  std::string_view reason;         // a constant, for the audit record
-  std::string message;             // for the client, or ""
-  Strings scopes;                  // that are needed
-  std::optional<size_t> policy{};  // the index of the one that has decided
+  std::string_view reason;                   // a constant, for the audit record
+  std::string message;                       // for the client, or ""
+  Strings scopes;                            // that are needed
+  std::optional<size_t> policy{};            // the index of the one that has decided
+  const ApprovalConfig* approval = nullptr;  // that an allowed call needs. It lasts as long as the policies
 
   bool allows() const { return verdict == Verdict::allow; }
 };

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "gateway/login/login.h"
 #include "http/read_body.h"
+#include "identity/factors/proof.h"
 #include "modes/mcp/accounts/addresses.h"
 #include "modes/mcp/accounts/registration.h"
 
@@ -78,6 +79,8 @@ class AccountPage {
       co_return co_await std::move(beginning);
     }
     if (!is_owner()) co_return co_await refuse(403, "This link was made for another user.");
+    if (is_fallback_login(*context_.claims().find_identity(owner_.connector)))
+      co_return co_await refuse(403, "Sign in at your identity provider to connect an account.");
     Task<Result<void>> serving = context_.is_safe_method() ? show() : act();
     const Result<void> served = co_await std::move(serving);
     if (!served) co_await fail(served.error());

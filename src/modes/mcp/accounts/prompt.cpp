@@ -11,8 +11,6 @@ namespace {
 constexpr int kUrlElicitationRequired = -32042;  // of 2025-11-25
 constexpr std::string_view kPromptName = "kith_account";
 constexpr std::string_view kPromptState = "kith_account:";
-// Clients and load balancers give a silent call a minute.
-constexpr Duration kConnectPatience = 45s, kConnectPoll = 250ms;
 
 std::string connect_tool_name(const App& app) {
   return (app.prefix.empty() ? path_name(app.name) + "_" : app.prefix) + "connect_account";
@@ -151,25 +149,32 @@ Task<void> prompt_to_connect(Call& call, Reply& reply, const App& app, AccountPr
     std::string text = "The server " + app.name + " is only for users who can log in at the gateway.";
     co_return co_await say(call, reply, std::move(text));
   }
-  const std::string link = account_link(call.services, *owner, app, call.demanded_scopes);
-  std::string text = advice_for(problem, app) + link;
+  UserPrompt prompt;
+  prompt.link = account_link(call.services, *owner, app, call.demanded_scopes);
+  prompt.text = advice_for(problem, app) + prompt.link;
+  if (problem != AccountProblem::paused) prompt.request = request_to_user(problem, app);
+  prompt.state = co_await connection_mark(call.services, *owner, app);
+  co_await send_prompt(call, reply, prompt);
+}
+
+Task<void> send_prompt(Call& call, Reply& reply, const UserPrompt& prompt) {
+  std::string text = prompt.text;
   const std::string& method = call.message.method;
   const bool may_ask = method == "tools/call" || method == "prompts/get" || method == "resources/read";
-  if (!may_ask || problem == AccountProblem::paused || !can_open_urls(call))
+  if (!may_ask || prompt.request.empty() || !can_open_urls(call))
     co_return co_await say(call, reply, std::move(text));
-  std::string params = with_member(R"({"mode":"url"})", "url", quote(link));
-  params = with_member(params, "message", quote(request_to_user(problem, app)));
+  std::string params = with_member(R"({"mode":"url"})", "url", quote(prompt.link));
+  params = with_member(params, "message", quote(prompt.request));
   if (!call.is_modern) {
     params = with_member(params, "elicitationId", quote(call.services.random_key().hex()));
     Refusal refused = refusal(200, kUrlElicitationRequired, std::move(text));
     refused.data = with_member("{}", "elicitations", "[" + params + "]");
     co_return co_await reply.refuse(call.message.id, refused);
   }
-  const std::string mark = co_await connection_mark(call.services, *owner, app);
   const std::string request = with_member(R"({"method":"elicitation/create"})", "params", params);
   std::string result = with_member(R"({"resultType":"input_required"})", "inputRequests",
                                    with_member("{}", kPromptName, request));
-  result = with_member(result, "requestState", quote(std::string(kPromptState) + mark));
+  result = with_member(result, "requestState", quote(std::string(kPromptState) + prompt.state));
   std::string response = format_result(call.message.id, result);
   co_await reply.finish(std::move(response));
 }
@@ -184,6 +189,7 @@ Task<void> take_prompt_answer(Call& call) {
   const std::string_view answer = member(member(call.message.params, "inputResponses"), kPromptName);
   const bool has_accepted = text_of(member(answer, "action")) == "accept";
   call.has_answered_prompt = true;
+  call.has_accepted_prompt = has_accepted;
   call.message.params = call.text = without_prompt_answer(call.message.params);
   Services& services = call.services;
   const std::string before = state.substr(kPromptState.size());
@@ -191,10 +197,10 @@ Task<void> take_prompt_answer(Call& call) {
   const std::optional<AccountOwner> owner = owner_of(*call.principal);
   if (!has_accepted || app == nullptr || !app->settings.outbound.is_per_user() || !owner) co_return;
   const std::stop_token stop = call.stop.get_token();
-  for (const MonoTime end = services.loop.now() + kConnectPatience; services.loop.now() < end;) {
+  for (const MonoTime end = services.loop.now() + kPromptPatience; services.loop.now() < end;) {
     const std::string mark = co_await connection_mark(services, *owner, *app);
     if (mark != before) co_return;
-    const bool has_slept = co_await runtime::sleep(services.loop, kConnectPoll, stop);
+    const bool has_slept = co_await runtime::sleep(services.loop, kPromptPoll, stop);
     if (!has_slept) co_return;
   }
 }

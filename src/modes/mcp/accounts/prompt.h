@@ -15,6 +15,18 @@ std::string connect_tool_entry(const App& app, AccountProblem problem);
 const App* find_connect_tool(const Call& call);
 Task<void> serve_connect_tool(Call& call, Reply& reply, const App& app);
 
+// How long a repeated call waits for its user. Clients and load balancers give a silent call a minute.
+inline constexpr Duration kPromptPatience = 45s, kPromptPoll = 250ms;
+
+struct UserPrompt {
+  std::string link;
+  std::string text;     // for the model, with the link
+  std::string request;  // for the user, by elicitation; "" = never in that way
+  std::string state;    // for take_prompt_answer()
+};
+// Responds to the call with it. The prompt outlives the task.
+Task<void> send_prompt(Call& call, Reply& reply, const UserPrompt& prompt);
+
 // Responds to a call that has failed with account_error().
 Task<void> prompt_to_connect(Call& call, Reply& reply, const App& app, AccountProblem problem);
 

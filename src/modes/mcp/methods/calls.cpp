@@ -4,6 +4,7 @@
 #include "http/chars.h"
 #include "modes/mcp/access/admission.h"
 #include "modes/mcp/accounts/prompt.h"
+#include "modes/mcp/approvals/gate.h"
 #include "modes/mcp/bridge/rest.h"
 #include "modes/mcp/methods/catalog.h"
 #include "modes/mcp/methods/relay.h"
@@ -195,6 +196,35 @@ void take_own_arguments(const App& app, Target& target, std::string& kept) {
   target.arguments = kept;
 }
 
+Task<void> refuse_over_limit(Call& call, Reply& reply, const App& app, const Target& target, int64_t wait) {
+  note_refusal(call, app, target, "limited", "too many requests");
+  call.services.node.counters.rate_limited.add();
+  Refusal limited =
+      refusal(429, kServerError, "Too many calls. Try again in " + std::to_string(wait) + " s.");
+  limited.retry_after_seconds = wait;
+  return reply.refuse(call.message.id, limited);
+}
+
+// What follows once the policies, and perhaps a person, have allowed the call.
+Task<void> serve_allowed(Call& call, Reply& reply, const App& app, Named& named, std::string_view reason) {
+  Target& target = named.target;
+  const std::optional<int64_t> wait = co_await take_limits(call, app, target);
+  if (wait) co_return co_await refuse_over_limit(call, reply, app, target, *wait);
+  if (call.approval != nullptr) {
+    const std::string_view why_not = co_await call.approval->spend();
+    if (!why_not.empty()) co_return note_refusal(call, app, target, "deny", why_not);
+  }
+  call.reply = &reply;
+  Task<std::string_view> relaying =
+      app.is_bridge ? relay_to_api(call, reply, app, target) : pass_to_server(call, reply, app, named);
+  CallOutcome outcome;
+  outcome.decision = "allow";
+  outcome.reason = reason;
+  outcome.result = co_await std::move(relaying);
+  call.services.auditor.record(call, app, target, outcome);
+  record_call_span(call, app, target, outcome);
+}
+
 }  // namespace
 
 Task<void> serve_call(Call& call, Reply& reply) {
@@ -233,24 +263,15 @@ Task<void> serve_call(Call& call, Reply& reply) {
     note_refusal(call, *app, target, "deny", decision.reason);
     co_return co_await deny(call, reply, target, decision);
   }
-  const std::optional<int64_t> wait = co_await take_limits(call, *app, target);
-  if (wait) {
-    note_refusal(call, *app, target, "limited", "too many requests");
-    call.services.node.counters.rate_limited.add();
-    Refusal limited =
-        refusal(429, kServerError, "Too many calls. Try again in " + std::to_string(*wait) + " s.");
-    limited.retry_after_seconds = *wait;
-    co_return co_await reply.refuse(id, limited);
+  std::unique_ptr<ApprovalGate> gate;
+  if (decision.approval != nullptr) {
+    gate = std::make_unique<ApprovalGate>(call, reply, *app, target, *decision.approval);
+    const std::string_view why_not = co_await gate->check();
+    if (!why_not.empty()) co_return note_refusal(call, *app, target, "deny", why_not);
   }
-  call.reply = &reply;
-  Task<std::string_view> relaying =
-      app->is_bridge ? relay_to_api(call, reply, *app, target) : pass_to_server(call, reply, *app, named);
-  CallOutcome outcome;
-  outcome.decision = "allow";
-  outcome.reason = decision.reason;
-  outcome.result = co_await std::move(relaying);
-  call.services.auditor.record(call, *app, target, outcome);
-  record_call_span(call, *app, target, outcome);
+  call.approval = gate.get();
+  co_await serve_allowed(call, reply, *app, named, gate ? "approved" : decision.reason);
+  call.approval = nullptr;
 }
 
 }  // namespace kith::modes::mcp

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "modes/mcp/accounts/prompt.h"
+#include "modes/mcp/approvals/gate.h"
 #include "modes/mcp/bridge/rest.h"
 #include "modes/mcp/methods/questions.h"
 #include "modes/mcp/methods/references.h"
@@ -169,6 +170,8 @@ class Relay {
     const std::string_view id = call_.message.id;
     const bool is_from_modern = request_.link->is_modern;
     std::string_view result = member(message.result, "isError") == "true" ? "tool_error" : "ok";
+    if (call_.approval != nullptr && member(message.result, "resultType") == R"("input_required")")
+      co_await call_.approval->allow_next_round(message.result);
     const Edit marked = mark_result(call_, app_, message.result, was_marked_);
     const std::string_view value = marked ? std::string_view(*marked) : message.result;
     std::string response;

@@ -1,0 +1,59 @@
+// A person's approval of one call.
+//
+// Problem: the agent asks at one node, the person decides at a second, and the agent comes again at a third,
+// perhaps several times at once. Nothing that the agent sends proves anything.
+// Idea: the request lies in the shared cache under a digest of the caller, the tool and the arguments, so the
+// same call finds it without any state of the client's. It holds a single-use code from the start. The call
+// that runs spends the code, and so does a refusal. A request that the cache loses is only asked again.
+// Bytes: docs/formats/mcp-accounts.md.
+#pragma once
+
+#include "modes/mcp/sealed_cache.h"
+#include "modes/mcp/services.h"
+
+namespace kith::modes::mcp {
+
+// A person has to read them, and the cache to hold them.
+inline constexpr size_t kMaxApprovedArguments = 20 << 10;
+
+struct Approval {
+  enum class State : uint8_t { pending, refused, approved };
+  State state = State::pending;
+  std::string digest;  // of the call
+  std::string id;      // of this request; "" = there is none
+  std::string code;
+  WallTime expires;
+
+  AccountOwner caller;  // without a connector for a managed key
+  std::string caller_email;
+  std::string agent, app, tool, arguments;
+
+  std::string connector;  // of who may decide
+  Strings groups;         // none: the caller decides
+  bool needs_second_factor = false;
+  std::string decided_by;
+};
+
+// Of one loop. Failures are those of the stores. References outlive the tasks.
+class Approvals {
+ public:
+  explicit Approvals(Services& services)
+      : services_(services), cache_(services.node, services.credentials.accounts.sealer) {}
+
+  // Without an id when there is none, or it has expired.
+  Task<Result<Approval>> find(const std::string& digest);
+  // Gives it a new code, and saves it.
+  Task<Result<void>> create(Approval& approval);
+  Task<Result<void>> save(const Approval& approval);
+  // True for one caller in the whole cluster.
+  Task<Result<bool>> spend(const Approval& approval);
+  Task<void> remove(const Approval& approval);
+  // For the log and the metric. event: a constant.
+  void note(const Approval& approval, std::string_view event) const;
+
+ private:
+  Services& services_;
+  SealedCache cache_;
+};
+
+}  // namespace kith::modes::mcp

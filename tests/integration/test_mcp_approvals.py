@@ -1,0 +1,166 @@
+"""A person approves one call of a tool."""
+
+import concurrent.futures
+import json
+
+from agent_scene import AgentTest
+from harness import mcp, oidc
+from harness.cluster import PASSWORD
+from harness.factors import LOGIN_HOST, FactorBrowser, heading
+from harness.mcp_server import META, MODERN, text_result
+from harness.process import wait_until
+from harness.settle import settle
+from mcp_scene import echo
+from test_mcp_accounts import OPENS_URLS, link_in
+
+WAITS = "needs an approval"
+POLICIES = [
+    {"tools": ["pay", "refund", "ask"], "approval": "user"},
+    {"tools": "close", "approval": {"groups": ["leads"]}},
+    {"tools": "wire", "approval": {"by": "user", "secondFactor": True}},
+    {"tools": "bank_either", "approval": "user"},
+    {"tools": "either", "approval": {"groups": ["leads"]}},
+    {"tools": "brief", "approval": {"by": "user", "lifetime": "2s"}},
+    {"tools": "audit", "approval": "user", "rules": [{"and": [{"equals": ["{{ token.groups }}", "leads"]}]}]},
+    {"tools": "echo", "allowAll": True},
+]
+
+
+def ask(call):
+    if "requestState" in call.params:
+        return text_result("done")
+    return {"resultType": "input_required", "requestState": "halfway"}
+
+
+class Scene(AgentTest):
+    @classmethod
+    def prepare(cls):
+        for name in ("pay", "refund", "close", "brief", "audit", "wire", "either"):
+            cls.upstream.tool(name, echo)
+        cls.upstream.tool("ask", ask)
+
+    @classmethod
+    def configure(cls, config):
+        local = config["connectors"][0]
+        local["secondFactor"] = {"origin": LOGIN_HOST}
+        lead = local["users"][-2]
+        lead["claims"]["email"] = "lead1@example.test"
+        local["users"].append({**lead, "username": "lead1-again"})
+        config["apps"].append(mcp.proxy_app("bank", cls.upstream.url, {"policies": POLICIES}))
+
+    def decide(self, person, link, decision="allow"):
+        page = person.route(self.nodes[1].address).get(link)
+        done = oidc.submit(person.route(self.nodes[2].address), page, decision=decision)
+        self.assertIn("Approved" if decision == "allow" else "Refused", done.text)
+
+    def approve(self, person, tool, **arguments):
+        link = link_in(person.agent.text(tool, **arguments))
+        self.decide(person, link)
+        return link
+
+
+class AtAnyStore:
+    def test_one_of_many_calls_at_all_nodes_runs(self):
+        person = self.person()
+        link = self.approve(person, "bank_pay", to="race")
+        self.assertEqual(self.calls_with("race"), 0)
+        with concurrent.futures.ThreadPoolExecutor(9) as pool:
+            clients = [mcp.Client([node], person.token, MODERN) for node in self.nodes * 3]
+            told = list(pool.map(lambda client: client.text("bank_pay", to="race"), clients))
+        self.assertEqual((told.count('{"to": "race"}'), self.calls_with("race")), (1, 1))
+        self.assertIn(WAITS, person.agent.text("bank_pay", to="race"))
+        self.assertEqual(person.get(link).status, 404)
+
+
+class InRedis(AtAnyStore, Scene):
+    layout = "redis"
+
+
+class InCluster(AtAnyStore, Scene):
+    def test_an_approval_is_for_one_user_agent_tool_and_arguments(self):
+        person, other = self.person(), self.person()
+        self.approve(person, "bank_pay", to="bound", cents=2**53)
+        for agent, tool, cents in (
+            (person.agent, "bank_pay", 2**53 + 1),
+            (person.agent, "bank_refund", 2**53),
+            (other.agent, "bank_pay", 2**53),
+            (self.person(person.name).agent, "bank_pay", 2**53),
+        ):
+            self.assertIn(WAITS, agent.text(tool, to="bound", cents=cents))
+        self.assertEqual(self.calls_with("bound"), 0)
+        self.assertEqual(json.loads(person.agent.text("bank_pay", cents=2**53, to="bound"))["cents"], 2**53)
+        self.assertEqual(person.agent.text("bank_echo"), "{}")
+
+    def test_the_page_shows_the_call_as_text_and_to_its_user_alone(self):
+        person, fresh = self.person(), self.browser()
+        link = link_in(person.agent.text("bank_pay", to="<b>\u202eeve"))
+        self.assertEqual(self.person().get(link).status, 403)
+        self.assertNotEqual(fresh.get(link, headers={"Authorization": f"Bearer {person.token}"}).status, 200)
+        page = oidc.sign_in(fresh, fresh.get(link), person.name)
+        self.assertIn(r"&lt;b&gt;\u202eeve", page.text)
+        self.assertEqual(oidc.submit(person, page, decision="allow").status, 403)  # the form of another session
+        self.assertEqual(link_in(person.agent.text("bank_pay", to="<b>\u202eeve")), link)
+
+    def test_a_refusal_stands(self):
+        person = self.person()
+        link = link_in(person.agent.text("bank_pay", to="never"))
+        second_tab = person.get(link)
+        self.decide(person, link, "deny")
+        self.assertIn("Refused", oidc.submit(person, second_tab, decision="allow").text)
+        self.assertIn("was refused", person.agent.text("bank_pay", to="never"))
+        self.assertEqual(self.calls_with("never"), 0)
+
+    def test_another_member_of_the_group_approves_and_the_audit_log_says_who(self):
+        caller = self.person("lead1")
+        link = link_in(caller.agent.text("bank_close"))
+        for barred in (caller, self.person("lead1-again"), self.person()):
+            self.assertEqual(barred.get(link).status, 403, barred.name)
+        self.decide(self.person("lead2"), link)
+        self.assertEqual(caller.agent.text("bank_close"), "{}")
+        settle(*self.nodes)
+        (entry,) = [one for one in self.api.get("/audit/log?kind=change")["entries"] if "bank/close" in one["target"]]
+        self.assertEqual((entry["action"], entry["actor"]), ("mcp_call.approved", "local:lead2"))
+
+    def test_a_second_factor_comes_before_the_page_that_asks(self):
+        person, browser = self.person(), FactorBrowser(self.provider.issuer, [node.address for node in self.nodes])
+        self.addCleanup(browser.close)
+        page = browser.login(link_in(person.agent.text("bank_wire")), person.name, PASSWORD)
+        self.assertEqual(heading(page), "Protect your account")
+        page = browser.step(browser.add_app(page)[1])
+        self.assertEqual(heading(browser.submit(page, decision="allow")), "Approved")
+        self.assertEqual(person.agent.text("bank_wire"), "{}")
+
+    def test_an_approval_expires(self):
+        person = self.person()
+        link = link_in(person.agent.text("bank_brief"))
+        wait_until(lambda: person.get(link).status == 404, 30, "the end of the request")
+        self.assertNotEqual(link_in(person.agent.text("bank_brief")), link)
+
+    def test_what_nobody_can_approve_gets_no_link(self):
+        agent = self.person().agent
+        self.assertEqual(agent.text("bank_audit"), "Access denied by policy.")
+        self.assertEqual(agent.text("bank_either"), "Access denied by policy.")
+        self.assertIn("20 KiB", agent.text("bank_pay", to="x" * 21000))
+        self.assertIn("no user who can log in", self.key_agent().text("bank_pay"))
+        headers, body = agent.call_to_repeat("bank_pay", {"to": {"a": 1, "b": 2}})
+        self.assertIn("twice", agent.http("POST", body.replace('"b"', '"a"'), headers).text)
+
+    def test_a_client_that_opens_urls_goes_on_after_the_approval(self):
+        person, meta = self.person(), {META + "clientCapabilities": OPENS_URLS}
+        legacy = mcp.Client(self.nodes, person.token).initialize(**OPENS_URLS)
+        self.assertEqual(legacy.send("tools/call", name="bank_pay").last()["error"]["code"], -32042)
+        asked = person.agent.result("tools/call", name="bank_pay", _meta=meta)
+        ((name, request),) = asked["inputRequests"].items()
+        again = {"requestState": asked["requestState"], "inputResponses": {name: {"action": "accept"}}}
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            waiting = pool.submit(person.agent.result, "tools/call", name="bank_pay", _meta=meta, **again)
+            self.decide(person, request["params"]["url"])
+            self.assertEqual(waiting.result()["content"][0]["text"], "{}")
+
+    def test_a_call_in_two_rounds_needs_one_approval(self):
+        person = self.person()
+        self.approve(person, "bank_ask")
+        state = person.agent.call("bank_ask")["requestState"]
+        told = [person.agent.result("tools/call", name="bank_ask", requestState=state) for _ in range(2)]
+        self.assertEqual(told[0]["content"][0]["text"], "done")
+        self.assertIn(WAITS, told[1]["content"][0]["text"])
