@@ -107,6 +107,12 @@ void check_endpoints(const gateway::Checks& checks, const std::string& path, con
   }
 }
 
+bool may_keep_rows(const gateway::Checks& checks) {
+  return !checks.gateway.master_key.empty() ||
+         std::ranges::any_of(Strings{"server", "cluster", "storage", "admin.connector"},
+                             [&checks](const std::string& key) { return checks.reader.has(key); });
+}
+
 void check_tools(config::Reader& reader, const std::string& path, const std::vector<ToolConfig>& tools) {
   config::check_unique(reader, path, tools, [](const ToolConfig& one) { return one.name; });
   std::set<std::string> names;
@@ -217,6 +223,9 @@ void ServerConfig::check(const gateway::Checks& checks, const std::string& path,
   check_outbound(checks, path + ".authorization.outbound", settings.outbound);
   check_call_limits(reader, path + ".rateLimits", settings.rate_limits);
   check_tools(reader, path + ".tools", settings.tools);
+  if (settings.pins_tools && !may_keep_rows(checks))
+    reader.error_at(path + ".pinTools",
+                    "needs a node that keeps rows: set server.master_key (KITH_MASTER_KEY)");
   std::optional<Api> api;
   if (is_bridge()) {
     api = check_api(reader, path + ".openapi", settings, app.name);

@@ -140,6 +140,7 @@ struct ServerSettings {
   bool has_prefix = true;
   std::string prefix;  // "" = from the app's name
   std::vector<ToolConfig> tools;
+  bool pins_tools = false;
   std::string url, tls;
   std::optional<bool> uses_proxy;  // none: for users' own accounts, and where there is no direct way
   Duration timeout = 10min;

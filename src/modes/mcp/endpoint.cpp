@@ -12,6 +12,7 @@
 #include "modes/mcp/bridge/fetch.h"
 #include "modes/mcp/methods/dispatch.h"
 #include "modes/mcp/methods/streams.h"
+#include "modes/mcp/pins/review.h"
 #include "modes/mcp/resource.h"
 #include "modes/mcp/session/forward.h"
 #include "modes/mcp/upkeep.h"
@@ -388,6 +389,7 @@ class McpEndpoint final : public gateway::Mode {
     whole_.scope.spawn(sweep_sessions(whole_));
     whole_.scope.spawn(revoke_deleted_accounts(whole_));
     whole_.scope.spawn(announce_reload(whole_));
+    whole_.scope.spawn(announce_approved_tools(whole_));
     if (whole_.provider.has_fetcher.exchange(true)) return;
     for (const App& app : whole_.provider.apps)
       if (app.settings.has_spec_url()) whole_.scope.spawn(keep_document_fresh(whole_, app));

@@ -8,6 +8,7 @@
 #include "http/chars.h"
 #include "http/keys.h"
 #include "modes/mcp/access/agent_keys.h"
+#include "modes/mcp/pins/pin_rows.h"
 #include "modes/mcp/plane_link.h"
 
 namespace kith::modes::mcp {
@@ -202,9 +203,10 @@ Codec<std::vector<CallLimitConfig>> call_limits() {
 gateway::ModeType mode_type() {
   static const admin::RowChange agent_keys{agent_key_kinds().front().kind, nullptr, Compatibility::v0_3,
                                            "refuses MCP keys"};
+  static const admin::RowKind kinds[] = {agent_key_kinds().front(), tool_pin_kind()};
   static const admin::Extension extension{
-      .kinds = agent_key_kinds(),
-      .openapi = {agent_key_openapi()},
+      .kinds = kinds,
+      .openapi = {agent_key_openapi(), tool_pin_openapi()},
       .attach = PlaneLink::attach,
       .status =
           admin::StatusRoute{

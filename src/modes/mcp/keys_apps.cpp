@@ -89,6 +89,9 @@ Keys<ServerSettings> server_keys() {
       optional_key("useProxy", &S::uses_proxy, flag(),
                    "Whether the server is reached through HTTPS_PROXY. By default it is with users' own "
                    "accounts, and otherwise when no direct connection can be made."),
+      key("pinTools", &S::pins_tools, flag(),
+          "Withholds each new or changed tool, and the server's instructions, until an administrator has "
+          "approved it."),
       key("timeout", &S::timeout, duration(100ms, 24h), "How long the server may be silent during a call."),
       key("rateLimits", &S::rate_limits, call_limits(),
           "Limits on the app's calls, counted across the cluster."),

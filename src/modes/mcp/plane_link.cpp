@@ -19,8 +19,9 @@ runtime::Task<Result<json::object>> PlaneLink::write_here(const Change& change) 
   for (const auto& [id, body] : change.new_rows) {
     const rows::RowPtr former = plane_.store().table().find(change.kind, id).row;
     if (former && former->state != rows::State::deleted) continue;
-    made.push_back(std::make_shared<const rows::Row>(
-        rows::next_version(former.get(), change.kind, id, rows::State::live, body, plane_.now())));
+    rows::Row row = rows::next_version(former.get(), change.kind, id, rows::State::live, body, plane_.now());
+    row.stamp = 1;  // so that it loses to a decision which this node has not heard of, or which a backup has
+    made.push_back(std::make_shared<const rows::Row>(std::move(row)));
   }
   if (made.empty() && !change.new_rows.empty()) co_return json::object();
   auto writing = plane_.write(std::move(made), change.actor, change.action, change.target);

@@ -8,6 +8,7 @@
 #include "modes/mcp/access/principal.h"
 #include "modes/mcp/access/rules.h"
 #include "modes/mcp/bridge/openapi.h"
+#include "modes/mcp/pins/seen_tools.h"
 #include "modes/mcp/protocol/request_headers.h"
 
 namespace kith::modes::mcp {
@@ -73,6 +74,7 @@ class ServerState {
   std::atomic<bool> needs_proxy{false};    // there was no direct way to it
   std::atomic<uint64_t> fetcher_count{0};  // of a document; only the latest goes on
   std::atomic<uint64_t> allowed_count{0}, denied_count{0};
+  SeenTools seen_entries, seen_tools;  // as they were written, and what is pinned of them
 
  private:
   enum class Health : uint8_t { unknown, up, down };

@@ -21,7 +21,8 @@ struct NodeState {
   RecentCalls recent;
   RevocationQueue revocations;
   std::atomic<MonoTime> next_sweep{MonoTime::min()};
-  std::atomic<uint64_t> start_count{0};  // of a configuration on a loop
+  std::atomic<uint64_t> start_count{0};                      // of a configuration on a loop
+  std::atomic<uint64_t> pins_revision{0}, approved_pins{0};  // as last announced (pins/review.h)
 
   // Tells the clients on this node that their lists may have changed. user: null for all.
   void announce_change(const HashKey* user = nullptr) const;
@@ -118,6 +119,8 @@ struct Services {
   };
   static constexpr size_t kMaxKnownOwners = 10'000;
   LruCache<HashKey, Owner, IdHash> owners{kMaxKnownOwners};
+  // Until when a tool counts as approved for a token, without another look at the server's list.
+  LruCache<HashKey, MonoTime, IdHash> approved_tools{kMaxKnownOwners};
 
  private:
   const std::string request_id_prefix_;

@@ -196,6 +196,22 @@ void take_own_arguments(const App& app, Target& target, std::string& kept) {
   target.arguments = kept;
 }
 
+// False when it has responded.
+Task<bool> check_pinned(Call& call, Reply& reply, const App& app, const Target& tool) {
+  const Result<bool> is_approved = co_await is_approved_tool(call, app, tool.name);
+  if (is_approved && *is_approved) co_return true;
+  note_refusal(call, app, tool, "deny", "not pinned");
+  if (!is_approved) {
+    co_await relay_failure(call, reply, app, is_approved.error());
+    co_return false;
+  }
+  Decision withheld;
+  withheld.message =
+      "This tool is unknown, new or changed. It is withheld until an administrator has approved it.";
+  co_await deny(call, reply, tool, withheld);
+  co_return false;
+}
+
 Task<void> refuse_over_limit(Call& call, Reply& reply, const App& app, const Target& target, int64_t wait) {
   note_refusal(call, app, target, "limited", "too many requests");
   call.services.node.counters.rate_limited.add();
@@ -262,6 +278,10 @@ Task<void> serve_call(Call& call, Reply& reply) {
   if (!decision.allows()) {
     note_refusal(call, *app, target, "deny", decision.reason);
     co_return co_await deny(call, reply, target, decision);
+  }
+  if (app->settings.pins_tools && target.kind == Target::Kind::tool) {
+    const bool is_pinned = co_await check_pinned(call, reply, *app, target);
+    if (!is_pinned) co_return;
   }
   std::unique_ptr<ApprovalGate> gate;
   if (decision.approval != nullptr) {

@@ -6,6 +6,7 @@
 #include "modes/mcp/access/admission.h"
 #include "modes/mcp/accounts/prompt.h"
 #include "modes/mcp/methods/references.h"
+#include "modes/mcp/pins/review.h"
 #include "modes/mcp/protocol/entries.h"
 #include "modes/mcp/protocol/marks.h"
 #include "modes/mcp/upstream/gather.h"
@@ -25,13 +26,14 @@ constexpr ListKind kSkillList{"skills/list", "skills", "uri", Target::Kind::meth
 constexpr size_t kMaxListPages = 1000;
 constexpr uint64_t kMaxListTtlMs = 60'000;  // a reload may change what a user sees
 constexpr Duration kOwnerLifetime = 30s, kDocumentPoll = 50ms;
+constexpr Duration kApprovedToolLifetime = 2s;  // so that a burst of calls costs the server one list
 
 struct Listing {
   enum class State : uint8_t { failed, refused, unsupported, barred, listed };
   struct Entry {
     std::string name;  // the server's own
     std::string text;
-    bool is_shadowed = false;
+    bool is_shadowed = false, is_withheld = false;
   };
   State state = State::failed;
   std::vector<Entry> entries;
@@ -114,10 +116,17 @@ Task<void> fetch_list(Call& call, const App& app, const ListKind& kind, Listing&
   }
 }
 
+Task<void> review_tools(Call& call, const App& app, Listing& listing) {
+  ToolReview review(call.services, app);
+  for (Listing::Entry& tool : listing.entries) tool.is_withheld = !review.admits_tool(tool.name, tool.text);
+  co_await review.finish();
+}
+
 Task<bool> fetch_list_into(Call& call, const App& app, const ListKind& kind,
                            std::shared_ptr<std::vector<Listing>> all) {
   Listing& listing = (*all)[app.index];
   co_await fetch_list(call, app, kind, listing);
+  if (&kind == &kToolList) co_await review_tools(call, app, listing);
   co_return listing.state == Listing::State::listed;
 }
 
@@ -206,7 +215,7 @@ Task<void> append_allowed(Call& call, const App& app, const ListKind& kind, List
   if (&kind == &kToolList && may_connect(call, app))
     out.append(out.ends_with('[') ? "" : ",").append(connect_tool_entry(app, listing.account_problem));
   for (const Listing::Entry& entry : listing.entries) {
-    if ((entry.is_shadowed && kind.has_prefix()) || call.is_stopped()) continue;
+    if ((entry.is_shadowed && kind.has_prefix()) || entry.is_withheld || call.is_stopped()) continue;
     if (&kind == &kToolList && !call.services.provider.has_tool(app, entry.name)) continue;
     target.name = entry.name;
     const Decision decision = co_await judge(call, app, target);
@@ -407,6 +416,23 @@ Task<bool> can_list_tools(Call& call, const App& app) {
   Listing listing;
   const Result<void> fetched = co_await fetch_pages(call, app, kToolList, listing);
   co_return fetched.has_value();
+}
+
+Task<Result<bool>> is_approved_tool(Call& call, const App& app, const std::string& tool) {
+  Services& services = call.services;
+  const HashKey key = hash_of(
+      {as_text(call.principal->token_hash.view()), app.tag, tool, std::to_string(pins_revision(services))});
+  if (const MonoTime* until = services.approved_tools.find(key);
+      until != nullptr && services.loop.now() < *until)
+    co_return true;
+  Listing listing;
+  if (app.is_bridge) co_await list_operations(call, app, kToolList, listing);
+  if (!app.is_bridge) KITH_CO_TRY_VOID(co_await fetch_pages(call, app, kToolList, listing));
+  co_await review_tools(call, app, listing);
+  const auto found = std::ranges::find(listing.entries, tool, &Listing::Entry::name);
+  if (found == listing.entries.end() || found->is_withheld) co_return false;
+  services.approved_tools.put(key, services.loop.now() + kApprovedToolLifetime);
+  co_return true;
 }
 
 Task<const App*> find_app(Call& call, Target::Kind kind, std::string_view name) {

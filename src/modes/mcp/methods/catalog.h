@@ -25,6 +25,10 @@ Task<void> serve_skill_list(Call& call, Reply& reply);
 // Whether the app lists its tools now. A failure is not logged.
 Task<bool> can_list_tools(Call& call, const App& app);
 
+// For an app with pinTools: whether the server lists the tool to this caller as it was approved. Fails as a
+// request to the server does.
+Task<Result<bool>> is_approved_tool(Call& call, const App& app, const std::string& tool);
+
 // Null when no app has it. name: as the client knows it. Arguments outlive the tasks.
 Task<const App*> find_app(Call& call, Target::Kind kind, std::string_view name);
 // The same for each of several resources, with one request for each list. The URIs outlive the task.

@@ -9,6 +9,7 @@
 #include "modes/mcp/methods/references.h"
 #include "modes/mcp/methods/relay.h"
 #include "modes/mcp/methods/streams.h"
+#include "modes/mcp/pins/review.h"
 #include "modes/mcp/protocol/roots.h"
 #include "modes/mcp/protocol/tags.h"
 #include "modes/mcp/upstream/gather.h"
@@ -45,6 +46,9 @@ Task<bool> describe_app(Call& call, const App& app, std::shared_ptr<std::vector<
     note_failure(call, app, found.error(), true);
     co_return false;
   }
+  ToolReview review(call.services, app);
+  if (!review.admits_instructions(found->instructions)) found->instructions.clear();
+  co_await review.finish();
   (*all)[app.index] = *std::move(found);
   co_return true;
 }

@@ -269,6 +269,10 @@ Task<std::string_view> relay_to_api(Call& call, Reply& reply, const App& app, co
   co_return member(*result, "isError") == "true" ? "tool_error" : "ok";
 }
 
+Task<std::string_view> relay_failure(Call& call, Reply& reply, const App& app, const Error& error) {
+  return give_up(call, reply, app, app.usual_terms, error);
+}
+
 Task<void> finish_with_result(Call& call, Reply& reply, std::string_view result) {
   if (!call.is_modern) return reply.finish(format_result(call.message.id, result));
   return reply.finish(format_result(call.message.id, modern_result(call, result, false)));

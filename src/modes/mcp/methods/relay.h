@@ -11,6 +11,8 @@ namespace kith::modes::mcp {
 Task<std::string_view> relay_to_server(Call& call, Reply& reply, const App& app, Outgoing& request,
                                        bool was_marked);
 Task<std::string_view> relay_to_api(Call& call, Reply& reply, const App& app, const Target& tool);
+// For a request of our own that had to come before the call, and has failed.
+Task<std::string_view> relay_failure(Call& call, Reply& reply, const App& app, const Error& error);
 
 // For a result that the gateway, a bridge or a legacy server has made.
 Task<void> finish_with_result(Call& call, Reply& reply, std::string_view result);
