@@ -3,10 +3,12 @@
 #include "base/check.h"
 #include "identity/jose/strict_json.h"
 #include "modes/mcp/bridge/rest.h"
+#include "modes/mcp/protocol/canonical.h"
 #include "modes/mcp/protocol/entries.h"
 #include "modes/mcp/protocol/marks.h"
 #include "modes/mcp/protocol/request_headers.h"
 #include "modes/mcp/protocol/tags.h"
+#include "modes/mcp/protocol/texts.h"
 #include "modes/mcp/session/session.h"
 
 namespace {
@@ -45,6 +47,17 @@ void read_message(std::string_view text) {
   if (!message->id.empty()) KITH_CHECK(untag_id(member(tagged, "id"))->value == message->id);
 }
 
+// What a person approves has to be what the server gets, and a guardrail must change nothing but texts.
+void respell(std::string_view text) {
+  if (const std::optional<std::string> canonical = canonical_json(text)) {
+    const std::string shown = readable_json(*canonical);
+    KITH_CHECK(is_json(*canonical) && is_json(shown) && canonical_json(*canonical) == canonical);
+  }
+  for (const TextsOf kind : {TextsOf::data, TextsOf::message})
+    if (const auto places = find_texts(text, kind))
+      KITH_CHECK(is_json(with_texts(text, *places, std::vector<std::string>(places->size(), "\"\n"))));
+}
+
 void call_tool(std::string_view arguments) {
   static const Api api = read_openapi(kDocument, {}).value();
   const Result<RestRequest> request = make_rest_request(api, api.operations.at("run"), {}, arguments);
@@ -79,6 +92,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (is_object(text))
     KITH_CHECK(is_json(mend_entry(text, "a")) && is_json(mend_tool(text, false).value_or("{}")));
   read_message(text);
+  respell(text);
   call_tool(text);
   return 0;
 }

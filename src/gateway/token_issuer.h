@@ -39,6 +39,7 @@ struct IssuedToken {
   std::string connector;                   // likewise
   std::vector<std::string> grants;         // for is_revoked
   WallTime check_again = WallTime::max();  // from when user_claims may be out of date
+  std::optional<identity::Identity> user;  // with the present claims, where the grant had room for them
   std::string client_name;                 // that the client has given itself, or else the app's
   state::SessionKey session;               // of the login behind it; zero: there was none
   // That the user has given to this client (agent_servers.h). nullopt: all.

@@ -14,6 +14,7 @@ LIMITS = [{"requests": 5, "window": "10s", "per": "client", "tools": ["a*"], "st
 SESSION = {"enabled": False, "headerName": "X-S", "allowClientTermination": False, "timeout": "5s", "capacity": 7}
 SSE = {"enabled": True, "baseURL": "https://a.test", "basePath": "/b", "path": "/s", "messagePath": "/m"}
 VALIDATION = {"method": "jwt", "expectedAudiences": ["a"], "jwt": {"clockSkew": "15s", "maxAge": "50s"}}
+VALIDATION["subjects"] = ["repo:a/*"]
 SERVER = {"wellKnownEndpoint": WELL_KNOWN, "issuer": "i", "tls": "own", "allowPlainHTTP": True, "refreshInterval": "9s"}
 OAUTH = {"enabled": True, "metadataPath": "/meta", "requiredScopes": ["a"], "scopesSupported": ["b"]}
 PROVIDER = {
@@ -30,6 +31,7 @@ PROVIDER = {
     "maxResponseBytes": 4096,
     "listTimeout": "3s",
     "listGrace": "2s",
+    "maxInstructionBytes": 2048,
     "offeredRevision": "latest",
     "endpoints": [{"path": "/one", "tools": ["a*"], "audiences": ["a"]}],
     "rateLimits": LIMITS,
@@ -40,6 +42,7 @@ COMMON = {
     "toolNamespace": {"disabled": True, "name": "x_"},
     "tools": [{"name": "a", "rename": "b", "description": "It does b."}],
     "timeout": "7s",
+    "useProxy": False,
     "rateLimits": LIMITS,
     "authorization": {
         "inbound": {"policies": [{**POLICY, "rulesAggregationMethod": "or", "message": "No."}]},
@@ -65,6 +68,15 @@ AGENTS = {"name": "c", "type": "oidc", "clientID": "c", "public": True, "authent
 TESTED_ELSEWHERE = (".opa.", ".rules.", ".spec.uri", ".endpointPath", ".endpoints.apps")
 # These go with other types of outbound, and test_mcp_accounts.py uses them.
 TESTED_ELSEWHERE += (".outbound.oauth.", ".outbound.personalToken.", ".outbound.headers.")
+# These need further blocks, and have test files of their own.
+TESTED_ELSEWHERE += (
+    ".enterpriseManaged.",
+    ".approval.",
+    ".pinTools.",
+    ".guardrails.",
+    ".furtherGuardrails.",
+    ".price.",
+)
 
 
 def leaves(value, path=""):
@@ -145,6 +157,23 @@ class KeysTest(ProcessTest):
         ]
         done = self.kith("validate", {**PROVIDER, "accountsURL": "https://other.example.test"}, *apps)
         for words in [*mistakes, "needs mcpProvider.accountsURL"]:
+            self.assertIn(words, done.stdout + done.stderr)
+
+    def test_a_control_that_could_not_work_is_a_mistake(self):
+        def approval(value, **more):
+            return {"inbound": {"policies": [{"tools": "*", "approval": value, **more}]}}
+
+        mistakes = {
+            "needs at least one of groups": approval({"by": "group"}),
+            "is for calls of tools": approval("user", prompts="*"),
+            "needs a connector with secondFactor": approval({"by": "user", "secondFactor": True}),
+            ".pinTools": {"pinTools": True},
+            "llm": {"guardrails": True},
+            "clientID": {"outbound": {"type": "clientCredentials"}},
+        }
+        for words, keys in mistakes.items():
+            done = self.kith("validate", PROVIDER, mcp.proxy_app("a", "http://127.0.0.1:9/mcp", **keys))
+            self.assertNotEqual(done.returncode, 0, words)
             self.assertIn(words, done.stdout + done.stderr)
 
     def test_mistakes_in_endpoints_are_named(self):

@@ -6,35 +6,12 @@
 #include "config/typing.h"
 #include "gateway/hooks/hooks.h"
 #include "gateway/hooks/runner.h"
+#include "http/unconnected_exchange.h"
 
 namespace kith::gateway {
 namespace {
 
 Error bad_trial(std::string why) { return Error(Code::invalid, std::move(why), Side::client); }
-
-// A request that is all there. Nothing is sent: what a hook responds is reported.
-class TrialExchange final : public http::Exchange, http::BodyReader {
- public:
-  const http::RequestHead& request() const override { return head; }
-  const http::Origin& origin() const override { return from; }
-  http::BodyReader& body() override { return *this; }
-  runtime::Task<Result<void>> start(http::ResponseHead /*head*/) override { return finish(); }
-  runtime::Task<Result<void>> write(ByteView /*data*/) override { return finish(); }
-  runtime::Task<Result<void>> finish() override { co_return Result<void>(); }
-  runtime::Task<Result<std::unique_ptr<runtime::Stream>>> upgrade(http::ResponseHead /*head*/) override {
-    co_return Error(Code::closed, "there is no client");
-  }
-  bool started() const override { return false; }
-  uint64_t bytes_in() const override { return 0; }
-  uint64_t bytes_out() const override { return 0; }
-  void abort() override {}
-
-  http::RequestHead head;
-  http::Origin from;
-
- private:
-  runtime::Task<Result<size_t>> read(MutableByteView /*buffer*/) override { co_return size_t{0}; }
-};
 
 struct TrialHealth final : HealthSource {
   Health health() const override { return Health::up; }
@@ -67,7 +44,7 @@ Result<void> add_trial_headers(const json::object& message, http::Headers& heade
   return {};
 }
 
-Result<void> describe_request(const json::object& request, TrialExchange& exchange) {
+Result<void> describe_request(const json::object& request, http::UnconnectedExchange& exchange) {
   KITH_TRY_VOID(
       check_members(request, "the request", {"method", "url", "path", "headers", "body", "client"}));
   const std::string place = text_or(request, "url", text_or(request, "path", "/"));
@@ -241,7 +218,7 @@ runtime::Task<Result<json::object>> try_hook(runtime::Ports& ports, http::Client
   SessionManager sessions(*routes, ports, *store, services.cookie_keys, nullptr, counters, log);
   Hooks hooks(services, *routes, &sessions);
 
-  TrialExchange exchange;
+  http::UnconnectedExchange exchange;
   KITH_CO_TRY_VOID(describe_request(trial.request, exchange));
   RequestContext context(exchange, *routes);
   context.now = ports.loop.wall_now();

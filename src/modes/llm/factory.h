@@ -3,10 +3,11 @@
 
 #include "modes/llm/self_service/key_service.h"
 #include "modes/llm/serving/front.h"
+#include "modes/llm/serving/tool_meter.h"
 
 namespace kith::modes::llm {
 
-class GatewayFactory final : public KeyService {
+class GatewayFactory final : public KeyService, public gateway::ToolMeters {
  public:
   GatewayFactory(const std::shared_ptr<const LlmConfig>& config, const gateway::ModeSetup& setup,
                  const state::Store& responses, const GatewayFactory* former);
@@ -16,6 +17,9 @@ class GatewayFactory final : public KeyService {
   }
   runtime::Task<Result<void>> add_holdings(runtime::Loop& loop, const Strings& connectors,
                                            const std::string& subject, json::object& holdings) override;
+  std::unique_ptr<gateway::ToolMeter> make_tool_meter(const gateway::ModeServices& services) override {
+    return llm::make_tool_meter(node_, services);
+  }
   const NodeServices& node() const override { return node_; }
 
  private:

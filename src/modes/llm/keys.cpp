@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "config/checks.h"
+#include "config/decimal.h"
 #include "http/keys.h"
 #include "modes/llm/admin/extension.h"
 #include "modes/llm/changes.h"
@@ -28,18 +29,7 @@ using config::Shape;
 
 constexpr uint64_t kSmallestBodyLimit = 1 << 10, kLargestBodyLimit = 512 << 20;
 
-Codec<double> decimal(double min, double max, std::string expected) {
-  return config::leaf<double>(
-      {Shape::Kind::any, std::move(expected)},
-      [min, max](const std::string& text) -> Result<double> {
-        double value = 0;
-        const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-        const bool is_good = error == std::errc() && end == text.data() + text.size();
-        if (is_good && value >= min && value <= max) return value;
-        return config::plain_mismatch();
-      },
-      [](const double& value) { return json::value(value); });
-}
+using config::decimal;
 
 Result<uint64_t> parse_body_limit(const std::string& text) {
   const size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());

@@ -119,8 +119,9 @@ void check_tools(config::Reader& reader, const std::string& path, const std::vec
   for (size_t i = 0; i < tools.size(); ++i) {
     const std::string at = config::item(path, i);
     const std::string& name = tools[i].rename;
-    if (name.empty() && tools[i].description.empty() && !reader.failed(at))
-      reader.error_at(at, "needs rename or description; an endpoint's tools choose which are offered");
+    if (name.empty() && tools[i].description.empty() && !tools[i].price && !reader.failed(at))
+      reader.error_at(
+          at, "needs rename or description, or a price; an endpoint's tools choose which are offered");
     if (tool_name_of(name) != name)
       reader.error_at(at + ".rename", "clients take only letters, digits, _ and - in a name");
     if (!name.empty() && !names.insert(name).second)
@@ -223,6 +224,9 @@ void ServerConfig::check(const gateway::Checks& checks, const std::string& path,
   check_outbound(checks, path + ".authorization.outbound", settings.outbound);
   check_call_limits(reader, path + ".rateLimits", settings.rate_limits);
   check_tools(reader, path + ".tools", settings.tools);
+  if (settings.is_metered() && !(checks.gateway.blocks.contains("llm") && may_keep_rows(checks)))
+    reader.error_at(
+        path, "guardrails and prices need the LLM gateway: set llm, and server.master_key (KITH_MASTER_KEY)");
   if (settings.pins_tools && !may_keep_rows(checks))
     reader.error_at(path + ".pinTools",
                     "needs a node that keeps rows: set server.master_key (KITH_MASTER_KEY)");

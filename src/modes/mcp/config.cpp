@@ -93,6 +93,11 @@ std::string ServerSettings::prefix_for(const std::string& app_name) const {
   return made;
 }
 
+bool ServerSettings::is_metered() const {
+  return is_guarded() || price ||
+         std::ranges::any_of(tools, [](const ToolConfig& one) { return one.price.has_value(); });
+}
+
 Result<Api> ServerSettings::read_api(std::string_view document, const std::string& app_name) const {
   ApiOptions options;
   options.own_header = outbound.header;

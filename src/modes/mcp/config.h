@@ -133,6 +133,7 @@ struct PolicyConfig {  // authorization.inbound.policies[]
 struct ToolConfig {  // tools[] of an app
   std::string name;  // the server's own
   std::string rename, description;
+  std::optional<double> price;
 };
 
 // What both types of app have.
@@ -141,6 +142,9 @@ struct ServerSettings {
   std::string prefix;  // "" = from the app's name
   std::vector<ToolConfig> tools;
   bool pins_tools = false;
+  bool has_guardrails = false;
+  Strings further_guardrails;
+  std::optional<double> price;  // of a call, in US dollars
   std::string url, tls;
   std::optional<bool> uses_proxy;  // none: for users' own accounts, and where there is no direct way
   Duration timeout = 10min;
@@ -163,6 +167,8 @@ struct ServerSettings {
   bool takes_all_forms = true;                      // as ApiOptions has it
 
   std::string prefix_for(const std::string& app_name) const;
+  bool is_guarded() const { return has_guardrails || !further_guardrails.empty(); }
+  bool is_metered() const;  // by guardrails or by any price
   bool has_spec_url() const { return spec_uri.starts_with("https://") || spec_uri.starts_with("http://"); }
   std::string_view spec_text() const { return spec_file ? *spec_file : spec_data; }
   Result<Api> read_api(std::string_view document, const std::string& app_name) const;

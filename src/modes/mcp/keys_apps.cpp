@@ -1,5 +1,6 @@
 // The keys of apps of the types mcpProxy and mcpBridge.
 
+#include "config/decimal.h"
 #include "gateway/policy/rule_keys.h"
 #include "http/keys.h"
 #include "modes/mcp/bridge/document.h"
@@ -57,6 +58,8 @@ Keys<PolicyConfig> tool_policy_keys() {
   };
 }
 
+Codec<double> tool_price() { return decimal(0, 1e6, "an amount of US dollars"); }
+
 Keys<ToolConfig> tool_keys() {
   using T = ToolConfig;
   return {
@@ -64,6 +67,8 @@ Keys<ToolConfig> tool_keys() {
           "The tool, as its server names it. Policies keep this name.")
           .required(),
       key("rename", &T::rename, text("a new name", 64), "The whole name that clients see, without a prefix."),
+      optional_key("price", &T::price, tool_price(),
+                   "What a call of this tool costs, in place of the app's price."),
       key("description", &T::description, text("a description", 16384),
           "What clients read in place of the server's description.")};
 }
@@ -76,7 +81,7 @@ Keys<ServerSettings> server_keys() {
                 key("name", &S::prefix, name("a prefix such as ledger_"),
                     "The prefix. The default is the app's name and an underscore.")}),
       key("tools", &S::tools, list(object<ToolConfig>(tool_keys()), "a list of tools"),
-          "Tools that get another name or description."),
+          "Tools that get another name, description or price."),
       group<S>(
           "authorization", "Who may use the app, and how the gateway authenticates to it.",
           {group<S>("inbound", "Decides each call, and filters the lists. With both keys, both must allow.",
@@ -92,6 +97,14 @@ Keys<ServerSettings> server_keys() {
       key("pinTools", &S::pins_tools, flag(),
           "Withholds each new or changed tool, and the server's instructions, until an administrator has "
           "approved it."),
+      key("guardrails", &S::has_guardrails, flag(),
+          "Checks arguments and results with the guardrails that the caller has at the LLM gateway."),
+      key("furtherGuardrails", &S::further_guardrails,
+          list(text("the name of a guardrail", 256), "a list of guardrails", true),
+          "Guardrails that apply to every caller of this app, beside the caller's own."),
+      optional_key("price", &S::price, tool_price(),
+                   "What a call of a tool costs, in US dollars. It is charged to the caller's budgets at the "
+                   "LLM gateway, and is in its usage. With 0 a call is only recorded."),
       key("timeout", &S::timeout, duration(100ms, 24h), "How long the server may be silent during a call."),
       key("rateLimits", &S::rate_limits, call_limits(),
           "Limits on the app's calls, counted across the cluster."),

@@ -53,6 +53,7 @@ Result<App> compile_app(const std::string& name, const ServerConfig& config, con
   const ServerSettings& settings = app.settings;
   app.prefix = settings.prefix_for(name);
   app.is_bridge = config.is_bridge();
+  app.is_metered = settings.is_metered();
   std::string url = settings.url;
   if (app.is_bridge && !settings.has_spec_url()) {
     KITH_TRY(Api api, settings.read_api(settings.spec_text(), name));

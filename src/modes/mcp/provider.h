@@ -103,7 +103,7 @@ struct App {
   http::Url url;
   std::string authority;
   Policies policies;
-  bool is_bridge = false;
+  bool is_bridge = false, is_metered = false;
   ApiPtr fixed_api;                                           // of a bridge whose document is not fetched
   std::map<std::string, ToolConfig, std::less<>> tools;       // by the server's name
   std::map<std::string, std::string, std::less<>> own_names;  // by the new name

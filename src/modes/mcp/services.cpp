@@ -17,6 +17,15 @@ constexpr std::string_view kCountedMethods[] = {"tools/call",           "tools/l
                                                 "subscriptions/listen", "completion/complete",
                                                 "logging/setLevel"};
 
+std::unique_ptr<gateway::ToolMeter> make_meter(const gateway::ModeServices& services,
+                                               const Provider& provider) {
+  if (std::ranges::none_of(provider.apps, &App::is_metered)) return nullptr;
+  for (const gateway::App& app : services.routes.apps)
+    if (auto* meters = dynamic_cast<gateway::ToolMeters*>(app.mode.get()))
+      return meters->make_tool_meter(services);
+  return nullptr;
+}
+
 }  // namespace
 
 void NodeState::announce_change(const HashKey* user) const {
@@ -93,6 +102,7 @@ Services::Services(const gateway::ModeServices& services, const Provider& provid
       tokens(services, config),
       credentials(node, services.user_checks, state.exchanged),
       auditor(node, provider, state.recent),
+      meter(make_meter(services, provider)),
       session_gauge(node.metrics->gauge("mcp_sessions", "MCP sessions that this node owns.")),
       sees_all_fallbacks(!services.routes.config.http.routing.enabled ||
                          services.routes.config.session.store != gateway::SessionConfig::Store::local),

@@ -5,6 +5,7 @@
 
 #include "base/lru_cache.h"
 #include "gateway/mode.h"
+#include "gateway/tool_meter.h"
 #include "modes/mcp/access/audit.h"
 #include "modes/mcp/access/credentials.h"
 #include "modes/mcp/access/tokens.h"
@@ -38,6 +39,7 @@ struct NodeState {
 struct Services;
 class Reply;
 class ApprovalGate;
+class CallMetering;
 
 class Call
     : public boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
@@ -71,6 +73,7 @@ class Call
   std::map<size_t, CredentialPtr> refused_accounts;               // by the index of the app
   Strings demanded_scopes;                                        // with AccountProblem::lacks_scopes
   ApprovalGate* approval = nullptr;                               // that it has passed, while it is relayed
+  CallMetering* metering = nullptr;                               // likewise
   bool has_answered_prompt = false, has_accepted_prompt = false;  // accounts/prompt.h
   Message message;  // views into the request's body, or into `text`
   std::string text;
@@ -107,6 +110,7 @@ struct Services {
   TokenVerifier tokens;
   Credentials credentials;
   Auditor auditor;
+  std::unique_ptr<gateway::ToolMeter> meter;  // null: no app is metered, or the node serves no models
   metrics::Gauge& session_gauge;
   const bool
       sees_all_fallbacks;  // false: other nodes serve the same clients, and share no cache with this one

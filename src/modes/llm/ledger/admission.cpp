@@ -146,6 +146,11 @@ std::optional<Refusal> Ledger::Parts::list_budget_shares(const Reservation& rese
       return shut_refusal("the count of the budget " + budget->id);
     const metering::Window window{period.end_ms, budget->limit};
     const metering::Amount limit = refunds_->of(window).limit_of(budget->amount);
+    if (const metering::Amount price = reservation.fixed_price; price > 0) {
+      shares.push_back(
+          {.window = window, .unit = kMoney, .limit = limit, .most = price, .usual = price, .least = price});
+      continue;
+    }
     shares.push_back(model != nullptr ? reservation.estimate.share_of(window, kMoney, limit, is_patient)
                                       : metering::Share{.window = window, .unit = kMoney, .limit = limit});
   }
@@ -276,7 +281,7 @@ runtime::Task<std::optional<Refusal>> Ledger::Parts::take_shares(const Model* mo
     }
     if (verdict.kind != VerdictKind::reserved || !is_patient || at_fault.unit != metering::Unit::money) {
       Refusal refused = refuse(reservation.call, verdict.kind, at_fault);
-      if (model != nullptr) explain_guessed_price(*model, refused);
+      if (model != nullptr && reservation.fixed_price == 0) explain_guessed_price(*model, refused);
       co_return refused;
     }
     has_waited = true;
@@ -295,8 +300,9 @@ runtime::Task<std::optional<Refusal>> Ledger::admit(const Call& call, const Dema
   const bool has_budgets = !parts.budgets_of(call).empty();
   const bool has_key_limits = call.limits != nullptr && !call.limits->limits.empty();
   const bool has_limits = parts.meter != nullptr && (has_key_limits || has_budgets);
+  const bool has_tokens = model != nullptr && demand.fixed_price == 0;
   // Reading it is another pass over the body.
-  const bool needs_exposure = model != nullptr && (!demand.path.empty() || has_limits);
+  const bool needs_exposure = has_tokens && (!demand.path.empty() || has_limits);
   ticket.reservation = std::make_unique<Reservation>(
       parts, call, demand,
       demand.exposure != nullptr ? *demand.exposure
@@ -308,7 +314,9 @@ runtime::Task<std::optional<Refusal>> Ledger::admit(const Call& call, const Dema
   if (reservation.exposure.is_presumed && !reservation.exposure.is_unbounded)
     ticket.presumed = std::make_unique<Usage>(reservation.exposure.likely);
   std::optional<Refusal> refusal;
-  if (has_limits && model != nullptr) refusal = parts.price(*model, demand.can_be_closed, reservation);
+  if (demand.fixed_price > 0)
+    reservation.fixed_price = std::max<metering::Amount>(to_amount(demand.fixed_price), 1);
+  if (has_limits && has_tokens) refusal = parts.price(*model, demand.can_be_closed, reservation);
   if (has_limits && !refusal) refusal = co_await parts.take(model, ticket, ticket.hold);
   if (!refusal && ticket.hold.is_open() && !parts.watch_lease(ticket)) {
     ticket.hold.settle(0, 0);
@@ -318,7 +326,7 @@ runtime::Task<std::optional<Refusal>> Ledger::admit(const Call& call, const Dema
   if (refusal && demand.counts_refusal) count_refusal(*refusal);
   // A fallback may be charged to budgets that the first choice is not.
   const bool may_need_money = !refusal && has_limits && has_budgets;
-  if (model != nullptr && (may_need_money || std::ranges::any_of(ticket.hold.shares, reserves))) {
+  if (has_tokens && (may_need_money || std::ranges::any_of(ticket.hold.shares, reserves))) {
     reservation.grant(ticket);
   } else {
     ticket.reservation.reset();

@@ -64,7 +64,8 @@ void Ledger::Parts::book(const Call& call, const Outcome& outcome, const Usage* 
   record.time = loop.wall_now();
   record.duration = now - call.context->started;
   if (usage != nullptr) {
-    const Bill bill = biller.bill(outcome.model, *usage, record.time);
+    const Bill bill = outcome.fixed_price ? Bill{.cost = Cost{0, *outcome.fixed_price}, .source = "tool"}
+                                          : biller.bill(outcome.model, *usage, record.time);
     record.has_tokens = true;
     record.is_estimated = bill.is_estimated;
     record.tokens = with_iterations(*usage);

@@ -91,6 +91,7 @@ struct Demand {
   bool takes_limits = true;            // the ticket's max_tokens and tool_calls will reach the provider
   bool is_compaction = false;          // it states no maximum, and writes no more than a usual call
   bool counts_refusal = true;          // in the metrics. Otherwise count_refusal() does
+  double fixed_price = 0;              // above 0: the call is of a tool, and costs these dollars
 };
 
 // What admit() has reserved. Destroying a ticket that was not settled releases it.
@@ -156,6 +157,7 @@ struct Outcome {
   std::optional<MonoTime> first_chunk;  // of a stream
   std::string_view request_body;        // these two are read only if Ledger::logs_bodies()
   std::string_view response_body;
+  std::optional<double> fixed_price{};  // of a tool, in place of what the usage would cost
 };
 
 // One for each Mode, on its loop.

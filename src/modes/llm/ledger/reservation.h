@@ -34,7 +34,8 @@ struct Reservation : recycle::Object {
   std::string_view provider_name;
   std::string model_id;
   const traits::Table* rules = nullptr;
-  bool is_free = false;  // it has a price of 0 for all that the request asks
+  bool is_free = false;              // it has a price of 0 for all that the request asks
+  metering::Amount fixed_price = 0;  // as Demand has it
 
   Attempt attempt;  // the last one
   MonoTime begun{}, last_event{};

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/json_text.h"
 #include "base/text.h"
 #include "modes/llm/serving/discovery.h"
 #include "modes/llm/serving/dispatch.h"
@@ -262,6 +263,24 @@ runtime::Task<std::optional<ApiError>> Guard::check_request(dialects::Operation 
 
 runtime::Task<std::optional<ApiError>> Guard::check_response(std::string& body) {
   return run({.body = body, .is_output = true});
+}
+
+runtime::Task<std::optional<ApiError>> Guard::check_texts(Strings& texts, bool is_output) {
+  if (texts.empty() || !(is_output ? has_output() : has_input())) co_return std::nullopt;
+  std::string body = R"({"texts":[)";
+  Pass pass{.body = body, .is_output = is_output, .has_prompt = false, .texts = Texts()};
+  for (const std::string& text : texts) {
+    const size_t offset = body.size();
+    append_quoted(body, text);
+    pass.texts->push_back({is_output ? "tool" : "user", text, offset, body.size() - offset});
+    body += &text == &texts.back() ? "]}" : ",";
+  }
+  auto running = run(std::move(pass));
+  std::optional<ApiError> refusal = co_await std::move(running);
+  if (refusal || !has_rewritten_) co_return refusal;
+  texts.clear();
+  for (Elements each(member(body, "texts")); each.next();) texts.push_back(text_of(each.value()));
+  co_return std::nullopt;
 }
 
 runtime::Task<std::optional<ApiError>> Guard::run(Pass pass) {

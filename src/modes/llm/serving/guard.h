@@ -29,6 +29,8 @@ class Guard {
                                                                  std::string& body, Json indexed = {});
   runtime::Task<std::optional<dialects::ApiError>> check_response(std::string& body);
   bool has_rewritten() const { return has_rewritten_; }  // a body, in either of them
+  // Likewise for texts of no dialect, such as a tool's arguments. Those of the input count as the user's.
+  runtime::Task<std::optional<dialects::ApiError>> check_texts(Strings& texts, bool is_output);
   // With a stream_window(): replaces the next events of the stream by those that may leave now.
   runtime::Task<std::optional<dialects::ApiError>> check_events(std::string& events, bool is_last);
   bool has_seen_the_end() const { return has_seen_the_end_; }

@@ -3,6 +3,7 @@
 #include "base/utf8.h"
 #include "http/chars.h"
 #include "modes/mcp/access/admission.h"
+#include "modes/mcp/access/metering.h"
 #include "modes/mcp/accounts/prompt.h"
 #include "modes/mcp/approvals/gate.h"
 #include "modes/mcp/bridge/rest.h"
@@ -89,6 +90,12 @@ void note_refusal(Call& call, const App& app, const Target& target, std::string_
 Task<std::optional<Refusal>> mirror_arguments(Call& call, const App& app, const Target& tool,
                                               http::Headers& out) {
   std::optional<Refusal> refused;
+  // The client's headers still have what a guardrail has taken out of the arguments.
+  if (call.metering != nullptr && call.metering->has_rewritten_arguments()) {
+    const auto known = co_await mirrored_arguments(call, app, tool.name);
+    if (known) refused = add_param_headers(out, tool.arguments, *known);
+    co_return refused;
+  }
   if (call.is_modern) {
     for (const http::Header& header : call.context->request().headers)
       if (is_param_header(header)) out.add(header);
@@ -106,10 +113,14 @@ Task<std::optional<Refusal>> mirror_arguments(Call& call, const App& app, const 
 Task<std::string_view> pass_to_server(Call& call, Reply& reply, const App& app, const Named& named) {
   const Message& message = call.message;
   // The name is written anew, so the server reads what the policy read.
-  const std::string params = named.literal.empty()
-                                 ? std::string(message.params)
-                                 : spliced(message.params, named.literal,
-                                           named.task.empty() ? quote(named.target.name) : named.task);
+  std::string params = named.literal.empty()
+                           ? std::string(message.params)
+                           : spliced(message.params, named.literal,
+                                     named.task.empty() ? quote(named.target.name) : named.task);
+  if (call.metering != nullptr && call.metering->has_rewritten_arguments())
+    params = with_member(params, "arguments", named.target.arguments);
+  if (call.metering != nullptr && !call.metering->input_responses().empty())
+    params = with_member(params, "inputResponses", call.metering->input_responses());
   Outgoing request;
   request.method = message.method;
   request.params = params;
@@ -226,6 +237,18 @@ Task<void> serve_allowed(Call& call, Reply& reply, const App& app, Named& named,
   Target& target = named.target;
   const std::optional<int64_t> wait = co_await take_limits(call, app, target);
   if (wait) co_return co_await refuse_over_limit(call, reply, app, target, *wait);
+  std::optional<CallMetering> metering;
+  if (app.is_metered) {
+    const Result<void> begun = co_await metering.emplace(call, app).begin(target);
+    if (!begun) {
+      const bool is_of_budget = begun.error().code() == Code::limit;
+      note_refusal(call, app, target, is_of_budget ? "limited" : "deny",
+                   is_of_budget ? "budget" : "guardrail");
+      Decision refused;
+      refused.message = begun.error().message();
+      co_return co_await deny(call, reply, target, refused);
+    }
+  }
   if (call.approval != nullptr) {
     const std::string_view why_not = co_await call.approval->spend();
     if (!why_not.empty()) co_return note_refusal(call, app, target, "deny", why_not);
@@ -237,6 +260,7 @@ Task<void> serve_allowed(Call& call, Reply& reply, const App& app, Named& named,
   outcome.decision = "allow";
   outcome.reason = reason;
   outcome.result = co_await std::move(relaying);
+  if (metering) metering->settle(outcome.result);
   call.services.auditor.record(call, app, target, outcome);
   record_call_span(call, app, target, outcome);
 }

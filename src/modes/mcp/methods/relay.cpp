@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "modes/mcp/access/metering.h"
 #include "modes/mcp/accounts/prompt.h"
 #include "modes/mcp/approvals/gate.h"
 #include "modes/mcp/bridge/rest.h"
@@ -83,7 +84,9 @@ class Relay {
       const Message* message = incoming_->message();
       if (message != nullptr && message->kind == Message::Kind::response) {
         if (has_questions(*message)) co_return co_await ask_client(*message);
-        co_return co_await respond(*message);
+        if (call_.metering == nullptr) co_return co_await respond(*message);
+        const Message checked = co_await call_.metering->check_response(*message);
+        co_return co_await respond(checked);
       }
       if (message != nullptr && message->kind == Message::Kind::request &&
           !(is_in_session_ && reply_.can_stream())) {
@@ -100,7 +103,8 @@ class Relay {
 
  private:
   std::string event_id() const {
-    if (!is_in_session_ || !reply_.can_resume()) return "";
+    // A result that came by a resumed stream would pass no guardrail.
+    if (!is_in_session_ || !reply_.can_resume() || app_.settings.is_guarded()) return "";
     return tag_event_id(StreamKind::request, app_.tag, incoming_->event_id());
   }
 
@@ -265,8 +269,11 @@ Task<std::string_view> relay_to_api(Call& call, Reply& reply, const App& app, co
   Result<std::string> result = rest ? "" : text_result("Invalid arguments: " + rest.error().message(), true);
   if (rest) result = co_await call_operation(call, app, *rest, terms);
   if (!result) co_return co_await give_up(call, reply, app, terms, result.error());
-  co_await finish_with_result(call, reply, *result);
-  co_return member(*result, "isError") == "true" ? "tool_error" : "ok";
+  Message response;
+  response.result = *result;
+  if (rest && call.metering != nullptr) response = co_await call.metering->check_response(response);
+  co_await finish_with_result(call, reply, response.result);
+  co_return member(response.result, "isError") == "true" ? "tool_error" : "ok";
 }
 
 Task<std::string_view> relay_failure(Call& call, Reply& reply, const App& app, const Error& error) {

@@ -178,6 +178,7 @@ class Follower {
     if (message.kind != Message::Kind::response) return event_frame(tag_message(app_.tag, message), id);
     // A replay could hold a list as it was before the policy filtered it.
     if (Services::is_own_request_id(message.id)) return "";
+    if (app_.settings.is_guarded()) return "";  // likewise a result before the guardrails
     const Edit result = mark_result(call_, app_, message.result, false);
     return event_frame(result ? format_result(message.id, *result) : std::string(incoming.text()), id);
   }

@@ -30,6 +30,9 @@ class TokenVerifier final : public gateway::LocalTokens {
         client_name_of(services_.provider, services_.sealer, std::string(token->client_id()));
     if (user) {
       issued->session = user->session;
+      for (identity::Identity& each : token->user.identities)
+        if (each.connector == user->connector && each.subject == user->connector_subject)
+          issued->user = std::move(each);
       const ServerChoice first = first_choice(token->stored.grant.authorization);
       KITH_CO_TRY(issued->servers, co_await choices_.find(GrantStore::key_of(token->stored.ref.id), first));
     }

@@ -1,0 +1,52 @@
+// The guardrails, budgets and usage records of models, for the calls of another mode. The ModeFactory that
+// has them derives from ToolMeters. A tool counts there as the model APP/TOOL of the provider "mcp".
+#pragma once
+
+#include <stop_token>
+
+#include "gateway/mode.h"
+
+namespace kith::gateway {
+
+// All of it outlives the call.
+struct ToolUse {
+  const identity::Identity* user = nullptr;  // null: the caller is of no connector, and goes by `subject`
+  bool has_logged_in_here = false;           // as the holder of a personal key has
+  std::string_view subject;
+  std::string_view app, tool;
+  std::string_view request_id, path;
+  IpAddress address;
+  std::optional<double> price;  // US dollars; none: it is neither charged nor recorded
+  std::vector<std::string> further_guardrails;
+  std::stop_token stop;
+};
+
+// Its errors are sentences for the caller. Destroying it releases what was reserved.
+class MeteredCall {
+ public:
+  enum class Direction : uint8_t { arguments, result };
+
+  virtual ~MeteredCall() = default;
+  // Lets the guardrails rewrite the texts, which outlive the task. Fails when one blocks or cannot run.
+  virtual runtime::Task<Result<void>> check(std::vector<std::string>& texts, Direction direction) = 0;
+  // Reserves the price.
+  virtual runtime::Task<Result<void>> admit() = 0;
+  // Once, for a call that was admitted.
+  virtual void settle(bool is_charged) = 0;
+};
+
+// Of one loop.
+class ToolMeter {
+ public:
+  virtual ~ToolMeter() = default;
+  virtual Result<std::unique_ptr<MeteredCall>> begin(const ToolUse& use) = 0;
+};
+
+class ToolMeters {
+ public:
+  virtual ~ToolMeters() = default;
+  // The factory outlives the result.
+  virtual std::unique_ptr<ToolMeter> make_tool_meter(const ModeServices& services) = 0;
+};
+
+}  // namespace kith::gateway

@@ -1,0 +1,92 @@
+#include "modes/mcp/access/metering.h"
+
+namespace kith::modes::mcp {
+namespace {
+
+using Direction = gateway::MeteredCall::Direction;
+
+std::optional<double> price_of(const App& app, const Target& target) {
+  if (target.kind != Target::Kind::tool) return std::nullopt;
+  const auto tool = app.tools.find(target.name);
+  return tool != app.tools.end() && tool->second.price ? tool->second.price : app.settings.price;
+}
+
+const identity::Identity* identity_of(const Principal& who) {
+  if (who.local && who.local->user) return &*who.local->user;
+  return who.body.identities.empty() ? nullptr : &who.body.identities.front();
+}
+
+}  // namespace
+
+Task<Result<void>> CallMetering::begin(Target& target) {
+  Services& services = call_.services;
+  if (!services.meter)
+    co_return Error(Code::unavailable, "The guardrails and budgets of this server are not available.");
+  const Principal& who = *call_.principal;
+  gateway::ToolUse use;
+  use.user = identity_of(who);
+  // Without the claims, the person's path and so their budgets are not known.
+  if (use.user == nullptr && owner_of(who))
+    co_return Error(Code::denied, "The user's claims are not known. Log the agent in again.");
+  use.has_logged_in_here = who.local.has_value();
+  use.subject = who.subject;
+  use.app = app_.name;
+  use.tool = target.kind == Target::Kind::tool ? target.name : call_.message.method;
+  use.request_id = call_.request_id;
+  use.path = services.config.stream_path;
+  use.address = call_.address;
+  use.price = price_of(app_, target);
+  use.further_guardrails = app_.settings.further_guardrails;
+  use.stop = call_.stop.get_token();
+  KITH_CO_TRY(metered_, services.meter->begin(use));
+  if (app_.settings.is_guarded() && !target.arguments.empty()) {
+    KITH_CO_TRY(std::string checked, co_await guard(target.arguments, TextsOf::data, Direction::arguments));
+    if (checked != target.arguments) target.arguments = arguments_ = std::move(checked);
+  }
+  const std::string_view responses = member(call_.message.params, "inputResponses");
+  if (app_.settings.is_guarded() && !responses.empty()) {
+    KITH_CO_TRY(input_responses_, co_await guard(responses, TextsOf::data, Direction::arguments));
+  }
+  co_return co_await metered_->admit();
+}
+
+Task<Result<std::string>> CallMetering::guard(std::string_view json, TextsOf kind, Direction direction) {
+  const std::optional<std::vector<std::string_view>> places = find_texts(json, kind);
+  if (!places) co_return Error(Code::denied, "The message has more than 100,000 texts for the guardrails.");
+  Strings texts;
+  texts.reserve(places->size());
+  for (const std::string_view place : *places) texts.push_back(text_of(place));
+  KITH_CO_TRY_VOID(co_await metered_->check(texts, direction));
+  co_return with_texts(json, *places, texts);
+}
+
+Task<Message> CallMetering::check_response(const Message& response) {
+  needs_input_ = member(response.result, "resultType") == R"("input_required")";
+  if (!app_.settings.is_guarded()) co_return response;
+  bool is_error = !response.error.empty();
+  Result<std::string> checked =
+      co_await guard(is_error ? response.error : response.result, TextsOf::message, Direction::result);
+  if (checked) {
+    response_ = *std::move(checked);
+  } else {
+    // As an error of the tool where it can be, since that is what a model gets to read.
+    const std::string why = "The call has run, but its result is withheld. " + checked.error().message();
+    is_error = is_error || call_.message.method != "tools/call";
+    response_ = is_error ? with_member(with_member("{}", "code", std::to_string(kAccessDenied)), "message",
+                                       quote(why))
+                         : text_result(why, true);
+    if (!is_error && call_.is_modern) response_ = with_member(response_, "resultType", R"("complete")");
+    call_.services.log.info("mcp result withheld", {{"request_id", call_.request_id}, {"app", app_.name}});
+  }
+  Message shown = response;
+  shown.result = shown.error = {};
+  (is_error ? shown.error : shown.result) = response_;
+  co_return shown;
+}
+
+// A server works on when its client leaves. A call that asks for input is charged in its last round.
+void CallMetering::settle(std::string_view result) {
+  if (!needs_input_) metered_->settle(result == "ok" || result == "tool_error" || result == "cancelled");
+}
+
+}  // namespace kith::modes::mcp

@@ -1,0 +1,40 @@
+// A call at an app with `guardrails` or a `price`, which are those of the LLM gateway (gateway/tool_meter.h).
+#pragma once
+
+#include "modes/mcp/protocol/texts.h"
+#include "modes/mcp/services.h"
+
+namespace kith::modes::mcp {
+
+// For one call, whose `metering` it is while it lives. The references outlive it.
+class CallMetering {
+ public:
+  CallMetering(Call& call, const App& app) : call_(call), app_(app) { call_.metering = this; }
+  ~CallMetering() { call_.metering = nullptr; }
+  CallMetering(const CallMetering&) = delete;
+  CallMetering& operator=(const CallMetering&) = delete;
+
+  // Checks the arguments, which may be others afterwards, and reserves the price. Errors are sentences for
+  // the caller; that of a budget has the code limit.
+  Task<Result<void>> begin(Target& target);
+  bool has_rewritten_arguments() const { return !arguments_.empty(); }
+  // The client's inputResponses as the guardrails have passed them. Empty if there is nothing to replace.
+  const std::string& input_responses() const { return input_responses_; }
+  // A server's response as the client may have it. Its views last until the next call of this.
+  Task<Message> check_response(const Message& response);
+  // result: as CallOutcome has it.
+  void settle(std::string_view result);
+
+ private:
+  Task<Result<std::string>> guard(std::string_view json, TextsOf kind,
+                                  gateway::MeteredCall::Direction direction);
+
+  Call& call_;
+  const App& app_;
+  std::unique_ptr<gateway::MeteredCall> metered_;
+  std::string arguments_, response_;
+  std::string input_responses_;
+  bool needs_input_ = false;
+};
+
+}  // namespace kith::modes::mcp

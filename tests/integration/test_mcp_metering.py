@@ -1,0 +1,103 @@
+"""Tools under the guardrails and budgets of models."""
+
+from agent_scene import AgentTest
+from harness import mcp
+from harness.admin import quoted
+from harness.mcp_server import LEGACY, MODERN, RpcError, text_result
+from harness.model_provider import ModelProvider
+from harness.settle import settle
+from mcp_scene import echo
+
+ADDRESS = "ann@example.test"
+TEN_YEARS = 315360000
+
+
+def fail(_):
+    raise RpcError(-32000, f"No mail for {ADDRESS}")
+
+
+class Metering(AgentTest):
+    @classmethod
+    def prepare(cls):
+        cls.models = cls.serve(ModelProvider)
+        found = {**text_result(ADDRESS), "structuredContent": {"people": [{"mail": ADDRESS, "id": 2**63}]}}
+        cls.upstream.tool("find", lambda _: found)
+        cls.upstream.tool("leak", lambda _: text_result("Project Nightjar"))
+        cls.upstream.tool("fail", fail)
+        cls.upstream.tool("dear", echo)
+        cls.upstream.resource("file:///people", text=ADDRESS)
+
+    @classmethod
+    def configure(cls, config):
+        config["llm"] = {"selfService": {"enabled": True}}
+        config["providers"] = {"openai": cls.models.config("openai", models=["gpt-5"])}
+        config["apps"] += [
+            mcp.proxy_app("crm", cls.upstream.url, furtherGuardrails=["pii", "names"]),
+            mcp.proxy_app("usual", cls.upstream.url, guardrails=True),
+            mcp.proxy_app("typo", cls.upstream.url, furtherGuardrails=["nothing"]),
+            mcp.proxy_app("paid", cls.upstream.url, price=0.25, tools=[{"name": "dear", "price": 2}]),
+        ]
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.api.call("PUT", "/guardrails/pii", {"type": "pii_redact", "direction": "both"})
+        blocks = {"type": "regex_block", "direction": "both", "config": {"patterns": ["Nightjar"]}}
+        cls.api.call("PUT", "/guardrails/names", blocks)
+
+    def path_of(self, person):
+        return f"/users/local/{person.name}"
+
+    def test_arguments_results_errors_and_resources_are_redacted(self):
+        token = self.person().token
+        for version in (LEGACY, MODERN):
+            agent = mcp.Client(self.nodes, token, version).initialize()
+            self.assertIn("write to", agent.text("crm_echo", notes=[{"text": f"write to {ADDRESS}"}]))
+            self.assertEqual(self.calls_with(ADDRESS), 0)
+            found = agent.call("crm_find")
+            self.assertEqual(found["structuredContent"]["people"][0]["id"], 2**63)
+            error = agent.send("tools/call", name="crm_fail").last()["error"]
+            self.assertIn("No mail for", error["message"])
+            read = agent.result("resources/read", uri=agent.result("resources/list")["resources"][0]["uri"])
+            self.assertNotIn(ADDRESS, str([found, error, read]))
+            self.assertEqual(agent.text("paid_find"), ADDRESS)
+
+    def test_the_input_of_a_later_round_is_redacted(self):
+        given = {"who": {"action": "accept", "content": {"text": f"reply to {ADDRESS}"}}}
+        self.key_agent().result("tools/call", name="crm_echo", inputResponses=given)
+        self.assertEqual((self.calls_with("reply to"), self.calls_with(ADDRESS)), (1, 0))
+
+    def test_a_block_says_whether_the_call_has_run(self):
+        agent = self.key_agent()
+        self.assertIn("request was blocked", agent.text("crm_echo", text="Nightjar"))
+        self.assertIn("nothing", agent.text("typo_echo", text="Nightjar"))
+        self.assertEqual(self.calls_with("Nightjar"), 0)
+        told = agent.text("crm_leak")
+        self.assertIn("has run, but its result is withheld", told)
+        self.assertNotIn("Nightjar", told)
+
+    def test_the_workflow_of_the_person_chooses_the_guardrails(self):
+        person = self.person()
+        steps = {"guardrails": [{"ref": "names"}]}
+        self.api.call("POST", "/workflows", {"scope_user_path": self.path_of(person), "workflow_payload": steps})
+        self.assertIn("withheld", person.agent.text("usual_leak"))
+        self.assertEqual(self.person().agent.text("usual_leak"), "Project Nightjar")
+
+    def test_tools_spend_the_budget_that_the_persons_models_have(self):
+        person = self.person()
+        path = self.path_of(person)
+        self.api.call("PUT", "/budgets/" + quoted(f"{path}/{TEN_YEARS}"), {"amount": 2.25})
+        self.assertIn("error", person.agent.send("tools/call", name="paid_fail").last())
+        self.assertEqual([person.agent.text("paid_echo"), person.agent.text("paid_dear")], ["{}", "{}"])
+        settle(*self.nodes)
+        for _ in self.nodes:
+            self.assertIn("budget", person.agent.text("paid_echo", text="too late").lower())
+        self.assertEqual(self.calls_with("too late"), 0)
+        records = self.api.get(f"/usage/log?user_path={quoted(path)}")["entries"]
+        costs = {one["model"]: one["total_cost"] for one in records if one["total_cost"]}
+        self.assertEqual(costs, {"paid/echo": 0.25, "paid/dear": 2})
+        script = {"X-Requested-With": "tests", "Content-Type": "application/json"}
+        key = person.request("POST", "/.kith/account/api/keys", '{"name": "laptop"}', script).json()["value"]
+        chat = {"model": "gpt-5", "messages": [{"role": "user", "content": "Hello"}]}
+        refused = self.api.send("POST", "//v1/chat/completions", chat, {"Authorization": f"Bearer {key}"})
+        self.assertEqual(refused.json()["error"]["code"], "budget_exceeded")
