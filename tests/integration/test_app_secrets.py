@@ -132,6 +132,14 @@ class StandIns(Secrets):
         wait_until(lambda: vault.requests.count(("POST", "/v1/auth/approle/login")) >= 5, 20, "five logins")
         self.assertLessEqual(len(vault.tokens - {"root-token"}), 2, "the present one, and at times its successor")
 
+    def test_the_level_decides_between_a_chosen_profile_and_the_keys_of_the_environment(self):
+        aws = FakeAws(self, {"name": "hush"})
+        profile = f"[mine]\naws_access_key_id = {aws.KEY_ID}\naws_secret_access_key = {aws.KEY}\n"
+        env = {**aws.env, "AWS_ACCESS_KEY_ID": "AKIAOTHER", "AWS_SECRET_ACCESS_KEY": "other", "AWS_PROFILE": "mine"}
+        env["AWS_SHARED_CREDENTIALS_FILE"] = str(self.run_.path("credentials", profile))
+        self.assertEqual(self.shown(AWS, "name", KITH_COMPATIBILITY="0.4", **env), "hush")
+        self.assertRegex(self.shown(AWS, "name", **env), "(?s)secret provider: warning.*InvalidSignature")
+
     def start_with_aws(self, aws, header):
         url = f"{AWS}&accessKeyID={aws.KEY_ID}&secretAccessKey={aws.KEY}&refresh=200ms"
         return self.start(url, ("a",), aws.env, psk=new_psk(), header=header)

@@ -6,10 +6,12 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "app/configuration/compatibility.h"
 #include "app/configuration/control_plane_config.h"
 #include "app/configuration/includes.h"
 #include "app/secrets/mounted_secrets.h"
 #include "base/text.h"
+#include "cloud/aws_credentials.h"
 #include "http/keys.h"
 
 namespace kith::app {
@@ -83,6 +85,24 @@ std::string stamp_of(const std::string& path) {
 
 void add_error(config::Problems& problems, std::string file, std::string message) {
   problems.push_back({config::Severity::error, std::move(file), {}, "", std::move(message), "", "", ""});
+}
+
+// The level decides which of a cloud's identities reads the secrets, so it is taken from the text before them.
+Result<void> open_remote(RemoteSecrets& remote, const std::string& url, std::string_view text,
+                         config::Surroundings around, config::Problems& problems) {
+  if (remote.is_open()) return {};
+  config::Problems told_by_the_load;
+  config::YamlDocument document = config::parse_yaml(text, "", told_by_the_load);
+  Config of_text;
+  (void)take_overlay_and_level(document.root, around, nullptr, of_text);
+  around.compatibility = of_text.gateway.compatibility;
+  const bool finds_aws_identity = lower(url).starts_with("aws") && url.find("accessKeyID=") == std::string::npos;
+  if (finds_aws_identity && around.compatibility < Compatibility::v0_4) {
+    if (std::string change = cloud::aws_identity_change(around); !change.empty())
+      problems.push_back(
+          {.severity = config::Severity::warning, .file = "secret provider", .message = std::move(change)});
+  }
+  return remote.open(url, around);
 }
 
 // Maverics's other variables. Any further name with its prefix may be the operator's own.
@@ -211,7 +231,7 @@ Loaded load_from_sources(const SourceOptions& options, config::Surroundings arou
   if (!url) {
     add_error(of_provider, "environment", url.error().message());
   } else if (RemoteSecrets::is_remote(*url)) {
-    const auto opened = remote != nullptr ? remote->open(*url, around) : Result<void>();
+    const auto opened = remote != nullptr ? open_remote(*remote, *url, *text, around, of_provider) : Result<void>();
     if (!opened) add_error(of_provider, "secret provider", opened.error().message());
     if (remote == nullptr || !opened) secrets = std::make_unique<BrokenProvider>();
   } else if (!url->empty()) {
