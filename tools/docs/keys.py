@@ -24,10 +24,10 @@ class Page(NamedTuple):
 
 PAGES = {
     "node": Page(
-        "The node", "install", "version compatibility features workers node control configuration health logger"
+        "The node", "install", "version compatibility include features workers node control configuration health logger"
     ),
     "http": Page("Listener, TLS and pages", "load-balancers", "http tls pages"),
-    "session": Page("Sessions", "login", "session singleLogout assertions signals"),
+    "session": Page("Sessions", "login", "session users singleLogout assertions signals"),
     "control-plane": Page("Control plane", "control-plane", "admin cluster server storage"),
     "clusters": Page("Clusters", "discovery", "clusters events"),
     "caches": Page("Caches", "redis-endpoint", "caches caches:cluster caches:redis"),
@@ -51,7 +51,7 @@ PAGES = {
         "Unsupported blocks",
         "from-maverics",
         "serviceExtensions orchestratorGroups appgateways authProviders authproviders attrproviders "
-        "authProvider listenAddress include",
+        "authProvider listenAddress",
     ),
 }
 
