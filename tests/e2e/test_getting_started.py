@@ -1,19 +1,13 @@
 """docs/getting-started.md works word for word: its commands run in one shell, with only the ports changed."""
 
-import os
-import pathlib
 import re
-import signal
-import subprocess
 
 from harness.browser import Browser
 from harness.process import wait_until
-from harness.testing import ProcessTest, program
-
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+from tutorial import ROOT, TutorialTest
 
 
-class GettingStarted(ProcessTest):
+class GettingStarted(TutorialTest):
     def setUp(self):
         super().setUp()
         ports = {port: str(self.run_.ports.next()) for port in ("9080", "9000", "8000")}
@@ -23,30 +17,6 @@ class GettingStarted(ProcessTest):
             f"http://localhost:{ports['9080']}",
             *(f"http://127.0.0.1:{ports[p]}" for p in ("9000", "8000")),
         ]
-        # The repository as `./dev build` leaves it.
-        self.root = self.run_.dir / "repository"
-        (self.root / "build").mkdir(parents=True)
-        (self.root / "build" / "release").symlink_to(program().parent.resolve())
-        (self.root / "tests").symlink_to(ROOT / "tests")
-        pipe = subprocess.PIPE
-        self.shell = subprocess.Popen(
-            ["bash", "-e"], cwd=self.root, stdin=pipe, stdout=pipe, text=True, start_new_session=True
-        )
-        self.addCleanup(self.end_shell)
-
-    def end_shell(self):
-        os.killpg(self.shell.pid, signal.SIGKILL)
-        self.shell.communicate()
-
-    def type(self, commands):
-        """Runs the commands in the shell and returns their output."""
-        self.shell.stdin.write(commands + "echo DONE\n")
-        self.shell.stdin.flush()
-        output = ""
-        while (line := self.shell.stdout.readline()) != "DONE\n":
-            self.assertTrue(line, f"the shell ended in:\n{commands}\n{output}")
-            output += line
-        return output
 
     def sign_in(self, browser, name):
         password = re.search(r"with the password `(.*?)`", self.page)[1]
