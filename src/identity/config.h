@@ -48,6 +48,8 @@ struct ConnectorSettings {
   virtual bool has_directory() const { return false; }
   // Whether the connector has a Rechecker.
   virtual bool rechecks_users() const { return false; }
+  // Whether it asks its provider about a login again, with a token that it kept.
+  virtual bool refreshes_logins() const { return false; }
   // Whether it can look up a single user, as an attribute provider does. Some can do nothing else.
   virtual bool has_attributes() const { return has_directory(); }
   virtual bool has_logins() const { return true; }

@@ -380,6 +380,23 @@ class Keys(ProcessTest):
         done = config_keys.run_changed(self.run_, self.config, ("config", "show", "-o", "json"))
         self.assertEqual(json.loads(done.stdout)["account"], self.config["account"])
 
+    def test_keys_that_would_outlive_a_leaver_are_warned_of(self):
+        def is_warned_of(**more):
+            connector = {
+                "name": self.config["account"]["authentication"]["idps"][0],
+                "type": "oidc",
+                "oidcWellKnownURL": "https://127.0.0.1:9/.well-known/openid-configuration",
+                "oauthClientID": "kith",
+                "oauthLoginRedirect": {"urls": ["https://me.example.test/callback"]},
+                **more,
+            }
+            done = config_keys.run_changed(self.run_, self.config, ("validate",), [(("connectors",), [connector])])
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            return "the keys of a user who leaves go on" in done.stdout + done.stderr
+
+        self.assertFalse(is_warned_of(offlineAccess={"enabled": True}))
+        self.assertTrue(is_warned_of())
+
     def test_what_cannot_work_is_reported_with_its_cause(self):
         service = ("llm", "selfService")
         app = {"name": "wiki", "type": "proxy", "routePatterns": ["me.example.test"], "upstream": "http://127.0.0.1:9"}

@@ -45,6 +45,7 @@ struct OauthConnectorConfig final : ConnectorSettings {
 
   void check_keys(const ConnectorChecks& checks, const std::string& path) const override;
   Result<void> check() const override;
+  bool refreshes_logins() const override { return rechecks; }
   Result<std::unique_ptr<Connector>> make(const ConnectorServices& services) const override;
   std::pair<std::string, std::vector<std::string>> return_urls() const override {
     return {"oauthLoginRedirect", login_redirect_urls};

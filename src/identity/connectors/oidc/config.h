@@ -82,6 +82,7 @@ struct OidcConnectorConfig final : ConnectorSettings {
                             bool is_needed) const override;
   std::string why_no_logout() const override;
   Result<void> check() const override;
+  bool refreshes_logins() const override { return offline_access; }
   Result<std::unique_ptr<Connector>> make(const ConnectorServices& services) const override;
   std::pair<std::string, std::vector<std::string>> return_urls() const override {
     return {"oauthLoginRedirect", login_redirect_urls};

@@ -8,6 +8,7 @@
 #include "gateway/policy/rule_keys.h"
 #include "gateway/user_apps.h"
 #include "http/keys.h"
+#include "identity/factors/settings.h"
 #include "modes/llm/personal/config.h"
 #include "modes/llm/rows/user_path.h"
 
@@ -60,6 +61,23 @@ void check_key_terms(const gateway::Checks& checks, const std::string& path, con
     checks.reader.error_at(path + ".userPath", parent.error().message());
 }
 
+void warn_of_unnoticed_leavers(const gateway::Checks& checks, const std::string& path) {
+  const gateway::AccountPage* page = gateway::find_account_page(checks.gateway);
+  if (page == nullptr) return;
+  const auto& connectors = checks.gateway.connectors;
+  const auto misses_leavers = [](const identity::ConnectorSettings* provider) {
+    return !provider->scim && !provider->rechecks_users() && !provider->refreshes_logins();
+  };
+  for (const identity::ConnectorConfig& connector : connectors) {
+    if (!connector || !page->serves_users_of(connector->name)) continue;
+    if (std::ranges::none_of(identity::providers_of(connectors, connector->name), misses_leavers)) continue;
+    checks.reader.warn_at(path,
+                          "the keys of a user who leaves go on until they expire or the user is disabled, "
+                          "since the connector " +
+                              connector->name + " has no scim, offlineAccess or recheck");
+  }
+}
+
 }  // namespace
 
 config::Keys<SelfServiceConfig> self_service_keys(const config::Codec<double>& dollars) {
@@ -107,6 +125,7 @@ void check_self_service(const gateway::Checks& checks, const std::string& path,
     reader.error_at(path, "needs url, since the gateway is not served at account.host");
   if (service.terms.empty())
     reader.warn_at(path, "has no terms, so every user may use all models, and has no budget of their own");
+  warn_of_unnoticed_leavers(checks, path);
 }
 
 }  // namespace kith::modes::llm
