@@ -1,0 +1,82 @@
+// An administrator and the colleague whom she invites. test_own_users_browser.py runs it.
+// usage: node own_users.js ADMIN_ORIGIN INVITATION PASSWORD     KITH_SCREENSHOTS names a folder for pictures.
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { Dashboard, MARKUP, withDashboard } from "./dashboard_browser.js";
+
+const [adminOrigin, invitation, password] = process.argv.slice(2);
+const { origin } = new URL(invitation);
+
+const follow = ({ page }, name) => page.getByRole("link", { name, exact: true }).click();
+const see = ({ page }, name) => page.getByRole("heading", { name, level: 1 }).waitFor();
+
+async function withAuthenticator(browser) {
+  const page = await browser.newPage();
+  const devtools = await page.context().newCDPSession(page);
+  await devtools.send("WebAuthn.enable");
+  const abilities = { hasResidentKey: true, hasUserVerification: true, isUserVerified: true };
+  await devtools.send("WebAuthn.addVirtualAuthenticator", {
+    options: { protocol: "ctap2", transport: "internal", ...abilities },
+  });
+  return new Dashboard(page, origin);
+}
+
+async function usePasskeyAlone(user) {
+  await user.page.context().clearCookies();
+  await user.page.goto(origin);
+  await follow(user, "Sign in with a passkey");
+  await user.button("Use a passkey").click();
+}
+
+await withDashboard(adminOrigin, async (ann) => {
+  const { page } = ann;
+  page.removeAllListeners("request"); // a login passes several hosts, all of this machine
+  await page.goto(invitation);
+  await ann.checkEverywhere("choose-password");
+  for (const field of await page.getByLabel("New password").all()) await field.fill(password);
+  await ann.button("Save the password").click();
+  await see(ann, "Your account is ready");
+  await follow(ann, "Continue");
+  await see(ann, "Your account");
+
+  await page.goto(`${adminOrigin}/admin/dashboard`);
+  await follow(ann, "Sign in with staff");
+  await page.getByLabel("Username").fill("ann");
+  await page.getByLabel("Password").fill(password);
+  await ann.button("Sign in").click();
+  await page.locator(".topbar").waitFor();
+  await ann.open("Invitations");
+  await ann.button("Invite a user").click();
+  await ann.fill({ "User name": "bob", "Full name": MARKUP, "E-mail": "bob@example.test" });
+  await ann.checkEverywhere("invite");
+  await ann.button("Invite").click();
+  const link = await page.getByLabel("The new link").inputValue();
+  await page.keyboard.press("Escape");
+  await ann.row("bob", "Invited", MARKUP).waitFor();
+  await ann.checkEverywhere("invitations");
+
+  const bob = await withAuthenticator(page.context().browser());
+  await bob.page.goto(link);
+  await bob.button("Use a passkey instead").click();
+  await bob.button("Add a passkey").click();
+  await bob.button("Continue").click();
+  await see(bob, "Your account is ready");
+  await usePasskeyAlone(bob);
+  await see(bob, "Your account");
+
+  await ann.button("Edit bob").click();
+  await ann.fill({ "Groups, with commas between them": "sales, staff", Save: true });
+  await ann.row("bob", "Active", "sales, staff").waitFor();
+  await follow(ann, "bob");
+  const [download] = await Promise.all([page.waitForEvent("download"), ann.button("Export data").click()]);
+  assert.match(fs.readFileSync(await download.path(), "utf8"), /bob@example\.test/);
+  await ann.check("own-user");
+  await ann.confirm(/^Erase/);
+  await page.getByText("is erased.").waitFor();
+  await usePasskeyAlone(bob);
+  await bob.page.getByRole("alert").first().waitFor();
+  assert.deepEqual(bob.problems, []);
+
+  await ann.button("Sign out").click();
+  await page.getByRole("link", { name: "Sign in with staff" }).waitFor();
+});
