@@ -13,7 +13,7 @@ x-node: &node
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped
-  stop_grace_period: 35s # longer than http.drain.delay and http.drain.timeout together
+  stop_grace_period: 45s # longer than http.drain.delay and http.drain.timeout together
   environment:
     KITH_SECRET_PROVIDER: credentials:///run/secrets
   secrets: [master-key, mesh-key, journal-key]

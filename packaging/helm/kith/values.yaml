@@ -102,7 +102,7 @@ resources:
   requests: { cpu: 100m, memory: 128Mi }
   limits: { cpu: "2" }
 
-terminationGracePeriodSeconds: 35 # longer than http.drain.delay and http.drain.timeout together
+terminationGracePeriodSeconds: 45 # 20 s longer than http.drain.delay and http.drain.timeout together
 
 podDisruptionBudget:
   enabled: true
