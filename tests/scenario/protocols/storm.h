@@ -9,7 +9,6 @@
 // Known faults. Each has one exception, marked KNOWN FAULT, and a test in the suite KnownFaults that shows
 // it. That test fails once the fault is mended; the exception and the test then go.
 //
-//   One wrong clock ends a root for everybody       root_scenarios.cpp
 //   A write beside a loss keeps the node shut       user_scenarios.cpp
 //
 // KITH_SIM_LOG=1 prints the steps and the nodes' logs.
