@@ -58,7 +58,7 @@ Result<json::value> read_applied_file(Shell& shell, const std::string& file) {
     return Error(Code::invalid, file + " is a configuration: use `kith config apply`");
   KITH_TRY(json::value document, config::yaml_as_json(text, {.max_bytes = kMaxAppliedFile}));
   if (!document.is_object())
-    return Error(Code::invalid, file + ": expected a map of resources, such as auth-keys and budgets");
+    return Error(Code::invalid, file + ": expected a map of resources, which `kith admin --help` lists");
   for (const config::Entry& entry : tree.root.entries)
     if (entry.key.starts_with("x-")) document.get_object().erase(entry.key);  // a place for anchors
   KITH_TRY_VOID(fill_in_variables(document, shell.around));
