@@ -1,6 +1,7 @@
 #include "users/address_index.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "identity/ldap/names.h"
 #include "runtime/sync.h"
@@ -10,6 +11,7 @@ namespace kith::users {
 namespace {
 
 constexpr size_t kAddressesPerTurn = 256;  // read before the loop gets to do something else
+constexpr size_t kByteValues = 256;
 
 uint32_t hash_of_address(std::string_view address) {
   return static_cast<uint32_t>(std::hash<std::string>()(identity::ldap::fold_case(address)));
@@ -17,16 +19,18 @@ uint32_t hash_of_address(std::string_view address) {
 
 }  // namespace
 
-AddressIndex::Leaf AddressIndex::read_leaf(uint16_t number) const {
+void AddressIndex::read_leaf(uint16_t number) {
   const std::vector<rows::Table::Slot> slots = table_.leaf(kUserRecords, number);
-  Leaf leaf;
+  Leaf& leaf = leaves_[number];
+  for (const uint32_t hash : std::exchange(leaf, {}).hashes)
+    leaves_by_byte_[hash % kByteValues].reset(number);
   leaf.hashes.reserve(slots.size());
   for (const rows::Table::Slot& slot : slots) {
     leaf.sum += slot.fingerprint;
     if (const std::optional<UserRecord> user = decode_user(slot.row->body, false))
       leaf.hashes.push_back(hash_of_address(user->email));
   }
-  return leaf;
+  for (const uint32_t hash : leaf.hashes) leaves_by_byte_[hash % kByteValues].set(number);
 }
 
 runtime::Task<std::vector<rows::RowPtr>> AddressIndex::candidates(std::string address) {
@@ -34,14 +38,15 @@ runtime::Task<std::vector<rows::RowPtr>> AddressIndex::candidates(std::string ad
   const uint32_t hash = hash_of_address(address);
   const rows::LeafSums sums = table_.leaf_sums(kUserRecords);
   leaves_.resize(rows::kLeafCount);
+  leaves_by_byte_.resize(kByteValues);
   size_t read_count = 0;
   for (size_t i = 0; i < rows::kLeafCount; ++i) {
     const auto number = static_cast<uint16_t>(i);
     if (leaves_[i].sum != sums[i]) {
-      leaves_[i] = read_leaf(number);
+      read_leaf(number);
       read_count += leaves_[i].hashes.size();
     }
-    if (std::ranges::count(leaves_[i].hashes, hash) > 0)
+    if (leaves_by_byte_[hash % kByteValues][i] && std::ranges::count(leaves_[i].hashes, hash) > 0)
       for (rows::Table::Slot& slot : table_.leaf(kUserRecords, number)) found.push_back(std::move(slot.row));
     if (read_count < kAddressesPerTurn) continue;
     read_count = 0;

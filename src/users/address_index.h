@@ -5,6 +5,8 @@
 // table. They are made at the first question, and again only for a leaf that has changed.
 #pragma once
 
+#include <bitset>
+
 #include "rows/table.h"
 #include "runtime/ports.h"
 
@@ -24,11 +26,13 @@ class AddressIndex {
     uint64_t sum = 0;  // of the table's leaf that was read
     std::vector<uint32_t> hashes;
   };
-  Leaf read_leaf(uint16_t number) const;
+  void read_leaf(uint16_t number);
 
   const rows::Table& table_;
   runtime::Loop& loop_;
   std::vector<Leaf> leaves_;
+  // By a hash's last byte, the leaves that have such a hash. It spares a question most of the leaves' memory.
+  std::vector<std::bitset<rows::kLeafCount>> leaves_by_byte_;
 };
 
 }  // namespace kith::users
