@@ -29,7 +29,8 @@ void UserAdmin::add_factors(const UserRecord& user, json::object& view) const {
 runtime::Task<admin::ControlReply> UserAdmin::change_factors(admin::ControlRequest request, bool resets) {
   using identity::Factor;
   const std::string named(request.get("connector"));
-  auto finding = find_target(request.argument, named, !resets && !named.empty());
+  auto finding =
+      find_target(request.argument, named, !resets && !named.empty() ? Sought::anybody : Sought::known);
   const Result<Target> target = co_await std::move(finding);
   if (!target && !resets && named.empty() && target.error().code() == Code::not_found)
     co_return admin::control_failure(

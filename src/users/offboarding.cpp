@@ -193,22 +193,10 @@ runtime::Task<admin::ControlReply> UserAdmin::change(admin::ControlRequest reque
     co_return admin::field_failure(400, "everything", "expected true or false");
   if (!is_reason(request.get("reason")))
     co_return admin::field_failure(400, "reason", "expected one line of at most 500 bytes");
-  auto finding = find_target(request.argument, std::string(request.get("connector")), disables);
+  auto finding = find_target(request.argument, std::string(request.get("connector")),
+                             disables ? Sought::anybody : Sought::disabled);
   Result<Target> target = co_await std::move(finding);
   if (!target) co_return admin::failure_of(target.error());
-  const auto is_barred = [this](const UserRecord& one) {
-    return parts_.disabled.has(user_key(one.connector, one.subject), DisableCause::administrator);
-  };
-  const auto changed = [this](const UserRecord& one) {
-    const std::string id = status_id(user_key(one.connector, one.subject), DisableCause::administrator);
-    const rows::RowPtr row = parts_.store.table().find(kUserStatuses, id).row;
-    return row ? row->stamp : 0;
-  };
-  // The joiner may be the leaver again, and an enable means the one who is disabled. Once the name has meant
-  // the joiner, a repeated enable must not reach the leaver.
-  if (!disables && !has_record(target->user) && !is_barred(target->user) && target->leavers.size() == 1 &&
-      is_barred(target->leavers.front()) && changed(target->user) < changed(target->leavers.front()))
-    *target = Target{target->leavers.front()};
   if (disables && is_beyond(request.caller, target->user))
     co_return admin::control_failure(403,
                                      "this user is or may be an admin, and only an admin can disable one");

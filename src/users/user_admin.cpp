@@ -191,9 +191,23 @@ runtime::Task<admin::Subjects> UserAdmin::find_subjects(std::string connector, s
   co_return subjects;
 }
 
-// takes_unknown: also somebody who logged in before there were records, or with a connector anybody at all.
+// The joiner may be the leaver again, and an enable means the one who is disabled. Once the name has meant
+// the joiner, a repeated enable must not reach the leaver.
+bool UserAdmin::was_barred_last(const UserRecord& leaver, const UserRecord& joiner) const {
+  const auto is_barred = [this](const UserRecord& one) {
+    return parts_.disabled.has(user_key(one.connector, one.subject), DisableCause::administrator);
+  };
+  const auto changed = [this](const UserRecord& one) {
+    const std::string id = status_id(user_key(one.connector, one.subject), DisableCause::administrator);
+    const rows::RowPtr row = parts_.store.table().find(kUserStatuses, id).row;
+    return row ? row->stamp : 0;
+  };
+  return !has_record(joiner) && !is_barred(joiner) && is_barred(leaver) && changed(joiner) < changed(leaver);
+}
+
 runtime::Task<Result<UserAdmin::Target>> UserAdmin::find_target(std::string user, std::string connector,
-                                                                bool takes_unknown) {
+                                                                Sought sought) {
+  const bool takes_unknown = sought == Sought::anybody;
   if (user.empty() || user.size() > kMaxUserNameBytes || !is_utf8(user))
     co_return Error(Code::invalid, "a user is named by a text of 1 to 1,024 bytes", Side::client);
   std::vector<UserRecord> found;
@@ -205,6 +219,9 @@ runtime::Task<Result<UserAdmin::Target>> UserAdmin::find_target(std::string user
     runtime::Task<Named> resolving = resolve(connector, user);
     Named named = co_await std::move(resolving);
     found = std::move(named.users);
+    if (sought == Sought::disabled && found.size() == 1 && named.leavers.size() == 1 &&
+        was_barred_last(named.leavers.front(), found.front()))
+      co_return Target{named.leavers.front()};
     target.leavers = std::move(named.leavers);
     target.is_by_name = named.has_joiner;
   }

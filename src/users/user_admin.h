@@ -64,6 +64,9 @@ class UserAdmin final : public UserControl {
     bool is_by_name = false;
     std::vector<UserRecord> leavers{};  // who had the name before SCIM gave it to `user`
   };
+  // Whom a name may mean. Anybody: also who logged in before there were records, or with a connector any
+  // name.
+  enum class Sought : uint8_t { known, anybody, disabled };
   struct Named {
     std::vector<UserRecord> users, leavers;
     bool has_joiner = false;  // who has taken a leaver's name, and has yet to log in
@@ -89,7 +92,8 @@ class UserAdmin final : public UserControl {
   void add_provisioned(const std::string& connector, const std::string& name, Named& named) const;
   void set_leavers_aside(const ProvisionedUsers::Holder& holder, Named& named) const;
   std::optional<UserRecord> find_by_key(const std::string& key) const;
-  runtime::Task<Result<Target>> find_target(std::string user, std::string connector, bool takes_unknown);
+  runtime::Task<Result<Target>> find_target(std::string user, std::string connector, Sought sought);
+  bool was_barred_last(const UserRecord& leaver, const UserRecord& joiner) const;
   runtime::Task<Result<void>> end_holdings(UserStatus status, admin::Confirmation& confirmation);
   runtime::Task<Result<void>> end_accounts(const UserStatus& status);  // which outlives the task
   bool takes_tokens_of(const std::string& connector) const;            // of its provider, without a login

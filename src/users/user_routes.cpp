@@ -71,7 +71,7 @@ void UserAdmin::serve(admin::RouteTable& table, admin::UserSessions sessions) {
 }
 
 runtime::Task<admin::ControlReply> UserAdmin::show(admin::ControlRequest request) {
-  auto finding = find_target(request.argument, std::string(request.get("connector")), false);
+  auto finding = find_target(request.argument, std::string(request.get("connector")), Sought::known);
   const Result<Target> target = co_await std::move(finding);
   if (!target) co_return admin::failure_of(target.error());
   const std::string key = user_key(target->user.connector, target->user.subject);

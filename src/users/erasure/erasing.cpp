@@ -223,7 +223,7 @@ runtime::Task<void> Erasure::add_remains(const Marker& marker, json::object& bod
 // Who only sends a provider's tokens has no record, and the traces have the subject as the token spells it.
 runtime::Task<Result<UserAdmin::Target>> Erasure::find_person(const admin::ControlRequest& request) {
   const std::string connector(request.get("connector"));
-  auto finding = users_.find_target(request.argument, connector, false);
+  auto finding = users_.find_target(request.argument, connector, UserAdmin::Sought::known);
   Result<UserAdmin::Target> target = co_await std::move(finding);
   // It is usually the leaver's data that is meant, and nothing undoes a mistake.
   if (target && !target->leavers.empty()) {
@@ -292,7 +292,8 @@ runtime::Task<admin::ControlReply> Erasure::erase_user(admin::ControlRequest req
 }
 
 runtime::Task<admin::ControlReply> Erasure::readmit_leaver(admin::ControlRequest request) {
-  auto finding = users_.find_target(request.argument, std::string(request.get("connector")), false);
+  auto finding =
+      users_.find_target(request.argument, std::string(request.get("connector")), UserAdmin::Sought::known);
   const Result<UserAdmin::Target> target = co_await std::move(finding);
   if (!target && target.error().code() == Code::conflict) co_return admin::failure_of(target.error());
   std::vector<UserRecord> leavers = target ? target->leavers : std::vector<UserRecord>();
