@@ -4,9 +4,9 @@
 
 #include "base/check.h"
 #include "modes/llm/conversation/reasoning.h"
+#include "modes/llm/ledger/batch_lines.h"
 #include "modes/llm/ledger/error_text.h"
 #include "modes/llm/ledger/exposure.h"
-#include "modes/llm/objects/batch_lines.h"
 #include "modes/llm/objects/stored_object.h"
 #include "modes/llm/prices/biller.h"
 #include "modes/llm/prices/catalog_format.h"

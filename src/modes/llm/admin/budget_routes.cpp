@@ -9,9 +9,9 @@
 #include "modes/llm/admin/routes.h"
 #include "modes/llm/admin/teams.h"
 #include "modes/llm/rows/budgets.h"
+#include "modes/llm/rows/labels.h"
 #include "modes/llm/rows/refunds.h"
 #include "modes/llm/rows/user_path.h"
-#include "modes/llm/usage/labels.h"
 
 namespace kith::modes::llm {
 namespace {

@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "modes/llm/admin/budget_gate.h"
 #include "modes/llm/rows/budgets.h"
-#include "modes/llm/usage/labels.h"
+#include "modes/llm/rows/labels.h"
 
 namespace kith::modes::llm {
 namespace {

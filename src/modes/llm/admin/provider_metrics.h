@@ -2,7 +2,7 @@
 #pragma once
 
 #include "admin/control_plane.h"
-#include "modes/llm/admin/model_series.h"
+#include "modes/llm/ledger/model_series.h"
 #include "modes/llm/routing/provider.h"
 
 namespace kith::modes::llm {

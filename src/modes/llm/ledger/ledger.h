@@ -24,7 +24,7 @@
 #include "modes/llm/ledger/config.h"
 #include "modes/llm/prices/biller.h"
 #include "modes/llm/rows/auth_key.h"
-#include "modes/llm/usage/labels.h"
+#include "modes/llm/rows/labels.h"
 
 namespace kith::admin {
 class ControlPlane;

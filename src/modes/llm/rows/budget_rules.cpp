@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "modes/llm/rows/fields.h"
+#include "modes/llm/rows/labels.h"
 #include "modes/llm/traits/pattern.h"
-#include "modes/llm/usage/labels.h"
 
 namespace kith::modes::llm {
 

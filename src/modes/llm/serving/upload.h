@@ -3,7 +3,7 @@
 // (docs/decisions/0118-large-inputs.md).
 #pragma once
 
-#include "modes/llm/objects/batch_lines.h"
+#include "modes/llm/ledger/batch_lines.h"
 #include "modes/llm/serving/spool.h"
 #include "modes/llm/serving/visit.h"
 

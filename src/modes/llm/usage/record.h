@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "modes/llm/prices/price.h"
-#include "modes/llm/usage/labels.h"
+#include "modes/llm/rows/labels.h"
 
 namespace kith::modes::llm {
 

@@ -1,4 +1,4 @@
-#include "modes/llm/admin/model_series.h"
+#include "modes/llm/ledger/model_series.h"
 
 #include <gtest/gtest.h>
 

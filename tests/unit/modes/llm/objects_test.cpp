@@ -1,5 +1,5 @@
 // The rows of files and batches, and what the requests and results of a batch add up to.
-#include "modes/llm/objects/batch_lines.h"
+#include "modes/llm/ledger/batch_lines.h"
 #include "modes/llm/objects/stored_object.h"
 #include "modes/llm/rows/refunds.h"
 #include "vectors/recorded.h"

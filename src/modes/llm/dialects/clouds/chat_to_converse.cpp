@@ -6,8 +6,8 @@
 #include "crypto/hash.h"
 #include "modes/llm/dialects/clouds/clouds.h"
 #include "modes/llm/dialects/fit/fit.h"
-#include "modes/llm/dialects/fit/schemas.h"
 #include "modes/llm/dialects/translate/chat_request.h"
+#include "modes/llm/dialects/translate/schemas.h"
 
 namespace kith::modes::llm::dialects {
 namespace {

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "modes/llm/dialects/fit/fit.h"
-#include "modes/llm/dialects/fit/schemas.h"
+#include "modes/llm/dialects/translate/schemas.h"
 
 namespace kith::modes::llm::dialects {
 

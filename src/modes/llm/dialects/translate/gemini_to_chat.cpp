@@ -6,9 +6,9 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
-#include "modes/llm/dialects/fit/schemas.h"
 #include "modes/llm/dialects/provider_guardrails.h"
 #include "modes/llm/dialects/translate/chat_content.h"
+#include "modes/llm/dialects/translate/schemas.h"
 #include "modes/llm/dialects/translate/translation.h"
 
 namespace kith::modes::llm::dialects {

@@ -1,9 +1,9 @@
 // A Messages request as a chat request.
 #include <utility>
 
-#include "modes/llm/dialects/fit/schemas.h"
 #include "modes/llm/dialects/translate/chat_content.h"
 #include "modes/llm/dialects/translate/chat_outline.h"
+#include "modes/llm/dialects/translate/schemas.h"
 #include "modes/llm/dialects/translate/translation.h"
 
 namespace kith::modes::llm::dialects {

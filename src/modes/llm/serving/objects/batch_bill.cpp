@@ -4,8 +4,8 @@
 
 #include "base/text.h"
 #include "http/relay_buffer.h"
+#include "modes/llm/ledger/batch_lines.h"
 #include "modes/llm/ledger/exposure.h"
-#include "modes/llm/objects/batch_lines.h"
 #include "modes/llm/rows/refunds.h"
 
 namespace kith::modes::llm {

@@ -2,7 +2,7 @@
 // lists and the guardrails. A batch has one model, and so one provider and one workflow.
 #pragma once
 
-#include "modes/llm/objects/batch_lines.h"
+#include "modes/llm/ledger/batch_lines.h"
 #include "modes/llm/serving/objects/object_call.h"
 #include "modes/llm/serving/upload.h"
 

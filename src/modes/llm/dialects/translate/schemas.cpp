@@ -1,4 +1,4 @@
-#include "modes/llm/dialects/fit/schemas.h"
+#include "modes/llm/dialects/translate/schemas.h"
 
 #include <map>
 #include <set>

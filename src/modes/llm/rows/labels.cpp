@@ -1,4 +1,4 @@
-#include "modes/llm/usage/labels.h"
+#include "modes/llm/rows/labels.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,9 +1,9 @@
-#include "modes/llm/admin/model_series.h"
+#include "modes/llm/ledger/model_series.h"
 
 namespace kith::modes::llm {
 namespace {
 
-constexpr size_t kMaxNamedModels = 500;
+constexpr size_t kMaxLabelledModels = 500;
 
 std::pair<std::string, std::string> provider_and_model_in(const metrics::Labels& labels) {
   std::pair<std::string, std::string> found;
@@ -19,7 +19,7 @@ std::pair<std::string, std::string> provider_and_model_in(const metrics::Labels&
 bool ModelSeries::admit(std::string_view provider, std::string_view model) {
   const std::pair<std::string, std::string> key(provider, model);
   const std::lock_guard lock(mutex_);
-  if (admitted_.size() < kMaxNamedModels) admitted_.insert(key);
+  if (admitted_.size() < kMaxLabelledModels) admitted_.insert(key);
   return admitted_.contains(key);
 }
 

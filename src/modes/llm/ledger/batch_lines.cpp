@@ -1,4 +1,4 @@
-#include "modes/llm/objects/batch_lines.h"
+#include "modes/llm/ledger/batch_lines.h"
 
 #include <algorithm>
 
