@@ -38,7 +38,7 @@ Result<void> attach(RouteTable& table, ControlPlane& plane) {
   if (!opened) return std::move(opened).error().within("storage.sqlite.path (SQLITE_PATH)");
   Metering& metering = plane.keep(std::move(*opened));
   plane.keep(std::make_unique<BudgetAlerts>(metering));
-  plane.keep(std::make_unique<ProviderMetrics>(plane));
+  plane.offer<ModelSeries>(plane.keep(std::make_unique<ProviderMetrics>(plane)).model_series());
   plane.keep(std::make_unique<LimitsHealth>(metering));
   plane.offer<gateway::RoamingState>(plane.keep(std::make_unique<PersonalRegions>(metering)));
   serve_key_rotation(table, plane);

@@ -15,7 +15,8 @@
 #include "modes/llm/personal/person.h"
 #include "modes/llm/prices/price.h"
 #include "modes/llm/rows/refunds.h"
-#include "modes/llm/self_service/overview.h"
+#include "modes/llm/usage/limit_status.h"
+#include "modes/llm/usage/totals.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -244,6 +245,34 @@ json::value personal_key_name(const state::Rows& all, std::string_view id) {
   const PersonalKey key(row);
   return json::string(std::string(find_string(key.fields, "name")) + " of " +
                       user_of_owner(all, key.owner()));
+}
+
+runtime::Task<json::object> describe_spending(Metering& meter, const Caller& caller) {
+  json::object shown;
+  shown["user_path"] = caller.user_path;
+  json::array budgets = co_await budget_status_of(meter, caller, caller.user_path);
+  for (json::value& budget : budgets)
+    budget.as_object()["personal"] =
+        find_string(budget.as_object(), "id").starts_with(caller.user_path + "/");
+  shown["budgets"] = std::move(budgets);
+  ControlRequest request;
+  request.query["cache_mode"] = "uncached";
+  json::object query;
+  (void)read_usage_query(request, meter.plane().now(), kDefaultUsageDays, query);  // it has nothing to refuse
+  query["user_path"] = caller.user_path;
+  runtime::Task<UsageTotals> summing = sum_usage(meter.plane(), std::move(query), Strings(1, "model"));
+  const UsageTotals totals = co_await std::move(summing);
+  json::array usage;
+  for (const auto& group : totals.groups) {
+    if (group.second.count(Sum::metered) == 0) continue;  // all were refused
+    json::object used;
+    used["model"] = group.first.front();
+    group.second.describe(used);
+    usage.emplace_back(std::move(used));
+  }
+  shown["usage"] = std::move(usage);
+  shown["usage_is_partial"] = !totals.missing_nodes.empty();
+  co_return shown;
 }
 
 void serve_personal(RouteTable& table, Metering& meter) {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "gateway/routes.h"
-#include "modes/llm/admin/provider_metrics.h"
+#include "modes/llm/ledger/model_series.h"
 #include "state/stores.h"
 
 namespace kith::modes::llm::ledger {
@@ -36,10 +36,10 @@ CallMetrics::Series& CallMetrics::series(const Call& call, const Model& model, b
   key_.assign(operation).append(" ").append(model.provider_name).append(" ").append(model.id);
   if (const auto found = series_.find(key_); found != series_.end()) return found->second;
   const auto is_plain = [](char c) { return c > ' ' && c < 0x7f; };
-  auto* of_node = call.context->routes.stores->service<ProviderMetrics>();  // null: the node keeps no rows
+  auto* of_node = call.context->routes.stores->service<ModelSeries>();  // null: the node keeps no rows
   const bool may_add = is_proven && series_.size() < kMaxModelSeries && model.id.size() <= 128 &&
                        std::ranges::all_of(model.id, is_plain) &&
-                       (of_node == nullptr || of_node->model_series().admit(model.provider_name, model.id));
+                       (of_node == nullptr || of_node->admit(model.provider_name, model.id));
   if (!may_add && model.id != "_OTHER")
     return series(call, {model.provider_name, model.provider_type, "_OTHER"}, false);
   const metrics::Labels labels = {

@@ -1,9 +1,7 @@
 
 #include "modes/llm/self_service/overview.h"
-#include "modes/llm/admin/routes.h"
+#include "modes/llm/admin/personal_routes.h"
 #include "modes/llm/serving/endpoints.h"
-#include "modes/llm/usage/limit_status.h"
-#include "modes/llm/usage/totals.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -20,34 +18,6 @@ std::string gateway_address(const LlmConfig& llm, const gateway::RequestContext&
 }
 
 }  // namespace
-
-runtime::Task<json::object> describe_spending(Metering& meter, const Caller& caller) {
-  json::object shown;
-  shown["user_path"] = caller.user_path;
-  json::array budgets = co_await budget_status_of(meter, caller, caller.user_path);
-  for (json::value& budget : budgets)
-    budget.as_object()["personal"] =
-        find_string(budget.as_object(), "id").starts_with(caller.user_path + "/");
-  shown["budgets"] = std::move(budgets);
-  ControlRequest request;
-  request.query["cache_mode"] = "uncached";
-  json::object query;
-  (void)read_usage_query(request, meter.plane().now(), kDefaultUsageDays, query);  // it has nothing to refuse
-  query["user_path"] = caller.user_path;
-  runtime::Task<UsageTotals> summing = sum_usage(meter.plane(), std::move(query), Strings(1, "model"));
-  const UsageTotals totals = co_await std::move(summing);
-  json::array usage;
-  for (const auto& group : totals.groups) {
-    if (group.second.count(Sum::metered) == 0) continue;  // all were refused
-    json::object used;
-    used["model"] = group.first.front();
-    group.second.describe(used);
-    usage.emplace_back(std::move(used));
-  }
-  shown["usage"] = std::move(usage);
-  shown["usage_is_partial"] = !totals.missing_nodes.empty();
-  co_return shown;
-}
 
 runtime::Task<json::object> describe_person(const gateway::AccountUser& user, const NodeServices& node,
                                             Metering& meter, const Person& person) {

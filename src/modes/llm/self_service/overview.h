@@ -8,9 +8,6 @@
 
 namespace kith::modes::llm {
 
-// A person's path, budgets and usage. On the control loop; the arguments outlive the task.
-runtime::Task<json::object> describe_spending(Metering& meter, const Caller& caller);
-
 // All but the keys. The arguments outlive the task.
 runtime::Task<json::object> describe_person(const gateway::AccountUser& user, const NodeServices& node,
                                             Metering& meter, const Person& person);
