@@ -52,8 +52,26 @@ class [[nodiscard]] Error {
   // Puts "what was being done" before the cause: "reading a.pem: permission denied".
   Error&& within(std::string_view context) && {
     message_.insert(0, ": ").insert(0, context);
+    context_bytes_ = static_cast<uint16_t>(context_bytes_ + context.size() + 2);
     return std::move(*this);
   }
+  // Appends a short note, as it is written.
+  Error&& noting(std::string_view note) && {
+    message_.append(note);
+    note_bytes_ = static_cast<uint16_t>(note_bytes_ + note.size());
+    return std::move(*this);
+  }
+  // The message without its context and its notes, for a caller that says those in its own way or not at all.
+  std::string gist() const {
+    return message_.substr(context_bytes_, message_.size() - context_bytes_ - note_bytes_);
+  }
+
+  // Of a mistake in a script or a policy, counted from 1. It is 0 where it is not known.
+  Error&& at_line(int line) && {
+    line_ = line > UINT16_MAX ? uint16_t{0} : static_cast<uint16_t>(line);
+    return std::move(*this);
+  }
+  int line() const { return line_; }
 
   Error&& because(const Cause& cause) && {
     cause_ = &cause;
@@ -64,6 +82,7 @@ class [[nodiscard]] Error {
  private:
   Code code_;
   Side side_;
+  uint16_t context_bytes_ = 0, note_bytes_ = 0, line_ = 0;  // so narrow that they fit the padding
   const Cause* cause_ = nullptr;
   std::string message_;
 };

@@ -99,10 +99,9 @@ Multiaddr Multiaddr::from(const Endpoint& endpoint) {
 
 Result<Multiaddr> Multiaddr::parse(std::string_view text) {
   auto bad = [&](std::string why) {
-    return Error(Code::invalid,
-                 "'" + printable(text, 80) + "': " + why +
-                     " (expected /ip4/ADDRESS/tcp/PORT, also ip6, dns, dns4, dns6)",
-                 Side::config);
+    return Error(Code::invalid, std::move(why), Side::config)
+        .within("'" + printable(text, 80) + "'")
+        .noting(" (expected /ip4/ADDRESS/tcp/PORT, also ip6, dns, dns4, dns6)");
   };
   if (!text.starts_with('/')) return bad("a multiaddr starts with '/'");
   std::string_view body = text.substr(1);

@@ -20,10 +20,7 @@ json::value show_multiaddr(const Multiaddr& value) {
 Result<Multiaddr> parse_multiaddr(const std::string& text) {
   auto parsed = Multiaddr::parse(text);
   if (parsed) return parsed;
-  std::string why = parsed.error().message();
-  if (size_t end = why.rfind(" (expected"); end != std::string::npos) why.resize(end);
-  if (size_t begin = why.find("': "); begin != std::string::npos) why.erase(0, begin + 3);
-  return Error(Code::invalid, std::move(why), Side::config);
+  return Error(Code::invalid, parsed.error().gist(), Side::config);
 }
 
 // To listen on: an address of this machine, not a name.
@@ -295,9 +292,12 @@ Keys<ClusterConfig> cluster_keys() {
 // A variable of the environment holds the list as one text.
 Codec<std::vector<std::string>> priority_codec() {
   using Names = std::vector<std::string>;
-  const auto named = text_if("the name of a node or of a region, or several with commas between them", [](std::string_view value) {
-    return !value.empty() && std::ranges::all_of(split(value, ','), [](std::string_view one) { return !trim(one).empty() && one.size() <= 255; });
-  });
+  const auto named = text_if(
+      "the name of a node or of a region, or several with commas between them", [](std::string_view value) {
+        return !value.empty() && std::ranges::all_of(split(value, ','), [](std::string_view one) {
+          return !trim(one).empty() && one.size() <= 255;
+        });
+      });
   const Codec<Names> lines = list(named, "a list of such names", true);
   return {lines.shape,
           [lines](config::Reader& reader, const config::Node& node, Names& out) {

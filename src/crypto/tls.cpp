@@ -47,6 +47,19 @@ struct TlsEngine::State {
 
 namespace {
 
+constexpr long kListFaults[] = {X509_V_ERR_UNABLE_TO_GET_CRL,
+                                X509_V_ERR_UNABLE_TO_DECRYPT_CRL_SIGNATURE,
+                                X509_V_ERR_CRL_SIGNATURE_FAILURE,
+                                X509_V_ERR_CRL_NOT_YET_VALID,
+                                X509_V_ERR_CRL_HAS_EXPIRED,
+                                X509_V_ERR_ERROR_IN_CRL_LAST_UPDATE_FIELD,
+                                X509_V_ERR_ERROR_IN_CRL_NEXT_UPDATE_FIELD,
+                                X509_V_ERR_UNABLE_TO_GET_CRL_ISSUER,
+                                X509_V_ERR_KEYUSAGE_NO_CRL_SIGN,
+                                X509_V_ERR_UNHANDLED_CRITICAL_CRL_EXTENSION,
+                                X509_V_ERR_DIFFERENT_CRL_SCOPE,
+                                X509_V_ERR_CRL_PATH_VALIDATION_ERROR};
+
 constexpr uint8_t kAes128GcmSha256[] = {0x13, 0x01};  // RFC 8446 appendix B.4
 
 using Session = Owned<SSL_SESSION, SSL_SESSION_free>;
@@ -246,7 +259,10 @@ Error TlsEngine::State::fail(std::string_view doing) {
   } else if (!psk() && !done && verdict != X509_V_OK) {
     message += ": certificate refused: ";
     message += X509_verify_cert_error_string(verdict);
-    return Error(Code::unauthenticated, std::move(message), Side::peer);
+    Error refusal(Code::unauthenticated, std::move(message), Side::peer);
+    if (std::ranges::count(kListFaults, verdict) > 0)
+      return std::move(refusal).because(kUnusableRevocationList);
+    return refusal;
   } else {
     message += ": " + reason;
   }

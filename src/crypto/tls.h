@@ -21,6 +21,9 @@
 
 namespace kith::crypto {
 
+// Of a failed handshake: a revocation list is missing, expired, not yet valid or signed with another key.
+inline constexpr Cause kUnusableRevocationList{"no usable revocation list"};
+
 class OcspStaple;  // ocsp.h
 class TlsContext;  // immutable, shared, made once per profile or key ring
 
@@ -36,8 +39,8 @@ struct TlsProfile {
   ClientAuth client_auth = ClientAuth::none;
   std::string client_ca_pem;
   std::vector<std::string> client_crls{};  // the content of each file, PEM or DER
-  int min_version = 12;        // 12 or 13
-  std::string ciphers;         // OpenSSL names joined by ':', TLS 1.2 only; empty = our AEAD list
+  int min_version = 12;                    // 12 or 13
+  std::string ciphers;                     // OpenSSL names joined by ':', TLS 1.2 only; empty = our AEAD list
   std::string server_name;     // client: whom to ask for and to verify; "" = the host that it connects to
   bool ocsp_stapling = false;  // server: its context is to have a staple (ocsp.h)
   bool operator==(const TlsProfile&) const = default;

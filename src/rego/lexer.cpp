@@ -63,7 +63,8 @@ Result<void> read_token(std::string_view rest, Token& token) {
 }  // namespace
 
 Error mistake(int line, std::string_view cause) {
-  return Error(Code::invalid, "line " + std::to_string(line) + ": " + std::string(cause), Side::config);
+  return Error(Code::invalid, "line " + std::to_string(line) + ": " + std::string(cause), Side::config)
+      .at_line(line);
 }
 
 Error beyond_subset(int line, std::string_view what) {

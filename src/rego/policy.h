@@ -19,7 +19,7 @@ inline constexpr size_t kMaxSourceBytes = 256 << 10;
 // Immutable, so any thread may evaluate it.
 class Policy {
  public:
-  // Fails (invalid, side config) with "line N: cause".
+  // Fails (invalid, side config) with "line N: cause", and that line.
   static Result<Policy> compile(std::string_view source);
 
   const std::string& package() const;

@@ -1,5 +1,7 @@
 #include "script/engine.h"
 
+#include <charconv>
+
 #include "script/interpreter.h"
 
 namespace kith::script {
@@ -34,6 +36,13 @@ std::string message_at(lua_State* lua, int index) {
 
 }  // namespace
 
+Error mistake(const Program& program, std::string message) {
+  int line = 0;
+  if (message.starts_with(program.name + ":"))
+    std::from_chars(message.data() + program.name.size() + 1, message.data() + message.size(), line);
+  return Error(Code::invalid, std::move(message), Side::config).at_line(line);
+}
+
 Result<Program> compile(std::string_view source, std::string name, std::string function) {
   if (name.size() > kMaxName) name = "..." + name.substr(name.size() - (kMaxName - 3));
   if (source.starts_with("\xEF\xBB\xBF")) source.remove_prefix(3);
@@ -44,7 +53,7 @@ Result<Program> compile(std::string_view source, std::string name, std::string f
   const std::unique_ptr<lua_State, decltype(&lua_close)> lua(luaL_newstate(), lua_close);
   KITH_CHECK(lua != nullptr);
   if (luaL_loadbufferx(lua.get(), text.data(), text.size(), ("=" + program.name).c_str(), "t") != LUA_OK)
-    return Error(Code::invalid, message_at(lua.get(), -1), Side::config);
+    return mistake(program, message_at(lua.get(), -1));
   lua_dump(lua.get(), append_bytecode, &program.bytecode, 0);
   return program;
 }

@@ -25,7 +25,9 @@ struct Program {
   std::string function;
   std::string bytecode;
 };
-// Fails (invalid, side config) with "NAME:LINE: cause".
+// An error (invalid, side config) of a message in Lua's form, "NAME:LINE: cause", with that line.
+Error mistake(const Program& program, std::string message);
+// Fails with a mistake.
 Result<Program> compile(std::string_view source, std::string name, std::string function);
 
 struct Limits {  // of one run

@@ -483,10 +483,9 @@ runtime::Task<Result<json::object>> Agreement::answer_check(json::object questio
 
 runtime::Task<Result<json::object>> Agreement::answer_await(uint64_t number) {
   const std::stop_token stop = versions_.scope().stop_token();
-  const std::string failure = "version " + std::to_string(number) + ":";
   const MonoTime until = loop_.now() + kMemberPatience / 2;
-  while (versions_.running_number() < number && !versions_.problem().starts_with(failure) &&
-         loop_.now() < until && !stop.stop_requested())
+  while (versions_.running_number() < number && !versions_.has_failed_at(number) && loop_.now() < until &&
+         !stop.stop_requested())
     (void)co_await runtime::sleep(loop_, kLookAgainAfter, stop);
   // If this version is overruled, its number is free again.
   if (reservation_.number <= versions_.current_number()) reservation_ = {};

@@ -96,7 +96,8 @@ void Versions::begin_with(const std::function<bool(Content)>& load) {
 
 void Versions::start() { scope_.spawn(follow()); }
 
-void Versions::fail(std::string problem) {
+void Versions::fail(std::string problem, std::optional<uint64_t> number) {
+  failed_number_ = number;
   state_ = State::failed;
   if (problem == problem_) return;
   problem_ = std::move(problem);
@@ -157,9 +158,11 @@ runtime::Task<void> Versions::follow() {
       retry_at = loop.now() + kRetryVersionAfter;
       if (adopted) {
         problem_.clear();
+        failed_number_.reset();
         state_ = State::current;
       } else {
-        fail("version " + std::to_string(row ? version_number(*row) : 0) + ": " + adopted.error().message());
+        const uint64_t number = row ? version_number(*row) : 0;
+        fail("version " + std::to_string(number) + ": " + adopted.error().message(), number);
       }
     }
     goes_on = co_await runtime::sleep(loop, kLookForVersionsEvery, stop);

@@ -32,6 +32,7 @@ class Versions {
   State state() const { return state_.load(); }  // from any thread
   uint64_t running_number() const { return running_ ? version_number(*running_) : 0; }
   const std::string& problem() const { return problem_; }  // of the state `failed`
+  bool has_failed_at(uint64_t number) const { return failed_number_ == number; }
   bool is_lost() const { return plane_.store().is_shut(admin::kConfigurationVersions); }
 
   const rows::RowPtr& running_row() const { return running_; }  // null: version 0
@@ -69,7 +70,7 @@ class Versions {
   runtime::Task<void> follow();
   runtime::Task<Result<void>> adopt(rows::RowPtr row);
   void settle_rivals();
-  void fail(std::string problem);
+  void fail(std::string problem, std::optional<uint64_t> number = {});
 
   admin::ControlPlane& plane_;
   runtime::Scope& scope_;
@@ -77,7 +78,8 @@ class Versions {
   std::atomic<State> state_{State::behind};
   rows::RowPtr running_;  // null: version 0
   std::string problem_;
-  mutable Lineage lineage_;  // read through lineage()
+  std::optional<uint64_t> failed_number_;  // of the version that the problem is about
+  mutable Lineage lineage_;                // read through lineage()
 };
 
 }  // namespace kith::versions

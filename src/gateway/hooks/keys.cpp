@@ -92,14 +92,11 @@ bool looks_like_go(std::string_view source) {
 }
 
 // A mistake in inline code is shown at its own line of the configuration.
-void report_mistake(config::Reader& reader, const config::Node& source, const std::string& message) {
+void report_mistake(config::Reader& reader, const config::Node& source, const Error& mistake) {
   config::Problem problem;
   problem.place = source.place;
-  problem.message = message;
-  if (message.starts_with("code:") && source.text.find('\n') != std::string::npos) {
-    const std::string_view rest = std::string_view(message).substr(5);
-    problem.place.line += static_cast<int>(parse_u64(rest.substr(0, rest.find(':'))).value_or(0));
-  }
+  problem.message = mistake.message();
+  if (source.text.find('\n') != std::string::npos) problem.place.line += mistake.line();
   reader.report(std::move(problem));
 }
 
@@ -151,7 +148,7 @@ config::Codec<Hook> hook_codec(std::string point) {
               return;  // it has been reported
             const auto inside = reader.enter(source);
             if (const Result<void> loaded = load_source(reader, *hook); !loaded)
-              report_mistake(reader, source.value, loaded.error().message());
+              report_mistake(reader, source.value, loaded.error());
           },
           [](const Hook& hook) { return hook ? definition.show(*hook) : json::value(); }};
 }

@@ -63,7 +63,7 @@ Result<json::value> run_at_load(script::Engine& engine, HookCall& call, const sc
     const bool is_late = std::chrono::steady_clock::now() - began > HooksConfig().timeout;
     state = is_late ? run.abort("the script takes too long to load") : run.resume({});
   }
-  if (state != RunState::done) return misuse(with_place(call.hook, run.error()));
+  if (state != RunState::done) return script::mistake(call.hook.program, with_place(call.hook, run.error()));
   return std::move(run.result());
 }
 
@@ -97,7 +97,8 @@ Result<void> load_hook(HookDefinition& hook, std::string_view source) {
     const script::Entry entry{.kind = script::Entry::Kind::route,
                               .objects = std::span(kHookObjects).first(1)};
     KITH_TRY_VOID(run_at_load(engine, call, entry));
-    if (call.routes.empty()) return misuse(with_place(hook, "the function registers nothing with api.route"));
+    if (call.routes.empty())
+      return script::mistake(hook.program, with_place(hook, "the function registers nothing with api.route"));
     hook.routes = std::move(call.routes);
   }
   const std::string terms = hook.point + " " + hook.function + " " + plain_text(hook.metadata);

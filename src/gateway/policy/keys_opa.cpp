@@ -35,7 +35,8 @@ Result<rego::Policy> load_rego(const config::Reader& reader, OpaConfig& opa) {
     return Error(Code::invalid,
                  (opa.file.empty() ? "" : opa.file + ", ") + policy.error().message() +
                      ". For all of Rego, run an OPA server and give its url instead (docs/reference/rego.md)",
-                 Side::config);
+                 Side::config)
+        .at_line(policy.error().line());
   }
   if (policy->package() != "orchestrator" || !policy->defines("result"))
     return Error(Code::invalid, "the policy must be in the package orchestrator and define result",
@@ -51,9 +52,7 @@ void compile_rego(config::Reader& reader, const config::Entry& source, OpaConfig
   if (!policy) {
     problem.message = policy.error().message();
     // A mistake in an inline policy is shown at its own line of the configuration.
-    if (problem.message.starts_with("line ") && opa.rego.find('\n') != std::string::npos)
-      problem.place.line +=
-          static_cast<int>(parse_u64(problem.message.substr(5, problem.message.find(':') - 5)).value_or(0));
+    if (opa.rego.find('\n') != std::string::npos) problem.place.line += policy.error().line();
     return reader.report(std::move(problem));
   }
   opa.policy = std::make_shared<const rego::Policy>(std::move(*policy));

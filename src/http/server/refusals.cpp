@@ -2,6 +2,8 @@
 
 #include <vector>
 
+#include "crypto/tls.h"
+
 namespace kith::http {
 namespace {
 constexpr Duration kRefusalsTold = 10s;
@@ -24,11 +26,10 @@ void Refusals::note_handshake() {
   tell_soon();
 }
 
-// OpenSSL names the CRL when a list is missing, expired, not yet valid or signed with another key. That
-// refuses all clients of an authority, and no check of the files can foresee the authorities that clients
-// bring along.
+// An unusable list refuses all clients of an authority, and no check of the files can foresee the authorities
+// that clients bring along.
 void Refusals::note_failed_handshake(const Error& error) {
-  if (error.code() != Code::unauthenticated || error.message().find("CRL") == std::string::npos) return;
+  if (!error.is(crypto::kUnusableRevocationList)) return;
   ++unlisted_;
   list_fault_ = error.message();
   tell_soon();

@@ -120,17 +120,15 @@ std::string join_words(const Strings& words) {
 }
 
 Error oauth_error(std::string_view code, std::string_view description) {
-  Error error(Code::denied, std::string(code).append(": ").append(description), Side::client);
+  Error error = Error(Code::denied, std::string(description), Side::client).within(code);
   for (const auto& [cause, status] : kErrorStatuses)
     if (cause.name == code) return std::move(error).because(cause);
   return error;
 }
 
 ProtocolError describe(const Error& error) {
-  const std::string& message = error.message();
   for (const auto& [cause, status] : kErrorStatuses)
-    if (error.is(cause))
-      return {status, cause.name, message.substr(message.find(cause.name) + cause.name.size() + 2)};
+    if (error.is(cause)) return {status, cause.name, error.gist()};
   return {};
 }
 

@@ -36,5 +36,12 @@ TEST(ErrorCause, OutlastsAddedContextAndIsNotItsName) {
   EXPECT_FALSE(error.is(kOther));
 }
 
+TEST(ErrorGist, LeavesOutContextAndNotesWhateverTheyHold) {
+  const Error error = Error(Code::invalid, "a: b").within("c: d").noting(" (e: f)").within("g").at_line(7);
+  EXPECT_EQ(error.message(), "g: c: d: a: b (e: f)");
+  EXPECT_EQ(error.gist(), "a: b");
+  EXPECT_EQ(error.line(), 7);
+}
+
 }  // namespace
 }  // namespace kith

@@ -34,8 +34,10 @@ std::string_view to_string(Dialect dialect);
 struct ApiError {
   int status = 400;
   std::string message;
-  std::string code;   // such as "model_not_found"; may be empty
-  std::string param;  // the field at fault, such as "messages[2].content[0].type"; may be empty
+  std::string code;            // such as "model_not_found"; may be empty
+  std::string param;           // the field at fault, such as "messages[2].content[0].type"; may be empty
+  size_t quoted_bytes = 0;     // the end of the message quotes a service, which may repeat the prompt
+  bool is_about_link = false;  // this provider does not fetch what a link names, as another may
 };
 
 // The JSON body of an error response. Bytes of the message that are not UTF-8 are replaced.

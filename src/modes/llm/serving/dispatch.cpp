@@ -281,7 +281,7 @@ runtime::Task<Attempt> Dispatcher::try_candidate(const Candidate& candidate, Bre
       order_.history->compaction() != nullptr && complains_of_reasoning(reply_.body))
     attempt.next = Attempt::Next::other_candidate;
   if (attempt.next == Attempt::Next::done && !reply_.is_success() &&
-      dialects::refuses_links(reply_.error ? reply_.error->message : reply_.body))
+      (reply_.error ? reply_.error->is_about_link : dialects::refuses_links(reply_.body)))
     attempt.next = Attempt::Next::other_candidate;
   // The client would take it for the fault of its own key, and not try again.
   if (attempt.report.rests_all_models && earlier_) reply_ = std::move(*std::exchange(earlier_, nullptr));

@@ -183,8 +183,8 @@ ApiError blocked_by(const Guardrail& guardrail, bool is_output, std::string_view
   std::string message = is_output ? "The response" : "The request";
   message += guardrail.type == Guardrail::Type::length_limit ? " is too long for" : " was blocked by";
   message.append(" the guardrail ").append(printable(guardrail.name())).append(".");
-  if (!reason.empty()) message.append(kServiceSays).append(reason);
-  return {400, std::move(message), "guardrail_blocked", ""};
+  const std::string quote = reason.empty() ? "" : " Its service says: " + std::string(reason);
+  return {400, message + quote, "guardrail_blocked", "", quote.size()};
 }
 
 // The steps share the texts of a request, so one is left out only if none of them could act on it.

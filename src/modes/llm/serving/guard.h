@@ -7,9 +7,6 @@
 
 namespace kith::modes::llm {
 
-// Leads to the reason that a guardrail's service gives. That may quote the prompt, so no log gets it unasked.
-inline constexpr std::string_view kServiceSays = " Its service says: ";
-
 // The visit outlives it.
 class Guard {
  public:

@@ -11,7 +11,6 @@
 #include "modes/llm/serving/call_report.h"
 #include "modes/llm/serving/cloud_front.h"
 #include "modes/llm/serving/discovery.h"
-#include "modes/llm/serving/guard.h"
 #include "modes/llm/serving/provider_http.h"
 #include "modes/llm/usage/logged_request.h"
 
@@ -247,7 +246,7 @@ runtime::Task<void> Visit::refuse(ApiError error) {
     co_return;
   }
   context.reason = error_type_of(error);
-  const size_t logged = services.ledger.logs_bodies() ? std::string::npos : error.message.find(kServiceSays);
+  const size_t logged = error.message.size() - (services.ledger.logs_bodies() ? 0 : error.quoted_bytes);
   settle(error.status, context.reason, std::string_view(error.message).substr(0, logged));
   if (context.exchange.started()) {
     const std::string events = error_as_events(dialects::error_body(dialect, error));

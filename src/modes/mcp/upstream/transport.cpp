@@ -13,10 +13,8 @@ namespace {
 
 constexpr Duration kDrainTimeout = 1s;
 constexpr size_t kMaxCauseBytes = 300;
-// The error was made here of a response, so its message has no address in it.
+// The error was made here of a response, so its gist has no address in it.
 constexpr Cause kResponded{"responded with "};
-// From here on such a message is for the log alone.
-constexpr std::string_view kRedirectedTo = "; its Location is ";
 constexpr std::string_view kNotJson = "a message that is not JSON, or is nested more than 128 levels deep";
 
 Error too_large() { return {Code::limit, "the response is larger than maxResponseBytes", Side::upstream}; }
@@ -264,8 +262,8 @@ Error missing_response(const Incoming& incoming) {
   }
   std::string what = "status " + std::to_string(status);
   if (const std::string_view to = incoming.head().headers.get("Location"); status / 100 == 3 && !to.empty()) {
-    what.append(", a redirect, which the gateway does not follow").append(kRedirectedTo);
-    return responded_with(Code::protocol, what + printable(to.substr(0, to.find('?')), kMaxCauseBytes));
+    return responded_with(Code::protocol, what + ", a redirect, which the gateway does not follow")
+        .noting("; its Location is " + printable(to.substr(0, to.find('?')), kMaxCauseBytes));
   }
   if (status == 401) what += ", so it does not accept the gateway's credential";
   if (incoming.head().headers.get("WWW-Authenticate").find("insufficient_scope") != std::string_view::npos)
@@ -313,8 +311,7 @@ Refusal refusal_for(const Call& call, const App& app, const ExchangeTerms& terms
         "The server " + app.name +
             " needs a recent login of the user at the company's identity provider. Log the agent in again.");
   const bool has_cause = error.is(kResponded);
-  const std::string cause =
-      "The server " + app.name + " " + error.message().substr(0, error.message().find(kRedirectedTo));
+  const std::string cause = "The server " + app.name + " " + error.gist();
   if (error.code() == Code::denied)
     return refusal(200, kAccessDenied,
                    "Access to " + app.name + " was refused." + (has_cause ? " " + cause : ""));

@@ -184,7 +184,12 @@ class ChatToConverse {
     if (!is_image && type != "file") return translation_.refuse_unsupported(at + ".type", type);
     const std::string field = at + (is_image ? ".image_url.url" : ".file.file_data");
     const auto data = parse_data_url(is_image ? part["image_url"]["url"] : part["file"]["file_data"]);
-    if (!data) return translation_.refuse(field, "must be a base64 data URL, since Bedrock fetches no links");
+    if (!data) {
+      if (translation_.error) return;
+      translation_.refuse(field, "must be a base64 data URL, since Bedrock fetches no links");
+      translation_.error->is_about_link = true;
+      return;
+    }
     const std::string media_type = lower(unescape(data->media_type));
     const auto known =
         std::ranges::find(kMediaFormats, std::string_view(media_type), &MediaFormat::media_type);

@@ -34,7 +34,8 @@ inline constexpr std::array<MediaFormat, 13> kMediaFormats = {{
 // The dialect in which a cloud serves this model, if it is another than `usual`.
 Dialect dialect_at_cloud(Cloud cloud, std::string_view model, const traits::Traits& traits, Dialect usual);
 
-// Whether an error says that this provider does not fetch what a link names, as another may.
+// Whether a provider, which may be another Kith, responds that it does not fetch what a link names, as
+// another may.
 bool refuses_links(std::string_view error);
 
 // Replaces the path and the body of translation.out, or refuses.
