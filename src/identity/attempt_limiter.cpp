@@ -1,7 +1,5 @@
 #include "identity/attempt_limiter.h"
 
-#include "identity/attempt_check.h"
-
 namespace kith::identity {
 namespace {
 

@@ -89,4 +89,28 @@ std::shared_ptr<const Stores> make_local_stores(runtime::Entropy& entropy);
 // For routes that no node serves, such as those that a command only inspects: every name is one local store.
 std::shared_ptr<const Stores> make_placeholder_stores();
 
+// Where users' accounts at other servers are kept. An agent and its user's browser may reach different
+// regions, so that is the events cluster where the configuration shares them, and otherwise the main store.
+inline constexpr std::string_view kAccountsStore("\0accounts", 9);  // no configured cache has such a name
+
+inline const Store& accounts_store(const Stores& stores) {
+  return *stores.find(kAccountsStore).value_or(&stores.main());
+}
+
+// Where what is known of signals from outside is kept. A signal arrives at any node of any region, so that is
+// the events cluster where there is one, and otherwise where the sessions are.
+inline constexpr std::string_view kEventsStore("\0events", 7);  // no cache that is configured has such a name
+
+inline const Store& events_store(const Stores& stores) {
+  return *stores.find(kEventsStore).value_or(&stores.main());
+}
+
+// The store of the nodes that share administrative rows, for state that belongs beside them. Where the rows
+// are one node's alone, it is where the sessions are.
+inline constexpr std::string_view kRowsStore("\0rows", 5);  // no cache that is configured has such a name
+
+inline const Store& rows_store(const Stores& stores) {
+  return *stores.find(kRowsStore).value_or(&stores.main());
+}
+
 }  // namespace kith::state

@@ -3,8 +3,7 @@
 #include "app/node/node_parts.h"
 #include "app/outbound_proxy.h"
 #include "app/serving/node_stores.h"
-#include "state/events_store.h"
-#include "state/rows_store.h"
+#include "state/stores.h"
 
 namespace kith::app {
 namespace {

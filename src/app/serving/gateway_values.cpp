@@ -3,7 +3,7 @@
 #include "gateway/config.h"
 #include "gateway/mode_config.h"
 #include "gateway/routes.h"
-#include "state/accounts_store.h"
+#include "state/stores.h"
 
 namespace kith::app {
 

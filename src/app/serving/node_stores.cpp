@@ -5,11 +5,9 @@
 #include "app/configuration/reach.h"
 #include "cluster/cluster.h"
 #include "cluster/services/cluster_cache.h"
-#include "state/accounts_store.h"
-#include "state/events_store.h"
 #include "state/fair_shares.h"
 #include "state/login_keys.h"
-#include "state/rows_store.h"
+#include "state/stores.h"
 
 namespace kith::app {
 namespace {

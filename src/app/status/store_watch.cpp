@@ -10,7 +10,7 @@
 #include "runtime/sync.h"
 #include "state/fair_shares.h"
 #include "state/local_records.h"
-#include "state/rows_store.h"
+#include "state/stores.h"
 
 namespace kith::app {
 namespace {

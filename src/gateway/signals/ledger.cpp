@@ -6,7 +6,7 @@
 #include "gateway/session/signal_scopes.h"
 #include "identity/authentication.h"
 #include "identity/connectors/oidc/config.h"
-#include "state/events_store.h"
+#include "state/stores.h"
 
 namespace kith::gateway {
 

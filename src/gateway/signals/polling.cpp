@@ -4,7 +4,7 @@
 #include <boost/json/array.hpp>
 
 #include "gateway/signals/receiver.h"
-#include "state/events_store.h"
+#include "state/stores.h"
 
 namespace kith::gateway {
 

@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "gateway/hooks/hooks.h"
 #include "gateway/recheck/user_checks.h"
-#include "identity/attempt_check.h"
+#include "identity/attempt_limiter.h"
 #include "identity/user_directory.h"
 #include "identity/users.h"
 #include "modes/ldap/service.h"

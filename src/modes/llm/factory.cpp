@@ -2,7 +2,7 @@
 
 #include "admin/control_plane.h"
 #include "gateway/config.h"
-#include "state/rows_store.h"
+#include "state/stores.h"
 
 namespace kith::modes::llm {
 

@@ -8,7 +8,7 @@
 #include "modes/oidc/endpoints.h"
 #include "modes/oidc/grants/agents_section.h"
 #include "modes/oidc/tokens/local_tokens.h"
-#include "part/keyed_value.h"
+#include "part/part.h"
 #include "platform/limits.h"
 #include "platform/pool.h"
 #include "store/marks.h"

@@ -10,7 +10,7 @@
 #include "identity/saml/logout_messages.h"
 #include "identity/users.h"
 #include "metrics/cells.h"
-#include "state/events_store.h"
+#include "state/stores.h"
 
 namespace kith::identity {
 namespace saml {

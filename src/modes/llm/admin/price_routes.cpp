@@ -4,7 +4,6 @@
 
 #include "admin/api/pieces.h"
 #include "base/text.h"
-#include "modes/llm/admin/price_update.h"
 #include "modes/llm/admin/routes.h"
 #include "modes/llm/prices/catalog_data.h"
 #include "modes/llm/prices/catalog_format.h"

@@ -37,4 +37,10 @@ const admin::LogKind& audit_log();                            // changes and req
 FieldCheck read_usage_query(const ControlRequest& request, WallTime now, int64_t default_days,
                             json::object& query);
 
+// Updates the price catalog, for an operator or on a schedule.
+// Checks the whole document, then writes the lists that differ, all or none. On the control loop. Returns a
+// PriceUpdate of the OpenAPI document; the error is Code::invalid where the document is at fault.
+runtime::Task<Result<json::object>> update_prices(admin::ControlPlane& plane, std::string document,
+                                                  admin::Caller caller);
+
 }  // namespace kith::modes::llm

@@ -10,7 +10,6 @@
 #include "modes/llm/dialects/pass_through.h"
 #include "modes/llm/dialects/patch.h"
 #include "modes/llm/dialects/provider_guardrails.h"
-#include "modes/llm/dialects/translate/chat_outline.h"
 #include "modes/llm/dialects/translate/translation.h"
 
 namespace kith::modes::llm::dialects {

@@ -1,7 +1,7 @@
 #include "modes/llm/serving/price_schedule.h"
 
 #include "http/read_body.h"
-#include "modes/llm/admin/price_update.h"
+#include "modes/llm/admin/routes.h"
 #include "modes/llm/prices/catalog_format.h"
 
 namespace kith::modes::llm {

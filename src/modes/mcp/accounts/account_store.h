@@ -8,8 +8,8 @@
 
 #include "gateway/session/sealer.h"
 #include "modes/mcp/accounts/account.h"
-#include "state/accounts_store.h"
 #include "state/session_store.h"
+#include "state/stores.h"
 
 namespace kith::modes::mcp {
 

@@ -1,7 +1,7 @@
 #include "modes/mcp/methods/fallbacks.h"
 
 #include "base/text.h"
-#include "state/events_store.h"
+#include "state/stores.h"
 
 namespace kith::modes::mcp {
 namespace {

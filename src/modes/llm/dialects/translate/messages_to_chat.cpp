@@ -2,7 +2,6 @@
 #include <utility>
 
 #include "modes/llm/dialects/translate/chat_content.h"
-#include "modes/llm/dialects/translate/chat_outline.h"
 #include "modes/llm/dialects/translate/schemas.h"
 #include "modes/llm/dialects/translate/translation.h"
 
