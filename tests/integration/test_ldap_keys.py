@@ -86,7 +86,8 @@ def whole_config(run):
     tls = {"ldap": certificate(run, "ldap")}
     caches = [{"name": "shared", "type": "redis", "redis": {"addresses": ["127.0.0.1:9"]}}]
     caches[0]["encryption"] = {"keys": {"current": new_psk()}}
-    return {"tls": tls, "caches": caches, "connectors": [connector, local], "ldapProvider": provider, "apps": [app]}
+    config = {"tls": tls, "caches": caches, "users": {"redis": {"enabled": False}}}
+    return {**config, "connectors": [connector, local], "ldapProvider": provider, "apps": [app]}
 
 
 class Keys(ProcessTest):

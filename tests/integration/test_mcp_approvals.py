@@ -80,6 +80,11 @@ class AtAnyStore:
 class InRedis(AtAnyStore, Scene):
     layout = "redis"
 
+    @classmethod
+    def configure(cls, config):
+        super().configure(config)
+        config["users"] = {"redis": {"enabled": True}}
+
 
 class InCluster(AtAnyStore, Scene):
     def test_an_approval_is_for_one_user_agent_tool_and_arguments(self):

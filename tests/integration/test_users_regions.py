@@ -16,6 +16,7 @@ from drill.operations.cache_keys import rotate_cache_key
 from drill.parts import Part
 from harness import resp
 from harness.mock_acme import MockAuthority
+from harness.cluster import local_users
 from harness.process import Run
 from harness.tiers import slow
 from regions_scene import (
@@ -468,6 +469,24 @@ class Validation(SceneTest):
                 report, text = self.validate(topology, level)
                 self.assertEqual([each["path"] for each in report["reach"]["warnings"]], expected)
                 self.assertEqual(text.count("warning: "), len(expected))
+
+    def test_second_factors_are_refused_where_other_nodes_would_not_ask_for_them(self):
+        corp = {"name": "corp", "type": "local", "enabled": True, "users": local_users(["ann"]), "secondFactor": {}}
+        for topology, level, settings, expected in (
+            ("redis", "0.3", {}, ["users.redis.enabled"]),
+            ("sticky", "0.3", {}, ["users.redis.enabled"]),
+            ("tiers", "0.3", {}, ["events.cluster.name"]),
+            ("redis", "0.3", {"users": {"redis": {"enabled": True}}}, []),
+            ("redis", "0.3", {"users": {"redis": {"enabled": False}}}, []),
+            ("tiers", "0.3", {"events": {"cluster": {"name": "site"}}}, []),
+            ("redis", "0.4", {}, []),
+            ("tiers", "0.4", {}, []),
+            ("regions", "0.3", {}, []),
+        ):
+            with self.subTest(topology=topology, level=level, settings=settings):
+                report, _ = self.validate(topology, level, connectors=[corp], **settings)
+                paths = [each["path"] for each in report["problems"] if "secondFactor needs" in each["message"]]
+                self.assertEqual((paths, report["valid"]), (expected, not expected), report["problems"])
 
     def test_a_key_decides_against_the_level(self):
         for level, cluster in (("0.3", "site"), ("0.4", "world")):

@@ -37,6 +37,22 @@ void check_users_cache(const Config& config, config::Reader& reader) {
   }
 }
 
+// A node that lacks a user's factors would take the password alone, or let it enroll a new factor.
+void check_reach_of_factors(const Config& config, config::Reader& reader) {
+  const auto has_factors = [](const auto& connector) { return connector && connector->second_factor; };
+  if (reader.failed("caches") || std::ranges::none_of(config.gateway.connectors, has_factors)) return;
+  const std::string unreached = unreached_by_statuses(config);
+  if (unreached.empty() || has_chosen_reach(config)) return;
+  const std::string cause =
+      "secondFactor needs this key: " + unreached + ", and would not ask for a factor. ";
+  if (meeting_cache(config) != nullptr) {
+    reader.error_at("users.redis.enabled", cause + "Set it to true, or to false if this is the only node");
+  } else {
+    reader.error_at("events.cluster.name",
+                    cause + "Name the routing cluster, or this tier's if its users never log in elsewhere");
+  }
+}
+
 }  // namespace
 
 const redis::CacheConfig* meeting_cache(const Config& config) {
@@ -95,6 +111,10 @@ std::string unreached_by_statuses(const Config& config) {
   return "";
 }
 
+bool has_chosen_reach(const Config& config) {
+  return !config.events_cluster.empty() || config.reach.shares_by_redis == false;
+}
+
 config::Keys<Config> users_reach_keys() {
   const config::Keys<ReachConfig> keys = {
       config::group<ReachConfig>(
@@ -146,6 +166,7 @@ void check_reach(const Config& config, config::Reader& reader) {
     reader.warn_at("users.cluster", "is ignored: the feature experimental.clusters is off");
   }
   check_users_cache(config, reader);
+  check_reach_of_factors(config, reader);
   if (reader.has("events.share") && events_cluster_name(config).empty())
     reader.warn_at("events.share", "is ignored: there is no events cluster beside that of the sessions");
   for (BehaviorChange& change : reach_changes(config)) reader.note_change(std::move(change));

@@ -22,6 +22,8 @@ Reach reach_of(const Config& config);
 const redis::CacheConfig* meeting_cache(const Config& config);
 // Why a disable does not reach all nodes that may serve the user; "": it does.
 std::string unreached_by_statuses(const Config& config);
+// Whether the operator has said by a key that it is to reach no further.
+bool has_chosen_reach(const Config& config);
 
 config::Keys<Config> users_reach_keys();
 config::Key<Config> events_share_key();

@@ -114,8 +114,7 @@ class ReachReporter {
            "Name the region's cluster, if that data has to stay in its region.");
     }
     const std::string unreached = unreached_by_statuses(config_);
-    if (unreached.empty() || !config_.events_cluster.empty() || config_.reach.shares_by_redis == false)
-      return;
+    if (unreached.empty() || has_chosen_reach(config_)) return;
     const bool is_redis = meeting_cache(config_) != nullptr;
     warn(is_redis ? "users.redis.enabled" : "events.cluster.name",
          "A disable, SCIM and a user's subject hold only in " + users_ + ": " + unreached + ".",
