@@ -182,6 +182,25 @@ class ByLink(WithFactors, recheck.Scene):
         self.assertIn("reset-password", self.users("reset-factors", "gus")["warnings"][0])
         self.assertEqual(heading(self.browser().open(ready.url)), "Sign in")
 
+    def test_the_open_page_of_an_invitation_ends_with_a_disable_or_a_reset(self):
+        for name, acts in (("hal", ["disable", "enable"]), ("ida", ["reset-factors"])):
+            browser, page = self.accept({"passkey": "1"}, "invite", name)
+            for act in acts:
+                self.users(act, name)
+            self.assertEqual(heading(browser.present(page, Passkey(self.run_))), "This sign-in has expired", acts)
+            self.assertEqual(self.factors(name, "passkey"), [])
+
+    def test_a_code_from_before_a_reset_brings_no_token(self):
+        for name, reset in (("jan", "reset-password"), ("kim", "reset-factors")):
+            browser, page = self.accept({"passkey": "1"}, "invite", name)
+            passkey = Passkey(self.run_)
+            browser.step(browser.present(page, passkey))
+            browser, bank = self.by_passkey(passkey)[0], self.party("bank")
+            early, late = (bank.authorize(browser)["code"] for _ in range(2))
+            self.assertEqual(bank.redeem(early).status, 200)
+            self.users(reset, name)
+            self.assertEqual(bank.redeem(late).json().get("error"), "invalid_grant", reset)
+
     def test_a_link_works_for_its_user_and_once_whoever_has_looked_at_it(self):
         self.assertEqual(heading(self.begin("ben", "/echo/admin")[1]), NEEDS_LINK)
         url = self.provider.command("users", "enrollment-link", "ann", "--connector", "corp").strip()

@@ -48,7 +48,8 @@ CeremonyStep::Done CeremonyStep::load_user() {
   page_.settings = provider->second_factor.get();
   KITH_CO_TRY(page_.factors, codes_.store.list(owner_of(user)));
   // As for a token, which is not refused for want of the factor that is yet to come.
-  const identity::Decision decision = users_.decide(user, {identity::Credential::bearer_token});
+  const WallTime made = std::max(ceremony_.began, user.authenticated);
+  const identity::Decision decision = users_.decide(user, {identity::Credential::bearer_token, made});
   if (decision.refusal == identity::Refusal::disabled || decision.refusal == identity::Refusal::deprovisioned)
     co_return identity::disabled_user();
   if (!decision.lets_in()) co_return ended_ceremony();

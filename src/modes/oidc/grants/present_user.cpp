@@ -138,4 +138,16 @@ Task<Result<PresentUser>> find_present_user(Services& services, StoredGrant& sto
   co_return present;
 }
 
+Task<Result<bool>> has_login_ended(Services& services, const User& user) {
+  gateway::Identities identities = gateway::unpack_identities(user.identities);
+  if (identities.empty()) {
+    KITH_CO_TRY(identities, co_await identities_of_session(services, user));
+  }
+  const identity::Users* users = identity::users_of(&services.node.stores);
+  co_return std::ranges::any_of(identities, [users](const identity::Identity& each) {
+    const identity::Decision decision = identity::decide_user(users, each, {identity::Credential::grant});
+    return !decision.lets_in() && decision.refusal != identity::Refusal::unknown;
+  });
+}
+
 }  // namespace kith::modes::oidc

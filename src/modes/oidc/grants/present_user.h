@@ -19,4 +19,8 @@ struct PresentUser {
 Task<Result<PresentUser>> find_present_user(Services& services, StoredGrant& stored,
                                             gateway::Patience patience);
 
+// For a code, which has no grant yet that a disable, a new password or a reset of factors could end. It asks
+// no directory, since the authorization has just done so.
+Task<Result<bool>> has_login_ended(Services& services, const User& user);
+
 }  // namespace kith::modes::oidc

@@ -1,6 +1,7 @@
 #include "modes/oidc/tokens/codes.h"
 
 #include "crypto/aead.h"
+#include "modes/oidc/grants/present_user.h"
 
 namespace kith::modes::oidc {
 namespace {
@@ -134,6 +135,8 @@ Task<Result<RedeemedCode>> redeem_code(Services& services, const TokenRequest& r
     logged_out = session.reason == state::EndReason::administrator;
   }
   if (logged_out) co_return invalid_grant("The user has logged out.");
+  KITH_CO_TRY(const bool has_ended, co_await has_login_ended(services, user));
+  if (has_ended) co_return invalid_grant("The user's login has ended.");
   redeemed.approval = *std::move(approval);
   redeemed.seed = crypto::hmac_sha256(payload.first(kSeedBytes), as_bytes(code));
   redeemed.is_first = redemption.may_act;
