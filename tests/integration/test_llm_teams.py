@@ -261,6 +261,19 @@ class Teams(Scene):
         for nothing in (None, ""):
             self.assertEqual(lea.call("PUT", url, {"user_path": nothing})["user_path"], OURS)
 
+    def test_an_applied_file_takes_no_key_out_of_a_team(self):
+        key = self.write("POST", "/auth-keys", {"name": "nightly"}, self.session("lea"))
+
+        def apply(query="", **entry):
+            changes = self.admin.call("POST", f"/apply{query}", {"auth-keys": {"nightly": entry}})["changes"]
+            return [change["action"] for change in changes]
+
+        self.assertEqual(apply("?dry_run=true", user_path=f"{OURS}/nightly"), ["update"])
+        for entry in ({}, {"user_path": THEIRS}, {"user_path": OURS, "tenant_id": "rich"}):
+            self.assertEqual(apply("?dry_run=true", **entry), ["create"], entry)
+        self.assertEqual([apply(user_path="/acme"), apply(user_path="/acme")], [["create"], []])
+        self.assertEqual(self.admin.get(f"/auth-keys/{key['id']}")["user_path"], OURS)
+
     def test_a_lead_takes_over_neither_another_tenant_nor_what_a_key_has_stored(self):
         lea = self.session("lea")
         other = self.write("POST", "/auth-keys", {"name": "k", "user_path": OURS, "tenant_id": "other"})

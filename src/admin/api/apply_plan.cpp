@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 #include <set>
+#include <utility>
 
 #include "admin/api/kinds.h"
 #include "base/text.h"
@@ -53,7 +54,7 @@ class KindPlanner {
 
   FieldCheck match(const std::string& name, const json::value& entry) {
     if (name.empty() || !entry.is_object()) return blame(name, "expected a name with a map of fields");
-    std::vector<rows::RowPtr> same = take_named(name);
+    std::vector<rows::RowPtr> same = take_named(name, entry.get_object());
     if (same.size() > 1) return blame(name, "several have this name: rename or deactivate the others", 409);
     const rows::RowPtr former = same.empty() ? nullptr : same.front();
 
@@ -98,12 +99,18 @@ class KindPlanner {
   }
 
   // A rotated key shares its successor's name, and is left to expire.
-  std::vector<rows::RowPtr> take_named(const std::string& name) {
-    auto entry = unnamed_.extract(kind_.makes_ids() ? name : kind_.canonical_id(name).value_or(""));
-    if (!entry) return {};
-    std::erase_if(entry.mapped(),
-                  [](const rows::RowPtr& row) { return state::fields_of(*row).contains("rotated_to"); });
-    return std::move(entry.mapped());
+  std::vector<rows::RowPtr> take_named(const std::string& name, const json::object& entry) {
+    std::vector<rows::RowPtr>& left =
+        unnamed_[kind_.makes_ids() ? name : kind_.canonical_id(name).value_or("")];
+    std::vector<rows::RowPtr> taken;
+    for (rows::RowPtr& row : std::exchange(left, {})) {
+      if (kind_.would_leave_team != nullptr && kind_.would_leave_team(rows_, *row, entry)) {
+        left.push_back(std::move(row));
+      } else if (!state::fields_of(*row).contains("rotated_to")) {
+        taken.push_back(std::move(row));
+      }
+    }
+    return taken;
   }
 
   void adjust_to_former(const rows::Row& former, json::object& fields) const {

@@ -82,6 +82,10 @@ struct RowKind {    // NOLINT(clang-analyzer-optin.performance.Padding): in the 
   // To other callers the row does not exist. A kind for teams needs this, and one that they write also a
   // `prepare` that keeps the row within Draft::caller's team.
   bool (*is_reached_by)(const Caller& caller, const rows::Row& row) = nullptr;
+  // Whether these fields of an applied entry would give the row more than its team has. A lead chooses the
+  // names there and has the secrets, so the entry does not mean that row.
+  bool (*would_leave_team)(const state::Rows& rows, const rows::Row& row,
+                           const json::object& entry) = nullptr;
   TeamUse for_teams = TeamUse::none;
 
   bool makes_ids() const { return canonical_id == nullptr; }

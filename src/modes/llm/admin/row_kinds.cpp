@@ -249,6 +249,7 @@ std::span<const admin::RowKind> row_kinds() {
        .is_active = is_key_active,
        .check_import = check_imported_key,
        .is_reached_by = reaches_key,
+       .would_leave_team = would_key_leave_team,
        .for_teams = admin::TeamUse::write},
       {.kind = kModelKind,
        .name = "model",

@@ -75,4 +75,13 @@ admin::FieldCheck confine_key(admin::Draft& draft) {
   return check_team_tenant(draft.rows, caller, draft.fields);
 }
 
+bool would_key_leave_team(const state::Rows& rows, const rows::Row& key, const json::object& entry) {
+  const json::object fields = state::fields_of(key);
+  std::string_view team = find_string(fields, "user_path");
+  while (!team.empty() && !rows.find(kTeamKind, team)) team = team.substr(0, team.rfind('/'));
+  if (team.empty()) return false;
+  const Result<std::string> path = canonical_user_path(find_string(entry, "user_path"));
+  return !path || !is_within_path(*path, team) || tenant_in(entry) != tenant_in(fields);
+}
+
 }  // namespace kith::modes::llm

@@ -22,5 +22,7 @@ admin::FieldCheck check_team_tenant(const state::Rows& rows, const admin::Caller
                                     const json::object& key);
 // Keeps a key that is written for a team under that team's budgets.
 admin::FieldCheck confine_key(admin::Draft& draft);
+// RowKind::would_leave_team. Another tenant counts too, since the team's budgets may not cover it.
+bool would_key_leave_team(const state::Rows& rows, const rows::Row& key, const json::object& entry);
 
 }  // namespace kith::modes::llm
