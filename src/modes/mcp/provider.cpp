@@ -106,6 +106,8 @@ void link_up(Provider& provider) {
   Strings& scopes = provider.config.supported_scopes;
   const bool has_given_scopes = !scopes.empty();
   provider.lineup = provider.config.stream_path;
+  for (const AuthorizationServerConfig& server : provider.config.servers)
+    if (provider.config.oauth_enabled) provider.lineup += quote(server.well_known_url);
   for (App& app : provider.apps) {
     app.index = provider.by_precedence.size();
     provider.by_precedence.push_back(&app);
@@ -113,7 +115,8 @@ void link_up(Provider& provider) {
       add_policy_scopes(scopes, app.settings.policies);
     if (app.is_bridge) continue;
     provider.proxies.push_back(&app);
-    provider.lineup.append(" ").append(app.tag);
+    provider.lineup.append(" ").append(app.tag).append(app.settings.has_guardrails ? "+" : "");
+    for (const std::string& name : app.settings.further_guardrails) provider.lineup += quote(name);
   }
   std::erase_if(scopes, [&](const std::string& one) {
     return std::ranges::count(provider.config.required_scopes, one) > 0;
@@ -130,6 +133,7 @@ std::shared_ptr<const Provider> make_endpoint_provider(const Provider& whole, si
   auto provider = std::make_shared<Provider>();
   provider->config = whole.config.for_endpoint(index);
   provider->tools = endpoint.tools;
+  provider->generation = whole.generation;
   for (const App& app : whole.apps)
     if (endpoint.has_app(app.name)) provider->apps.push_back(app);
   link_up(*provider);
@@ -275,6 +279,7 @@ Result<std::shared_ptr<const Provider>> make_provider(const ProviderConfig& conf
                                                       const Provider* former) {
   auto provider = std::make_shared<Provider>();
   provider->config = config;
+  if (former != nullptr) provider->generation = former->generation + 1;
   for (const gateway::AppConfig& entry : gateway.apps) {
     const auto* server = gateway::find_mode<ServerConfig>(entry);
     if (server == nullptr) continue;

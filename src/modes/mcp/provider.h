@@ -135,7 +135,8 @@ struct Provider {
   std::vector<std::pair<std::string, http::Url>> resources;  // the audiences that are URLs
   Strings origins;
   Strings tools;       // patterns; none: all
-  std::string lineup;  // its path and its servers, to tell whether a reload has changed them
+  std::string lineup;  // its path, issuers, servers and guardrails, to tell whether a reload has changed them
+  uint64_t generation = 0;  // counts the reloads
   // Of the whole, when it has `endpoints`. It then serves no client itself.
   std::vector<std::shared_ptr<const Provider>> endpoints;
   mutable std::atomic<bool> has_fetcher{false};  // one loop fetches the bridges' documents for all

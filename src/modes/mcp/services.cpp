@@ -47,9 +47,29 @@ bool NodeState::has_lineup_of(const Provider& provider) const {
   return std::ranges::count(lineups_, provider.lineup) > 0;
 }
 
+void NodeState::add_watcher(Services& services) {
+  const std::lock_guard lock(mutex_);
+  watchers_.push_back(&services);
+}
+
+void NodeState::remove_watcher(Services& services) {
+  const std::lock_guard lock(mutex_);
+  std::erase(watchers_, &services);
+}
+
+std::vector<Services*> NodeState::watchers_like(const Services& services) const {
+  std::vector<Services*> alike;
+  const std::lock_guard lock(mutex_);
+  for (Services* one : watchers_)
+    if (&one->loop == &services.loop && one->config.stream_path == services.config.stream_path)
+      alike.push_back(one);
+  return alike;
+}
+
 Call::Call(Services& services_in, PrincipalPtr principal_in, gateway::RequestContext* context_in)
     : services(services_in),
       principal(std::move(principal_in)),
+      judged_in(services.provider.generation),
       context(context_in),
       started(services.loop.now()) {
   if (context == nullptr) return;

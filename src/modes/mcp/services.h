@@ -15,6 +15,8 @@
 
 namespace kith::modes::mcp {
 
+struct Services;
+
 // What a node has once. It outlives reloads.
 struct NodeState {
   SessionTable sessions;
@@ -31,13 +33,18 @@ struct NodeState {
   void note_lineups(const Provider& whole);
   // Whether the present configuration has an endpoint with the same path and servers.
   bool has_lineup_of(const Provider& provider) const;
+  // A stream keeps the services of its configuration alive, so an endpoint may have several on one loop.
+  void add_watcher(Services& services);
+  void remove_watcher(Services& services);
+  // Those with the same loop and path, the present ones last. They last until the caller waits.
+  std::vector<Services*> watchers_like(const Services& services) const;
 
  private:
   mutable std::mutex mutex_;
   Strings lineups_;
+  std::vector<Services*> watchers_;
 };
 
-struct Services;
 class Reply;
 class ApprovalGate;
 class CallMetering;
@@ -77,6 +84,7 @@ class Call
   // While it is OpenToJudgement: the caller as the policies saw them last, and what they have allowed.
   PrincipalPtr judged;
   std::span<const Allowed> allowed;
+  uint64_t judged_in;  // the generation of those policies
   gateway::RequestContext* context;
   Reply* reply = nullptr;  // to keep alive, once no refusal needs the status and the headers
   SessionPtr session;

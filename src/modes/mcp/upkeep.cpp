@@ -25,6 +25,26 @@ bool is_stream(const Call& call) {
 
 const PrincipalPtr& last_known(const Call& call) { return call.judged ? call.judged : call.principal; }
 
+// A call ends under the rules with which it began. A stream never ends by itself, so the present
+// configuration judges it.
+std::vector<Call*> watched_calls(const Services& services) {
+  const std::vector<Services*> alike = services.state.watchers_like(services);
+  std::vector<Call*> calls;
+  for (Services* owner : alike)
+    for (Call& call : owner->calls)
+      if ((is_stream(call) ? alike.back() : owner) == &services) calls.push_back(&call);
+  return calls;
+}
+
+bool was_reloaded(const Services& services, const Call& call) {
+  return call.judged && call.judged_in != services.provider.generation;
+}
+
+// Of all calls of one caller.
+struct Standing {
+  bool is_judged = false, was_reloaded = false;
+};
+
 // What has become of a caller since the policies saw them.
 struct Fate {
   Call::Halt halt = Call::Halt::none;
@@ -33,10 +53,11 @@ struct Fate {
 };
 using Fates = std::map<PrincipalPtr, Fate>;
 
-Task<Fate> find_fate(Services& services, PrincipalPtr principal, bool is_judged) {
+Task<Fate> find_fate(Services& services, PrincipalPtr principal, Standing standing) {
   Fate fate;
-  if (is_judged) {
-    const Result<PrincipalPtr> found = co_await services.tokens.find_present(*principal);
+  if (standing.is_judged) {
+    const Result<PrincipalPtr> found =
+        co_await services.tokens.find_present(*principal, standing.was_reloaded);
     if (found) fate.present = *found;
   }
   const Principal& present = fate.present ? *fate.present : *principal;
@@ -51,17 +72,26 @@ Task<Fate> find_fate(Services& services, PrincipalPtr principal, bool is_judged)
 
 // A call as it would begin now. It owns all that policies read, since the call may end while Rego is asked.
 struct Retrial {
-  Retrial(const Call& open, const PrincipalPtr& present)
-      : call(open.services, present, nullptr), allowed(open.allowed.begin(), open.allowed.end()) {
+  Retrial(Services& services, const Call& open, const PrincipalPtr& present)
+      : call(services, present, nullptr), allowed(open.allowed.begin(), open.allowed.end()) {
     call.message.method = open.message.method;
     if (!allowed.empty())
       call.http_input = open.context != nullptr ? gateway::opa_http_input(*open.context) : open.http_input;
     call.stop = open.stop;
-    for (Allowed& one : allowed) one.target.arguments = arguments.emplace_back(one.target.arguments);
-    const auto is_lost = [&](const App* app) {
-      return is_barred(*present, *app) && !is_barred(*open.judged, *app);
+    for (Allowed& one : allowed) {
+      one.target.arguments = arguments.emplace_back(one.target.arguments);
+      one.app = services.provider.find_by_tag(one.app->tag);
+      is_denied = is_denied || one.app == nullptr;
+    }
+    if (!is_stream(open)) return;
+    const auto is_lost = [&](const App* followed) {
+      const App* app = services.provider.find_by_tag(followed->tag);
+      return app != nullptr && is_barred(*present, *app) && !is_barred(*open.principal, *followed);
     };
-    is_denied = is_stream(open) && std::ranges::any_of(open.services.provider.proxies, is_lost);
+    // A stream judges the updates of a session's subscriptions itself, by the policies that it began with.
+    const bool judges_updates = was_reloaded(services, open) && open.session &&
+                                open.session->kind == Session::Kind::stream && open.session->subscription();
+    is_denied = is_denied || judges_updates || std::ranges::any_of(open.services.provider.proxies, is_lost);
   }
 
   Call call;  // shares `stop` with the open one, and is found by that
@@ -110,15 +140,16 @@ using Retrials = std::map<const Call*, Retrial>;
 
 void apply_fates(Services& services, const Fates& fates, Retrials& retrials) {
   Halts halts;
-  for (Call& call : services.calls) {
+  for (Call* each : watched_calls(services)) {
+    Call& call = *each;
     const auto found = fates.find(last_known(call));
     if (call.is_stopped() || found == fates.end()) continue;
     const Fate& fate = found->second;
     if (fate.halt != Call::Halt::none) halts.add(call, fate.halt);
-    if (call.halted != Call::Halt::none || !call.judged || !fate.present) continue;
-    if (fate.has_other_claims) {
-      retrials.try_emplace(&call, call, fate.present);
-    } else {
+    if (call.halted != Call::Halt::none || !call.judged) continue;
+    if (fate.has_other_claims || was_reloaded(services, call)) {
+      retrials.try_emplace(&call, services, call, fate.present ? fate.present : call.judged);
+    } else if (fate.present) {
       call.judged = fate.present;
     }
   }
@@ -127,31 +158,37 @@ void apply_fates(Services& services, const Fates& fates, Retrials& retrials) {
 
 void apply_retrials(Services& services, const Retrials& retrials) {
   Halts halts;
-  for (Call& call : services.calls) {
+  for (Call* each : watched_calls(services)) {
+    Call& call = *each;
     const auto found = retrials.find(&call);
     if (found == retrials.end() || found->second.call.stop != call.stop) continue;
     if (call.is_stopped() || !call.judged) continue;
     const Retrial& retrial = found->second;
     if (retrial.is_denied) halts.add(call, is_stream(call) ? Call::Halt::restart : Call::Halt::denied);
-    if (!retrial.has_failed) call.judged = retrial.call.principal;
+    if (retrial.has_failed) continue;
+    call.judged = retrial.call.principal;
+    call.judged_in = services.provider.generation;
   }
   halts.carry_out();
 }
 
-}  // namespace
-
-Task<void> watch_revocations(Services& services) {
+Task<void> judge_open_calls(Services& services) {
   const Duration interval = services.node.store.is_elsewhere() ? kRevocationPollElsewhere : kRevocationPoll;
   for (;;) {
     const bool has_slept = co_await pause_for(services, interval);
     if (!has_slept) co_return;
-    std::map<PrincipalPtr, bool> callers;  // and whether a call of theirs is open to judgement
-    for (const Call& call : services.calls) callers[last_known(call)] |= call.judged != nullptr;
+    std::map<PrincipalPtr, Standing> callers;
+    for (const Call* call : watched_calls(services)) {
+      Standing& standing = callers[last_known(*call)];
+      standing.is_judged |= call->judged != nullptr;
+      standing.was_reloaded |= was_reloaded(services, *call);
+    }
     Fates fates;
     size_t count = 0;
     for (const auto& caller : callers) {
       Fate fate = co_await find_fate(services, caller.first, caller.second);
-      if (fate.halt != Call::Halt::none || fate.present) fates.emplace(caller.first, std::move(fate));
+      if (fate.halt != Call::Halt::none || fate.present || caller.second.was_reloaded)
+        fates.emplace(caller.first, std::move(fate));
       if (++count % kChecksPerTurn == 0) co_await pause_for(services, 1ms);
       if (services.scope.stopping()) co_return;
     }
@@ -164,6 +201,14 @@ Task<void> watch_revocations(Services& services) {
     }
     if (!retrials.empty()) apply_retrials(services, retrials);
   }
+}
+
+}  // namespace
+
+Task<void> watch_revocations(Services& services) {
+  services.state.add_watcher(services);
+  co_await judge_open_calls(services);
+  services.state.remove_watcher(services);
 }
 
 // One walk for all calls, so that a call which is soon over pays for no timer.

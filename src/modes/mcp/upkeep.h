@@ -6,7 +6,8 @@
 namespace kith::modes::mcp {
 
 // Stops the calls and streams of this loop whose token has been revoked, or that the policies deny by their
-// caller's present claims. A token that only expires stops nothing that has begun.
+// caller's present claims. That includes the streams from before a reload. A token that only expires stops
+// nothing that has begun.
 Task<void> watch_revocations(Services& services);
 // Has a comment sent to the clients whose calls are silent, or a load balancer would cut them.
 Task<void> keep_calls_alive(Services& services);

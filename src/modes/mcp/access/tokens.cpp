@@ -183,8 +183,8 @@ Task<Result<PrincipalPtr>> TokenVerifier::verify(std::string_view token) {
   co_return principal;
 }
 
-Task<Result<PrincipalPtr>> TokenVerifier::find_present(const Principal& principal) {
-  const bool is_due = principal.local && loop_.wall_now() >= principal.local->check_again;
+Task<Result<PrincipalPtr>> TokenVerifier::find_present(const Principal& principal, bool was_reloaded) {
+  const bool is_due = principal.local && (was_reloaded || loop_.wall_now() >= principal.local->check_again);
   if (!is_due && !is_outdated(principal)) co_return PrincipalPtr();
   if (principal.key)
     co_return PrincipalPtr(verify_key(principal.text).value_or(std::shared_ptr<Principal>()));

@@ -28,7 +28,7 @@ class TokenVerifier {
   Task<Result<bool>> is_revoked(const Principal& principal);
   // For a call that is open, whose token may have expired: its caller with the present claims. Null when they
   // cannot have changed, and when the token is revoked, which is_revoked() tells.
-  Task<Result<PrincipalPtr>> find_present(const Principal& principal);
+  Task<Result<PrincipalPtr>> find_present(const Principal& principal, bool was_reloaded);
   // Whether the user has given the agent other servers since its token was verified.
   Task<Result<bool>> has_other_servers(const Principal& principal);
   // As the servers spell them, where that is known.

@@ -1,0 +1,108 @@
+"""What an agent has begun, when the configuration, its user or the user's account changes."""
+
+from agent_scene import AgentTest
+from harness import mcp, oidc
+from harness.mcp_server import LEGACY, MODERN, text_result
+from harness.mock_provider import WELL_KNOWN
+from harness.process import wait_until
+from mcp_account_server import AccountServer
+from test_mcp_accounts import link_in
+
+REPORT = "file:///report"
+
+
+def only(claim, group):
+    return [{"and": [{"equals": ["{{ %s }}" % claim, group]}]}]
+
+
+def named(items, name, key="name"):
+    return next(one for one in items if one[key] == name)
+
+
+class Changes(AgentTest):
+    layout = "node"
+    change = None
+
+    @classmethod
+    def prepare(cls):
+        cls.upstream.resource(REPORT, text="figures")
+        cls.upstream.tool("token", lambda call: text_result(call.headers["Authorization"]))
+        cls.notes, first_accounts = cls.serve(AccountServer), {}
+        cls.notes.eras = (LEGACY,)
+        cls.notes.tool("owner", lambda call: text_result(first_accounts.setdefault(call.session, call.account)))
+
+    @classmethod
+    def configure(cls, config):
+        issuer = cls.provider.issuer
+        own = {"name": "own", "type": "oidc", "oidcWellKnownURL": issuer + WELL_KNOWN, "oauthClientID": "gateway"}
+        config["connectors"].append({**own, "oauthClientSecret": "<client-secret>", "oauthRedirectURL": issuer + "/no"})
+        gateway = oidc.client_app("gateway", grantTypes=[oidc.EXCHANGE], allowedAudiences=[oidc.API])
+        gateway.update(accessToken={"type": "jwt"}, authorization={"rules": only("local.groups", "staff")})
+        exchange = {"type": "tokenExchange", "tokenExchange": {"idp": "own", "audience": oidc.API}}
+        staff = {"tools": "*", "resources": "*", "rules": only("token.groups", "staff")}
+        config["apps"] += [
+            {**gateway, "name": "gateway"},
+            mcp.proxy_app("files", cls.upstream.url, {"policies": [staff]}),
+            mcp.proxy_app("ledger", cls.upstream.url, outbound=exchange),
+            mcp.proxy_app("notes", cls.notes.url, outbound={"type": "oauth"}),
+        ]
+        if cls.change:
+            cls.change(config)
+
+    def reload(self, change=None):
+        if change:
+            self.addCleanup(self.reload)
+        type(self).change = change
+        self.nodes[0].write_config()
+        self.provider.command("reload")
+
+    def take_groups(self, person):
+        self.reload(lambda config: named(config["connectors"][0]["users"], person.name, "username").pop("claims"))
+
+    def set_policy(self, **policy):
+        self.reload(lambda config: named(config["apps"], "files")["authorization"]["inbound"].update(policies=[policy]))
+
+    def opened(self, reply):
+        self.addCleanup(reply.close)
+        self.assertTrue(reply.is_stream, reply.text)
+        return reply
+
+    def stream(self, person, *uris):
+        agent = mcp.Client(self.nodes, person.token).initialize()
+        for uri in uris:
+            agent.result("resources/subscribe", uri=uri + "#kith-app=files")
+        return self.opened(agent.http("GET"))
+
+    def listen(self, person):
+        wanted = {"resourceSubscriptions": [REPORT + "#kith-app=files"]}
+        reply = self.opened(
+            mcp.Client(self.nodes, person.token, MODERN).send("subscriptions/listen", notifications=wanted)
+        )
+        self.assertEqual(reply.next()["params"]["notifications"], wanted)
+        return reply
+
+    def connect(self, person, account):
+        away = oidc.submit(person, person.get(link_in(person.agent.text("notes_connect_account"))))
+        back = person.get(f"{away.header('Location')}&account={account}").header("Location")
+        self.assertIn("Connected", person.get(back).text)
+
+    def test_a_reload_ends_the_streams_of_a_user_who_loses_a_server_and_no_others(self):
+        leaver, stayer = self.person(), self.person()
+        lost, kept = [self.stream(leaver), self.listen(leaver)], self.listen(stayer)
+        self.reload()
+        self.take_groups(leaver)
+        for stream in lost:
+            self.assertNotIn("resources/updated", str(stream.all()))
+        self.upstream.broadcast("resources/updated", uri=REPORT)
+        self.assertEqual(kept.next()["method"], "notifications/resources/updated")
+
+    def test_a_stricter_policy_ends_the_streams_that_it_would_refuse(self):
+        person = self.person()
+        subscribed, plain = [self.listen(person), self.stream(person, REPORT)], self.stream(person)
+        self.set_policy(tools="echo", allowAll=True)
+        for stream in subscribed:
+            self.assertNotIn("resources/updated", str(stream.all()))
+        self.upstream.broadcast("message", level="info", data="still here")
+        self.assertEqual(plain.next()["params"]["data"], "still here")
+        self.set_policy(tools="echo", rules=only("token.groups", "leads"))
+        self.assertNotIn("resources/updated", str(plain.all()))
