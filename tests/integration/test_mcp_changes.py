@@ -106,3 +106,15 @@ class Changes(AgentTest):
         self.assertEqual(plain.next()["params"]["data"], "still here")
         self.set_policy(tools="echo", rules=only("token.groups", "leads"))
         self.assertNotIn("resources/updated", str(plain.all()))
+
+    def test_an_exchanged_token_is_kept_only_while_the_provider_would_give_it(self):
+        def refusal(person):
+            return person.agent.send("tools/call", name="ledger_token").last().get("error", {}).get("message")
+
+        leaver, stayer = self.person(), self.person()
+        self.assertEqual(leaver.agent.text("ledger_token"), leaver.agent.text("ledger_token"))
+        self.take_groups(leaver)
+        self.assertEqual([refusal(leaver), refusal(stayer)], ["Access to ledger was refused.", None])
+        rules = only("local.groups", "leads")
+        self.reload(lambda config: named(config["apps"], "gateway")["authorization"].update(rules=rules))
+        self.assertEqual(refusal(stayer), "Access to ledger was refused.")

@@ -121,7 +121,7 @@ Services::Services(const gateway::ModeServices& services, const Provider& provid
       tokens(services, config),
       routes(services.routes),
       user_checks(services.user_checks),
-      credentials(node, services.user_checks, state.exchanged),
+      credentials(node, services.user_checks, state.exchanged, provider.generation),
       auditor(node, provider, state.recent),
       meter(make_meter(services, provider)),
       session_gauge(node.metrics->gauge("mcp_sessions", "MCP sessions that this node owns.")),

@@ -1,5 +1,7 @@
 #include "modes/mcp/outbound/credentials.h"
 
+#include <boost/json/serialize.hpp>
+
 #include "base/in_words.h"
 #include "identity/connectors/oidc/oidc_connector.h"
 #include "identity/renewal.h"
@@ -15,13 +17,6 @@ constexpr Duration kLongestCached = 1h;
 constexpr Duration kNoActorFor = 10min;
 // Providers count in whole seconds.
 constexpr identity::RenewalMargin kExchangeMargin{.parts = 10, .least = 1500ms, .most = 30s};
-
-HashKey cache_key(const Principal& principal, const App& app, const ExchangeTerms& terms) {
-  if (!app.knows_users()) return terms.hash;
-  HashKey key = principal.token_hash;
-  for (size_t i = 0; i < key.bytes.size(); ++i) key.bytes[i] ^= terms.hash.bytes[i];
-  return key;
-}
 
 Duration usable_time(const identity::oidc::Tokens& tokens, Duration ttl) {
   const Duration usable = kExchangeMargin.renew_after(tokens.expires_in.value_or(kAssumedLifetime));
@@ -78,6 +73,14 @@ void ExchangeCache::erase(const HashKey& key) {
 }
 
 bool is_scope_refusal(const Error& error) { return error.is(identity::oidc::kScopeRefused); }
+
+// It has all that the provider has decided by, as far as the node knows that. The rules of our own provider
+// are part of the configuration.
+HashKey Credentials::cache_key(const Principal& principal, const App& app, const ExchangeTerms& terms) const {
+  if (!app.knows_users()) return terms.hash;
+  return hash_of({as_text(principal.token_hash.view()), as_text(terms.hash.view()),
+                  json::serialize(principal.claims), principal.local ? std::to_string(generation_) : ""});
+}
 
 Task<Result<CredentialPtr>> Credentials::get(const Principal& principal, const App& app,
                                              const ExchangeTerms& terms, const Credential* refused) {

@@ -1,7 +1,7 @@
 // What a server gets in place of the client's token: a fixed credential, the token of the user's own account,
 // or a token from an exchange (RFC 8693, or server_tokens.h). An exchanged token is cached for the very token
 // that it was exchanged for, so it serves no other user, and no other token of the same user that may have
-// fewer scopes.
+// fewer scopes. It is exchanged anew when the user's claims have changed.
 #pragma once
 
 #include <mutex>
@@ -39,8 +39,9 @@ bool is_scope_refusal(const Error& error);
 // Of one loop. Arguments outlive the tasks.
 class Credentials {
  public:
-  Credentials(const gateway::Services& node, gateway::UserChecks& logins, ExchangeCache& cache)
-      : accounts(node), node_(node), logins_(logins), cache_(cache) {}
+  Credentials(const gateway::Services& node, gateway::UserChecks& logins, ExchangeCache& cache,
+              uint64_t generation)
+      : accounts(node), node_(node), logins_(logins), cache_(cache), generation_(generation) {}
 
   // Null for an unprotected app. denied when the identity provider refuses this user, or is_unconnected().
   // refused: what the server has just answered with 401, or null.
@@ -63,6 +64,7 @@ class Credentials {
     MonoTime expires = MonoTime::min();
   };
 
+  HashKey cache_key(const Principal& principal, const App& app, const ExchangeTerms& terms) const;
   Task<Result<CredentialPtr>> fetch(const Principal& principal, const App& app, const ExchangeTerms& terms);
   TokensTask exchange(const Principal& principal, const App& app, const ExchangeTerms& terms);
   Task<Result<crypto::Secret>> actor_token(identity::oidc::Provider& provider);
@@ -70,6 +72,7 @@ class Credentials {
   const gateway::Services& node_;
   gateway::UserChecks& logins_;
   ExchangeCache& cache_;
+  const uint64_t generation_;  // of the configuration
   std::map<HashKey, std::shared_ptr<Flight>> flights_;
   std::map<std::string, ActorToken> actors_;  // by connector
 };
