@@ -118,3 +118,18 @@ class Changes(AgentTest):
         rules = only("local.groups", "leads")
         self.reload(lambda config: named(config["apps"], "gateway")["authorization"].update(rules=rules))
         self.assertEqual(refusal(stayer), "Access to ledger was refused.")
+
+    def test_a_disable_ends_the_account_at_an_app_that_is_away(self):
+        leaver, stayer = self.person(), self.person()
+        for person in (leaver, stayer):
+            self.connect(person, person.name)
+        self.reload(lambda config: config["apps"].remove(named(config["apps"], "notes")))
+        for verb in ("disable", "enable"):
+            self.provider.command("users", verb, leaver.name)
+        self.reload()
+        leaver = self.person(leaver.name)
+        self.assertIn("has to connect their account", leaver.agent.text("notes_whoami"))
+        self.assertIn("mcp_accounts: 0", self.provider.command("users", "show", leaver.name))
+        self.assertEqual(stayer.agent.text("notes_whoami"), stayer.name)
+        self.connect(leaver, "anew")
+        self.assertEqual(leaver.agent.text("notes_whoami"), "anew")

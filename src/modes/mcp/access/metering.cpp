@@ -11,11 +11,6 @@ std::optional<double> price_of(const App& app, const Target& target) {
   return tool != app.tools.end() && tool->second.price ? tool->second.price : app.settings.price;
 }
 
-const identity::Identity* identity_of(const Principal& who) {
-  if (who.local && who.local->user) return &*who.local->user;
-  return who.body.identities.empty() ? nullptr : &who.body.identities.front();
-}
-
 // A key goes by its name, so that its budget can be written beforehand and also covers its successor.
 std::string_view metered_name(const Principal& who) {
   constexpr size_t kMaxNameInPath = 128;  // escaped, it still fits into a user path
@@ -30,7 +25,7 @@ Result<std::unique_ptr<gateway::MeteredCall>> begin_metered(Call& call, const Ap
     return Error(Code::unavailable, "The guardrails and budgets of this server are not available.");
   const Principal& who = *call.principal;
   gateway::ToolUse use;
-  use.user = identity_of(who);
+  use.user = who.person();
   // Without the claims, the person's path and so their budgets are not known.
   if (use.user == nullptr && owner_of(who))
     return Error(Code::denied, "The user's claims are not known. Log the agent in again.");

@@ -31,6 +31,12 @@ struct Principal : gateway::VerifiedToken {
   HashKey token_hash;
   std::optional<gateway::IssuedToken> local;  // of a token of this node's provider
   rows::RowPtr key;                           // of a managed key, which is no token
+
+  // Null for a caller who is no user of a connector.
+  const identity::Identity* person() const {
+    if (local && local->user) return &*local->user;
+    return body.identities.empty() ? nullptr : &body.identities.front();
+  }
 };
 using PrincipalPtr = std::shared_ptr<const Principal>;
 

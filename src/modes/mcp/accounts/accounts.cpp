@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/text.h"
 #include "identity/renewal.h"
+#include "identity/users.h"
 #include "modes/mcp/accounts/oauth_client.h"
 
 namespace kith::modes::mcp {
@@ -31,6 +32,14 @@ constexpr identity::RenewalMargin kAccountMargin{.parts = 4, .most = 30s};
 bool is_due(const Account& account, WallTime now) {
   if (account.expires == WallTime::max()) return false;
   return now >= account.issued + kAccountMargin.renew_after(account.expires - account.issued);
+}
+
+// A disable deletes the accounts at those apps alone that the configuration has at that moment.
+bool is_from_before_disable(const gateway::Services& node, const Principal& who, const Account& account) {
+  const identity::Holding holding{identity::Credential::bearer_token, account.connected};
+  return who.person() != nullptr &&
+         identity::decide_user(identity::users_of(&node.stores), *who.person(), holding).refusal ==
+             identity::Refusal::revoked;
 }
 
 CredentialPtr credential_of(const Account& account, const App& app) {
@@ -125,6 +134,12 @@ runtime::Task<Result<CredentialPtr>> Accounts::credential(const Principal& princ
   KITH_CO_TRY(AccountRecord record, co_await store.find(*owner, app));
   std::optional<Account> account = open_account(record, sealer);
   if (!account) co_return account_error(AccountProblem::missing);
+  if (is_from_before_disable(node_, principal, *account)) {
+    KITH_CO_TRY_VOID(co_await store.disconnect(record));
+    note(*owner, app, "lost", "the user has been disabled since the consent");
+    if (!account->is_personal()) (void)co_await revoke_tokens(node_, app, *account);
+    co_return account_error(AccountProblem::missing);
+  }
   const CredentialPtr held = credential_of(*account, app);
   const WallTime now = loop_.wall_now();
   const bool was_refused = refused != nullptr && refused->value == held->value;
