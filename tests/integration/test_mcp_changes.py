@@ -133,3 +133,13 @@ class Changes(AgentTest):
         self.assertEqual(stayer.agent.text("notes_whoami"), stayer.name)
         self.connect(leaver, "anew")
         self.assertEqual(leaver.agent.text("notes_whoami"), "anew")
+
+    def test_a_new_account_does_not_go_on_in_the_session_of_the_former(self):
+        person = self.person()
+        self.connect(person, "work")
+        agents = [person.agent, mcp.Client(self.nodes, person.token).initialize()]
+        self.assertEqual([agent.text("notes_owner") for agent in agents], ["work", "work"])
+        former = {one.headers["Mcp-Session-Id"] for one in self.notes.seen("tools/call")[-2:]}
+        self.connect(person, "home")
+        self.assertEqual([agent.text("notes_owner") for agent in agents], ["home", "home"])
+        wait_until(lambda: not former & self.notes.sessions, 20, "the end of the former sessions")

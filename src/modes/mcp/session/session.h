@@ -28,6 +28,7 @@ struct Link {
   std::string session_id;  // "" when the server keeps none
   Description description;
   bool is_borrowed = false;  // another node has begun the session, and ends it
+  WallTime account{};        // when the user connected the account with which it began; zero without one
 };
 using LinkPtr = std::shared_ptr<const Link>;
 

@@ -179,9 +179,9 @@ Task<Result<LinkPtr>> discover(Call& call, const App& app, MonoTime deadline) {
   co_return is_modern ? LinkPtr(link) : LinkPtr();
 }
 
-Task<Result<LinkPtr>> initialize_at(Call& call, const App& app, MonoTime deadline) {
+Task<Result<LinkPtr>> initialize_at(Call& call, const App& app, WallTime account, MonoTime deadline) {
   LinkPtr borrowed = co_await borrow_link(call, app);
-  if (borrowed) co_return borrowed;
+  if (borrowed && borrowed->account == account) co_return borrowed;
   std::string params = call.session->initialize_params();
   if (params.empty()) {
     params = R"({"capabilities":{},"protocolVersion":)" + quote(kLegacyVersions[0]);
@@ -202,6 +202,7 @@ Task<Result<LinkPtr>> initialize_at(Call& call, const App& app, MonoTime deadlin
     co_return modern;
   }
   link->app_tag = app.tag;
+  link->account = account;
   link->version = text_of(member(result, "protocolVersion"));
   if (!http::chars::is_token(link->version) || link->session_id.size() > kMaxUpstreamSessionId)
     co_return broken_protocol("its response to initialize has no usable version or session ID");
@@ -233,6 +234,21 @@ Task<void> close_link(Call& call, const App& app, LinkPtr link) {
   }
 }
 
+// A server ties a session to whoever began it, so the session of a former account ends. Gives Link::account.
+Task<Result<WallTime>> leave_former_account(Call& call, const App& app) {
+  const std::optional<AccountOwner> owner = owner_of(*call.principal);
+  LinkPtr known = call.session->link(app.tag);
+  if (!owner || (known && known->is_modern)) co_return WallTime();
+  KITH_CO_TRY(const AccountRecord record,
+              co_await call.services.credentials.accounts.store.find(*owner, app));
+  if (known && record.has_account() && known->account != record.connected) {
+    call.session->drop_link(known);
+    call.session->note_change();
+    co_await close_link(call, app, std::move(known));
+  }
+  co_return record.connected;
+}
+
 Result<void> join_hidden_session(Call& call) {
   const HashKey key = hidden_session_key(call);
   SessionPtr session = call.services.state.sessions.find(key);
@@ -256,6 +272,10 @@ Task<Result<LinkPtr>> open_link(Call& call, const App& app, MonoTime deadline) {
     if (modern) co_return modern;
   }
   if (!call.session) KITH_CO_TRY_VOID(join_hidden_session(call));
+  WallTime account;
+  if (app.settings.outbound.is_per_user()) {
+    KITH_CO_TRY(account, co_await leave_former_account(call, app));
+  }
   for (;;) {
     if (LinkPtr known = call.session->link(app.tag)) co_return known;
     if (call.session->begin_linking(app.tag)) break;
@@ -265,7 +285,7 @@ Task<Result<LinkPtr>> open_link(Call& call, const App& app, MonoTime deadline) {
     const bool has_slept = co_await runtime::sleep(services.loop, kLinkingPoll, std::move(stop));
     if (!has_slept) co_return Error(Code::cancelled, "the call was stopped");
   }
-  Result<LinkPtr> initialized = co_await initialize_at(call, app, deadline);
+  Result<LinkPtr> initialized = co_await initialize_at(call, app, account, deadline);
   if (!initialized) call.session->end_linking(app.tag);
   KITH_CO_TRY(LinkPtr made, std::move(initialized));
   const auto kept = std::make_shared<Link>(*made);

@@ -32,6 +32,7 @@ Task<LinkPtr> borrow_link(Call& call, const App& app) {
   link->description.instructions = find_string(*shared, "instructions");
   link->description.fit = Description::Fit::legacy;
   link->is_borrowed = true;
+  link->account = time_at(*shared, "connected_ms");
   co_return link;
 }
 
@@ -41,6 +42,7 @@ Task<void> share_link(Call& call, const App& app, const Link& link) {
   json::object shared;
   shared["version"] = link.version;
   shared["session_id"] = link.session_id;
+  shared["connected_ms"] = unix_ms(link.account);
   shared["capabilities"] = link.description.capabilities;
   shared["instructions"] = link.description.instructions;
   SealedCache cache(call.services.node, call.services.credentials.accounts.sealer);
