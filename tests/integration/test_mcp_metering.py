@@ -1,5 +1,7 @@
 """Tools under the guardrails and budgets of models."""
 
+import json
+
 from agent_scene import AgentTest
 from harness import mcp, oidc
 from harness.admin import quoted
@@ -13,6 +15,8 @@ from test_mcp_accounts import link_in
 
 ADDRESS = "ann@example.test"
 TEN_YEARS = 315360000
+COUNT = {"name": "count", "in": "query", "required": True, "schema": {"type": "integer"}}
+DOCUMENT = {"openapi": "3.0.3", "paths": {"/orders": {"get": {"operationId": "orders", "parameters": [COUNT]}}}}
 
 
 def fail(_):
@@ -54,12 +58,15 @@ class Metering(AgentTest):
         cls.upstream.tool("chatter", chatter)
         cls.upstream.tool("fail", fail)
         cls.upstream.tool("dear", echo)
+        cls.upstream.tool("huge", lambda _: text_result("x" * 2**21))
         cls.upstream.resource("file:///people", text=ADDRESS)
 
     @classmethod
     def configure(cls, config):
         config["llm"] = {"selfService": {"enabled": True}}
         config["providers"] = {"openai": cls.models.config("openai", models=["gpt-5"])}
+        config["mcpProvider"]["maxResponseBytes"] = 2**20
+        shop = {"spec": {"data": json.dumps(DOCUMENT)}, "baseURL": cls.upstream.url}
         daily = {"requests": 1, "window": "24h"}
         approved = {"policies": [{"tools": "echo", "approval": "user"}]}
         config["apps"] += [
@@ -71,6 +78,7 @@ class Metering(AgentTest):
             mcp.proxy_app("usual", cls.upstream.url, guardrails=True),
             mcp.proxy_app("typo", cls.upstream.url, furtherGuardrails=["nothing"]),
             mcp.proxy_app("paid", cls.upstream.url, price=0.25, tools=[{"name": "dear", "price": 2}]),
+            {"name": "shop", "type": "mcpBridge", "openapi": shop, "price": 1},
         ]
 
     @classmethod
@@ -191,6 +199,20 @@ class Metering(AgentTest):
         budget = self.api.call("PUT", "/budgets/" + quoted(f"/agents/poor/{TEN_YEARS}"), {"amount": 0.01})
         self.assertNotIn("covers no", str(budget))
         self.assertRegex(call_with_new_key("poor"), r"this call alone may take \$0.25(?!; shorten)")
+
+    def test_a_call_is_charged_if_its_tool_has_worked_whatever_the_agent_gets(self):
+        person = self.person()
+        person.agent.at(self.nodes[0])
+        self.assertIn("Invalid arguments", person.agent.text("shop_orders", count="many"))
+        self.assertIn("too large", person.agent.send("tools/call", name="paid_huge").last()["error"]["message"])
+        person.agent.text("paid_dear")
+
+        def costs():
+            records = self.api.get(f"/usage/log?user_path={quoted(self.path_of(person))}")["entries"]
+            return {one["model"]: one["total_cost"] for one in records if one["total_cost"]}
+
+        wait_until(lambda: "paid/dear" in costs(), 20, "the last call")
+        self.assertEqual(costs(), {"paid/huge": 0.25, "paid/dear": 2})
 
     def test_tools_spend_the_budget_that_the_persons_models_have(self):
         person = self.person()

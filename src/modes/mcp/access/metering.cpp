@@ -122,7 +122,8 @@ Task<Message> CallMetering::check_response(const Message& response) {
 
 // A server works on when its client leaves. A call that asks for input is charged in its last round.
 void CallMetering::settle(std::string_view result) {
-  if (!needs_input_) metered_->settle(result == "ok" || result == "tool_error" || result == "cancelled");
+  if (!needs_input_)
+    metered_->settle(has_worked_.value_or(result == "ok" || result == "tool_error" || result == "cancelled"));
 }
 
 }  // namespace kith::modes::mcp

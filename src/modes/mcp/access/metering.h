@@ -24,6 +24,8 @@ class CallMetering {
   const std::string& input_responses() const { return input_responses_; }
   // A server's response as the client may have it. Its views last until the next call of this.
   Task<Message> check_response(const Message& response);
+  // Where the result would mislead about whether the tool has done its work.
+  void note_work(bool is_done) { has_worked_ = is_done; }
   // result: as CallOutcome has it.
   void settle(std::string_view result);
 
@@ -34,6 +36,7 @@ class CallMetering {
   std::string tool_, arguments_, response_;
   std::string input_responses_;
   bool needs_input_ = false;
+  std::optional<bool> has_worked_;
 };
 
 // For what passes between a client and a guarded app beside calls and their results: notifications, the

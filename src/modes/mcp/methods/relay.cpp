@@ -49,6 +49,7 @@ Task<std::string_view> give_up(Call& call, Reply& reply, const App& app, const E
     co_return "unconnected";
   }
   note_failure(call, app, error);
+  if (call.metering != nullptr && error.is(kTooLarge)) call.metering->note_work(true);
   Refusal refused = refusal_for(call, app, terms, error);
   if (has_lost_session)
     refused = refusal(call.has_own_session() ? 404 : 200, kSessionNotFound, "The session has ended.");
@@ -275,6 +276,7 @@ Task<std::string_view> relay_to_api(Call& call, Reply& reply, const App& app, co
       make_rest_request(*api, operation, app.url.target, tool.arguments.empty() ? "{}" : tool.arguments);
   // As an error of the tool, so that the model can correct its call.
   Result<std::string> result = rest ? "" : text_result("Invalid arguments: " + rest.error().message(), true);
+  if (!rest && call.metering != nullptr) call.metering->note_work(false);
   if (rest) result = co_await call_operation(call, app, *rest, terms);
   if (!result) co_return co_await give_up(call, reply, app, terms, result.error());
   Message response;

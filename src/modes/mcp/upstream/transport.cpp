@@ -17,7 +17,9 @@ constexpr size_t kMaxCauseBytes = 300;
 constexpr Cause kResponded{"responded with "};
 constexpr std::string_view kNotJson = "a message that is not JSON, or is nested more than 128 levels deep";
 
-Error too_large() { return {Code::limit, "the response is larger than maxResponseBytes", Side::upstream}; }
+Error too_large() {
+  return Error(Code::limit, std::string(kTooLarge.name), Side::upstream).because(kTooLarge);
+}
 
 Error responded_with(Code code, std::string_view what) {
   return Error(code, std::string(kResponded.name).append(what), Side::upstream).because(kResponded);
@@ -305,6 +307,9 @@ Refusal refusal_for(const Call& call, const App& app, const ExchangeTerms& terms
             " cannot be refreshed at its authorization server now. Try again later. Only if that lasts, the "
             "user connects anew by opening " +
             account_link(call.services, owner_of(*call.principal).value_or(AccountOwner()), app, {}));
+  if (error.is(kTooLarge))
+    return refusal(200, kInternalError,
+                   "The server " + app.name + " has responded, but its response is too large to pass on.");
   if (error.is(kNoLogin))
     return refusal(
         200, kAccessDenied,
@@ -317,7 +322,7 @@ Refusal refusal_for(const Call& call, const App& app, const ExchangeTerms& terms
                    "Access to " + app.name + " was refused." + (has_cause ? " " + cause : ""));
   if (has_cause) return refusal(200, kInternalError, cause);
   const char* what = error.code() == Code::timeout ? " did not respond in time."
-                     : error.code() == Code::limit ? " cannot be used now, or its response is too large."
+                     : error.code() == Code::limit ? " cannot be used now."
                                                    : " is not available.";
   return refusal(200, kInternalError, "The server " + app.name + what);
 }

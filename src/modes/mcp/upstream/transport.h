@@ -75,6 +75,7 @@ using IncomingPtr = std::unique_ptr<Incoming>;
 // http::Client do.
 Task<Result<IncomingPtr>> send_http(Call& call, const App& app, const HttpCall& request);
 
+inline constexpr Cause kTooLarge{"the response is larger than maxResponseBytes"};
 // The failure that a response without a JSON-RPC response stands for. refusal_for() tells its cause.
 Error missing_response(const Incoming& incoming);
 // Logs and counts it, unless the call was stopped.
