@@ -143,3 +143,10 @@ class Changes(AgentTest):
         self.connect(person, "home")
         self.assertEqual([agent.text("notes_owner") for agent in agents], ["home", "home"])
         wait_until(lambda: not former & self.notes.sessions, 20, "the end of the former sessions")
+
+    def test_the_latest_calls_do_not_name_an_erased_user(self):
+        erased, other = self.person(), self.person()
+        for person in (erased, other):
+            person.agent.text("files_echo")
+        self.provider.command("users", "erase", erased.name)
+        self.assertEqual([call["user_id"] for call in self.api.get("/mcp")["calls"][:2]], [other.name, "erased"])

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "admin/access/known_users.h"
 #include "modes/mcp/accounts/offers.h"
 #include "modes/mcp/endpoint.h"
 
@@ -67,7 +68,9 @@ class McpFactory final : public gateway::ModeFactory, public gateway::AgentServe
     status["sessions"] = state_->sessions.size();
     json::array& apps = status["apps"].emplace_array();
     for (const App& app : provider_->apps) apps.push_back(app_status(app));
-    status["calls"] = state_->recent.list();
+    const auto* users = dynamic_cast<const admin::KnownUsers*>(identity::users_of(&stores_));
+    const part::PersonsPtr erased = users != nullptr ? users->erased() : nullptr;
+    status["calls"] = state_->recent.list(erased.get());
     return status;
   }
 

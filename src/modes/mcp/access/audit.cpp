@@ -26,13 +26,15 @@ void RecentCalls::add(const Call& call, const App& app, const Target& target, co
   entry.duration = duration;
   entry.app = app.name;
   entry.name = recorded_name(target);
+  const std::optional<AccountOwner> owner = owner_of(*call.principal);
+  entry.connector = owner ? std::string_view(owner->connector) : "";
   entry.user = call.principal->user_id;
   entry.client = call.principal->client_id;
   entry.kind = target.kind;
   entry.outcome = outcome;
 }
 
-json::array RecentCalls::list() const {
+json::array RecentCalls::list(const part::Persons* erased) const {
   json::array calls;
   const std::lock_guard lock(mutex_);
   for (size_t back = 1; back <= ring_.size(); ++back) {
@@ -43,7 +45,8 @@ json::array RecentCalls::list() const {
     call["app"] = entry.app;
     call["kind"] = to_string(entry.kind);
     call["name"] = entry.name;
-    call["user_id"] = entry.user;
+    const bool is_erased = erased != nullptr && erased->has(entry.connector, entry.user);
+    call["user_id"] = is_erased ? part::kErasedName : std::string_view(entry.user);
     call["client_id"] = entry.client;
     call["decision"] = entry.outcome.decision;
     call["reason"] = entry.outcome.reason;

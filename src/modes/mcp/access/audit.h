@@ -5,6 +5,7 @@
 #include <mutex>
 
 #include "modes/mcp/provider.h"
+#include "part/persons.h"
 
 namespace kith::modes::mcp {
 
@@ -23,13 +24,13 @@ class RecentCalls {
 
   void add(const Call& call, const App& app, const Target& target, const CallOutcome& outcome,
            Duration duration);
-  json::array list() const;  // the latest first
+  json::array list(const part::Persons* erased) const;  // the latest first; erased: null if nobody is
 
  private:
   struct Entry {
     WallTime time;
     Duration duration{};
-    std::string app, name, user, client;
+    std::string app, name, connector, user, client;
     Target::Kind kind = Target::Kind::tool;
     CallOutcome outcome;
   };
