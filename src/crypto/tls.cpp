@@ -41,6 +41,8 @@ struct TlsEngine::State {
   TlsHooks hooks;
   TlsBytes wire;
   Owned<SSL, SSL_free> ssl;
+  std::string admitted_trust;      // under which the client was last verified; "": that of the handshake
+  uint32_t admitted_revision = 0;  // of the slot, where that holds for all names
   bool done = false;
   bool failed = false;
 };
@@ -458,6 +460,23 @@ bool TlsEngine::resumed() const { return state_->done && SSL_session_reused(stat
 
 bool TlsEngine::serves(std::string_view name) const {
   return state_->context->find(name) == state_->hooks.context;
+}
+
+bool TlsEngine::is_still_admitted(const TlsSlot& slot, std::string_view name) const {
+  State& state = *state_;
+  const uint32_t revision = slot.trust_revision_.load(std::memory_order_acquire);
+  if (revision == state.admitted_revision) return true;
+  const std::shared_ptr<const TlsContext> current = slot.get();
+  const TlsContext* context = current->find(name);
+  if (context == nullptr) return false;
+  const std::string& known =
+      state.admitted_trust.empty() ? state.hooks.context->trust() : state.admitted_trust;
+  if (!context->trust().empty() && context->trust() != known) {
+    if (!context->accepts_client(state.ssl.get())) return false;
+    state.admitted_trust = context->trust();
+  }
+  if (context == current.get()) state.admitted_revision = revision;
+  return true;
 }
 
 }  // namespace kith::crypto

@@ -39,6 +39,7 @@ struct TlsProfile {
   ClientAuth client_auth = ClientAuth::none;
   std::string client_ca_pem;
   std::vector<std::string> client_crls{};  // the content of each file, PEM or DER
+  bool rechecks_clients = false;           // see TlsEngine::is_still_admitted; implied by client_crls
   int min_version = 12;                    // 12 or 13
   std::string ciphers;                     // OpenSSL names joined by ':', TLS 1.2 only; empty = our AEAD list
   std::string server_name;     // client: whom to ask for and to verify; "" = the host that it connects to
@@ -97,8 +98,11 @@ class TlsSlot {
   uint32_t demand() const { return demand_.load(std::memory_order_acquire); }
 
  private:
+  friend class TlsEngine;
+
   mutable std::mutex mutex_;
   std::atomic<uint32_t> demand_{0};
+  std::atomic<uint32_t> trust_revision_{0};  // counts the changes of TlsContext::trust()
   std::shared_ptr<const TlsContext> context_;
 };
 
@@ -156,6 +160,9 @@ class TlsEngine {
   // Server: whether a client that asks for that name is served with the same context. What one host demands
   // of its clients must not be passed by through another (RFC 9110 section 7.4).
   bool serves(std::string_view name) const;
+  // Server, after the handshake: false if the slot's profile for that name has changed, rechecks clients, and
+  // would refuse what this client has shown. Always asked with the same slot. It verifies once for a change.
+  bool is_still_admitted(const TlsSlot& slot, std::string_view name) const;
 
  private:
   struct State;

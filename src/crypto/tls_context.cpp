@@ -198,9 +198,25 @@ Result<std::shared_ptr<const TlsContext>> make_server_context(const TlsProfile& 
   if (profile.client_auth != Auth::none)
     demands =
         std::to_string(static_cast<int>(profile.client_auth)) + hex(sha256(as_bytes(profile.client_ca_pem)));
-  for (const std::string& list : profile.client_crls) demands += hex(sha256(as_bytes(list)));
+  std::string trust = profile.rechecks_clients || !profile.client_crls.empty() ? demands : "";
+  for (const std::string& list : profile.client_crls) trust += hex(sha256(as_bytes(list)));
   return std::make_shared<const TlsContext>(Kind::server, std::move(ctx), verifies, std::move(tickets),
-                                            std::move(demands), std::move(staple));
+                                            std::move(demands), std::move(staple), std::move(trust));
+}
+
+bool TlsContext::accepts_client(const SSL* ssl) const {
+  X509* certificate = SSL_get0_peer_certificate(ssl);
+  if (certificate == nullptr)
+    return (SSL_CTX_get_verify_mode(ssl_ctx()) & SSL_VERIFY_FAIL_IF_NO_PEER_CERT) == 0;
+  if (!verifies_clients_) return true;
+  const Owned<X509_STORE_CTX, X509_STORE_CTX_free> check(X509_STORE_CTX_new());
+  KITH_CHECK(check && X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(ssl_ctx()), certificate,
+                                          SSL_get_peer_cert_chain(ssl)) == 1);
+  KITH_CHECK(X509_STORE_CTX_set_default(check.get(), "ssl_client") == 1);
+  X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check.get()), kSecurityLevel);
+  const bool is_valid = X509_verify_cert(check.get()) == 1;
+  ERR_clear_error();
+  return is_valid;
 }
 
 Result<std::shared_ptr<const TlsContext>> make_client_context(const TlsProfile& profile) {
@@ -233,6 +249,8 @@ TlsContext::TlsContext(std::vector<TlsHost> hosts, std::shared_ptr<const TlsCont
   ctx_ = share((others_ ? others_ : hosts_.front().context)->ssl_ctx());
   for (const TlsHost& host : hosts_) demands_ += host.name + "=" + host.context->demands() + ";";
   if (others_) demands_ += others_->demands();
+  for (const TlsHost& host : hosts_) trust_ += host.context->trust() + ";";
+  if (others_) trust_ += others_->trust();
 }
 
 std::shared_ptr<const TlsContext> make_challenged_context(std::shared_ptr<const TlsContext> served,
@@ -244,6 +262,7 @@ TlsContext::TlsContext(std::shared_ptr<const TlsContext> served, std::vector<Tls
     : kind_(Kind::server),
       ctx_(share(served->ssl_ctx())),
       demands_(served->demands()),
+      trust_(served->trust()),
       challenges_(std::move(challenges)),
       others_(std::move(served)) {}
 
@@ -258,8 +277,10 @@ TlsSlot::TlsSlot(std::shared_ptr<const TlsContext> context) : context_(std::move
 void TlsSlot::set(std::shared_ptr<const TlsContext> context) {
   std::lock_guard lock(mutex_);
   const bool other = context_ && context && context_->demands() != context->demands();
+  const bool trusts_others = context_ && context && context_->trust() != context->trust();
   context_ = std::move(context);
   if (other) demand_.fetch_add(1, std::memory_order_release);
+  if (trusts_others) trust_revision_.fetch_add(1, std::memory_order_release);
 }
 
 const TlsContext* TlsContext::find(std::string_view name) const {

@@ -14,11 +14,12 @@ class TlsContext {
 
   TlsContext(Kind kind, Owned<SSL_CTX, SSL_CTX_free> ctx, bool verifies_clients = false,
              std::shared_ptr<const TicketKeys> tickets = nullptr, std::string demands = "",
-             std::shared_ptr<const OcspStaple> staple = nullptr)
+             std::shared_ptr<const OcspStaple> staple = nullptr, std::string trust = "")
       : kind_(kind),
         ctx_(std::move(ctx)),
         verifies_clients_(verifies_clients),
         demands_(std::move(demands)),
+        trust_(std::move(trust)),
         tickets_(std::move(tickets)),
         staple_(std::move(staple)) {}
   TlsContext(Owned<SSL_CTX, SSL_CTX_free> client, std::string server_name)
@@ -33,8 +34,12 @@ class TlsContext {
   SSL_CTX* ssl_ctx() const { return ctx_.get(); }
   // Whether a client certificate that was accepted was also verified.
   bool verifies_clients() const { return verifies_clients_; }
-  // The same text where the same certificates of clients are good, for each name.
+  // The same text where clients are asked for the same certificates, for each name.
   const std::string& demands() const { return demands_; }
+  // Likewise with the revocation lists, for connections that are open. "": those are not checked again.
+  const std::string& trust() const { return trust_; }
+  // Whether a handshake would pass with what the client of that connection has shown.
+  bool accepts_client(const SSL* ssl) const;
   const TicketKeys* tickets() const { return tickets_.get(); }
   const OcspStaple* staple() const { return staple_.get(); }
   const std::string& server_name() const { return server_name_; }  // see TlsProfile
@@ -46,7 +51,7 @@ class TlsContext {
   Kind kind_;
   Owned<SSL_CTX, SSL_CTX_free> ctx_;
   bool verifies_clients_ = false;
-  std::string demands_;
+  std::string demands_, trust_;
   std::shared_ptr<const TicketKeys> tickets_;
   std::shared_ptr<const OcspStaple> staple_;
   std::string server_name_;

@@ -136,4 +136,14 @@ void check_server_tls(config::Reader& reader, const std::vector<TlsProfileConfig
     reader.error_at(path, "the TLS profile \"" + name + "\" has no certFile and keyFile to serve with");
 }
 
+void note_client_rechecks(config::Reader& reader, const std::vector<TlsProfileConfig>& profiles,
+                          const std::string& path, const std::string& name) {
+  const auto found = std::ranges::find(profiles, name, &TlsProfileConfig::name);
+  if (found == profiles.end() || found->profile.client_ca_pem.empty() || !found->profile.client_crls.empty())
+    return;
+  reader.note_change({Compatibility::v0_4, true, path,
+                      "A change of the client CAs ends the open connections whose certificates they refuse.",
+                      "Keep the old CA in clientCAFiles until its clients have new certificates."});
+}
+
 }  // namespace kith::http

@@ -99,6 +99,9 @@ class EngineStream final : public TlsStream {
   std::string protocol() const override { return engine_.protocol(); }
   std::string alpn() const override { return engine_.alpn(); }
   bool serves(std::string_view host) const override { return engine_.serves(host); }
+  bool is_still_admitted(const crypto::TlsSlot& slot, std::string_view host) const override {
+    return engine_.is_still_admitted(slot, host);
+  }
 
  private:
   // Small pieces share a record; large ones are encrypted where they lie.

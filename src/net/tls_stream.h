@@ -18,6 +18,8 @@ class TlsStream : public runtime::Stream {
   virtual std::string protocol() const = 0;              // "TLSv1.3"
   virtual std::string alpn() const = 0;                  // "h2"; "" when none was chosen
   virtual bool serves(std::string_view host) const = 0;  // see TlsEngine::serves
+  // See TlsEngine::is_still_admitted.
+  virtual bool is_still_admitted(const crypto::TlsSlot& slot, std::string_view host) const = 0;
 };
 
 // Both complete the handshake within the deadline. The inner stream is owned by the result. Failures:

@@ -67,6 +67,7 @@ class CacheChecker {
   void check_endpoint(std::map<Endpoint, std::string>& bound, const std::string& path,
                       const EndpointConfig& one) {
     http::check_server_tls(reader_, profiles_, path + ".tls", one.tls);
+    http::note_client_rechecks(reader_, profiles_, path + ".tls", one.tls);
     auto address = IpAddress::parse(one.host.empty() ? "::" : one.host);
     if (!address || !is_good(reader_, path + ".address")) return;
     if (!address->is_loopback() && one.password.empty() && !reader_.failed(path + ".password"))

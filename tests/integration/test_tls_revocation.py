@@ -50,6 +50,10 @@ class RevocationLists(ProcessTest):
         self.redis_port, self.ldap_port = self.run_.ports.next(), self.run_.ports.next()
         self.node = self.make_cluster(names=("a",), customize=customize).a
 
+    def kith(self, *words):
+        command = [program(), *words, "-c", self.node.config_file]
+        return subprocess.run(command, capture_output=True, text=True, timeout=60, env=self.node.process.env)
+
     def context(self, name):
         context = ssl.create_default_context(cafile=self.profile["certFile"])
         context.load_cert_chain(self.run_.dir / f"{name}.crt", self.run_.dir / f"{name}.pem")
@@ -86,25 +90,68 @@ class RevocationLists(ProcessTest):
         status = subprocess.run([program(), "status", "-c", self.node.config_file], capture_output=True, text=True)
         self.assertIn("is valid only until 2020-01-02", status.stdout)
 
-    def test_a_new_list_also_ends_the_connections_of_redis_and_ldap(self):
-        self.node.start(ready=False)
-        wait_until(lambda: self.is_served(self.client("ann")), 60, self.node.process.tail, 0.2)
+    def open_streams(self, name):
+        """Connects to Redis and LDAP. Returns a function that tells for each whether it still responds."""
         # A request, and the beginning of its response. LDAP's is an anonymous bind with the id 1.
         bind = bytes.fromhex("300c020101600702010304008000")
         talks = ((self.redis_port, b"PING\r\n", b"+PONG"), (self.ldap_port, bind, bytes.fromhex("02010161")))
         streams = []
         for port, request, response in talks:
             plain = socket.create_connection(("127.0.0.1", port), 30)
-            streams.append(self.enterContext(self.context("ann").wrap_socket(plain, server_hostname="localhost")))
-            streams[-1].sendall(request)
-            self.assertIn(response, streams[-1].recv(4096))
+            stream = self.enterContext(self.context(name).wrap_socket(plain, server_hostname="localhost"))
+            streams.append((stream, request, response))
+
+        def responds(stream, request, response):
+            try:
+                stream.sendall(request)
+                return response in stream.recv(4096)
+            except (ConnectionError, ssl.SSLError):
+                return False
+
+        self.assertEqual([responds(*talk) for talk in streams], [True, True])
+        return lambda: [responds(*talk) for talk in streams]
+
+    def start(self):
+        self.node.write_config()
+        self.node.start(ready=False)
+        wait_until(lambda: self.is_served(self.client("bob")), 60, self.node.process.tail, 0.2)
+
+    def test_a_new_list_ends_only_the_connections_of_those_whom_it_names(self):
+        # Here the clients bring the issuing CA along.
+        del self.profile["clientCAFiles"][1]
+        for name in ("ann", "bob"):
+            with open(self.run_.dir / f"{name}.crt", "a") as file:
+                file.write((self.run_.dir / "issuing.crt").read_text())
+        self.node.process.env["KITH_COMPATIBILITY"] = "0.3"
+        self.start()
+        ann, bob, web = self.open_streams("ann"), self.open_streams("bob"), self.client("bob")
+        self.assertTrue(self.is_served(web))
         self.authority("-revoke ann.crt")
         self.authority("-gencrl -out list.crl")
         wait_until(lambda: not self.is_served(self.client("ann")), 30, "the new list is read", 0.2)
-        for stream, (_, request, response) in zip(streams, talks):
-            with contextlib.suppress(ConnectionError):
-                stream.sendall(request)
-                self.assertNotIn(response, stream.recv(4096))
+        self.assertEqual((ann(), bob(), self.is_served(web)), ([False, False], [True, True], True))
+
+    def after_a_ca_is_removed(self, level):
+        """Whether the open connections respond: those of that CA's client, and those of another."""
+        certificate(self.run_, "former", "former.test")
+        self.issue("eve", "former")
+        del self.profile["clientCRLFiles"]
+        kept = "".join((self.run_.dir / f"{name}.crt").read_text() for name in ("root", "issuing"))
+        bundle = self.run_.path("cas.crt", kept + (self.run_.dir / "former.crt").read_text())
+        self.profile["clientCAFiles"] = [str(bundle)]
+        self.node.process.env["KITH_COMPATIBILITY"] = level
+        self.start()
+        eve, bob = self.open_streams("eve"), self.open_streams("bob")
+        bundle.write_text(kept)
+        wait_until(lambda: not self.is_served(self.client("eve")), 30, "the new CAs are read", 0.2)
+        return eve(), bob()
+
+    def test_new_cas_end_only_the_connections_that_they_refuse(self):
+        self.assertEqual(self.after_a_ca_is_removed("0.4"), ([False, False], [True, True]))
+
+    def test_new_cas_end_no_connection_of_redis_or_ldap_at_level_0_3(self):
+        self.assertEqual(self.after_a_ca_is_removed("0.3"), ([True, True], [True, True]))
+        self.assertEqual(self.kith("validate").stderr.count("A change of the client CAs ends"), 2)
 
     def test_a_list_that_is_not_yet_valid_is_named_in_the_log(self):
         self.authority("-gencrl -crl_lastupdate 20900101000000Z -crl_nextupdate 20900102000000Z -out list.crl")

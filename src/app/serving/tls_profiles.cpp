@@ -96,7 +96,9 @@ void TlsProfiles::publish_http() {
 Result<TlsProfiles::Renewal> TlsProfiles::renew(const gateway::GatewayConfig& fresh) const {
   Renewal renewal;
   for (const http::TlsProfileConfig& configured : fresh.tls) {
-    const http::TlsProfileConfig entry = with_certificate(configured);
+    http::TlsProfileConfig entry = with_certificate(configured);
+    entry.profile.rechecks_clients = fresh.compatibility >= Compatibility::v0_4 &&
+                                     entry.profile.client_auth != crypto::TlsProfile::ClientAuth::none;
     auto known = profiles_.find(entry.name);
     if (known != profiles_.end()) renewal.clients[entry.name] = known->second.client;
     if (known != profiles_.end() && known->second.of == entry.profile) continue;

@@ -14,8 +14,8 @@ std::string_view ServerShared::http_date() {
 
 bool ServerPeer::serves(std::string_view host) const {
   if (tls == nullptr) return true;
-  return profiles->demand() == demand &&
-         tls->serves(host.starts_with('[') ? host : host.substr(0, host.rfind(':')));
+  const std::string_view name = host.starts_with('[') ? host : host.substr(0, host.rfind(':'));
+  return profiles->demand() == demand && tls->serves(name) && tls->is_still_admitted(*profiles, name);
 }
 
 // Also without TLS, which a proxy may have ended. Browsers ignore it over plain HTTP (RFC 6797 section 8.1).

@@ -110,8 +110,8 @@ runtime::Task<void> Connection::serve(Request request) {
     disconnect(protocol::ResultCode::unavailable, "the node is stopping");
     co_return;
   }
-  if (peer_.has_tls && port_.tls->demand() != tls_demand_) {
-    disconnect(protocol::ResultCode::unavailable, "client certificates are checked anew: connect again");
+  if (tls_ != nullptr && !tls_->is_still_admitted(*port_.tls, "")) {
+    disconnect(protocol::ResultCode::unavailable, "the client certificate is no longer accepted");
     co_return;
   }
   Service& service = *slot_.service;
@@ -133,11 +133,11 @@ runtime::Task<void> Connection::serve(Request request) {
 
 runtime::Task<void> Connection::secure() {
   wants_tls_ = false;
-  tls_demand_ = port_.tls->demand();
   auto handshake =
       net::tls_accept(std::move(stream_), port_.tls->get(), loop_.now() + kHandshakeTimeout, handshake_);
   auto secured = co_await std::move(handshake);
   if (secured) {
+    tls_ = secured->get();
     stream_ = std::move(*secured);
     peer_.has_tls = true;
     co_return;

@@ -5,6 +5,7 @@
 #include "crypto/tls.h"
 #include "modes/ldap/service.h"
 #include "net/stream_server.h"
+#include "net/tls_stream.h"
 
 namespace kith::modes::ldap {
 
@@ -56,8 +57,8 @@ class Connection final : public net::StreamConnection {
   MonoTime unbound_since_;
   InputBuffer input_;
   Bytes output_;
-  uint32_t tls_demand_ = 0;  // of the port, at the handshake
-  bool wants_tls_ = false;   // the next bytes are a handshake
+  const net::TlsStream* tls_ = nullptr;  // stream_, if it is one
+  bool wants_tls_ = false;               // the next bytes are a handshake
   bool is_reading_ = false;
   bool is_draining_ = false;
   bool has_ended_ = false;  // no further request is read

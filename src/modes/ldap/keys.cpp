@@ -138,6 +138,7 @@ void hold_listeners(const gateway::GatewayConfig& running, gateway::GatewayConfi
 void check_addresses(const gateway::Checks& checks, const std::string& path, const ProviderConfig& config) {
   config::Reader& reader = checks.reader;
   if (!config.tls.empty()) http::check_server_tls(reader, checks.gateway.tls, path + ".tls", config.tls);
+  http::note_client_rechecks(reader, checks.gateway.tls, path + ".tls", config.tls);
   const std::string here = path + ".uri";
   if (!is_good(reader, here)) return;
   if (config.uris.empty()) reader.error_at(here, "expected at least one address, found none");

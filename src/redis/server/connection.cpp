@@ -76,7 +76,6 @@ runtime::Task<void> Connection::run() {
 
 runtime::Task<bool> Connection::begin() {
   if (!shared_.tls) co_return true;
-  tls_demand_ = shared_.tls->demand();
   auto secured =
       co_await net::tls_accept(std::move(stream_), shared_.tls->get(), loop_.now() + kHandshake, handshake_);
   if (!secured) {
@@ -87,8 +86,13 @@ runtime::Task<bool> Connection::begin() {
     broken_ = true;
     co_return false;
   }
+  tls_ = secured->get();
   stream_ = std::move(*secured);
   co_return true;
+}
+
+bool Connection::is_no_longer_admitted() const {
+  return tls_ != nullptr && !tls_->is_still_admitted(*shared_.tls, "");
 }
 
 runtime::Task<void> Connection::serve() {
@@ -98,7 +102,7 @@ runtime::Task<void> Connection::serve() {
     idle_ = true;
     auto n = co_await stream_->read(parser_.space(), deadline);
     idle_ = false;
-    ended_ = !n || *n == 0 || has_outdated_handshake();
+    ended_ = !n || *n == 0 || is_no_longer_admitted();
     if (ended_) co_return;
     parser_.commit(*n);
     arrived_ = loop_.wall_now();
@@ -220,7 +224,7 @@ void Connection::flush_soon() {
 
 void Connection::deliver(const Publication& publication, const std::string* pattern) {
   if (broken_) return;
-  if (has_outdated_handshake()) return abort();
+  if (is_no_longer_admitted()) return abort();
   // Between the replies of a transaction there is room only for what it publishes itself, as with Redis.
   resp::ReplyWriter out(transacting_ && !publishing_ ? held_ : out_, protocol_);
   out.push(pattern == nullptr ? 3 : 4);

@@ -14,6 +14,7 @@
 #include "crypto/secret.h"
 #include "crypto/tls.h"
 #include "net/stream_server.h"
+#include "net/tls_stream.h"
 #include "redis/server/clients.h"
 #include "redis/server/endpoint_config.h"
 #include "redis/server/executor.h"
@@ -81,8 +82,7 @@ class Connection final : public net::StreamConnection {
   using Watched = std::map<std::pair<int, std::string>, store::Stamp>;
 
   runtime::Task<bool> begin();
-  // Its certificate was checked against authorities or revocation lists that have been replaced.
-  bool has_outdated_handshake() const { return shared_.tls && shared_.tls->demand() != tls_demand_; }
+  bool is_no_longer_admitted() const;  // by new authorities or revocation lists
   runtime::Task<void> serve();
   // Of what has arrived. False when the connection is to be closed.
   runtime::Task<bool> serve_arrived();
@@ -171,8 +171,8 @@ class Connection final : public net::StreamConnection {
   Bytes held_;  // what was published while a transaction is answered: it comes after
   bool transacting_ = false, publishing_ = false;
   int wrong_passwords_ = 0;
-  uint32_t tls_demand_ = 0;  // of the listener, at the handshake
-  std::stop_source stop_;    // of what the executor has not begun
+  const net::TlsStream* tls_ = nullptr;  // stream_, if it is one
+  std::stop_source stop_;                // of what the executor has not begun
   bool writing_ = false, broken_ = false, draining_ = false, idle_ = false, ended_ = false;
   runtime::Event written_;
   runtime::Scope scope_;  // writers of what was published
