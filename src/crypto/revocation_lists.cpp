@@ -4,6 +4,8 @@
 #include <ctime>
 #include <vector>
 
+#include "base/text.h"
+#include "crypto/certificates.h"
 #include "crypto/expiry.h"
 #include "crypto/openssl.h"
 
@@ -46,6 +48,35 @@ int excuse_authority_without_list(int is_valid, X509_STORE_CTX* check) {
   return 1;
 }
 
+WallTime time_or(const ASN1_TIME* time, WallTime absent) {
+  std::tm parts{};
+  if (time == nullptr || ASN1_TIME_to_tm(time, &parts) != 1) return absent;
+  return WallTime(std::chrono::seconds(::timegm(&parts)));
+}
+
+std::string issuer_of(const X509_CRL* list) {
+  const Owned<BIO, BIO_free_all> bio(BIO_new(BIO_s_mem()));
+  KITH_CHECK(bio);
+  if (X509_NAME_print_ex(bio.get(), X509_CRL_get_issuer(list), 0, XN_FLAG_RFC2253) <= 0) return "";
+  const char* text = nullptr;
+  const long size = BIO_get_mem_data(bio.get(), &text);
+  return std::string(text, static_cast<size_t>(size));
+}
+
+// A CA that has changed its key may be there twice under one name.
+RevocationListSummary::Signer signer_of(X509_CRL* list, const std::vector<Certificate>& authorities) {
+  using Signer = RevocationListSummary::Signer;
+  Signer signer = Signer::unknown;
+  for (const Certificate& authority : authorities) {
+    if (X509_NAME_cmp(X509_CRL_get_issuer(list), X509_get_subject_name(authority.get())) != 0) continue;
+    EVP_PKEY* key = X509_get0_pubkey(authority.get());
+    if (key != nullptr && X509_CRL_verify(list, key) == 1) return Signer::client_ca;
+    ERR_clear_error();
+    signer = Signer::other_key;
+  }
+  return signer;
+}
+
 }  // namespace
 
 Result<void> check_against_lists(X509_STORE* store, std::span<const std::string> files) {
@@ -58,17 +89,33 @@ Result<void> check_against_lists(X509_STORE* store, std::span<const std::string>
   return {};
 }
 
-WallTime revocation_list_expiry(std::string_view file) {
-  WallTime earliest = WallTime::max();
-  const auto lists = read_revocation_lists(file);
-  if (!lists) return earliest;
-  for (const RevocationList& list : *lists) {
-    const ASN1_TIME* next = X509_CRL_get0_nextUpdate(list.get());
-    std::tm parts{};
-    if (next != nullptr && ASN1_TIME_to_tm(next, &parts) == 1)
-      earliest = std::min(earliest, WallTime(std::chrono::seconds(::timegm(&parts))));
+std::vector<RevocationListSummary> summarize_revocation_lists(std::span<const std::string> files,
+                                                              std::string_view client_ca_pem) {
+  std::vector<RevocationListSummary> summaries;
+  if (files.empty()) return summaries;
+  const auto authorities = read_certificates(client_ca_pem, "client authorities file");
+  if (!authorities) return summaries;
+  for (const std::string& file : files) {
+    const auto lists = read_revocation_lists(file);
+    if (!lists) continue;
+    for (const RevocationList& list : *lists)
+      summaries.push_back({.issuer = issuer_of(list.get()),
+                           .signer = signer_of(list.get(), *authorities),
+                           .start = time_or(X509_CRL_get0_lastUpdate(list.get()), WallTime::min()),
+                           .expiry = time_or(X509_CRL_get0_nextUpdate(list.get()), WallTime::max())});
   }
-  return earliest;
+  return summaries;
+}
+
+std::string RevocationListSummary::fault(WallTime now) const {
+  const std::string list = "the revocation list of " + printable(issuer, 200);
+  if (signer == Signer::unknown)
+    return list +
+           " is of no CA in clientCAFiles: replace it, or add its CA there if clients bring that along";
+  if (signer == Signer::other_key)
+    return list + " is signed with another key than that CA has in clientCAFiles";
+  if (now < start) return list + " is not valid before " + format_rfc3339(start);
+  return expiry <= now ? list + " expired at " + format_rfc3339(expiry) : "";
 }
 
 }  // namespace kith::crypto

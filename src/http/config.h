@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/log.h"
+#include "crypto/expiry.h"
 #include "crypto/tls.h"
 #include "http/server/server_options.h"
 
@@ -53,7 +54,7 @@ struct TlsProfileConfig {
   crypto::TlsProfile profile;
   std::vector<std::string> files;  // that this was read from
   std::optional<AcmeConfig> acme{};
-  WallTime crl_expiry = WallTime::max();  // the earliest of profile.client_crls
+  std::vector<crypto::RevocationListSummary> crls{};  // of profile.client_crls, once all keys are read
 };
 
 // http.hosts[]: whoever asks for that name (SNI) is served with that profile.

@@ -4,7 +4,6 @@
 #include <map>
 
 #include "base/text.h"
-#include "crypto/expiry.h"
 #include "http/keys.h"
 #include "http/keys_acme.h"
 
@@ -247,7 +246,6 @@ Key<TlsProfileConfig> client_crls_key() {
     out.files.push_back(reader.absolute(name->text));
     auto content = reader.around().files->read(out.files.back(), kMaxCrlBytes);
     if (!content) return reader.mismatch(node, file.expected, content.error().message());
-    out.crl_expiry = std::min(out.crl_expiry, crypto::revocation_list_expiry(*content));
     out.profile.client_crls.push_back(std::move(*content));
   };
   return {Property{"clientCRLFiles",

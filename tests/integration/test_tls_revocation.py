@@ -2,6 +2,7 @@
 
 import contextlib
 import http.client
+import json
 import socket
 import ssl
 import subprocess
@@ -158,6 +159,30 @@ class RevocationLists(ProcessTest):
         self.node.start(ready=False).wait_log("serving")
         self.assertFalse(self.is_served(self.client("bob")))
         self.node.wait_log("check clientCRLFiles", "CRL is not yet valid")
+
+    def test_validate_and_the_status_name_a_list_that_cannot_be_used(self):
+        def warned(command):
+            told = json.loads(self.kith(command, "-o", "json").stdout)
+            return [line for line in json.dumps(told, indent=0).splitlines() if "revocation list" in line]
+
+        self.start()
+        self.assertEqual((warned("validate"), warned("status")), ([], []))
+        certificate(self.run_, "stranger", "stranger.test")
+        request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+        self.openssl(f"{request} -subj /CN=issuing -keyout namesake.pem -out namesake.crt")
+        for options, cause in (
+            ("-cert stranger.crt -keyfile stranger.pem", "is of no CA in clientCAFiles"),
+            ("-cert namesake.crt -keyfile namesake.pem", "CN=issuing is signed with another key"),
+            ("-crl_lastupdate 20900101000000Z -crl_nextupdate 99991231235959Z", "is not valid before 2090-01-01"),
+            ("-crl_lastupdate 20200101000000Z -crl_nextupdate 20200102000000Z", " 2020-01-02"),
+        ):
+            self.authority(f"-gencrl {options} -out list.crl")
+            done = self.kith("validate")
+            self.assertEqual(done.returncode, 0)
+            self.assertRegex(done.stdout, f"warning: tls.front.clientCRLFiles: the revocation list of .*{cause}")
+            wait_until(lambda cause=cause: cause in self.kith("status").stdout, 30, cause, 0.2)
+            sentences = json.loads(self.kith("status", "-o", "json").stdout)["warnings"]
+            self.assertEqual(sum("revocation list" in sentence for sentence in sentences), 1, sentences)
 
     def test_a_list_that_would_check_nothing_is_an_error(self):
         with open(self.run_.dir / "ca.cnf", "a") as file:

@@ -32,6 +32,7 @@
 #include "demo/demo.h"
 #include "platform/service_identity.h"
 #include "platform/system.h"
+#include "platform/wall_clock.h"
 #include "redis/server/keyspace.h"
 
 namespace kith::app {
@@ -105,6 +106,7 @@ class Commands {
     Loaded loaded = load_with_service_variables(options);
     if (loaded.ok()) warn_of_service_view(options, loaded);
     if (loaded.ok()) warn_of_state_folder(options.source.config, loaded);
+    if (loaded.ok()) warn_of_revocation_lists(options.source.config, loaded);
     if (loaded.ok()) check_version(options, loaded);
     const Compatibility level = loaded.config.gateway.compatibility;
     const BehaviorChanges above = changes_above(level, loaded.changes);
@@ -293,6 +295,20 @@ class Commands {
                                .file = file.empty() ? "configuration" : file,
                                .path = "storage.sqlite.path",
                                .message = message});
+  }
+
+  // It depends on the time, so it is no part of loading either.
+  static void warn_of_revocation_lists(const std::string& file, Loaded& loaded) {
+    for (const http::TlsProfileConfig& entry : loaded.config.gateway.tls) {
+      for (const crypto::RevocationListSummary& list : entry.crls) {
+        const std::string fault = list.fault(platform::system_time());
+        if (fault.empty()) continue;
+        loaded.problems.push_back({.severity = config::Severity::warning,
+                                   .file = file.empty() ? "configuration" : file,
+                                   .path = "tls." + entry.name + ".clientCRLFiles",
+                                   .message = fault});
+      }
+    }
   }
 
   Loaded load(const Options& options, const crypto::Secret* text = nullptr,

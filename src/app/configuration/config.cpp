@@ -98,6 +98,8 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
     config::Reader reader(file, around, secrets, loaded.problems);
     config_codec().read(reader, document.root, loaded.config);
     complete_control_plane(loaded.config, file, reader);
+    for (http::TlsProfileConfig& tls : loaded.config.gateway.tls)
+      tls.crls = crypto::summarize_revocation_lists(tls.profile.client_crls, tls.profile.client_ca_pem);
     check_config(loaded.config, reader);
     check_level(loaded.config, reader);
     note_cluster_changes(loaded.config, reader);

@@ -1,5 +1,7 @@
 #include "app/status/node_metrics.h"
 
+#include <algorithm>
+
 #include "app/version.h"
 #include "crypto/expiry.h"
 #include "crypto/hash.h"
@@ -20,9 +22,12 @@ void collect_node(const Config& config, const Reloader::Outcome& reload, gateway
     if (const auto expiry = crypto::certificate_expiry(entry.profile.certificate_pem))
       out.gauge("certificate_expiry_timestamp_seconds", "When a TLS profile's certificate expires.",
                 {{"profile", entry.name}}, expiry->time_since_epoch() / 1s);
-    if (entry.crl_expiry != WallTime::max())
+    WallTime crl_expiry = WallTime::max();
+    for (const crypto::RevocationListSummary& list : entry.crls)
+      crl_expiry = std::min(crl_expiry, list.expiry);
+    if (crl_expiry != WallTime::max())
       out.gauge("crl_expiry_timestamp_seconds", "When the first of a TLS profile's revocation lists expires.",
-                {{"profile", entry.name}}, entry.crl_expiry.time_since_epoch() / 1s);
+                {{"profile", entry.name}}, crl_expiry.time_since_epoch() / 1s);
   }
 }
 

@@ -73,6 +73,9 @@ constexpr metrics::WarningKind kExpiring{
 constexpr metrics::WarningKind kCrlExpiring{
     "crl_expiring", metrics::Severity::critical,
     "Replace the file with the authority's current list. An expired list refuses all its clients."};
+constexpr metrics::WarningKind kCrlUnusable{
+    "crl_unusable", metrics::Severity::critical,
+    "Check clientCRLFiles and the clock. The clients of a CA without a usable list are refused."};
 constexpr metrics::WarningKind kSessionsFull{
     "sessions_nearly_full", metrics::Severity::warning,
     "Raise session.store.cluster.maxMemoryMiB, or shorten the sessions."};
@@ -111,6 +114,14 @@ bool is_back(const json::object& absent, const json::array& members) {
            (find_string(member, "name") == find_string(absent, "name") &&
             find_string(member, "since") >= find_string(absent, "since"));
   });
+}
+
+// An expired list has a warning of its own.
+void warn_of_revocation_lists(const Config& config, WallTime now, metrics::Warnings& warnings) {
+  for (const http::TlsProfileConfig& entry : config.gateway.tls)
+    for (const crypto::RevocationListSummary& list : entry.crls)
+      if (const std::string fault = list.fault(now); !fault.empty() && now < list.expiry)
+        add_warning(warnings, kCrlUnusable, {"in the TLS profile ", entry.name, ", ", fault});
 }
 
 }  // namespace
@@ -195,6 +206,7 @@ void warn_of_metrics(const metrics::Samples& samples, const Config& config, Wall
                   {"a revocation list of the TLS profile ", labels.at(0).second, " is valid only until ",
                    format_rfc3339(expiry)});
   }
+  warn_of_revocation_lists(config, now, warnings);
   if (is_nearly_full(samples, "kith_store_bytes", "kith_store_limit_bytes"))
     add_warning(warnings, kSessionsFull,
                 {"the sessions take over 90% of their memory: raise session.store.cluster.maxMemoryMiB"});
