@@ -106,6 +106,7 @@ struct Checks {
   std::vector<std::string_view> caches;                // names
   bool has_locality = false;                           // node.region or node.zone is given
   std::vector<std::string_view> unencrypted_caches{};  // in Redis, which give their nodes no common key
+  bool keeps_rows = true;                              // the admin API may have what the file lacks
 };
 
 // Everything of the request path, the modes' own checks included.

@@ -4,7 +4,9 @@ import collections
 
 from harness.model_gateway import PATHS, simple_request
 from harness.model_provider import TEXT, Answer
+from harness.process import run_tool
 from harness.settle import settle
+from harness.testing import program
 from llm_nodes import GatewayTest, chat_body, streamed_text
 
 OVERFLOW = Answer(status=400, message="This model's maximum context length is 8192 tokens.")
@@ -38,6 +40,12 @@ class Aliases(GatewayTest):
         reply = self.send("POST", "/" + PATHS[dialect], simple_request(dialect, model, **more))
         self.assertEqual(reply.status, 200, reply.body)
         return mock.requests[-1].body
+
+    def test_validate_warns_of_a_guardrail_only_on_a_node_that_can_have_none(self):
+        self.assertNotIn("guardrail", self.nodes[0].command("validate").stdout)
+        file = self.run_.path("bare.yaml", "llm: {aliases: {clean: {models: west/m, guardrails: pii}}}")
+        told = run_tool([program(), "validate", "-c", file])
+        self.assertIn("warning: llm.aliases.clean.guardrails: calls get 503", told)
 
     def test_settings_reach_the_model_from_each_api(self):
         for dialect in ("chat", "messages"):
@@ -79,7 +87,10 @@ class Aliases(GatewayTest):
     def test_a_guardrail_of_an_alias_fails_closed_and_also_covers_a_fallback(self):
         self.assertIn(b"an alias names it", self.assert_refused(self.chat("clean"), 503).body)
         self.assertEqual(self.west.requests, [])
+        missing = "calls to the alias clean get 503, since there is no guardrail pii"
+        self.assertIn(missing, self.nodes[0].command("status").stdout)
         self.put("guardrails", "pii", {"type": "pii_redact"})
+        self.assertNotIn(missing, self.nodes[0].command("status").stdout)
         self.workflow({"guardrails": False}, provider_name="west")
         self.east.queue(OVERFLOW)
         for model, is_redacted in (("clean", True), ("east/tiny", True), ("west/gpt-5", False)):

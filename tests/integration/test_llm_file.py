@@ -66,7 +66,7 @@ class File(GatewayTest):
         file = self.run_.path("guarded.yaml", json.dumps(config))
         done = subprocess.run([program(), "validate", "-c", file], capture_output=True, text=True, env={}, check=False)
         self.assertEqual(done.returncode, 0, done.stdout)
-        self.assertRegex(done.stdout, r"llm\.aliases\.clean\.guardrails.*503 unless .* has a guardrail \W?pii")
+        self.assertRegex(done.stdout, r"llm\.aliases\.clean\.guardrails: calls get 503, .* has no guardrails")
 
     def test_a_variable_in_litellms_form_draws_a_warning(self):
         config = self.config()

@@ -160,7 +160,8 @@ void check_config(const Config& config, config::Reader& reader) {
        .clusters = config.clusters,
        .caches = names_of(config.caches, [](const auto& one) -> std::string_view { return one.name; }),
        .has_locality = !config.node.region.empty() || !config.node.zone.empty(),
-       .unencrypted_caches = std::move(unencrypted)});
+       .unencrypted_caches = std::move(unencrypted),
+       .keeps_rows = config.control_plane.enabled});
 }
 
 }  // namespace kith::app

@@ -426,11 +426,16 @@ void check_alias(config::Reader& reader, const LlmConfig& llm, const std::string
     if (model != name && (llm.aliases.contains(model) || llm.combos.contains(model)))
       reader.error_at(path, "must name a model, and not an alias or a combo");
   }
-  // Guardrails are rows, of which a file knows nothing.
-  for (const std::string& guardrail : alias.guardrails)
-    reader.warn_at(path + ".guardrails", "calls get 503 unless the admin API has a guardrail " +
-                                             printable(guardrail) +
-                                             ", which `kith admin guardrails list` shows");
+}
+
+// Guardrails are rows. Where there are rows, only the running node knows, and its status tells.
+void check_alias_guardrails(const gateway::Checks& checks, const LlmConfig& llm) {
+  if (checks.keeps_rows) return;
+  for (const auto& [name, alias] : llm.aliases)
+    if (!alias.guardrails.empty())
+      checks.reader.warn_at("llm.aliases." + name + ".guardrails",
+                            "calls get 503, since a node without a database has no guardrails: set "
+                            "server.master_key (KITH_MASTER_KEY)");
 }
 
 void check_fallbacks(config::Reader& reader, const LlmConfig& llm, const std::string& prefix,
@@ -574,6 +579,7 @@ void LlmConfig::check(const gateway::Checks& checks, const std::string& path,
     if (find_provider_type(name) == nullptr)
       reader.warn_at(path + ".passthrough.types", printable(name) + " is no type of provider");
   check_model_names(reader, *this);
+  check_alias_guardrails(checks, *this);
   note_changes_since_0_2(reader, *this);
   note_changes_since_0_3(reader, *this);
   const bool may_have_keys =

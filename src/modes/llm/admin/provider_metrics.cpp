@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "base/text.h"
 #include "modes/llm/factory.h"
 #include "modes/llm/routing/breaker_rules.h"
 
@@ -71,6 +72,25 @@ void ProviderMetrics::collect(metrics::Samples& out) const {
     out.counter("llm_provider_errors_total", "Calls to the provider that failed.", labels,
                 provider.state->errors.load());
   }
+}
+
+// An alias of the file can name any guardrail, since no check of a file sees rows.
+void ProviderMetrics::add_warnings(metrics::Warnings& out) const {
+  static constexpr metrics::WarningKind kGuardrailMissing{
+      "llm_guardrail_missing", metrics::Severity::warning,
+      "Create the guardrail, or correct its name. kith admin guardrails list shows those that exist."};
+  const std::shared_ptr<const gateway::Routes> routes = plane_.routes();
+  if (!routes) return;
+  const auto served =
+      std::static_pointer_cast<const GatewayFactory>(admin::factory_of(*routes, LlmConfig::kType));
+  if (!served) return;
+  const std::shared_ptr<const Catalog> catalog = served->node().catalogs.current();
+  for (const auto& [name, alias] : *catalog->aliases.items)
+    for (const std::string& guardrail : alias.config.guardrails)
+      if (catalog->guardrails.find(guardrail) == nullptr)
+        out.push_back({kGuardrailMissing, "calls to the alias " + printable(name) +
+                                              " get 503, since there is no guardrail " +
+                                              printable(guardrail)});
 }
 
 }  // namespace kith::modes::llm

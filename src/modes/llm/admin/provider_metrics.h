@@ -18,6 +18,7 @@ class ProviderMetrics final : public part::Part {
   explicit ProviderMetrics(const admin::ControlPlane& plane) : plane_(plane) {}
 
   void collect(metrics::Samples& out) const override;
+  void add_warnings(metrics::Warnings& out) const override;
   ModelSeries& model_series() { return model_series_; }
 
  private:
