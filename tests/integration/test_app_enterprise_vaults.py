@@ -14,6 +14,23 @@ class References(Secrets):
         self.assertEqual(vault.requests, [read, ("POST", "/corp/oauth2/v2.0/token"), read])
         self.assertEqual(self.shown(vault.url(""), "psk", **vault.env), "hush")
 
+    def test_a_web_page_in_place_of_a_value_is_an_outage(self):
+        page = "\n<!DOCTYPE html><p>Back soon"
+        conjur, delinea = FakeConjur(self, {"a": page}), FakeDelinea(self, {})
+        serve = delinea.serve
+        delinea.serve = lambda route, *rest: (200, page) if route.endswith("/pem") else serve(route, *rest)
+        for vault, reference in ((conjur, "a"), (delinea, "vault.pem")):
+            for vault.response_headers in ({"Content-Type": "text/html; charset=utf-8"}, {}):
+                self.assertIn("responded with a web page", self.shown(vault.url(), reference))
+
+    def test_a_value_of_conjur_may_be_html(self):
+        vault = FakeConjur(self, {"a": "<html>hush"})
+        for vault.response_headers in (
+            {"Content-Type": "application/octet-stream"},
+            {"Content-Type": "text/html", "Content-Disposition": "attachment"},
+        ):
+            self.assertEqual(self.shown(vault.url(), "a"), "<html>hush")
+
     def test_key_vault_gets_no_token_for_another_resource(self):
         vault = FakeKeyVault(self, {"psk": "hush"})
         vault.ask_for("https://management.example.test")

@@ -1,9 +1,29 @@
 #include "app/secrets/service_client.h"
 
+#include <algorithm>
+
 #include "base/text.h"
 #include "cloud/credential_file.h"
 
 namespace kith::app {
+namespace {
+
+// Conjur and Delinea send some values as the whole body, so a proxy's page would pass for one. Conjur's type
+// is application/octet-stream unless the variable has a mime_type, and it marks each value as an attachment.
+bool is_web_page(const cloud::BlockingResponse& response) {
+  const auto begins = [](std::string_view text, std::string_view start) {
+    return iequals(text.substr(0, start.size()), start);
+  };
+  const auto header = [&response](std::string_view name) { return response.headers.find(name).value_or(""); };
+  if (!response.object.empty() || begins(header("Content-Disposition"), "attachment")) return false;
+  const std::string_view type = header("Content-Type");
+  if (!type.empty()) return begins(type, "text/html") || begins(type, "application/xhtml+xml");
+  const std::string_view body = response.body;
+  const std::string_view text = body.substr(std::min(body.find_first_not_of(" \t\r\n"), body.size()));
+  return begins(text, "<!doctype html") || begins(text, "<html");
+}
+
+}  // namespace
 
 Result<std::shared_ptr<const crypto::TlsContext>> ClientCertificates::load(const config::Surroundings& around,
                                                                            const CertificateFiles& files) {
@@ -45,6 +65,9 @@ Result<cloud::BlockingResponse> ServiceClient::send(cloud::BlockingRequest reque
   KITH_TRY(const cloud::BlockingRequest whole, addressed(std::move(request)));
   auto response = cloud::fetch_blocking(whole);
   if (!response) return std::move(response).error().within(name_ + " cannot be reached");
+  if (response->status == 200 && is_web_page(*response))
+    return Error(Code::unavailable, name_ + " responded with a web page, as a proxy does during maintenance",
+                 Side::upstream);
   return response;
 }
 

@@ -45,6 +45,7 @@ class ServiceClient {
 
   // Completes a request whose URL is a path below the address.
   Result<cloud::BlockingRequest> addressed(cloud::BlockingRequest request);
+  // A web page with the status 200 is a failure, as if the service were down.
   Result<cloud::BlockingResponse> send(cloud::BlockingRequest request);
   // A login serves for half of its lifetime, or until the service takes it for expired.
   Result<cloud::BlockingResponse> get(const std::string& path, const LogIn& log_in,
