@@ -35,6 +35,26 @@ class Include(ProcessTest):
         self.assertEqual([one["name"] for one in shown["apps"]], ["main", "a", "b"])
         self.assertEqual((shown["logger"]["level"], shown["logger"]["jsonOutput"]), ("warn", True))
 
+    def test_braces_give_alternatives(self):
+        for name in ("a.yml", "b.yaml", "c.yml", "d.json"):
+            (self.apps / name).write_text(app(name[0]))
+        for pattern, names in {
+            "apps/*.{yaml,yml}": "abc",
+            "apps/{c,a}.y{a,}m*": "ac",
+            "apps/*.{yml, json}": "acd",
+        }.items():
+            self.file.write_text(f'include: ["{pattern}"]')
+            shown = json.loads(self.kith("config", "show", "-o", "json").stdout)
+            self.assertEqual([one["name"] for one in shown["apps"]], list(names), pattern)
+        for pattern, error in {
+            "apps/*.{yaml,yml": "braces in pairs",
+            "apps/*.{y{a,}ml,json}": "not nested",
+            "apps/{a,e}.yml": "e.yml: No such file",
+            "*" + "{a,b}" * 7: "over 64 patterns",
+        }.items():
+            self.file.write_text(f'include: ["{pattern}"]')
+            self.assertRegex(self.kith("validate").stdout, "kith.yaml:1:11: error: include: .*" + error)
+
     def test_an_error_names_its_own_file_and_line(self):
         (self.apps / "a.yaml").write_text(app("a"))
         for text, error in {
@@ -72,6 +92,14 @@ class Include(ProcessTest):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertTrue(self.is_wiki_served())
         self.assertIn("wiki.test", self.kith("config", "get").stdout)
-        (self.apps / "wiki.yaml").write_text("{")
-        self.assertIn("its files have not been read", self.kith("config", "apply", self.file).stderr)
+        for text, error in {
+            "apps:\n\t- name: b": "2:.*tab",
+            "#\n" + app("b").replace("upstream", "upstrem"): r"3:\d+: apps\[2\].upstrem: unknown key",
+            app("b", "<no.secret>"): r"2:\d+: apps\[2\].upstream: the secret <no.secret>",
+            "tls:\n  a: {}\n  a.b:\n    caFile: /none.pem": "4:5: tls.a.b.caFile: expected a PEM file",
+        }.items():
+            (self.apps / "z.yaml").write_text(text)
+            done = self.kith("config", "apply", self.file)
+            self.assertEqual(done.returncode, 1)
+            self.assertRegex(done.stderr, "apps/z.yaml:" + error)
         self.assertTrue(self.is_wiki_served())

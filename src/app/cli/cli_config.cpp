@@ -4,6 +4,7 @@
 #include "app/cli/cli_node.h"
 #include "app/cli/cli_table.h"
 #include "app/configuration/file_limits.h"
+#include "app/configuration/includes.h"
 #include "app/versions/base_line.h"
 #include "config/typing.h"
 #include "http/message.h"
@@ -15,12 +16,8 @@ constexpr size_t kMaxAppliedBytes = kConfigurationLimits.max_bytes;
 
 // The text and the documents that it names. Whether it is valid only the nodes can say, which have the
 // secrets.
-Result<json::object> read_version_file(Shell& shell, const std::string& file) {
-  KITH_TRY(const std::string text,
-           file == "-" ? Result<std::string>(shell.read_input()) : shell.files.read(file, kMaxAppliedBytes));
-  config::Surroundings around = shell.around;
-  const std::string folder = std::filesystem::path(file).parent_path().string();
-  around.directory = folder.empty() ? "." : folder;
+json::object make_version(Shell& shell, const std::string& file, const std::string& text,
+                          config::Surroundings around) {
   json::object files;
   around.overlay.read_document = [&](const std::string& name, const config::Overlay::ReadFile& read_file) {
     Result<std::string> content = read_file();
@@ -67,7 +64,8 @@ std::string differences_text(const json::object& body) {
 
 }  // namespace
 
-int NodeCommands::change_config(const std::string& path, json::object change, bool is_dry_run) {
+int NodeCommands::change_config(const std::string& path, json::object change, bool is_dry_run,
+                                const std::function<std::string(std::string_view)>& with_places) {
   const VersionOptions& wanted = options_.versions;
   change["dry_run"] = is_dry_run;
   change["comment"] = config::as_utf8(wanted.comment);
@@ -77,7 +75,8 @@ int NodeCommands::change_config(const std::string& path, json::object change, bo
   if (!answer) return kFailed;
   const json::object& body = answer->body;
   if (answer->status / 100 != 2) {
-    shell_.err << "kith: " << marked_lines("", find_string(body, "error"));
+    const std::string error(find_string(body, "error"));
+    shell_.err << "kith: " << marked_lines("", with_places ? with_places(error) : error);
     return kFailed;
   }
   const bool is_applied = is_true(body, "applied");
@@ -95,10 +94,32 @@ int NodeCommands::change_config(const std::string& path, json::object change, bo
 }
 
 int NodeCommands::apply_config(const std::string& file, bool is_dry_run) {
-  Result<json::object> change = read_version_file(shell_, file);
-  if (change) return change_config("/v1/configuration/apply", std::move(*change), is_dry_run);
-  shell_.err << "kith: " << change.error().message() << '\n';
-  return kFailed;
+  const Result<std::string> text =
+      file == "-" ? Result<std::string>(shell_.read_input()) : shell_.files.read(file, kMaxAppliedBytes);
+  if (!text) {
+    shell_.err << "kith: " << text.error().message() << '\n';
+    return kFailed;
+  }
+  config::Surroundings around = shell_.around;
+  const std::string folder = std::filesystem::path(file).parent_path().string();
+  around.directory = folder.empty() ? "." : folder;
+
+  // The nodes get one text, so only this side knows in which file a key stands.
+  config::Problems problems;
+  config::YamlDocument document = config::parse_yaml(*text, file, problems, kConfigurationLimits);
+  Includes includes(file, *text, around, problems);
+  const bool has_includes = document.complete && includes.merge_into(document.root);
+  if (has_includes && config::has_errors(problems)) {
+    includes.locate_problems();
+    shell_.err << "kith: the configuration is not valid, and nothing has changed\n";
+    for (const config::Problem& problem : problems) shell_.err << config::to_line(problem) << '\n';
+    return kFailed;
+  }
+  const auto with_places = [&](std::string_view errors) {
+    return has_includes ? includes.with_places(errors, document.root) : std::string(errors);
+  };
+  return change_config("/v1/configuration/apply", make_version(shell_, file, *text, around), is_dry_run,
+                       with_places);
 }
 
 int NodeCommands::roll_back_config() {

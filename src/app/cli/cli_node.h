@@ -127,7 +127,9 @@ class NodeCommands {
   std::string session_query() const;
   std::string cache_path(std::string query) const;
   int remove_cached(const std::string& path);
-  int change_config(const std::string& path, json::object change, bool is_dry_run);
+  // with_places: adds files and lines to the nodes' errors; may be empty.
+  int change_config(const std::string& path, json::object change, bool is_dry_run,
+                    const std::function<std::string(std::string_view)>& with_places = {});
   // Says so when not every member has it, and gives the status.
   int confirmed(const json::object& body);
   // True, and it is printed, when that is how answers are wanted.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <mutex>
+#include <utility>
 
 #include "app/configuration/file_limits.h"
 #include "base/text.h"
@@ -16,6 +17,7 @@ namespace {
 using TreeKind = config::Node::Kind;
 
 constexpr size_t kMaxIncludedBytes = kConfigurationLimits.max_bytes;  // of all files together
+constexpr size_t kMaxAlternatives = 64;  // of one pattern: each pair of braces multiplies them
 
 std::vector<config::Node> include_patterns(const config::Node& root) {
   const config::Entry* entry = root.find(kIncludeKey);
@@ -24,11 +26,28 @@ std::vector<config::Node> include_patterns(const config::Node& root) {
                                              : std::vector<config::Node>(1, entry->value);
 }
 
-// By name. A folder that cannot be listed is an error, for it may hold the rules that close an app.
-Result<std::vector<std::string>> files_matching(const config::Node& pattern,
-                                                const config::Surroundings& around) {
-  if (pattern.text.empty()) return Error(Code::invalid, "expected a file, or a pattern such as apps/*.yaml");
-  const std::filesystem::path path = std::filesystem::path(around.directory) / pattern.text;
+// As a shell does: a.{b,c} is a.b and a.c.
+Result<std::vector<std::string>> expand_braces(std::string_view rest) {
+  std::vector<std::string> expanded(1);
+  for (size_t open = rest.find('{'); open != std::string_view::npos; open = rest.find('{')) {
+    const size_t close = rest.find_first_of("{}", open + 1);
+    if (close == std::string_view::npos || rest[close] != '}')
+      return Error(Code::invalid, "expected braces in pairs and not nested, as in apps/*.{yaml,yml}");
+    const std::vector<std::string_view> choices = split(rest.substr(open + 1, close - open - 1), ',');
+    if (expanded.size() * choices.size() > kMaxAlternatives)
+      return Error(Code::invalid, "the braces make over " + std::to_string(kMaxAlternatives) + " patterns");
+    for (const std::string& start : std::exchange(expanded, {}))
+      for (const std::string_view choice : choices)
+        expanded.emplace_back(start).append(rest.substr(0, open)).append(trim(choice));
+    rest.remove_prefix(close + 1);
+  }
+  for (std::string& one : expanded) one.append(rest);
+  return expanded;
+}
+
+// A folder that cannot be listed is an error, for it may hold the rules that close an app.
+Result<std::vector<std::string>> files_like(const std::string& pattern, const config::Surroundings& around) {
+  const std::filesystem::path path = std::filesystem::path(around.directory) / pattern;
   const std::string name = path.filename().string(), folder = path.parent_path().string();
   if (name.find_first_of("*?[") == std::string::npos) return std::vector<std::string>(1, path.string());
   if (!around.files->exists(folder)) return Error(Code::not_found, "there is no folder " + printable(folder));
@@ -39,6 +58,19 @@ Result<std::vector<std::string>> files_matching(const config::Node& pattern,
     if (::fnmatch(name.c_str(), at->path().filename().c_str(), FNM_PERIOD) == 0)
       files.push_back(at->path().string());
   if (failed) return Error(Code::io, printable(folder) + ": " + failed.message());
+  return files;
+}
+
+// By name.
+Result<std::vector<std::string>> files_matching(const config::Node& pattern,
+                                                const config::Surroundings& around) {
+  if (pattern.text.empty()) return Error(Code::invalid, "expected a file, or a pattern such as apps/*.yaml");
+  KITH_TRY(const std::vector<std::string> alternatives, expand_braces(pattern.text));
+  std::vector<std::string> files;
+  for (const std::string& alternative : alternatives) {
+    KITH_TRY(const std::vector<std::string> found, files_like(alternative, around));
+    files.insert(files.end(), found.begin(), found.end());
+  }
   std::ranges::sort(files);
   return files;
 }
@@ -54,6 +86,30 @@ void shift_lines(config::Node& node, int lines) {
     entry.place.line += lines;
     shift_lines(entry.value, lines);
   }
+}
+
+// Takes the first key or index off a path such as .apps[2].name. Null if the node has nothing like it.
+const config::Node* descend(const config::Node& node, std::string_view& path, config::Place& place) {
+  if (path.starts_with('[')) {
+    const size_t close = path.find(']');
+    const std::optional<uint64_t> index = parse_u64(path.substr(1, close - 1));
+    if (close == std::string_view::npos || !index || *index >= node.items.size()) return nullptr;
+    path.remove_prefix(close + 1);
+    place = node.items[*index].place;
+    return &node.items[*index];
+  }
+  if (!path.starts_with('.')) return nullptr;
+  path.remove_prefix(1);
+  const config::Entry* longest = nullptr;  // a key may have dots
+  for (const config::Entry& entry : node.entries) {
+    const size_t size = entry.key.size();
+    const bool fits = path.starts_with(entry.key) && path.find_first_of(".[:", size) == size;
+    if (fits && (longest == nullptr || size > longest->key.size())) longest = &entry;
+  }
+  if (longest == nullptr) return nullptr;
+  path.remove_prefix(longest->key.size());
+  place = longest->place;
+  return &longest->value;
 }
 
 }  // namespace
@@ -156,6 +212,24 @@ void Includes::locate_problems() const {
     problem.file = source.file;
     problem.place.line -= source.lines_before;
   }
+}
+
+std::string Includes::with_places(std::string_view errors, const config::Node& root) const {
+  std::string out;
+  for (const std::string_view line : split(errors, '\n')) {
+    const std::string dotted = std::string(".").append(line);
+    std::string_view path = dotted;
+    config::Place place;
+    for (const config::Node* node = &root; node != nullptr;) node = descend(*node, path, place);
+    if (!out.empty()) out += '\n';
+    if (place.line > 0) {
+      const Source& source = source_of(place);
+      out.append(source.file).append(":").append(std::to_string(place.line - source.lines_before));
+      out.append(":").append(std::to_string(place.column)).append(": ");
+    }
+    out.append(line);
+  }
+  return out;
 }
 
 std::function<std::string()> watch_with_includes(std::string file, config::Surroundings around) {

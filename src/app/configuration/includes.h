@@ -25,6 +25,9 @@ class Includes {
   bool merge_into(config::Node& root);
   // Gives each problem of the merged tree its own file and line. Once, after the decoding.
   void locate_problems() const;
+  // For the errors that nodes find in the merged text. Each line that begins with the path of a key in root,
+  // as in "apps[2].name: is taken", gets that key's file and line in front.
+  std::string with_places(std::string_view errors, const config::Node& root) const;
 
  private:
   struct Source {
