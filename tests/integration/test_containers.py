@@ -3,6 +3,7 @@
 import base64
 import json
 import pathlib
+import re
 import shutil
 import subprocess
 
@@ -349,3 +350,23 @@ class Values(ProcessTest):
         self.assertRaisesRegex(Failure, "needs a Gateway", self.render, {"httpRoute": {"enabled": True}})
         text = self.render({"httpRoute": {"enabled": True, "parentRefs": [{"name": "edge"}]}})
         self.assertIn('{"backendRefs":[{"name":"kith","port":80}],"timeouts":{"request":"0s"}}', text)
+
+    def test_own_rules_of_an_http_route_have_no_timeout_unless_they_say_so(self):
+        rules = [{"matches": [{"path": {"value": "/v1"}}]}, {"timeouts": {"backendRequest": "9s"}}]
+        rules += [{"timeouts": {"request": "5s"}}, {"timeouts": {}}]
+        text = self.render({"httpRoute": {"enabled": True, "parentRefs": [{"name": "edge"}], "rules": rules}})
+        made = [json.loads(line.lstrip(" -")) for line in text.splitlines() if '{"backendRefs"' in line]
+        expected = [{"request": "0s"}, {"backendRequest": "9s", "request": "0s"}, {"request": "5s"}, None]
+        self.assertEqual([rule.get("timeouts") for rule in made], expected)
+        self.assertEqual(made[0]["matches"], rules[0]["matches"])
+
+    def test_a_host_of_the_ingress_is_a_name_or_has_the_shape_of_helm_create(self):
+        paths = [{"path": "/v1", "pathType": "ImplementationSpecific"}, {"path": "/mcp"}]
+        hosts = ["a.test", {"host": "b.test", "paths": paths}, {"host": "*.c.test"}]
+        text = self.render({"ingress": {"enabled": True, "hosts": hosts}})
+        ingress = text.split("kind: Ingress\n")[1].split("\n---")[0]
+        self.assertEqual(
+            " ".join(re.findall(r'(?:host|path|pathType): "?([^"\n]+)', ingress)),
+            "a.test / Prefix b.test /v1 ImplementationSpecific /mcp Prefix *.c.test / Prefix",
+        )
+        self.assertRaisesRegex(Failure, "hots", self.render, {"ingress": {"hosts": [{"hots": "a.test"}]}})

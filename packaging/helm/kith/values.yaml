@@ -76,12 +76,12 @@ service:
   labels: {}
   annotations: {}
 
-# It leads all paths of these hosts to the Service. Add the controller to config.http.trustedProxies.
+# It leads these hosts to the Service. Add the controller to config.http.trustedProxies.
 ingress:
   enabled: false
   className: ""
   annotations: {}
-  hosts: []
+  hosts: [] # names, or entries such as {host: a.example.test, paths: [{path: /v1, pathType: Prefix}]}
   tls: [] # as in an Ingress: hosts and secretName
 
 # The same for the Gateway API. A rule without backendRefs leads to the Service.
@@ -90,8 +90,7 @@ httpRoute:
   annotations: {}
   parentRefs: [] # such as [{name: my-gateway}]
   hostnames: []
-  rules:
-    - timeouts: { request: 0s } # Envoy's default would cut streams after 15 s
+  rules: [] # each gets timeouts.request: 0s, unless it has its own or says `timeouts: {}`
 
 # It also takes accessModes, labels and annotations.
 persistence:

@@ -10,6 +10,9 @@ spec:
   rules:
     {{- $backend := dict "name" (include "kith.name" .) "port" .Values.service.port }}
     {{- range $route.rules | default (list dict) }}
-    - {{ merge (deepCopy .) (dict "backendRefs" (list $backend)) | toJson }}
+    {{- /* Envoy's default would cut streams after 15 s. */}}
+    {{- $rule := merge (deepCopy .) (dict "backendRefs" (list $backend) "timeouts" (dict "request" "0s")) }}
+    {{- if and (hasKey . "timeouts") (not .timeouts) }}{{ $rule = omit $rule "timeouts" }}{{ end }}
+    - {{ toJson $rule }}
     {{- end }}
 {{- end }}

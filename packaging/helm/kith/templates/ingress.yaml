@@ -14,14 +14,17 @@ spec:
   {{- end }}
   rules:
     {{- range .Values.ingress.hosts }}
-    - host: {{ . | quote }}
+    {{- $rule := kindIs "string" . | ternary (dict "host" .) . }}
+    - host: {{ $rule.host | quote }}
       http:
         paths:
-          - path: /
-            pathType: Prefix
+          {{- range $rule.paths | default (list dict) }}
+          - path: {{ .path | default "/" | quote }}
+            pathType: {{ .pathType | default "Prefix" }}
             backend:
               service:
                 name: {{ include "kith.name" $ }}
                 port: { name: http }
+          {{- end }}
     {{- end }}
 {{- end }}
