@@ -317,3 +317,37 @@ class Setting(ProcessTest):
         provider.nodes[0].write_config()
         provider.command("reload")
         self.assertEqual([web.refresh(token).status for token in (after_logout(), earlier)], [200, 400])
+
+
+class BeforeTheRedemption(ProcessTest):
+    def test_a_code_and_a_device_code_go_by_the_present_user(self):
+        groups = {"alice": ["staff", "admins"], "bob": ["staff"]}
+
+        def with_groups(config, _):
+            for user in config["connectors"][0]["users"]:
+                user["claims"]["groups"] = groups.get(user["username"], [])
+
+        staff = {"rules": [{"and": [{"equals": ["{{ local.groups }}", "staff"]}]}]}
+        app = oidc.client_app("web", grantTypes=["authorization_code", "device_code"], authorization=staff)
+        provider = oidc.Provider(self.run_, program(), "node", [app], with_groups).start()
+        web = oidc.RelyingParty(provider, "web")
+        self.addCleanup(web.http.close)
+
+        def approve(user):
+            person = provider.browser()
+            self.addCleanup(person.close)
+            code = web.authorize(person, user, scope="openid groups")["code"]
+            device = succeeded(web.post("/oauth2/device/auth", scope="openid groups"))
+            oidc.submit(person, person.get(device["verification_uri_complete"]), decision="allow")
+            return code, device["device_code"]
+
+        def redeem(code, device_code):
+            grant_type = "urn:ietf:params:oauth:grant-type:device_code"
+            return [web.redeem(code), web.token(grant_type, device_code=device_code)]
+
+        alice, bob = approve("alice"), approve("bob")
+        groups.update(alice=["staff"], bob=["guests"])
+        provider.nodes[0].write_config()
+        provider.command("reload")
+        self.assertEqual([one.json().get("error") for one in redeem(*bob)], ["invalid_grant"] * 2)
+        self.assertEqual([claims_of(succeeded(one)["id_token"])["groups"] for one in redeem(*alice)], [["staff"]] * 2)

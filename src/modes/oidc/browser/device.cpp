@@ -270,7 +270,7 @@ Task<Result<std::string>> grant_device_code(Services& services, const TokenReque
   // The cache holds the code, so the refresh tokens must depend on what only the device has.
   const crypto::Digest seed = crypto::hmac_sha256(redeemed.seed, as_bytes(device_code));
   Result<std::string> response =
-      co_await start_grant(services, request, redeemed.approval, redeemed.grant, seed);
+      co_await start_approved_grant(services, request, redeemed.approval, redeemed.grant, seed);
   if (!response && redeemed.is_first && describe(response.error()).status == 503) {
     auto reopening = reopen_device_request(services, user_code, *device, redeemed);
     KITH_CO_TRY_VOID(co_await std::move(reopening));

@@ -159,8 +159,8 @@ Task<Result<std::string>> grant_authorization_code(Services& services, const Tok
     std::optional<std::string> kept = co_await kept_response(services, redeemed);
     if (kept) co_return *std::move(kept);
   }
-  KITH_CO_TRY(std::string response,
-              co_await start_grant(services, request, redeemed.approval, redeemed.grant, redeemed.seed));
+  KITH_CO_TRY(std::string response, co_await start_approved_grant(services, request, redeemed.approval,
+                                                                  redeemed.grant, redeemed.seed));
   co_await keep_response(services, redeemed, response);
   co_return response;
 }

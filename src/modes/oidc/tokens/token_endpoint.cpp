@@ -271,6 +271,23 @@ Task<Result<std::string>> start_grant(Services& services, const TokenRequest& re
   co_return co_await token_response(services, request, stored, terms, refresh, approval.nonce);
 }
 
+Task<Result<std::string>> start_approved_grant(Services& services, const TokenRequest& request,
+                                               Approval approval, GrantId id, crypto::Digest seed) {
+  StoredGrant planned;
+  planned.ref.id = id;
+  planned.grant.authorization = approval.authorization;
+  planned.grant.created = services.loop.wall_now();
+  planned.expires = later_by(planned.grant.created, services.provider.longest_grant);
+  KITH_CO_TRY(Strings scopes, renewable_scopes(request.client, approval.authorization));
+  KITH_CO_TRY(const PresentUser user,
+              co_await find_present_user(services, planned, gateway::Patience::issuance));
+  if (!user.is_allowed) co_return invalid_grant("The user may no longer use this application.");
+  std::erase_if(scopes, [&user](const std::string& scope) { return contains(user.withheld_scopes, scope); });
+  approval.authorization = std::move(planned.grant.authorization);
+  approval.authorization.scopes = std::move(scopes);
+  co_return co_await start_grant(services, request, approval, id, seed);
+}
+
 Task<Result<StoredGrant>> own_grant(Services& services, const Client& client) {
   const WallTime needed =
       later_by(services.loop.wall_now(), client.config.access_token_lifetime + kStoreTimeout);

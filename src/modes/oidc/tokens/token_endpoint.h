@@ -27,6 +27,9 @@ Task<Result<std::string>> grant_assertion(Services& services,
 // with the same id and seed gives tokens of the same grant.
 Task<Result<std::string>> start_grant(Services& services, const TokenRequest& request,
                                       const Approval& approval, GrantId id, crypto::Digest seed);
+// Likewise for an approval that has waited in a code. Its user is judged again, as at a refresh.
+Task<Result<std::string>> start_approved_grant(Services& services, const TokenRequest& request,
+                                               Approval approval, GrantId id, crypto::Digest seed);
 
 // The grant that tokens depend on which the client gets for itself. One serves many tokens, so that these
 // requests seldom write, and revoking the client still ends them.
