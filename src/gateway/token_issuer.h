@@ -83,7 +83,8 @@ class TokenIssuer {
   virtual runtime::Task<void> session_replaced(runtime::Loop& here, state::SessionKey former,
                                                state::SessionKey successor,
                                                const state::SessionRecord& record) = 0;
-  // A session has been ended, or all sessions of a scope (store/marks.h) are about to be.
+  // A session has been ended, or all sessions of a scope (store/marks.h) are about to be. With the reason
+  // `replaced`, another person is logging in in the session's browser.
   virtual runtime::Task<Result<void>> session_ending(runtime::Loop& here, state::SessionKey session,
                                                      state::EndReason reason) = 0;
   virtual runtime::Task<Result<void>> scope_ending(runtime::Loop& here, store::Key scope) = 0;

@@ -351,3 +351,33 @@ class BeforeTheRedemption(ProcessTest):
         provider.command("reload")
         self.assertEqual([one.json().get("error") for one in redeem(*bob)], ["invalid_grant"] * 2)
         self.assertEqual([claims_of(succeeded(one)["id_token"])["groups"] for one in redeem(*alice)], [["staff"]] * 2)
+
+
+class AnotherPerson(ProcessTest):
+    def switch(self, level):
+        """Alice logs in to two clients, and then Bob in her browser. Returns the statuses of the three refreshes."""
+        self.listener = oidc.ClientServer(self.run_.ports.next())
+        self.addCleanup(self.listener.close)
+        apps = [
+            oidc.client_app("web", backchannelLogoutURL=self.listener.url),
+            oidc.client_app("agent", refreshToken={"outlivesLogout": True}),
+        ]
+        provider = oidc.Provider(
+            self.run_, program(), "node", apps, lambda config, _: config.update(compatibility=level)
+        )
+        person = provider.start().browser()
+        web, agent = oidc.RelyingParty(provider, "web"), oidc.RelyingParty(provider, "agent")
+        for one in (person, web.http, agent.http):
+            self.addCleanup(one.close)
+        logins = [(party, party.login(person, scope=OFFLINE)) for party in (web, agent)]
+        self.sid = claims_of(logins[0][1]["id_token"])["sid"]
+        logins.append((web, web.login(person, "bob", scope=OFFLINE, prompt="login")))
+        return [party.refresh(tokens["refresh_token"]).status for party, tokens in logins]
+
+    def test_a_login_logs_the_browsers_former_user_out_of_the_clients(self):
+        self.assertEqual(self.switch("0.4"), [400, 200, 200])
+        wait_until(lambda: self.listener.logout_tokens, 30, "a logout token")
+        self.assertEqual([claims_of(one)["sid"] for one in self.listener.logout_tokens], [self.sid])
+
+    def test_below_level_0_4_the_former_users_tokens_stay(self):
+        self.assertEqual(self.switch("0.3"), [200, 200, 200])

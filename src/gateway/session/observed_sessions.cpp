@@ -26,8 +26,8 @@ std::shared_ptr<TokenIssuer> ObservedSessions::issuer() const {
   return issuer_;
 }
 
-// The live session that the record replaces, unless a connector now names another person.
-runtime::Task<std::optional<state::SessionKey>> ObservedSessions::predecessor(
+// The live session that the record replaces.
+runtime::Task<std::optional<ObservedSessions::Predecessor>> ObservedSessions::predecessor(
     runtime::Loop& here, const state::SessionRecord& record, MonoTime deadline) {
   const Result<SessionBody> next = decode_session_body(record.body);
   if (!next || !next->former || !next->former->was_live) co_return std::nullopt;
@@ -38,16 +38,22 @@ runtime::Task<std::optional<state::SessionKey>> ObservedSessions::predecessor(
   if (!former) co_return std::nullopt;
   for (const identity::Identity& before : former->identities)
     for (const identity::Identity& after : next->identities)
-      if (before.connector == after.connector && before.subject != after.subject) co_return std::nullopt;
-  co_return key;
+      if (before.connector == after.connector && before.subject != after.subject)
+        co_return Predecessor{key, true};
+  co_return Predecessor{key, false};
 }
 
 ObservedSessions::Written ObservedSessions::create(runtime::Loop& here, Key key, state::SessionRecord record,
                                                    state::AckLevel level, MonoTime deadline) {
   if (const std::shared_ptr<TokenIssuer> tokens = issuer()) {
     const MonoTime began = here.now();
-    const std::optional<Key> former = co_await predecessor(here, record, deadline);
-    if (former) co_await tokens->session_replaced(here, *former, key, record);
+    const std::optional<Predecessor> former = co_await predecessor(here, record, deadline);
+    if (former && former->is_of_another) {
+      // No later logout in this browser reaches that person's clients. A failure must not keep this one out.
+      (void)co_await tokens->session_ending(here, former->key, state::EndReason::replaced);
+    } else if (former) {
+      co_await tokens->session_replaced(here, former->key, key, record);
+    }
     if (deadline != kNever) deadline += here.now() - began;
   }
   co_return co_await inner().create(here, key, std::move(record), level, deadline);

@@ -37,8 +37,13 @@ class ObservedSessions final : public state::SessionDecorator {
   std::vector<state::SessionListing> list(size_t part, WallTime now) override;
 
  private:
-  runtime::Task<std::optional<Key>> predecessor(runtime::Loop& here, const state::SessionRecord& record,
-                                                MonoTime deadline);
+  struct Predecessor {
+    Key key;
+    bool is_of_another = false;  // a connector now names another person
+  };
+  runtime::Task<std::optional<Predecessor>> predecessor(runtime::Loop& here,
+                                                        const state::SessionRecord& record,
+                                                        MonoTime deadline);
 
   mutable std::mutex mutex_;
   std::shared_ptr<TokenIssuer> issuer_;

@@ -224,6 +224,9 @@ void ProviderConfig::check(const gateway::Checks& checks, const std::string& pat
   reader.note_change({Compatibility::v0_4, true, path,
                       "after the store of authorization codes was full, each user gets 60 codes a minute",
                       "give scripts that need more the grant client_credentials"});
+  reader.note_change({Compatibility::v0_4, true, path,
+                      "another person's login in a browser ends the former person's tokens, as a logout does",
+                      "give clients that hold several accounts refreshToken.outlivesLogout"});
   if (!cache.empty() && cache != kLocalCache && !contains(checks.caches, cache))
     config::unknown_name(reader, path + ".cache", "cache", cache, checks.caches);
   const bool has_private_key =

@@ -161,6 +161,7 @@ class ProviderFactory final : public gateway::ModeFactory,
 
   Task<Result<void>> session_ending(runtime::Loop& here, state::SessionKey session,
                                     state::EndReason reason) override {
+    if (reason == state::EndReason::replaced && !provider_->ends_displaced_logins) co_return Result<void>();
     GrantStore grants(*provider_, here);
     KITH_CO_TRY(const LoginId login, co_await grants.login_of(session));
     if (reason == state::EndReason::expired) co_return co_await grants.expire_login(login);

@@ -210,6 +210,7 @@ Result<std::shared_ptr<const Provider>> make_provider(const ProviderConfig& conf
   if (session.ack != state::AckLevel::local) provider->ack = session.ack;
   provider->session_lifetime = provider->longest_signed = session.max_timeout;
   provider->longest_grant = kGrantMargin;
+  provider->ends_displaced_logins = setup.gateway.compatibility >= Compatibility::v0_4;
   provider->keeps_removed_keys = setup.gateway.compatibility > Compatibility::v0_2;
   provider->algorithms = {config.default_algorithm()};
   for (const auto& [endpoint, text] : config.served_urls()) {

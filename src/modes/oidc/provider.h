@@ -48,9 +48,10 @@ struct Provider {
   state::AckLevel ack = state::AckLevel::one;  // of a new grant
   std::vector<jose::Algorithm> algorithms;     // that something is signed with
   Duration session_lifetime{};
-  Duration longest_grant{};        // that any client gets
-  bool keeps_removed_keys = true;  // of `jwks`, until their tokens have expired
-  Duration longest_token{};        // that is signed
+  Duration longest_grant{};            // that any client gets
+  bool keeps_removed_keys = true;      // of `jwks`, until their tokens have expired
+  bool ends_displaced_logins = false;  // another person's login in a browser counts as a logout
+  Duration longest_token{};            // that is signed
   Duration longest_signed{};  // how long a signed token may come back: as a credential, or as a logout hint
   std::string metadata;       // the discovery document
   std::string inside_metadata, inside_authority;  // of discovery.insideURL
