@@ -112,7 +112,7 @@ runtime::Task<void> LogoutFlow::begin(RequestContext& context, LogoutRequest req
                           .title = "Log out?",
                           .links = home_links(context, "Stay signed in"),
                           .form_html = "<form method=\"post\"" + action +
-                                       "><button type=\"submit\">Log out everywhere</button></form>\n"});
+                                       "><button type=\"submit\">Log out</button></form>\n"});
   }
   const auto known = context.session.known ? context.session.known : find_deferred(context).known;
   // Also after the application has had the request: whatever it has answered, it may not have logged out.

@@ -64,12 +64,12 @@ Task<Result<LogoutWish>> read_logout_wish(Services& services, const Params& para
 
 Task<void> ask_logout(RequestContext& context, const std::string& action) {
   context.reason = "confirmation";
-  return gateway::answer_notice(
-      context, {.kind = gateway::PageKind::logout,
-                .title = "Log out?",
-                .message = "An application asks to log you out.",
-                .form_html = R"(<form method="post" action=")" + escape_html(action) +
-                             "\"><button type=\"submit\">Log out everywhere</button></form>\n"});
+  return gateway::answer_notice(context,
+                                {.kind = gateway::PageKind::logout,
+                                 .title = "Log out?",
+                                 .message = "An application asks to log you out.",
+                                 .form_html = R"(<form method="post" action=")" + escape_html(action) +
+                                              "\"><button type=\"submit\">Log out</button></form>\n"});
 }
 
 Task<Result<void>> end_session(Services& services, RequestContext& context) {
