@@ -2,9 +2,9 @@
 
 #include "app/configuration/config.h"
 
+#include <algorithm>
 #include <set>
 
-#include "app/configuration/cluster_changes.h"
 #include "app/configuration/compatibility.h"
 #include "app/configuration/control_plane_config.h"
 #include "app/configuration/file_limits.h"
@@ -20,6 +20,32 @@
 namespace kith::app {
 
 namespace {
+
+// What compatibility level 0.4 changes about founding a cluster and about its versions.
+void note_cluster_changes(const Config& config, config::Reader& reader) {
+  const auto note = [&reader](const char* path, const char* message, const char* remedy) {
+    reader.note_change({Compatibility::v0_4, true, path, message, remedy});
+  };
+  if (reader.has("clusters") && !config.features.contains("experimental.clusters"))
+    note("clusters", "The clusters run without the feature experimental.clusters.",
+         "Set that feature to false to keep them off.");
+  const auto goes_by_quorum = [](const cluster::ClusterConfig& one) {
+    return !one.disabled && !one.expected_nodes && one.failover.quorum > 1;
+  };
+  if (std::ranges::any_of(config.clusters, goes_by_quorum))
+    note(config.control_plane.cluster.enabled ? "cluster.quorum" : "clusters",
+         "A node with an empty disk waits for a member, or until a quorum has met.",
+         "Set expectedNodes to the number of nodes, or to 1 to let such a node serve alone.");
+  if (config.gateway.session.store == gateway::SessionConfig::Store::cluster)
+    note("session.store.cluster",
+         "A full session store takes a tenth more than its limits, for users who hold little.",
+         "Allow for that memory, or lower capacity and maxMemoryMiB by a tenth.");
+  if (config.source == Config::Source::cluster)
+    note("configuration.source",
+         "kith config apply refuses a file from kith config get whose version is no longer current. A new "
+         "node whose seeds are silent takes no change.",
+         "Get the current version before each edit, and set expectedNodes.");
+}
 
 // Of a map, made where it is missing.
 config::Node& member(config::Node& map, const std::string& key) {
@@ -56,11 +82,13 @@ config::Surroundings noting_documents(config::Surroundings around, std::set<std:
 }
 
 // Later loads read this text, so it has to keep the limits of one file.
-crypto::Secret merged_text(std::string_view of_file, const config::Node& root, const std::string& file, config::Problems& problems) {
+crypto::Secret merged_text(std::string_view of_file, const config::Node& root, const std::string& file,
+                           config::Problems& problems) {
   std::string text = config::to_yaml(config::json_of_tree(root));
   // The first line of `kith config get` says which version a file is based on.
   if (of_file.starts_with("\xEF\xBB\xBF")) of_file.remove_prefix(3);
-  if (of_file.starts_with("# ")) text.insert(0, "\n").insert(0, of_file.substr(0, of_file.find_first_of("\r\n")));
+  if (of_file.starts_with("# "))
+    text.insert(0, "\n").insert(0, of_file.substr(0, of_file.find_first_of("\r\n")));
   (void)config::parse_yaml(text, file + " with its included files", problems, kConfigurationLimits);
   return crypto::Secret(std::string_view(text));
 }

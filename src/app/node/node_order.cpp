@@ -3,13 +3,48 @@
 #include "app/node/node_parts.h"
 #include "app/node/node_regions.h"
 #include "app/node/node_users.h"
-#include "app/serving/gateway_values.h"
 #include "app/status/store_watch.h"
+#include "gateway/config.h"
+#include "gateway/mode_config.h"
+#include "gateway/routes.h"
 #include "runtime/sync.h"
+#include "state/stores.h"
 #include "users/erasure/erasure.h"
 
 namespace kith::app {
 namespace {
+
+// What the gateway and its modes seal and derive. They live on the workers and end with each reload, so this
+// part speaks for them.
+class GatewayValues final : public part::Part {
+ public:
+  void reload(const gateway::Routes& routes) override;
+  void add_keyed_values(part::KeyedValues& out) const override {
+    out.insert(out.end(), values_.begin(), values_.end());
+  }
+
+ private:
+  part::KeyedValues values_;
+};
+
+void GatewayValues::reload(const gateway::Routes& routes) {
+  using Form = part::KeyedValue::Form;
+  const bool is_in_redis = routes.config.session.store == gateway::SessionConfig::Store::redis;
+  const std::string own_key = is_in_redis ? "the Redis cache's encryption key" : "";
+  const std::string overlap = "are replaced, and the former ones stay published until their root ends";
+  const std::string replaced = "are replaced. Have applications fetch the new ones";
+  values_.clear();
+  values_.push_back({"cookies", Form::derived, "are signed anew when they are used", "end", own_key});
+  values_.push_back({"signing keys of assertions", Form::derived, overlap, replaced,
+                     routes.config.assertions.signing_keys.empty() ? own_key : "assertions.signingKeys"});
+  for (const gateway::App& app : routes.apps) app.mode->add_keyed_values(values_);
+  // Accounts that regions share are in the events cluster, wherever the sessions are.
+  const bool shares_accounts = routes.stores && routes.stores->find(state::kAccountsStore).has_value();
+  for (const gateway::AppConfig& app : routes.config.apps)
+    if (app.mode && app.mode->has_user_accounts())
+      values_.push_back({"users' accounts at " + app.name, Form::sealed, "stay valid",
+                         "have to be connected again", shares_accounts ? "" : own_key});
+}
 
 // What only has a place in the order. Either function may be empty.
 class Step final : public part::Part {

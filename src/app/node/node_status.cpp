@@ -2,19 +2,184 @@
 
 #include <sys/utsname.h>
 #include <unistd.h>
+#include <algorithm>
+#include <boost/json/serialize.hpp>
 
-#include "app/configuration/redacted_config.h"
+#include "app/configuration/config.h"
+#include "app/configuration/keys.h"
+#include "app/configuration/reload.h"
 #include "app/outbound_proxy.h"
+#include "app/secrets/remote_secrets.h"
 #include "app/status/login_warnings.h"
-#include "app/status/node_metrics.h"
-#include "app/status/status_report.h"
 #include "app/status/warnings.h"
 #include "app/version.h"
 #include "config/typing.h"
+#include "crypto/expiry.h"
+#include "crypto/hash.h"
+#include "gateway/health.h"
 #include "gateway/request_metrics.h"
+#include "identity/connectors.h"
+#include "metrics/samples.h"
+#include "part/part.h"
 #include "platform/process_metrics.h"
 
 namespace kith::app {
+namespace {
+
+struct StatusFacts {
+  std::string_view node;
+  part::Readiness readiness;
+  WallTime started, now;
+  size_t workers;
+  const Config& config;
+  const metrics::Samples& samples;
+  const json::array& clusters;           // from cluster::status_of()
+  const RemoteSecrets::Status* secrets;  // null: the provider is not a service
+  metrics::Warnings warnings;
+};
+
+// Null where the node has no such metric.
+json::value total_of(const StatusFacts& facts, const char* name) {
+  const auto found = facts.samples.families().find(name);
+  if (found == facts.samples.families().end() || found->second.series.empty()) return nullptr;
+  double sum = 0;
+  for (const auto& [labels, series] : found->second.series) sum += series.value;
+  return static_cast<int64_t>(sum);
+}
+
+json::object summarize_cluster(const json::object& cluster) {
+  const json::array& members = cluster.at("members").as_array();
+  json::value leader;
+  const json::value* leads = find(cluster, "leader");
+  for (const json::value& each : members) {
+    const json::object& member = each.as_object();
+    if (leads != nullptr && leads->is_object() &&
+        find_string(leads->get_object(), "id") == find_string(member, "id"))
+      leader = find_string(member, "name");
+  }
+  return {{"name", find_string(cluster, "name")},
+          {"phase", cluster.at("phase")},
+          {"members", members.size()},
+          {"leader", leader}};
+}
+
+// The response of `kith status`: a summary of a running node, and what needs attention in plain sentences.
+json::object status_report(const StatusFacts& facts) {
+  const gateway::GatewayConfig& served = facts.config.gateway;
+  json::array warnings, details, clusters, apps, connectors;
+  for (const auto& [kind, message] : facts.warnings) {
+    warnings.emplace_back(message);
+    details.push_back(json::object{{"code", kind.code},
+                                   {"severity", name_of(kind.severity)},
+                                   {"message", message},
+                                   {"remedy", kind.remedy}});
+  }
+  json::value not_ready;
+  if (facts.readiness.health != part::Health::up)
+    not_ready = json::object{{"part", facts.readiness.part}, {"reason", facts.readiness.reason}};
+  for (const json::value& cluster : facts.clusters)
+    clusters.push_back(summarize_cluster(cluster.as_object()));
+  for (const gateway::AppConfig& app : served.apps) apps.emplace_back(app.name);
+  for (const identity::ConnectorConfig& entry : served.connectors)
+    connectors.emplace_back(identity::connector_name(entry));
+  const bool is_v6 = served.http.host.find(':') != std::string::npos;
+  return {
+      {"node", facts.node},
+      {"version", version()},
+      {"status", gateway::to_string(facts.readiness.health)},
+      {"not_ready", std::move(not_ready)},
+      {"started", format_rfc3339(facts.started)},
+      {"uptime_seconds", (facts.now - facts.started) / 1s},
+      {"address",
+       (is_v6 ? "[" + served.http.host + "]" : served.http.host) + ":" + std::to_string(served.http.port)},
+      {"workers", facts.workers},
+      {"apps", std::move(apps)},
+      {"connectors", std::move(connectors)},
+      {"clusters", std::move(clusters)},
+      {"sessions", total_of(facts, "kith_sessions")},
+      {"requests", total_of(facts, "kith_http_requests_total")},
+      {"connections", total_of(facts, "kith_connections_open")},
+      {"memory_bytes", total_of(facts, "process_resident_memory_bytes")},
+      {"secret_provider", facts.secrets != nullptr ? json::value(facts.secrets->provider) : json::value()},
+      {"warnings", std::move(warnings)},
+      {"warning_details", std::move(details)}};
+}
+
+// The metrics of the node as a whole: its build, its configuration and its certificates.
+void collect_node(const Config& config, const Reloader::Outcome& reload, gateway::Health health,
+                  metrics::Samples& out) {
+  out.gauge("build_info", "The version that runs.", {{"version", std::string(version())}}, 1);
+  out.gauge("ready", "1 when /readyz responds with 200.", {}, health == gateway::Health::up);
+  out.gauge("config_last_reload_successful", "0 when the last reload was refused.", {}, reload.succeeded);
+  out.gauge("config_last_reload_success_timestamp_seconds", "When the running configuration was loaded.", {},
+            reload.last_success.time_since_epoch() / 1s);
+  // Eight digits are enough to tell the files of a cluster apart.
+  out.gauge("config_hash_info", "The beginning of the SHA-256 of the configuration file.",
+            {{"hash", hex(crypto::sha256(config.text.reveal())).substr(0, 8)}}, 1);
+  for (const http::TlsProfileConfig& entry : config.gateway.tls) {
+    if (const auto expiry = crypto::certificate_expiry(entry.profile.certificate_pem))
+      out.gauge("certificate_expiry_timestamp_seconds", "When a TLS profile's certificate expires.",
+                {{"profile", entry.name}}, expiry->time_since_epoch() / 1s);
+    WallTime crl_expiry = WallTime::max();
+    for (const crypto::RevocationListSummary& list : entry.crls)
+      crl_expiry = std::min(crl_expiry, list.expiry);
+    if (crl_expiry != WallTime::max())
+      out.gauge("crl_expiry_timestamp_seconds", "When the first of a TLS profile's revocation lists expires.",
+                {{"profile", entry.name}}, crl_expiry.time_since_epoch() / 1s);
+  }
+}
+
+class Redaction {
+ public:
+  explicit Redaction(std::string_view file)
+      : file_(file), schema_(json::serialize(config::json_schema(config_codec().shape))) {}
+
+  void apply(json::value& value, bool masks_all) const {
+    if (value.is_array())
+      for (json::value& item : value.get_array()) apply(item, masks_all);
+    if (value.is_object())
+      for (auto& [key, member] : value.get_object()) apply(member, masks_all || is_free_text(key, member));
+    if (value.is_string()) value = masks_all ? config::kMasked : redact(value.get_string());
+  }
+
+ private:
+  static bool is_free_text(std::string_view key, const json::value& member) {
+    static constexpr std::string_view kKeys[] = {"value",    "code",   "rego",
+                                                 "metadata", "claims", "passwordHash"};
+    const bool is_header_map = member.is_object() && lower(key).ends_with("headers");
+    return is_header_map || std::find(std::begin(kKeys), std::end(kKeys), key) != std::end(kKeys);
+  }
+
+  std::string redact(std::string_view text) const {
+    // The schema has the defaults and the choices. Durations and URLs are shown in their canonical form.
+    const bool is_known =
+        file_.find(text.substr(0, text.find_last_not_of('/') + 1)) != std::string_view::npos ||
+        schema_.find("\"" + std::string(text) + "\"") != std::string::npos ||
+        parse_duration(text).has_value();
+    if (!is_known) return config::kMasked;
+    const size_t host = text.find("://");
+    if (host == std::string_view::npos) return std::string(text);
+    if (text.find('@', host) < text.find('/', host + 3)) return config::kMasked;
+    const size_t query = text.find('?');
+    return query == std::string_view::npos ? std::string(text)
+                                           : std::string(text.substr(0, query + 1)) + config::kMasked;
+  }
+
+  const std::string_view file_;
+  const std::string schema_;
+};
+
+// The running configuration in a form that may be attached to a bug report.
+// As show_config(), which masks the keys that are secrets. A secret can stand in any other key too, so this
+// also masks each text that the file itself does not hold (it came from a variable or the secret provider),
+// the values of headers and scripts, and the credentials and query of a URL.
+json::value redacted_config(const Config& config) {
+  json::value shown = show_config(config);
+  Redaction(config.text.reveal_text()).apply(shown, false);
+  return shown;
+}
+
+}  // namespace
 
 void NodeReports::collect_metrics(metrics::Samples& out) {
   collect_node(node_.running, node_.reloader.outcome(), node_.readiness().health, out);

@@ -7,7 +7,7 @@ namespace {
 
 using dialects::JsonWriter;
 
-// A fact of the call (ledger/call_facts.cpp), with its names at the webhook and in OpenInference.
+// A fact of the call (ledger/ledger.cpp), with its names at the webhook and in OpenInference.
 struct FactNames {
   std::string_view fact, in_report, in_open_inference;
 };
