@@ -251,6 +251,16 @@ class DisabledUsers(GatewayTest):
         self.assertEqual(scim.send("DELETE", f"{root}/Groups/{group}").status, 204)
         self.assertNotIn("audited_echo", client.tools())
 
+    def updates(self, stream, uris):
+        """Those that reach the stream. The last one must."""
+        for uri in uris:
+            self.files.broadcast("resources/updated", uri=uri)
+        seen = []
+        while uris[-1] not in seen:
+            if (message := stream.next())["method"] == "notifications/resources/updated":
+                seen.append(message["params"]["uri"])
+        return seen
+
     def test_a_subscription_of_a_session_ends_with_the_group_that_allowed_it(self):
         scim, root = Api(self.nodes[0].http_port, SCIM_TOKEN), "//.kith/scim/corp/v2"
         user = scim.call("POST", root + "/Users", {"userName": "o-5"})["id"]
@@ -260,19 +270,18 @@ class DisabledUsers(GatewayTest):
         for uri in uris:
             client.result("resources/subscribe", uri=uri)
         uris.insert(0, "file:///books/1")  # no policy names it, and it comes with the subscription of the books
-
-        def updates():
-            for uri in uris:
-                self.files.broadcast("resources/updated", uri=uri)
-            seen = []
-            while uris[-1] not in seen:
-                if (message := stream.next())["method"] == "notifications/resources/updated":
-                    seen.append(message["params"]["uri"])
-            return seen
-
-        self.assertEqual(updates(), uris)
+        self.assertEqual(self.updates(stream, uris), uris)
         self.assertEqual(scim.send("DELETE", f"{root}/Groups/{group}").status, 204)
-        wait_until(lambda: updates() == uris[2:], 30, "the updates of the books end", 0.2)
+        wait_until(lambda: self.updates(stream, uris) == uris[2:], 30, "the updates of the books end", 0.2)
+
+    def test_a_subscription_that_has_ended_covers_no_part_of_its_resource(self):
+        client = mcp.Client(self.nodes, self.token(oid="o-6", groups=["readers"]), mcp.LEGACY).initialize()
+        stream, uris = self.opened(client.http("GET")), ["file:///menu/wines", "file:///books"]
+        for uri in ("file:///menu", "file:///books"):
+            client.result("resources/subscribe", uri=uri)
+        self.assertEqual(self.updates(stream, uris), uris)
+        client.result("resources/unsubscribe", uri="file:///menu")
+        self.assertEqual(self.updates(stream, uris), uris[1:])
 
     def test_scim_ends_somebody_who_never_logged_in(self):
         earlier = self.token(oid="o-3")

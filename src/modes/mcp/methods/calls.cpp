@@ -181,11 +181,10 @@ Task<std::string_view> pass_to_server(Call& call, Reply& reply, const App& app, 
   }
   if (call.has_own_session()) call.session->note_target(call.in_flight, app.tag);
   if (call.has_own_session() && message.method == "resources/subscribe")
-    call.session->note_subscription(named.target.name, call.context != nullptr
-                                                           ? gateway::opa_http_input(*call.context)
-                                                           : call.http_input);
-  if (named.was_marked && call.has_own_session() && message.method.ends_with("subscribe"))
-    call.session->set_subscribed(mark_uri(named.target.name, app.name),
+    call.session->note_subscription(call.context != nullptr ? gateway::opa_http_input(*call.context)
+                                                            : call.http_input);
+  if (call.has_own_session() && message.method.ends_with("subscribe"))
+    call.session->set_subscribed({app.name, named.target.name, named.was_marked},
                                  message.method == "resources/subscribe");
   co_return co_await relay_to_server(call, reply, app, request, named.was_marked);
 }

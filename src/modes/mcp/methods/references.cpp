@@ -69,7 +69,7 @@ Edit mark_params(const Call& call, const App& app, const Message& message) {
   const std::string_view params = message.params;
   if (message.method == "notifications/resources/updated") {
     const bool is_marked =
-        call.session && call.session->is_subscribed(mark_uri(text_of(member(params, "uri")), app.name));
+        call.session && call.session->is_subscribed_with_mark(app.name, text_of(member(params, "uri")));
     return is_marked ? with_marked_uri(params, "uri", app) : Edit();
   }
   // A server's request about a task is about one of the client's.

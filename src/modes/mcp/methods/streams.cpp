@@ -180,7 +180,8 @@ class Follower {
     again.http_input = *http_input;
     Target target;
     target.kind = Target::Kind::resource;
-    const Strings covering = call_.session->subscriptions_over(text_of(member(update.params, "uri")));
+    const Strings covering =
+        call_.session->subscriptions_over(app_.name, text_of(member(update.params, "uri")));
     for (const std::string& uri : covering) {
       target.name = uri;
       const Decision decision = co_await judge(again, app_, target);
@@ -381,7 +382,7 @@ Task<std::vector<Strings>> subscribed_resources(Feed& feed, Strings& honoured) {
       uris[app->index].push_back(target.name);
       honoured.push_back(wanted[i]);
       feed.subscribed.push_back({app, target, decision.approval});
-      if (marked) call.session->set_subscribed(mark_uri(target.name, app->name), true);
+      if (marked) call.session->set_subscribed({app->name, target.name, true}, true);
     }
     call.services.auditor.record(call, *app, target, outcome);
   }

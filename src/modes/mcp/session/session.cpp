@@ -6,7 +6,7 @@ namespace kith::modes::mcp {
 namespace {
 
 constexpr size_t kFairShareOfSessions = 100;
-constexpr size_t kMaxMarkedSubscriptions = 256, kMaxSubscribedUriBytes = 4096;
+constexpr size_t kMaxSubscriptions = 512, kMaxSubscribedUriBytes = 4096;
 
 // As far as a policy could care. Two tokens of one login differ in their times and ids.
 bool has_same_rights(const Principal& a, const Principal& b) {
@@ -128,37 +128,41 @@ Strings Session::missing() const {
   return missing_;
 }
 
-void Session::set_subscribed(const std::string& marked_uri, bool is_subscribed) {
+void Session::set_subscribed(Subscription subscription, bool is_subscribed) {
   const std::lock_guard lock(mutex_);
-  std::erase(subscribed_, marked_uri);
-  if (is_subscribed && subscribed_.size() < kMaxMarkedSubscriptions &&
-      marked_uri.size() <= kMaxSubscribedUriBytes)
-    subscribed_.push_back(marked_uri);
+  // The server has one subscription for both spellings, and either ends it.
+  std::erase_if(subscribed_, [&](const Subscription& one) {
+    return one.app_name == subscription.app_name && one.uri == subscription.uri &&
+           (!is_subscribed || one.is_marked == subscription.is_marked);
+  });
+  if (!is_subscribed || subscription.uri.size() > kMaxSubscribedUriBytes) return;
+  subscribed_.push_back(std::move(subscription));
+  if (subscribed_.size() > kMaxSubscriptions)
+    subscribed_.erase(std::ranges::min_element(subscribed_, {}, &Subscription::is_marked));
 }
 
-bool Session::is_subscribed(const std::string& marked_uri) const {
+bool Session::is_subscribed_with_mark(std::string_view app_name, std::string_view uri) const {
   const std::lock_guard lock(mutex_);
-  return std::ranges::count(subscribed_, marked_uri) > 0;
+  return std::ranges::any_of(subscribed_, [&](const Subscription& one) {
+    return one.is_marked && one.app_name == app_name && one.uri == uri;
+  });
 }
 
-void Session::note_subscription(const std::string& uri, json::object http_input) {
+Strings Session::subscriptions_over(std::string_view app_name, std::string_view uri) const {
+  Strings over{std::string(uri)};
+  const std::lock_guard lock(mutex_);
+  for (const Subscription& one : subscribed_) {
+    if (one.app_name != app_name) continue;
+    if (one.uri == uri) return {one.uri};
+    if (uri.starts_with(one.uri)) over.push_back(one.uri);
+  }
+  return over;
+}
+
+void Session::note_subscription(json::object http_input) {
   auto kept = std::make_shared<const json::object>(std::move(http_input));
   const std::lock_guard lock(mutex_);
   subscription_ = std::move(kept);
-  if (uri.size() > kMaxSubscribedUriBytes) return;
-  std::erase(subscribed_uris_, uri);
-  if (subscribed_uris_.size() == kMaxMarkedSubscriptions) subscribed_uris_.erase(subscribed_uris_.begin());
-  subscribed_uris_.push_back(uri);
-}
-
-Strings Session::subscriptions_over(std::string_view uri) const {
-  Strings over{std::string(uri)};
-  const std::lock_guard lock(mutex_);
-  for (const std::string& one : subscribed_uris_) {
-    if (one == uri) return {one};
-    if (uri.starts_with(one)) over.push_back(one);
-  }
-  return over;
 }
 
 std::shared_ptr<const json::object> Session::subscription() const {

@@ -90,16 +90,20 @@ class Session {
   void set_missing(Strings app_tags);
   Strings missing() const;
 
-  // The URIs with an app's mark (protocol/marks.h) that the client has subscribed to.
-  void set_subscribed(const std::string& marked_uri, bool is_subscribed);
-  bool is_subscribed(const std::string& marked_uri) const;
-
-  // The HTTP request of its last `resources/subscribe`, as Rego reads it. Null before the first.
-  void note_subscription(const std::string& uri, json::object http_input);
-  std::shared_ptr<const json::object> subscription() const;
+  // A resource that the client has subscribed to. Of too many, one without a mark is forgotten first.
+  struct Subscription {
+    std::string app_name, uri;
+    bool is_marked = false;  // the client has named it with the app's mark (protocol/marks.h)
+  };
+  void set_subscribed(Subscription subscription, bool is_subscribed);
+  bool is_subscribed_with_mark(std::string_view app_name, std::string_view uri) const;
   // An update may name a part of a resource. These are `uri` and, unless that has a subscription of its own,
   // the subscribed URIs that it begins with.
-  Strings subscriptions_over(std::string_view uri) const;
+  Strings subscriptions_over(std::string_view app_name, std::string_view uri) const;
+
+  // The HTTP request of its last `resources/subscribe`, as Rego reads it. Null before the first.
+  void note_subscription(json::object http_input);
+  std::shared_ptr<const json::object> subscription() const;
 
   // For a request of our own to the client: where its response goes.
   void expect_response(const std::string& id, std::shared_ptr<Outbox> mailbox);
@@ -137,7 +141,8 @@ class Session {
   std::string_view version_, log_level_;
   std::string initialize_params_;
   std::vector<LinkPtr> links_;
-  Strings linking_, missing_, subscribed_, subscribed_uris_;
+  Strings linking_, missing_;
+  std::vector<Subscription> subscribed_;
   std::shared_ptr<const json::object> subscription_;
   std::vector<std::pair<std::string, std::shared_ptr<Outbox>>> mailboxes_;
   std::atomic<uint8_t> listed_{0}, changed_{0};
