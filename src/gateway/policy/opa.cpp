@@ -8,6 +8,7 @@
 #include "gateway/context.h"
 #include "gateway/gateway.h"
 #include "gateway/policy/tool_call.h"
+#include "gateway/tls_profile.h"
 #include "identity/outbound.h"
 #include "rego/policy.h"
 
@@ -30,11 +31,7 @@ runtime::Task<OpaResult> ask_opa_server(const Services& node, const OpaConfig& o
   call.form = "{\"input\":" + json::serialize(input) + "}";
   call.content_type = "application/json";
   call.max_bytes = kMaxOpaResponse;
-  if (!opa.tls.empty()) {
-    if (!node.tls || !node.tls->contains(opa.tls))
-      co_return Error(Code::internal, "no TLS profile " + opa.tls, Side::config);
-    call.tls = node.tls->at(opa.tls)->get();
-  }
+  KITH_CO_TRY(call.tls, tls_profile(node.tls.get(), opa.tls));
   auto asking = identity::exchange(node.ports.loop, node.client, std::move(call), opa.timeout);
   KITH_CO_TRY(const identity::Answer answer, co_await std::move(asking));
   if (answer.status != 200)

@@ -2,6 +2,7 @@
 
 #include "gateway/config.h"
 #include "gateway/recheck/user_checks.h"
+#include "gateway/tls_profile.h"
 #include "gateway/tokens/refresh_phase.h"
 
 namespace kith::modes::oidc {
@@ -41,10 +42,7 @@ Services::Services(const gateway::ModeServices& services, const Provider& provid
 }
 
 Result<std::shared_ptr<const crypto::TlsContext>> Services::tls_of(const Client& client) const {
-  if (client.config.tls.empty()) return std::shared_ptr<const crypto::TlsContext>();
-  if (!node.tls || !node.tls->contains(client.config.tls))
-    return Error(Code::internal, "no TLS profile " + client.config.tls, Side::config);
-  return node.tls->at(client.config.tls)->get();
+  return gateway::tls_profile(node.tls.get(), client.config.tls);
 }
 
 Task<Result<std::optional<Bytes>>> Services::cache_get(std::string_view key, Dot at_least) {

@@ -8,6 +8,7 @@
 #include "crypto/hash.h"
 #include "gateway/config.h"
 #include "gateway/relay/upstream.h"
+#include "gateway/tls_profile.h"
 #include "gateway/upstream/headers.h"
 #include "modes/proxy/login_form.h"
 #include "modes/proxy/upstream_login.h"
@@ -198,11 +199,7 @@ runtime::Task<Result<http::Client::Whole>> UpstreamLogin::fetch(gateway::Request
   request.host_header = upstream.preserve_host ? context.request().host : server.host;
   request.http2 = upstream.http2;
   request.head_timeout = upstream.timeout != Duration::zero() ? upstream.timeout : kLoginTimeout;
-  if (!upstream.tls.empty()) {
-    if (!node_.tls || !node_.tls->contains(upstream.tls))
-      co_return Error(Code::internal, "no TLS profile " + upstream.tls, Side::config);
-    request.tls = node_.tls->at(upstream.tls)->get();
-  }
+  KITH_CO_TRY(request.tls, gateway::tls_profile(node_.tls.get(), upstream.tls));
   // None of the browser's cookies: they may be of another user's session.
   http::RequestHead own;
   own.headers.add("Accept", "text/html,*/*");

@@ -1,5 +1,7 @@
 #include "modes/llm/serving/outside_service.h"
 
+#include "gateway/tls_profile.h"
+
 namespace kith::modes::llm {
 
 runtime::Task<Result<http::Client::Whole>> post_to_service(Services& services, const OutsideService& service,
@@ -7,11 +9,7 @@ runtime::Task<Result<http::Client::Whole>> post_to_service(Services& services, c
                                                            std::stop_token stop) {
   http::ClientRequest request;
   KITH_CO_TRY(request.url, http::parse_url(service.url));
-  if (!service.tls.empty()) {
-    if (!services.tls || !services.tls->contains(service.tls))
-      co_return Error(Code::internal, "no TLS profile " + service.tls, Side::config);
-    request.tls = services.tls->at(service.tls)->get();
-  }
+  KITH_CO_TRY(request.tls, gateway::tls_profile(services.tls.get(), service.tls));
   request.head.method = "POST";
   request.head.headers.add("Content-Type", "application/json");
   for (const auto& [name, value] : service.headers) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "gateway/tls_profile.h"
 #include "modes/llm/dialects/provider_guardrails.h"
 
 namespace kith::modes::llm {
@@ -49,11 +50,7 @@ Result<http::ClientRequest> make_provider_request(const Services& services, cons
                                                   std::string_view model, http::Headers headers) {
   http::ClientRequest request;
   request.url = provider.url_for(path, model);
-  if (const std::string& name = provider.config.tls; !name.empty()) {
-    if (!services.tls || !services.tls->contains(name))
-      return Error(Code::internal, "no TLS profile " + name, Side::config);
-    request.tls = services.tls->at(name)->get();
-  }
+  KITH_TRY(request.tls, gateway::tls_profile(services.tls.get(), provider.config.tls));
   request.head.headers = std::move(headers);
   request.head.headers.add_named("Via", kViaEntry);
   request.head.headers.add_named("Accept-Encoding", "identity");

@@ -116,14 +116,6 @@ HashKey hash_of(std::initializer_list<std::string_view> parts) {
   return {crypto::sha256(bytes)};
 }
 
-Result<std::shared_ptr<const crypto::TlsContext>> tls_profile(const gateway::Services& node,
-                                                              const std::string& name) {
-  if (name.empty()) return std::shared_ptr<const crypto::TlsContext>();
-  if (!node.tls || !node.tls->contains(name))
-    return Error(Code::internal, "no TLS profile " + name, Side::config);
-  return node.tls->at(name)->get();
-}
-
 TokenVerifier::TokenVerifier(const gateway::ModeServices& services, const ProviderConfig& config)
     : node_(services.node),
       routes_(services.routes),

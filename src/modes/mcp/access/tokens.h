@@ -13,10 +13,6 @@ namespace kith::modes::mcp {
 
 using runtime::Task;
 
-// Null: the system's CAs.
-Result<std::shared_ptr<const crypto::TlsContext>> tls_profile(const gateway::Services& node,
-                                                              const std::string& name);
-
 class TokenVerifier {
  public:
   // The configuration outlives it.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "gateway/tls_profile.h"
 #include "http/challenge.h"
 #include "identity/jose/strict_json.h"
 #include "identity/oidc/metadata.h"
@@ -43,7 +44,7 @@ Result<http::Url> named_url(std::string_view text, const http::Url& named_by) {
 // What the server says to a request without a token. "" when it says nothing.
 runtime::Task<std::string> fetch_challenge(const gateway::Services& node, const App& app) {
   std::string challenge;
-  const auto tls = tls_profile(node, app.settings.tls);
+  const auto tls = gateway::tls_profile(node.tls.get(), app.settings.tls);
   if (app.is_bridge || !tls) co_return challenge;
   http::ClientRequest request;
   request.url = app.url;
@@ -216,7 +217,8 @@ runtime::Task<Result<identity::Answer>> call_authorization_server(const gateway:
                                                                   identity::Call call, Duration timeout) {
   KITH_CO_TRY(call.url, http::parse_url(url));
   const bool is_server = call.url.origin() == app.url.origin() && !app.settings.tls.empty();
-  KITH_CO_TRY(call.tls, tls_profile(node, is_server ? app.settings.tls : app.settings.outbound.oauth.tls));
+  KITH_CO_TRY(call.tls, gateway::tls_profile(node.tls.get(),
+                                             is_server ? app.settings.tls : app.settings.outbound.oauth.tls));
   auto exchanging = identity::exchange(node.ports.loop, node.client, std::move(call), timeout);
   co_return co_await std::move(exchanging);
 }

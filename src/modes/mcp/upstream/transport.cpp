@@ -1,6 +1,7 @@
 #include "modes/mcp/upstream/transport.h"
 
 #include "base/text.h"
+#include "gateway/tls_profile.h"
 #include "http/client/send_text.h"
 #include "identity/oidc/token_response.h"
 #include "modes/mcp/access/server_headers.h"
@@ -59,7 +60,7 @@ Result<void> fill_request(http::ClientRequest& out, const Call& call, const App&
       request.uses_proxy ||
       app.settings.uses_proxy.value_or(app.settings.outbound.is_per_user() || app.state->needs_proxy.load());
   if (!request.body.empty() || request.method.starts_with('P')) out.head.content_length = request.body.size();
-  KITH_TRY(out.tls, tls_profile(call.services.node, app.settings.tls));
+  KITH_TRY(out.tls, gateway::tls_profile(call.services.node.tls.get(), app.settings.tls));
   out.head_timeout = app.settings.timeout;
   out.body_timeout = request.is_endless ? Duration(0) : app.settings.timeout;
   if (request.deadline != kNever) out.total_timeout = left;
