@@ -391,6 +391,11 @@ void add_node_options(CLI::App& sub, NodeOptions& options) {
   sub.add_option("--timeout", options.timeout_seconds, "The timeout in seconds")->check(CLI::Range(1, 3600));
 }
 
+void add_report_options(CLI::App& sub, NodeOptions& options) {
+  add_format(sub, options.format, {"text", "json"});
+  add_node_options(sub, options);
+}
+
 void declare_user_commands(CLI::App& app, const Declare& command, NodeOptions& options, NodeCommands& node) {
   CLI::App* users = add_group(app, "users", "List, inspect, disable and enable users");
   CLI::App* list = command(*users, "list", "List the users", [&] { return node.list_users(); });
@@ -448,11 +453,9 @@ void declare_user_commands(CLI::App& app, const Declare& command, NodeOptions& o
   purge->add_flag("--unclaimed", options.takes_unclaimed,
                   "Also remove the users of whom no region has a sign");
   purge->add_flag("--dry-run", options.is_dry_run, "Only count");
-  add_format(*purge, options.format, {"text", "json"});
-  add_node_options(*purge, options);
+  add_report_options(*purge, options);
   CLI::App* scim = command(*users, "scim", "Show how provisioning goes", [&] { return node.show_scim(); });
-  add_format(*scim, options.format, {"text", "json"});
-  add_node_options(*scim, options);
+  add_report_options(*scim, options);
   for (CLI::App* sub : {show, disable, enable, reset, enroll, erase, readmit, exporting})
     sub->add_option("user", options.user, "The user's id, subject, user name or e-mail address")
         ->required()
@@ -460,8 +463,7 @@ void declare_user_commands(CLI::App& app, const Declare& command, NodeOptions& o
   for (CLI::App* sub : {list, show, disable, enable, reset, enroll, erase, readmit, exporting, invite, edit,
                         reset_password}) {
     sub->add_option("--connector", options.connector, "Select by the user's connector");
-    add_format(*sub, options.format, {"text", "json"});
-    add_node_options(*sub, options);
+    add_report_options(*sub, options);
   }
 }
 
@@ -489,10 +491,7 @@ void declare_session_commands(CLI::App& app, const Declare& command, NodeOptions
     sub->add_option("--user", options.user, "Select by subject, preferred_username or email");
     sub->add_option("--connector", options.connector, "Select by the connector that authenticated the user");
   }
-  for (CLI::App* sub : {list, show, revoke}) {
-    add_format(*sub, options.format, {"text", "json"});
-    add_node_options(*sub, options);
-  }
+  for (CLI::App* sub : {list, show, revoke}) add_report_options(*sub, options);
 }
 
 // What a running node is asked about caches.
@@ -510,10 +509,7 @@ void declare_cache_commands(CLI::App& app, const Declare& command, NodeOptions& 
     sub->add_option("--database", options.database,
                     "The database of a cluster cache (default: 0, or all for flush)")
         ->check(CLI::Range(0, redis::kDatabases - 1));
-  for (CLI::App* sub : {stats, get, del, flush}) {
-    add_format(*sub, options.format, {"text", "json"});
-    add_node_options(*sub, options);
-  }
+  for (CLI::App* sub : {stats, get, del, flush}) add_report_options(*sub, options);
 }
 
 void declare_certificate_commands(CLI::App& app, const Declare& command, NodeOptions& options,
@@ -526,10 +522,7 @@ void declare_certificate_commands(CLI::App& app, const Declare& command, NodeOpt
   renew->add_option("profile", options.profile, "The name of the TLS profile")->required();
   renew->add_option("--wait", options.wait_seconds, "How many seconds to wait for it (default: 180)")
       ->check(CLI::Range(0, 3600));
-  for (CLI::App* sub : {list, renew}) {
-    add_format(*sub, options.format, {"text", "json"});
-    add_node_options(*sub, options);
-  }
+  for (CLI::App* sub : {list, renew}) add_report_options(*sub, options);
 }
 
 void declare_root_commands(CLI::App& app, const Declare& command, NodeOptions& options, NodeCommands& node) {
@@ -545,10 +538,7 @@ void declare_root_commands(CLI::App& app, const Declare& command, NodeOptions& o
       ->add_option("--keep", options.keep,
                    "How long the old ones are accepted after that (default: a session's lifetime, at least 24h)")
       ->excludes(now);
-  for (CLI::App* sub : {list, replace}) {
-    add_format(*sub, options.format, {"text", "json"});
-    add_node_options(*sub, options);
-  }
+  for (CLI::App* sub : {list, replace}) add_report_options(*sub, options);
 }
 
 // What a running node is asked.
