@@ -2,6 +2,7 @@
 #pragma once
 
 #include <openssl/bio.h>
+#include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
@@ -9,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/bytes.h"
 #include "base/check.h"
 
 namespace kith::crypto {
@@ -30,6 +32,18 @@ inline Owned<BIO, BIO_free_all> memory_bio(std::string_view text) {
       BIO_new_mem_buf(text.empty() ? "" : text.data(), static_cast<int>(text.size())));
   KITH_CHECK(bio);
   return bio;
+}
+
+// OpenSSL writes ECDSA signatures in DER. JWS (RFC 7518 section 3.4) and XML want r and s side by side.
+inline Bytes concatenate_ecdsa(ByteView der, size_t field_bytes) {
+  const uint8_t* at = der.data();
+  const Owned<ECDSA_SIG, ECDSA_SIG_free> parsed(d2i_ECDSA_SIG(nullptr, &at, static_cast<long>(der.size())));
+  KITH_CHECK(parsed);
+  Bytes raw(2 * field_bytes);
+  const int size = static_cast<int>(field_bytes);
+  KITH_CHECK(BN_bn2binpad(ECDSA_SIG_get0_r(parsed.get()), raw.data(), size) == size);
+  KITH_CHECK(BN_bn2binpad(ECDSA_SIG_get0_s(parsed.get()), raw.data() + field_bytes, size) == size);
+  return raw;
 }
 
 // For PEM readers: an encrypted file is an error, never a prompt on the terminal.

@@ -103,19 +103,6 @@ const char* digest_name(Algorithm algorithm) {
   return name.ends_with("512") ? "SHA512" : nullptr;
 }
 
-// OpenSSL writes ECDSA signatures in DER, and JWS wants r and s side by side (RFC 7518 section 3.4).
-Bytes concatenate_ecdsa(const Bytes& der, size_t field_bytes) {
-  const uint8_t* at = der.data();
-  const crypto::Owned<ECDSA_SIG, ECDSA_SIG_free> parsed(
-      d2i_ECDSA_SIG(nullptr, &at, static_cast<long>(der.size())));
-  KITH_CHECK(parsed);
-  Bytes raw(2 * field_bytes);
-  const int size = static_cast<int>(field_bytes);
-  KITH_CHECK(BN_bn2binpad(ECDSA_SIG_get0_r(parsed.get()), raw.data(), size) == size);
-  KITH_CHECK(BN_bn2binpad(ECDSA_SIG_get0_s(parsed.get()), raw.data() + field_bytes, size) == size);
-  return raw;
-}
-
 // Setting up a context is a good part of an ES256 signature, so each thread keeps the one of its last key.
 // The context holds a reference to that key, whose address therefore cannot come to mean another.
 Bytes es256_signature(EVP_PKEY* key, ByteView input) {
@@ -129,7 +116,7 @@ Bytes es256_signature(EVP_PKEY* key, ByteView input) {
   size_t size = der.size();
   KITH_CHECK(EVP_PKEY_sign(context.get(), der.data(), &size, digest.data(), digest.size()) == 1);
   der.resize(size);
-  return concatenate_ecdsa(der, digest.size());
+  return crypto::concatenate_ecdsa(der, digest.size());
 }
 
 Bytes signature_of(EVP_PKEY* key, Algorithm algorithm, ByteView input) {
@@ -148,7 +135,7 @@ Bytes signature_of(EVP_PKEY* key, Algorithm algorithm, ByteView input) {
   KITH_CHECK(EVP_DigestSign(context.get(), signature.data(), &size, input.data(), input.size()) == 1);
   signature.resize(size);
   const NamedCurve* curve = curve_of(key_type_of(algorithm));
-  return curve != nullptr ? concatenate_ecdsa(signature, curve->field_bytes) : signature;
+  return curve != nullptr ? crypto::concatenate_ecdsa(signature, curve->field_bytes) : signature;
 }
 
 Bignum new_bignum() {

@@ -140,18 +140,6 @@ Bytes ecdsa_to_der(ByteView pair) {
   return der;
 }
 
-Bytes ecdsa_from_der(ByteView der, const KeyHandle& key) {
-  const uint8_t* in = der.data();
-  const crypto::Owned<ECDSA_SIG, ECDSA_SIG_free> value(
-      d2i_ECDSA_SIG(nullptr, &in, static_cast<long>(der.size())));
-  KITH_CHECK(value);
-  const int half = (EVP_PKEY_get_bits(key.get()) + 7) / 8;
-  Bytes pair(static_cast<size_t>(half) * 2);
-  BN_bn2binpad(ECDSA_SIG_get0_r(value.get()), pair.data(), half);
-  BN_bn2binpad(ECDSA_SIG_get0_s(value.get()), pair.data() + half, half);
-  return pair;
-}
-
 bool verifies(ByteView bytes, const Algorithm& algorithm, ByteView signature, const KeyHandle& key) {
   const crypto::Owned<EVP_MD_CTX, EVP_MD_CTX_free> context(EVP_MD_CTX_new());
   const std::string digest(algorithm.digest);
@@ -260,7 +248,8 @@ Result<Bytes> sign_bytes(std::string_view bytes, const KeyHandle& key) {
       EVP_DigestSign(context.get(), signature.data(), &size, as_bytes(bytes).data(), bytes.size()) != 1)
     return Error(Code::internal, "signing: " + crypto::take_openssl_error());
   signature.resize(size);
-  return is_rsa(key) ? signature : ecdsa_from_der(signature, key);
+  const auto field_bytes = static_cast<size_t>(EVP_PKEY_get_bits(key.get()) + 7) / 8;
+  return is_rsa(key) ? signature : crypto::concatenate_ecdsa(signature, field_bytes);
 }
 
 Result<void> verify_bytes(std::string_view bytes, std::string_view algorithm_uri, ByteView signature,
