@@ -72,13 +72,19 @@ bool DisabledUsers::has_any(std::span<const store::Key> scopes) const {
 bool DisabledUsers::refresh() {
   const uint64_t revision = store_.table().revision(kUserStatuses);
   if (revision == revision_.load()) return false;
+  std::vector<rows::RowPtr> statuses = changes_.take_changes(kUserStatuses);
+  // Users share bits, so after an enable all of them are made anew.
+  const bool clears = std::ranges::any_of(
+      statuses, [](const rows::RowPtr& row) { return !is_password_status(*row) && is_enabling(row->body); });
+  if (clears) statuses = store_.table().all(kUserStatuses);
   std::vector<uint64_t> words(kFilterWords);
-  for (const rows::RowPtr& row : store_.table().all(kUserStatuses)) {
+  for (const rows::RowPtr& row : statuses) {
     if (is_password_status(*row) || is_enabling(row->body)) continue;
     const size_t bit = bit_of(row->id);
     words[bit / 64] |= uint64_t{1} << (bit % 64);
   }
-  for (size_t i = 0; i < kFilterWords; ++i) filter_[i].store(words[i]);
+  for (size_t i = 0; i < kFilterWords; ++i)
+    if (clears || words[i] != 0) filter_[i].store(clears ? words[i] : words[i] | filter_[i].load());
   revision_.store(revision);
   return true;
 }

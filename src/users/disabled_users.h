@@ -8,6 +8,7 @@
 #include <array>
 #include <atomic>
 
+#include "rows/follower.h"
 #include "state/session_decorator.h"
 #include "users/user_store.h"
 
@@ -45,6 +46,7 @@ class DisabledUsers {
   static size_t bit_of(std::string_view key);
 
   const UserStore& store_;
+  rows::Follower changes_{store_.table()};
   // A bit for each key with a status, so that nearly no request takes a lock. It is whole at this revision.
   std::array<std::atomic<uint64_t>, kFilterWords> filter_{};
   std::atomic<uint64_t> revision_{0};
