@@ -56,14 +56,13 @@ runtime::Task<std::vector<UserRecord>> UserAdmin::find_by_address(std::string ad
   std::vector<UserRecord> found;
   if (address.empty()) co_return found;
   address = identity::ldap::fold_case(address);
-  runtime::Task<std::vector<rows::RowPtr>> finding = addresses_.candidates(address);
+  Visitor collect = [&](UserRecord user) {
+    if (identity::ldap::fold_case(user.email) == address) found.push_back(std::move(user));
+  };
+  const Search search{"", address, std::move(collect)};
+  runtime::Task<std::vector<rows::RowPtr>> finding = record_names_.candidates(address);
   const std::vector<rows::RowPtr> candidates = co_await std::move(finding);
-  for (const rows::RowPtr& row : candidates) {
-    if (!may_contain(row->body, address) || parts_.records.markers().has_key(row->id)) continue;
-    std::optional<UserRecord> user = decode_user(row->body, false);
-    if (user && identity::ldap::fold_case(user->email) == address && !parts_.records.is_stray(*user))
-      found.push_back(*std::move(user));
-  }
+  for (const rows::RowPtr& row : candidates) offer_record(*row, search);
   co_return found;
 }
 

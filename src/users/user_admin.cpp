@@ -55,32 +55,39 @@ Error ambiguous_name(const std::string& name, const std::vector<UserRecord>& use
   return Error(Code::conflict, std::move(words), Side::client);
 }
 
+void UserAdmin::offer_record(const rows::Row& row, const Search& search) const {
+  if (!may_contain(row.body, search.text) || parts_.records.markers().has_key(row.id)) return;
+  std::optional<UserRecord> user = decode_user(row.body, false);
+  if (user && search.covers(*user) && !parts_.records.is_stray(*user)) search.visitor(*std::move(user));
+}
+
+void UserAdmin::offer_without_record(const std::vector<rows::RowPtr>& statuses, const Search& search) const {
+  std::set<std::string> keys;
+  for (const rows::RowPtr& row : statuses) {
+    std::string key = row->id.substr(0, kUserKeyBytes);
+    if (!is_password_status(*row) && may_contain(row->body, search.text) &&
+        !parts_.store.table().find(kUserRecords, key).row)
+      keys.insert(std::move(key));
+  }
+  for (const std::string& key : keys)
+    if (std::optional<UserRecord> user = find_by_key(key); user && search.covers(*user))
+      search.visitor(*std::move(user));
+}
+
 runtime::Task<void> UserAdmin::visit(std::string connector, std::string text, Visitor visitor) {
   const rows::Table& table = parts_.store.table();
-  text = fold_case(text);
-  const auto offer = [&](UserRecord user) {
-    if (connector.empty() || user.connector == connector) visitor(std::move(user));
-  };
+  const Search search{std::move(connector), fold_case(text), std::move(visitor)};
   size_t count = 0;
   for (size_t leaf = 0; leaf < rows::kLeafCount; ++leaf) {
     for (const rows::Table::Slot& slot : table.leaf(kUserRecords, static_cast<uint16_t>(leaf))) {
       ++count;
-      if (!may_contain(slot.row->body, text) || parts_.records.markers().has_key(slot.row->id)) continue;
-      std::optional<UserRecord> user = decode_user(slot.row->body, false);
-      if (user && !parts_.records.is_stray(*user)) offer(std::move(*user));
+      offer_record(*slot.row, search);
     }
     if (count < kUsersPerTurn) continue;
     count = 0;
     (void)co_await runtime::sleep(parts_.loop, 1us);
   }
-  std::set<std::string> without_record;
-  for (const rows::RowPtr& row : table.all(kUserStatuses)) {
-    std::string key = row->id.substr(0, kUserKeyBytes);
-    if (!is_password_status(*row) && may_contain(row->body, text) && !table.find(kUserRecords, key).row)
-      without_record.insert(std::move(key));
-  }
-  for (const std::string& key : without_record)
-    if (std::optional<UserRecord> user = find_by_key(key)) offer(std::move(*user));
+  offer_without_record(table.all(kUserStatuses), search);
 }
 
 std::optional<UserRecord> UserAdmin::find_by_key(const std::string& key) const {
@@ -161,8 +168,13 @@ runtime::Task<std::vector<UserRecord>> UserAdmin::find_named(std::string connect
     if (fold_case(user.subject) == name || fold_case(user.username) == name || fold_case(user.email) == name)
       found.push_back(std::move(user));
   };
-  runtime::Task<void> visiting = visit(connector, name, std::move(collect));
-  co_await std::move(visiting);
+  const Search search{connector, name, std::move(collect)};
+  runtime::Task<std::vector<rows::RowPtr>> finding = record_names_.candidates(name);
+  const std::vector<rows::RowPtr> records = co_await std::move(finding);
+  for (const rows::RowPtr& row : records) offer_record(*row, search);
+  runtime::Task<std::vector<rows::RowPtr>> barring = status_names_.candidates(name);
+  const std::vector<rows::RowPtr> statuses = co_await std::move(barring);
+  offer_without_record(statuses, search);
   co_return found;
 }
 
@@ -297,15 +309,12 @@ runtime::Task<Result<void>> UserAdmin::end_holdings(UserStatus status, admin::Co
 }
 
 runtime::Task<void> UserAdmin::end_under_late_bars(bool are_new) {
-  const std::vector<rows::RowPtr> statuses = parts_.store.table().all(kUserStatuses);
+  const std::vector<rows::RowPtr> statuses = new_statuses_.take_changes(kUserStatuses);
   const WallTime now = parts_.loop.wall_now();
   for (const rows::RowPtr& row : statuses) {
     if (is_password_status(*row) || !has_a_flag_set(row->body)) continue;
-    const auto known = bars_.find(row->id);
-    if (known != bars_.end() && known->second == row->updated()) continue;
     std::optional<UserStatus> status = decode_status(row->body);
     if (!status || !status->is_by_name || status->subject.empty()) continue;
-    bars_[row->id] = row->updated();
     if (!are_new || !status->is_disabled || now < row->updated() + kLateBar) continue;
     admin::Confirmation unheeded;
     runtime::Task<Result<void>> ending = end_holdings(*std::move(status), unheeded);

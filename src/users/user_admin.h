@@ -5,7 +5,7 @@
 
 #include "admin/extension.h"
 #include "admin/session_control.h"
-#include "users/address_index.h"
+#include "users/name_index.h"
 #include "users/provisioned_users.h"
 #include "users/user_control.h"
 #include "users/user_records.h"
@@ -80,9 +80,16 @@ class UserAdmin final : public UserControl {
     json::array missing_nodes;
   };
   using Visitor = std::function<void(UserRecord user)>;
+  struct Search {
+    std::string connector, text;  // "": any. The text is folded.
+    Visitor visitor;
+    bool covers(const UserRecord& user) const { return connector.empty() || user.connector == connector; }
+  };
 
   // Without their groups, and also those who have a status and no record. It may skip who lacks `text`.
   runtime::Task<void> visit(std::string connector, std::string text, Visitor visitor);
+  void offer_record(const rows::Row& row, const Search& search) const;
+  void offer_without_record(const std::vector<rows::RowPtr>& statuses, const Search& search) const;
   // Those of SCIM's who have no status either, and whom no record is likely to stand for.
   runtime::Task<std::vector<UserRecord>> find_joiners(std::string connector, std::string text);
   // Those of this name who are disabled by a status from another region, and have no record here.
@@ -123,9 +130,10 @@ class UserAdmin final : public UserControl {
 
   const Parts parts_;
   const ProvisionedUsers provisioned_{parts_.plane};
-  AddressIndex addresses_{parts_.store.table(), parts_.loop};
+  NameIndex record_names_{parts_.store.table(), kUserRecords, parts_.loop};
+  NameIndex status_names_{parts_.store.table(), kUserStatuses, parts_.loop};
   admin::UserSessions sessions_;
-  std::map<std::string, WallTime> bars_;  // on names, by the id of their row
+  rows::Follower new_statuses_{parts_.store.table()};
 };
 
 }  // namespace kith::users

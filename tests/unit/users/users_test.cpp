@@ -5,6 +5,8 @@
 #include "gateway/session/session_body.h"
 #include "identity/saml/protocol.h"
 #include "platform/runtime.h"
+#include "runtime/scope.h"
+#include "users/name_index.h"
 #include "users/user_records.h"
 #include "vectors/recorded.h"
 
@@ -205,6 +207,37 @@ TEST_F(Users, a_scope_is_refused_before_and_after_the_filter_has_it) {
   }
   node_.set({"ad", "ann", false});
   EXPECT_FALSE(node_.refuses("ann"));
+}
+
+TEST_F(Users, the_filter_keeps_a_user_while_others_are_disabled_and_enabled) {
+  for (const UserStatus& status :
+       {UserStatus{"ad", "ann", true}, UserStatus{"ad", "bob", true}, UserStatus{"ad", "bob", false}}) {
+    node_.set(status);
+    EXPECT_TRUE(node_.disabled.refresh());
+    EXPECT_TRUE(node_.refuses("ann"));
+    EXPECT_EQ(node_.refuses(status.subject), status.is_disabled);
+  }
+}
+
+runtime::Task<void> count_candidates(NameIndex& index, std::string name, size_t& count) {
+  runtime::Task<std::vector<rows::RowPtr>> finding = index.candidates(std::move(name));
+  count = (co_await std::move(finding)).size();
+}
+
+TEST_F(Users, the_index_of_names_follows_a_rename) {
+  NameIndex index(node_.store.table(), kUserRecords, runtime_.control_ports().loop);
+  const auto count = [&index](const std::string& name) {
+    size_t found = SIZE_MAX;
+    runtime::Scope scope;
+    scope.spawn(count_candidates(index, name, found));  // so few rows take no second turn
+    return found;
+  };
+  node_.log_in("ann", "1");
+  EXPECT_EQ(count("Ann@Example.test"), 1U);
+  EXPECT_EQ(count("ann.lee"), 0U);
+  node_.log_in("ann.lee", "1");
+  EXPECT_EQ(count("ann@example.test"), 0U);
+  for (const char* name : {"ANN", "ann.lee", "ann.lee@example.test"}) EXPECT_EQ(count(name), 1U) << name;
 }
 
 TEST_F(Users, a_disabled_user_stays_so_under_a_new_name_and_keeps_no_newcomer_out) {

@@ -1,4 +1,4 @@
-#include "users/address_index.h"
+#include "users/name_index.h"
 
 #include <algorithm>
 #include <utility>
@@ -10,33 +10,38 @@
 namespace kith::users {
 namespace {
 
-constexpr size_t kAddressesPerTurn = 256;  // read before the loop gets to do something else
+constexpr size_t kNamesPerTurn = 768;  // read before the loop gets to do something else
 constexpr size_t kByteValues = 256;
 
-uint32_t hash_of_address(std::string_view address) {
-  return static_cast<uint32_t>(std::hash<std::string>()(identity::ldap::fold_case(address)));
+uint32_t hash_of(std::string_view name) {
+  return static_cast<uint32_t>(std::hash<std::string>()(identity::ldap::fold_case(name)));
+}
+
+std::set<std::string> names_in(const rows::Row& row) {
+  if (row.kind == kUserStatuses) return {decode_status(row.body).value_or(UserStatus()).subject};
+  const UserRecord user = decode_user(row.body, false).value_or(UserRecord());
+  return {user.subject, user.username, user.email};
 }
 
 }  // namespace
 
-void AddressIndex::read_leaf(uint16_t number) {
-  const std::vector<rows::Table::Slot> slots = table_.leaf(kUserRecords, number);
+void NameIndex::read_leaf(uint16_t number) {
+  const std::vector<rows::Table::Slot> slots = table_.leaf(kind_, number);
   Leaf& leaf = leaves_[number];
   for (const uint32_t hash : std::exchange(leaf, {}).hashes)
     leaves_by_byte_[hash % kByteValues].reset(number);
-  leaf.hashes.reserve(slots.size());
   for (const rows::Table::Slot& slot : slots) {
     leaf.sum += slot.fingerprint;
-    if (const std::optional<UserRecord> user = decode_user(slot.row->body, false))
-      leaf.hashes.push_back(hash_of_address(user->email));
+    for (const std::string& name : names_in(*slot.row)) leaf.hashes.push_back(hash_of(name));
   }
+  leaf.hashes.shrink_to_fit();
   for (const uint32_t hash : leaf.hashes) leaves_by_byte_[hash % kByteValues].set(number);
 }
 
-runtime::Task<std::vector<rows::RowPtr>> AddressIndex::candidates(std::string address) {
+runtime::Task<std::vector<rows::RowPtr>> NameIndex::candidates(std::string name) {
   std::vector<rows::RowPtr> found;
-  const uint32_t hash = hash_of_address(address);
-  const rows::LeafSums sums = table_.leaf_sums(kUserRecords);
+  const uint32_t hash = hash_of(name);
+  const rows::LeafSums sums = table_.leaf_sums(kind_);
   leaves_.resize(rows::kLeafCount);
   leaves_by_byte_.resize(kByteValues);
   size_t read_count = 0;
@@ -47,8 +52,8 @@ runtime::Task<std::vector<rows::RowPtr>> AddressIndex::candidates(std::string ad
       read_count += leaves_[i].hashes.size();
     }
     if (leaves_by_byte_[hash % kByteValues][i] && std::ranges::count(leaves_[i].hashes, hash) > 0)
-      for (rows::Table::Slot& slot : table_.leaf(kUserRecords, number)) found.push_back(std::move(slot.row));
-    if (read_count < kAddressesPerTurn) continue;
+      for (rows::Table::Slot& slot : table_.leaf(kind_, number)) found.push_back(std::move(slot.row));
+    if (read_count < kNamesPerTurn) continue;
     read_count = 0;
     (void)co_await runtime::sleep(loop_, 1us);
   }
