@@ -37,6 +37,11 @@ class WithScim(AtAProvider):
     def connector(cls):
         return {**super().connector(), "scim": {"token": SCIM_TOKEN}}
 
+    def scim(self, method, path, body=None):
+        reply = Api(self.provider.port, SCIM_TOKEN).send(method, f"//.kith/scim/corp/v2/Users{path}", body)
+        self.assertLess(reply.status, 300, reply.body)
+        return json.loads(reply.body or "{}")
+
     def test_the_factor_outlasts_refreshes_and_the_provider_hears_of_no_demand(self):
         user = self.enroll("refreshed")
         self.assertNotIn("acr_values", self.realm.seen("auth")[-1])
@@ -60,6 +65,24 @@ class WithScim(AtAProvider):
         self.assert_in(self.by_passkey(passkey, "/echo/staff")[1])
         scim.send("DELETE", f"//.kith/scim/corp/v2/Users/{made['id']}")
         self.assertEqual(self.by_passkey(passkey)[1].status, 403)
+
+    def test_a_login_that_waits_at_the_factor_ends_with_its_users_sessions(self):
+        def deactivate_and_activate(name):
+            user = self.scim("POST", "", {"userName": name, "active": False})["id"]
+            self.scim("PUT", f"/{user}", {"userName": name, "active": True})
+
+        acts = {
+            "revoked": lambda name: self.provider.command("sessions", "revoke", "--user", name),
+            "reset": lambda name: self.users("reset-factors", name),
+            "enabled": lambda name: [self.users(verb, name) for verb in ("disable", "enable")],
+            "activated": deactivate_and_activate,
+        }
+        for name, act in acts.items():
+            with self.subTest(name):
+                thief, page = self.begin(name, "/echo/admin")
+                act(name)
+                self.assertEqual(heading(thief.present(page, Passkey(self.run_))), "This sign-in has expired")
+                self.enroll(name)
 
 
 class InAnOutage(AtAProvider):

@@ -3,6 +3,7 @@
 #include "gateway/config.h"
 #include "gateway/login_notes.h"
 #include "gateway/recheck/passkey_login.h"
+#include "gateway/session/session_body.h"
 #include "identity/authentication.h"
 #include "identity/connectors/continuity/config.h"
 #include "identity/factors/proof.h"
@@ -22,6 +23,11 @@ bool is_users_mistake(const Error& error) {
   return error.side() == Side::client && error.code() != Code::not_found && error.code() != Code::denied;
 }
 
+// An invitation and a passkey alone prove the user after the ceremony has begun.
+WallTime first_proof(const Ceremony& ceremony) {
+  return std::max(ceremony.began, ceremony.user.authenticated);
+}
+
 }  // namespace
 
 Error ended_ceremony() {
@@ -39,7 +45,7 @@ std::string CeremonyStep::random_text(size_t bytes) const {
   return base64url(runtime::random_bytes(node_.ports.entropy, bytes));
 }
 
-// A disable, a changed password, a reset and a logout each end a ceremony too.
+// A disable, also one that is over, a changed password, a reset and a revocation each end a ceremony too.
 CeremonyStep::Done CeremonyStep::load_user() {
   const identity::Identity& user = ceremony_.user;
   if (user.subject.empty()) co_return Result<void>();
@@ -48,14 +54,27 @@ CeremonyStep::Done CeremonyStep::load_user() {
   page_.settings = provider->second_factor.get();
   KITH_CO_TRY(page_.factors, codes_.store.list(owner_of(user)));
   // As for a token, which is not refused for want of the factor that is yet to come.
-  const WallTime made = std::max(ceremony_.began, user.authenticated);
+  const WallTime made = std::min(first_proof(ceremony_), factor_time(user).value_or(WallTime::max()));
   const identity::Decision decision = users_.decide(user, {identity::Credential::bearer_token, made});
   if (decision.refusal == identity::Refusal::disabled || decision.refusal == identity::Refusal::deprovisioned)
     co_return identity::disabled_user();
   if (!decision.lets_in()) co_return ended_ceremony();
   page_.is_required = requires_factor(*provider, decision.claims ? *decision.claims : user.claims);
   find_link();
-  if (ceremony_.purpose != Ceremony::Purpose::step_up) co_return Result<void>();
+  co_return co_await check_revocations();
+}
+
+CeremonyStep::Done CeremonyStep::check_revocations() {
+  if (ceremony_.purpose != Ceremony::Purpose::step_up) {
+    const identity::Identity& user = ceremony_.user;
+    std::vector<store::Key> scopes = {scope_of(user.connector, user.subject), scope_of(user.connector),
+                                      scope_of(provider_of(user), user.subject), scope_of(provider_of(user))};
+    auto looking = node_.store.look_marked(codes_.loop, std::move(scopes), context_.endpoint_deadline);
+    KITH_CO_TRY(const WallTime marked, co_await std::move(looking));
+    // A mark of a clock that is ahead must not bar every login until then.
+    if (first_proof(ceremony_) < marked && marked <= codes_.loop.wall_now()) co_return ended_ceremony();
+    co_return Result<void>();
+  }
   KITH_CO_TRY(
       const state::SessionLookup session,
       co_await node_.store.look(codes_.loop, ceremony_.session, context_.now, context_.endpoint_deadline));

@@ -30,6 +30,7 @@ class CeremonyStep {
   using Kind = identity::Factor::Kind;
 
   Done load_user();
+  Done check_revocations();
   Done act(const std::string& step);
   FactorPage::Kind next_page(const std::string& step, bool has_failed) const;
   bool has_usable_factor() const;
