@@ -2,6 +2,7 @@
 
 import json
 import re
+import time
 
 import test_identity_recheck as recheck
 from factors_scene import ASKS, ENROLLS, MFA, SCRIPT, WithFactors, demanding
@@ -35,12 +36,23 @@ class WithScim(AtAProvider):
 
     @classmethod
     def connector(cls):
-        return {**super().connector(), "scim": {"token": SCIM_TOKEN}}
+        return {**super().connector(), "scim": {"token": SCIM_TOKEN}, "passwordChangeEndsLogins": True}
+
+    @classmethod
+    def customize(cls, config, node):
+        super().customize(config, node)
+        cls.receive_signals(config)
 
     def scim(self, method, path, body=None):
         reply = Api(self.provider.port, SCIM_TOKEN).send(method, f"//.kith/scim/corp/v2/Users{path}", body)
         self.assertLess(reply.status, 300, reply.body)
         return json.loads(reply.body or "{}")
+
+    def link(self, name, passkey):
+        """A usual login, after which the passkey is enough."""
+        browser, page = self.begin(name)
+        self.assert_in(browser.present(page, passkey))
+        self.until(lambda: self.by_passkey(passkey)[1].status == 200, "the user is linked")
 
     def test_the_factor_outlasts_refreshes_and_the_provider_hears_of_no_demand(self):
         user = self.enroll("refreshed")
@@ -62,9 +74,37 @@ class WithScim(AtAProvider):
         passkey, scim = self.with_passkey("joiner"), Api(self.provider.port, SCIM_TOKEN)
         self.assert_refused(self.by_passkey(passkey)[1], 403, "usual way")
         made = scim.call("POST", "//.kith/scim/corp/v2/Users", {"userName": "joiner"})
+        self.assert_refused(self.by_passkey(passkey)[1], 403, "usual way")
+        self.link("joiner", passkey)
         self.assert_in(self.by_passkey(passkey, "/echo/staff")[1])
         scim.send("DELETE", f"//.kith/scim/corp/v2/Users/{made['id']}")
         self.assertEqual(self.by_passkey(passkey)[1].status, 403)
+
+    def test_a_leavers_passkey_does_not_open_the_account_of_the_next_holder_of_the_name(self):
+        self.realm.claims["auth_time"] = int(time.time()) - 60
+        for name, is_deleted in (("deleted", True), ("handed-over", False)):
+            with self.subTest(name):
+                user, passkey = self.scim("POST", "", {"userName": name, "externalId": "1"}), self.with_passkey(name)
+                self.link(name, passkey)
+                path, newcomer = f"/{user['id']}", {"userName": name, "externalId": "2", "active": True}
+                if is_deleted:
+                    self.scim("DELETE", path)
+                    self.scim("POST", "", newcomer)
+                else:
+                    self.scim("PUT", path, {**user, "active": False})
+                    self.scim("PUT", path, newcomer)
+                self.assert_refused(self.by_passkey(passkey)[1], 403, "usual way")
+                self.begin(name)  # the newcomer, to whom the provider has given the same subject
+                self.assert_refused(self.by_passkey(passkey)[1], 403, "usual way")
+                self.link(name, passkey)  # a rehire, for whom the provider vouches
+
+    def test_a_passkey_alone_needs_one_usual_login_after_the_signal_of_a_new_password(self):
+        self.scim("POST", "", {"userName": "robbed"})
+        passkey = self.with_passkey("robbed")
+        self.link("robbed", passkey)
+        self.signal_new_password("robbed")
+        self.assert_refused(self.by_passkey(passkey)[1], 403, "usual way")
+        self.link("robbed", passkey)
 
     def test_a_login_that_waits_at_the_factor_ends_with_its_users_sessions(self):
         def deactivate_and_activate(name):

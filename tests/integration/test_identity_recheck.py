@@ -9,6 +9,7 @@ import unittest
 
 from harness import active_directory as ad
 from harness import ldap, mcp, oidc, process, saml, upstream, websocket
+from harness.admin import Api
 from harness.cluster import PASSWORD
 from harness.ldap import BASE, present
 from harness.mcp_server import McpServer, text_result
@@ -482,6 +483,23 @@ class OpenId(Scene):
     def sign_in(self, browser, name):
         self.realm.user = name
         return browser.open("/echo")
+
+    @classmethod
+    def receive_signals(cls, config):
+        stream = {"audience": "kith", "jwksURL": f"{cls.realm.url}/keys"}
+        config["signals"] = {
+            "receivers": [{"name": "corp", "issuer": cls.realm.issuer, "connectors": ["corp"], **stream}]
+        }
+
+    def signal_new_password(self, name):
+        change = {"credential_type": "password", "change_type": "update", "event_timestamp": int(time.time() * 1000)}
+        events = {"https://schemas.openid.net/secevent/caep/event-type/credential-change": change}
+        user = {"format": "iss_sub", "iss": self.realm.issuer, "sub": name}
+        token = self.realm.token({"typ": "secevent+jwt"}, sub=None, exp=None, sub_id=user, events=events)
+        reply = Api(self.provider.nodes[0].http_port, None).send(
+            "POST", "//.kith/signals/corp", token.encode(), {"Content-Type": "application/secevent+jwt"}
+        )
+        self.assertEqual(reply.status, 202, reply.body)
 
     def use_until_refreshed(self, *uses):
         before = self.realm.refreshes()

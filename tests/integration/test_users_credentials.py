@@ -532,10 +532,7 @@ class AtAProvider(Crossing, recheck.OpenId):
     @classmethod
     def customize(cls, config, node):
         super().customize(config, node)
-        stream = {"audience": "kith", "jwksURL": f"{cls.realm.url}/keys"}
-        config["signals"] = {
-            "receivers": [{"name": "corp", "issuer": cls.realm.issuer, "connectors": ["corp"], **stream}]
-        }
+        cls.receive_signals(config)
 
     def test_an_administrator_revokes_the_sessions_which_leaves_the_keys(self):
         keys = {"personal_key", "model_stream", "admin_token"}
@@ -544,16 +541,6 @@ class AtAProvider(Crossing, recheck.OpenId):
     def sign_in(self, browser, name):
         self.realm.claims.setdefault("oid", name)
         return super().sign_in(browser, name)
-
-    def signal_new_password(self, name):
-        change = {"credential_type": "password", "change_type": "update", "event_timestamp": int(time.time() * 1000)}
-        events = {"https://schemas.openid.net/secevent/caep/event-type/credential-change": change}
-        user = {"format": "iss_sub", "iss": self.realm.issuer, "sub": name}
-        token = self.realm.token({"typ": "secevent+jwt"}, sub=None, exp=None, sub_id=user, events=events)
-        reply = Api(self.node.http_port, None).send(
-            "POST", "//.kith/signals/corp", token.encode(), {"Content-Type": "application/secevent+jwt"}
-        )
-        self.assertEqual(reply.status, 202, reply.body)
 
     def test_the_provider_signals_a_new_password(self):
         self.cross("robbed", lambda: self.signal_new_password("robbed"))

@@ -249,8 +249,10 @@ void CeremonyStep::keep_login() const {
       ceremony_.purpose == Ceremony::Purpose::login || ceremony_.purpose == Ceremony::Purpose::invitation;
   if (!is_usual && codes_.store.find_login(owner_of(user), user.connector)) return;
   identity::Identity kept = user;
+  // A provider states the beginning of its own session, which may be of any age.
+  const WallTime usual = is_password_login(user) ? user.authenticated : ceremony_.began;
   if (is_usual || !kept.claims.contains(kUsualLoginClaim))
-    kept.claims[kUsualLoginClaim].values.assign(1, std::to_string(unix_ms(user.authenticated)));
+    kept.claims[kUsualLoginClaim].values.assign(1, std::to_string(unix_ms(usual)));
   codes_.store.keep_login(kept, is_usual ? ceremony_.began : user.authenticated);
 }
 

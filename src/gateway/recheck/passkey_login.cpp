@@ -107,8 +107,12 @@ runtime::Task<Result<identity::Identity>> log_in_by_passkey(const Services& node
   const std::vector<std::string>& usual = user->claims[kUsualLoginClaim].values;
   user->authenticated =
       from_unix_ms(static_cast<int64_t>(usual.empty() ? 0 : parse_u64(usual.front()).value_or(0)));
-  const identity::Decision decision = identity::users_of(&node.stores)->decide(*user, {});
-  if (decision.refusal == identity::Refusal::password_changed) co_return passkey_is_not_enough();
+  // Unless a directory has just answered, the same holds for a disable: the account may be a newcomer's by
+  // now.
+  const identity::Holding holding{.made = is_rechecked ? WallTime::max() : user->authenticated};
+  const identity::Refusal refusal = identity::users_of(&node.stores)->decide(*user, holding).refusal;
+  if (refusal == identity::Refusal::password_changed || refusal == identity::Refusal::revoked)
+    co_return passkey_is_not_enough();
   user->authenticated = node.ports.loop.wall_now();
   co_return *std::move(user);
 }

@@ -143,7 +143,7 @@ gateway::Provisioned ScimService::lay_over(const identity::ConnectorSettings& co
 }
 
 bool ScimService::knows(const identity::ConnectorSettings& connector, const identity::Identity& user) {
-  return connector.scim && !is_shut() && !match(connector, user, identity::Proof::login, false).id.empty();
+  return connector.scim && !is_shut() && match(connector, user, identity::Proof::none, false).is_linked;
 }
 
 runtime::Task<void> ScimService::link_loop() {
