@@ -199,7 +199,7 @@ class DisabledUsers(GatewayTest):
     @classmethod
     def prepare(cls):
         cls.upstream, cls.files = cls.server(), cls.server()
-        for uri in ("file:///books", "file:///menu"):
+        for uri in ("file:///book", "file:///books", "file:///menu"):
             cls.files.resource(uri, text=uri)
 
     @classmethod
@@ -214,6 +214,7 @@ class DisabledUsers(GatewayTest):
         policies = [
             {"resources": "file:///books", "rules": [{"and": [{"equals": ["{{ token.groups }}", "readers"]}]}]},
             {"resources": "file:///menu", "allowAll": True},
+            {"resources": "file:///book", "allowAll": True},
         ]
         config["apps"].append(mcp.proxy_app("files", cls.files.url, {"policies": policies}))
 
@@ -267,7 +268,7 @@ class DisabledUsers(GatewayTest):
         group = scim.call("POST", root + "/Groups", {"displayName": "readers", "members": [{"value": user}]})["id"]
         client = mcp.Client(self.nodes, self.token(oid="o-5"), mcp.LEGACY).initialize()
         stream, uris = self.opened(client.http("GET")), ["file:///books", "file:///menu"]
-        for uri in uris:
+        for uri in ("file:///book", *uris):  # the first stays allowed, and begins as the books do
             client.result("resources/subscribe", uri=uri)
         uris.insert(0, "file:///books/1")  # no policy names it, and it comes with the subscription of the books
         self.assertEqual(self.updates(stream, uris), uris)

@@ -149,13 +149,13 @@ bool Session::is_subscribed_with_mark(std::string_view app_name, std::string_vie
 }
 
 Strings Session::subscriptions_over(std::string_view app_name, std::string_view uri) const {
-  Strings over{std::string(uri)};
   const std::lock_guard lock(mutex_);
-  for (const Subscription& one : subscribed_) {
-    if (one.app_name != app_name) continue;
-    if (one.uri == uri) return {one.uri};
-    if (uri.starts_with(one.uri)) over.push_back(one.uri);
-  }
+  std::string_view nearest;
+  for (const Subscription& one : subscribed_)
+    if (one.app_name == app_name && one.uri.size() > nearest.size() && uri.starts_with(one.uri))
+      nearest = one.uri;
+  Strings over{std::string(uri)};
+  if (!nearest.empty() && nearest != uri) over.emplace_back(nearest);
   return over;
 }
 

@@ -98,7 +98,7 @@ class Session {
   void set_subscribed(Subscription subscription, bool is_subscribed);
   bool is_subscribed_with_mark(std::string_view app_name, std::string_view uri) const;
   // An update may name a part of a resource. These are `uri` and, unless that has a subscription of its own,
-  // the subscribed URIs that it begins with.
+  // the longest subscribed URI that it begins with.
   Strings subscriptions_over(std::string_view app_name, std::string_view uri) const;
 
   // The HTTP request of its last `resources/subscribe`, as Rego reads it. Null before the first.
