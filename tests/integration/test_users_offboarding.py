@@ -254,6 +254,22 @@ class AtLevel4(Successions):
         self.kith("users", "readmit", "pia.wed@corp.test")
         self.assertEqual(self.groups(self.enter("s-pia", email="pia.wed@corp.test")), "of-wed")
 
+    def test_the_readmission_of_a_rehire_by_name_lets_no_erased_namesake_in(self):
+        name = "tess@corp.test"
+        self.call(204, "DELETE", f"/Users/{self.link('tess', 'e-14')}")
+        erased = self.admin.call("DELETE", f"/users/{name}")["id"]
+        user = self.add_user(name, externalId="e-15")
+        self.enter("s-new-tess", email=name)
+        self.wait_for_link(user)
+        self.call(204, "DELETE", f"/Users/{user}")
+        self.add_group("of-tess", self.add_user(name, externalId="e-16"))
+        refusal, rehire = self.admin.send("POST", f"/users/{name}/readmit"), self.admin.get("/users/s-new-tess")["id"]
+        self.assert_refused("s-tess", email=name)
+        self.assertEqual(refusal.status, 409)
+        self.assertRegex(str(refusal.body), f"{rehire}.*{erased}")
+        self.kith("users", "readmit", rehire)
+        self.assertEqual(self.groups(self.enter("s-new-tess", email=name)), "of-tess")
+
     def test_a_leaver_whose_user_was_given_away_does_not_get_it_back(self):
         user = self.link("nia", "e-6")
         self.change(user, active=False)

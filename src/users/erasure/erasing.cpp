@@ -316,6 +316,16 @@ runtime::Task<admin::ControlReply> Erasure::readmit_leaver(admin::ControlRequest
 runtime::Task<admin::ControlReply> Erasure::readmit(admin::ControlRequest request) {
   const std::optional<Marker> marker = marker_of(request);
   if (!marker) co_return co_await readmit_leaver(std::move(request));
+  // A later holder of the name may be meant, whose SCIM user the erased person would then take.
+  auto finding = users_.find_named(marker->connectors.front(), request.argument);
+  std::vector<UserRecord> namesakes = co_await std::move(finding);
+  std::erase_if(namesakes, [&](const UserRecord& one) {
+    return user_key(one.connector, one.subject) == marker->key || !users_.provisioned_.is_leaver(one);
+  });
+  if (!namesakes.empty()) {
+    const Error several = ambiguous_name(request.argument, namesakes);
+    co_return admin::control_failure(409, several.message() + " " + hex(as_bytes(marker->key)) + " (erased)");
+  }
   const std::string stand_in = stand_in_for(marker->key), id = hex(as_bytes(marker->key));
   const std::string alias = user_key(marker->connectors.front(), stand_in);
   std::vector<rows::RowPtr> versions;
