@@ -54,7 +54,7 @@ Meter::Event Meter::read_any(Json event) {
 void Meter::read_response(Json response) {
   if (provider_ == Dialect::gemini) {
     read_gemini(response);
-    final_counts_ = response["usageMetadata"].is_object();
+    final_counts_ = response["usageMetadata"].is_object() || interaction_usage(response);
     return;
   }
   read_names(response["id"], response["model"]);
@@ -128,6 +128,7 @@ void Meter::read_gemini(Json chunk) {
   read_finish_reason(candidate["finishReason"]);
   if (chunk["promptFeedback"]["blockReason"]) finish_reason_ = "SAFETY";
   counts_.read_gemini(chunk);
+  if (interaction_usage(chunk)) final_counts_ = true;
   if (counts.empty()) return;
   final_counts_ = !finish_reason_.empty();
 }

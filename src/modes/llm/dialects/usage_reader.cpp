@@ -124,6 +124,13 @@ void read_converse_tokens(Json counts, Usage& usage) {
   take(counts["outputTokens"], usage.output_tokens);
 }
 
+void read_interaction_tokens(Json counts, Usage& usage) {
+  take(counts["total_cached_tokens"], usage.cache_read_tokens);
+  take(counts["total_thought_tokens"], usage.reasoning_tokens);
+  usage.input_tokens = count_of(counts["total_input_tokens"]) + count_of(counts["total_tool_use_tokens"]);
+  usage.output_tokens = count_of(counts["total_output_tokens"]) + usage.reasoning_tokens;
+}
+
 struct Modalities {
   uint64_t audio = 0, image = 0, video = 0;
 };
@@ -161,6 +168,11 @@ std::string tier_name(std::string_view said) {
   if (std::ranges::find(kUsual, name) != kUsual.end()) return "";
   constexpr std::string_view kOfVertex = "on_demand_";
   return name.starts_with(kOfVertex) ? name.substr(kOfVertex.size()) : name;
+}
+
+Json interaction_usage(Json response) {
+  const Json counts = either(response["interaction"], response)["usage"];
+  return count_of(counts["total_input_tokens"]) > 0 ? counts : Json();
 }
 
 void UsageReader::read_openai(Json response) {
@@ -254,6 +266,7 @@ void UsageReader::read_gemini(Json chunk) {
   usage_.web_searches = std::max(usage_.web_searches, grounded_searches(queries, chunk["modelVersion"]));
   for (const Json prediction : chunk["predictions"])
     usage_.output_images += prediction["bytesBase64Encoded"] ? 1U : 0U;
+  if (const Json totals = interaction_usage(chunk)) read_interaction_tokens(totals, usage_);
   const Json counts = chunk["usageMetadata"];
   if (counts.empty()) return;
   uint64_t answer_tokens = usage_.output_tokens - usage_.reasoning_tokens;

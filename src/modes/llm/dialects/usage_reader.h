@@ -43,6 +43,9 @@ class UsageReader {
 inline constexpr std::string_view kImageToolModel = "gpt-image-1";
 inline constexpr uint64_t kLargeImageTokens = 6240;
 
+// The counts in a response or an event of Gemini's Interactions API, if it has any.
+Json interaction_usage(Json response);
+
 // A tier's name as the price lists have it; empty for the usual one, however the provider calls that.
 std::string tier_name(std::string_view said);
 

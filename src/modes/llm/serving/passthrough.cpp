@@ -9,6 +9,7 @@
 #include "base/text_search.h"
 #include "http/read_body.h"
 #include "http/relay_buffer.h"
+#include "modes/llm/dialects/patch.h"
 #include "modes/llm/dialects/stream.h"
 #include "modes/llm/serving/admit_plan.h"
 #include "modes/llm/serving/attempts.h"
@@ -73,6 +74,23 @@ std::optional<std::string> previous_response_in(std::string_view body) {
     id = value.text();
   }
   return id.value_or("");
+}
+
+// A provider can have other makers' APIs beside its own, as Gemini has OpenAI's and DeepSeek has Anthropic's.
+dialects::Dialect dialect_of_path(std::string_view path, const Provider& provider) {
+  if (path.starts_with("/responses") || path.ends_with("/responses")) return dialects::Dialect::responses;
+  if (path.ends_with("/messages")) return dialects::Dialect::messages;
+  if (path.ends_with("/completions") || path.starts_with("/openai/")) return dialects::Dialect::chat;
+  return provider.main_dialect();
+}
+
+// Azure's versions before September 2024 do not know the field.
+bool refuses_stream_options(const Provider& provider, const traits::Traits& model, std::string_view query) {
+  constexpr std::string_view kVersion = "api-version=", kField = "stream_options";
+  const size_t at = query.find(kVersion);
+  return (at != std::string_view::npos && query.substr(at + kVersion.size()) < "2024-09") ||
+         std::ranges::count(model.refused, kField) + std::ranges::count(provider.config.drop_fields, kField) >
+             0;
 }
 
 class Passthrough {
@@ -257,6 +275,18 @@ class Passthrough {
     return first != std::string::npos && visit_.body[first] == '{';
   }
 
+  // A chat stream has no counts unless it is asked for them, and its text does not show the reasoning.
+  void ask_for_usage() {
+    JsonIndex index;
+    if (!visit_.ticket.reservation || !path_.ends_with("/chat/completions") || !index.parse(visit_.body, 2))
+      return;
+    const Json root = index.root(), options = root["stream_options"];
+    if (!root["stream"].is_true() || options["include_usage"].is_true()) return;
+    std::string asking = with_member(options.is_object() ? options.raw() : "{}", "include_usage", "true");
+    counted_body_ = dialects::patch_members(visit_.body, dialects::members_of(root),
+                                            {{"stream_options", std::move(asking)}});
+  }
+
   runtime::Task<Refusal> send() {
     const http::RequestHead& from = visit_.context.request();
     http::Headers headers = headers_for_provider(visit_.context, *provider_, true);
@@ -272,13 +302,16 @@ class Passthrough {
     if (!request) co_return unreachable_error(*provider_, request.error());
     http::Progress progress;
     request->head.method = from.method;
-    if (from.content_length || from.chunked) request->head.content_length = upload_.body().size();
+    const traits::Traits traits =
+        visit_.ticket.reservation ? provider_->traits_of(call_.model) : traits::Traits();
+    if (!refuses_stream_options(*provider_, traits, request->url.target.query)) ask_for_usage();
+    const std::string_view body = counted_body_.empty() ? upload_.body() : std::string_view(counted_body_);
+    if (from.content_length || from.chunked) request->head.content_length = body.size();
     request->progress = &progress;
     request->stop = visit_.hangup.token();
-    begin_attempt(visit_, visit_.ticket, *provider_,
-                  visit_.ticket.reservation ? provider_->traits_of(call_.model) : traits::Traits(),
-                  call_.is_stream, is_json_request() ? dialects::estimate_tokens(visit_.body.size()) : 0);
-    auto sending = send_to_provider(services_, *provider_, *request, upload_.body(), http::kNeverRepeat);
+    begin_attempt(visit_, visit_.ticket, *provider_, traits, call_.is_stream,
+                  is_json_request() ? dialects::estimate_tokens(visit_.body.size()) : 0);
+    auto sending = send_to_provider(services_, *provider_, *request, body, http::kNeverRepeat);
     auto response = co_await std::move(sending);
     if (response) {
       response_ = std::move(*response);
@@ -326,6 +359,9 @@ class Passthrough {
     http::ResponseHead head = make_head();
     head.content_length = response_->head().content_length;
     begin_metering();
+    // The client has not asked for the last chunk, which has no choices.
+    const bool hides_usage = events_ && !counted_body_.empty() && !head.headers.find("Content-Encoding");
+    if (hides_usage) head.content_length.reset();
     auto starting = client.start(std::move(head));
     Result<void> sent = co_await std::move(starting);
     const std::string_view credential = provider_->credential();
@@ -343,6 +379,7 @@ class Passthrough {
       is_whole = piece->empty();
       if (is_whole) visit_.ticket.note_end();
       size += piece->size();
+      if (events_) metered_.clear();
       if (!is_settled) meter(as_text(*piece));
       // The client takes this piece for the end, and its next call has to find this one charged.
       const bool is_last = size >= length || (events_ && events_->ended());
@@ -350,7 +387,8 @@ class Passthrough {
         end_metering();
         settle();
       }
-      const std::string_view masked = mask.pass(as_text(*piece));
+      if (hides_usage && !is_whole && metered_.empty()) continue;  // the mask would take it for the end
+      const std::string_view masked = mask.pass(hides_usage ? std::string_view(metered_) : as_text(*piece));
       if (!masked.empty()) is_between_events = masked.ends_with("\n\n") || masked.ends_with("\n\r\n");
       if (sent) sent = co_await client.write(as_bytes(masked));
     }
@@ -384,8 +422,7 @@ class Passthrough {
   // The response is read on the side, in its own dialect, for its usage alone.
   void begin_metering() {
     if (call_.model.empty()) return;
-    const bool is_responses = path_.starts_with("/responses") || path_.ends_with("/responses");
-    bridge_.provider = is_responses ? dialects::Dialect::responses : provider_->main_dialect();
+    bridge_.provider = dialect_of_path(path_, *provider_);
     if (reply_.candidate != nullptr) bridge_.provider = dialects::Dialect::chat;  // of a model API
     bridge_.client = bridge_.provider;
     bridge_.estimated_input_tokens = is_json_request() ? dialects::estimate_tokens(visit_.body.size()) : 0;
@@ -395,10 +432,7 @@ class Passthrough {
   }
 
   void meter(std::string_view piece) {
-    if (events_) {
-      events_->feed(piece, metered_);
-      metered_.clear();
-    }
+    if (events_) events_->feed(piece, metered_);
     keeps_json_ = keeps_json_ && metered_.size() + piece.size() <= kMaxMeteredBytes;
     if (keeps_json_) metered_ += piece;
   }
@@ -425,7 +459,8 @@ class Passthrough {
   void meter_end_of_stream(dialects::StreamRelay& events) {
     // An event that is too large for the meter ends it too, and the client gets the stream all the same.
     const bool lacks_its_end = !events.ended() && is_api_of_dialect();
-    events.finish(metered_);
+    std::string unsent;
+    events.finish(unsent);
     dialects::Outcome outcome = events.outcome();
     // The meter does not see what other APIs generate, so any event before the error may hold some.
     if (!is_api_of_dialect())
@@ -440,6 +475,11 @@ class Passthrough {
     const Result<dialects::Outcome> outcome = dialects::convert_response(bridge_, metered_);
     std::optional<dialects::Usage>& usage = visit_.outcome.usage;
     if (outcome) usage = outcome->usage;
+    // A job goes on at its provider, like a call that has timed out.
+    if (outcome && usage->estimated && call_.generates_text) {
+      const std::string status = text_of(member(trim_json(metered_), "status"));
+      if (status == "queued" || status == "in_progress") usage->output_tokens = visit_.ticket.usual_output;
+    }
     const InnerError inner = find_inner_error(metered_);
     // Other objects, such as a fine-tuning job, have a member `error` from the start.
     const bool is_refused = inner.status != 0 && (!outcome || outcome->id.empty() || inner.is_response);
@@ -473,8 +513,9 @@ class Passthrough {
   dialects::Bridge bridge_;
   std::optional<dialects::StreamRelay> events_;
   bool keeps_json_ = false;
-  std::string metered_;
-  std::string failure_;  // what went wrong in a response with a status of success
+  std::string counted_body_;  // the request as it is sent, if Kith has asked for the usage
+  std::string metered_;       // the JSON so far, or the events of the last piece
+  std::string failure_;       // what went wrong in a response with a status of success
 };
 
 }  // namespace

@@ -1,0 +1,97 @@
+"""Ways on which a call could pass a budget, a guardrail or a list of models."""
+
+import http.server
+import json
+import threading
+
+from llm_nodes import chat_body, events_of
+from test_llm_spending import SpendingTest
+
+PRICE = {"input_per_mtok": 1, "output_per_mtok": 10}
+
+
+class SideDoorTest(SpendingTest):
+    names = "a"
+    level = "0.4"
+
+    @classmethod
+    def config(cls):
+        return super().config() | {"compatibility": cls.level}
+
+    def spent(self):
+        [status] = self.admin.get(f"/budgets/status?search={self.path}/")
+        return status["spent"]
+
+
+class Replies:
+    """A provider that has every path. It gives the test's answer, and a list as a stream."""
+
+    def __init__(self, test):
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def log_message(self, *_):
+                pass
+
+            def do_POST(self):
+                test.bodies.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
+                is_stream = isinstance(test.answer, list)
+                self.send_response(200)
+                self.send_header("Content-Type", "text/event-stream" if is_stream else "application/json")
+                self.end_headers()
+                for one in test.answer if is_stream else [test.answer]:
+                    text = one if isinstance(one, str) else json.dumps(one)
+                    self.wfile.write((f"data: {text}\n\n" if is_stream else text).encode())
+
+        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", test.run_.ports.next()), Handler)
+        threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
+        test.addCleanup(self.server.server_close)
+        test.addCleanup(self.server.shutdown)
+
+    def config(self, provider_type):
+        url = f"http://127.0.0.1:{self.server.server_port}"
+        return {"type": provider_type, "api_key": "key-of-the-provider", "base_url": url}
+
+
+class OtherApis(SideDoorTest):
+    def setUp(self):
+        super().setUp()
+        self.put("model-pricing", "big", PRICE)
+        self.budget(10)
+        self.answer, self.bodies = {}, []
+        self.server = Replies(self)
+
+    def call(self, provider_type, path, **more):
+        name = self.put("providers", f"own{next(self.numbers)}", self.server.config(provider_type))
+        reply = self.send("POST", f"//p/{name}{path}", chat_body("big", max_tokens=3000, **more), self.caller)
+        self.assertEqual(reply.status, 200, reply.body)
+        return reply
+
+    def test_a_response_is_read_in_the_dialect_of_its_path(self):
+        self.answer = {"id": "c", "choices": [], "usage": {"prompt_tokens": 1000, "completion_tokens": 2000}}
+        self.call("gemini", "/openai/chat/completions")
+        self.assertAlmostEqual(self.spent(), 0.021)
+        self.answer = {"id": "m", "usage": {"input_tokens": 1, "cache_read_input_tokens": 999, "output_tokens": 2000}}
+        self.call("deepseek", "/anthropic/v1/messages")
+        self.assertAlmostEqual(self.spent(), 0.042)
+
+    def test_an_interaction_is_charged_whole_as_a_stream_and_as_a_job(self):
+        usage = {"total_input_tokens": 1000, "total_output_tokens": 500, "total_thought_tokens": 1500}
+        self.answer = {"id": "i", "status": "completed", "usage": usage}
+        self.call("gemini", "/interactions")
+        self.answer = [{"event_type": "interaction.completed", "interaction": self.answer}]
+        self.call("gemini", "/interactions", stream=True)
+        self.assertAlmostEqual(self.spent(), 0.042)
+        self.answer = {"id": "i", "status": "in_progress"}
+        self.call("gemini", "/interactions", background=True)
+        self.assertEqual(self.records(3)[0]["output_tokens"], 3000)
+
+    def test_a_chat_stream_is_asked_for_its_usage_which_only_a_client_that_asks_gets(self):
+        text = {"id": "c", "choices": [{"index": 0, "delta": {"content": "Yes"}, "finish_reason": "stop"}]}
+        counts = {"id": "c", "choices": [], "usage": {"prompt_tokens": 1000, "completion_tokens": 2000}}
+        self.answer = [text, counts, "[DONE]"]
+        path = "/deployments/big/chat/completions?api-version="
+        self.assertEqual(events_of(self.call("azure", path + "2024-10-21", stream=True)), [text, "[DONE]"])
+        self.assertEqual((self.bodies[-1]["stream_options"], self.spent()), ({"include_usage": True}, 0.021))
+        asking = self.call("azure", path + "2024-10-21", stream=True, stream_options={"include_usage": True})
+        self.assertEqual(events_of(asking), self.answer)
+        self.call("azure", path + "2024-02-01", stream=True)
+        self.assertNotIn("stream_options", self.bodies[-1])
