@@ -4,7 +4,8 @@ import http.server
 import json
 import threading
 
-from llm_nodes import chat_body, events_of
+from harness.model_provider import Answer
+from llm_nodes import RESPONSES, chat_body, events_of
 from test_llm_spending import SpendingTest
 
 PRICE = {"input_per_mtok": 1, "output_per_mtok": 10}
@@ -95,3 +96,22 @@ class OtherApis(SideDoorTest):
         self.assertEqual(events_of(asking), self.answer)
         self.call("azure", path + "2024-02-01", stream=True)
         self.assertNotIn("stream_options", self.bodies[-1])
+
+
+class Background(SideDoorTest):
+    names = "abc"
+
+    def test_a_background_response_is_recorded_once_and_charged_its_excess_once(self):
+        self.put("model-pricing", "big", PRICE)
+        self.budget(10)
+        queued = {"id": "resp_long", "object": "response", "status": "queued", "output": [], "usage": None}
+        self.east.queue(Answer(raw=json.dumps(queued).encode()))
+        body = {"model": "east/big", "input": "Research it", "background": True}
+        self.assertEqual(self.send("POST", RESPONSES, body, self.caller).status, 200)
+        usage = {"input_tokens": 2_000_000, "output_tokens": 1000}
+        self.east.stored_responses["resp_long"] = queued | {"status": "completed", "usage": usage}
+        for _ in self.nodes:
+            self.assertEqual(self.send("GET", RESPONSES + "/resp_long", key=self.caller).json()["usage"], usage)
+        [record] = self.records(1)
+        self.assertAlmostEqual(record["total_cost"], 2.01)
+        self.assertAlmostEqual(self.spent(), 2.01)

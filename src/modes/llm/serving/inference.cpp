@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "modes/llm/conversation/reasoning.h"
 #include "modes/llm/ledger/error_text.h"
+#include "modes/llm/rows/refunds.h"
 #include "modes/llm/serving/admit_plan.h"
 #include "modes/llm/serving/call_report.h"
 #include "modes/llm/serving/dispatch.h"
@@ -69,13 +70,17 @@ void release(std::string& text) { std::string().swap(text); }
 
 // A background response goes on at its provider, and its client need never come back for the counts. So
 // limits and budgets are charged what they had reserved for it.
-void spend_reservation(metering::Hold& hold) {
+BatchCharge spend_reservation(metering::Hold& hold) {
+  BatchCharge charge;
   metering::Amount tokens = metering::kMaxAmount, money = metering::kMaxAmount;
   for (const metering::Share& share : hold.shares) {
     if (share.unit == metering::Unit::tokens) tokens = std::min(tokens, share.taken);
-    if (share.unit == metering::Unit::money) money = std::min(money, share.taken);
+    if (share.unit != metering::Unit::money) continue;
+    charge.amount = money = std::min(money, share.taken);
+    charge.windows.push_back(window_name(share.window));
   }
   hold.settle(tokens, money);
+  return charge;
 }
 
 // A name that is wrong in a rule or a combo shows only in an outage, so that is when it is logged.
@@ -215,8 +220,9 @@ class Inference {
   bool is_admitted_ = false;
   Reply reply_;
   bool has_history_ = false;
-  JsonIndex whole_;                   // from the scan, until history_ takes it or the call is made
-  std::unique_ptr<History> history_;  // of body(), until the call
+  JsonIndex whole_;                       // from the scan, until history_ takes it or the call is made
+  std::unique_ptr<History> history_;      // of body(), until the call
+  std::unique_ptr<BatchCharge> prepaid_;  // of a background response that goes on
   Heartbeat heartbeat_;
 };
 
@@ -535,7 +541,8 @@ runtime::Task<void> Inference::call_providers() {
   visit_.outcome.usage = reply_.usage;
   if (const int status = reply_.error ? reply_.error->status : reply_.status; status >= 500 || status == 429)
     log_missing_fallbacks(visit_, request_.model, plan_);
-  if (request_.background && reply_.usage && reply_.usage->estimated) spend_reservation(visit_.ticket.hold);
+  if (request_.background && reply_.usage && reply_.usage->estimated)
+    prepaid_ = std::make_unique<BatchCharge>(spend_reservation(visit_.ticket.hold));
   auto responding = reply_.error    ? visit_.refuse(*reply_.error)
                     : reply_.stream ? respond_stream()
                                     : respond_whole();
@@ -665,8 +672,14 @@ runtime::Task<void> Inference::store(std::string id, std::string_view response) 
   record.is_pending = request_.background && record.is_native && reply_.outcome.usage.estimated;
   record.request = visit_.body;
   record.response = response;
+  if (record.is_pending && prepaid_) {
+    record.charged = prepaid_->amount;
+    record.windows = std::move(prepaid_->windows);
+  }
+  const bool is_pending = record.is_pending;
   auto writing = services_.responses.put(std::move(id), std::move(record));
   const Result<void> written = co_await std::move(writing);
+  if (written && is_pending) visit_.outcome.usage.reset();  // the record of its end has all of it
   if (!written)
     services_.log.warn("response not stored",
                        {{"request_id", visit_.context.request_id}, {"error", written.error().message()}});

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "modes/llm/dialects/response.h"
 #include "modes/llm/serving/endpoints.h"
+#include "modes/llm/serving/objects/batch_bill.h"
 #include "modes/llm/serving/provider_http.h"
 #include "modes/llm/serving/provider_identity.h"
 
@@ -163,9 +164,10 @@ class StoredEndpoint {
     Refusal refusal = co_await std::move(asking);
     if (refusal || status_ != 200 || !has_ended(body_)) co_return refusal;
     const Provider& provider = *visit_.catalog->usable_provider(record_.provider);
-    auto claiming = services_.node.breaker_store.seen_ids.claim(
-        services_.loop, "llm/background", provider.fingerprint, hex(crypto::sha256(as_bytes(id_))),
-        visit_.context.now + 1h, services_.loop.now() + 1s);
+    const std::string name = hex(crypto::sha256(as_bytes(id_)));
+    auto claiming =
+        services_.node.breaker_store.seen_ids.claim(services_.loop, "llm/background", provider.fingerprint,
+                                                    name, visit_.context.now + 1h, services_.loop.now() + 1s);
     const state::Claim claim = co_await std::move(claiming);
     if (claim == state::Claim::seen) co_return std::nullopt;
     dialects::Bridge bridge;
@@ -176,6 +178,7 @@ class StoredEndpoint {
       visit_.call.user_path = record_.user_path;
       visit_.use_model(provider, record_.model);
       visit_.outcome.usage = outcome->usage;
+      co_await charge_excess(visit_, record_, name);
     }
     record_.is_pending = false;
     record_.response = body_;

@@ -123,6 +123,10 @@ Bytes encode(const StoredResponse& record) {
   writer.u8(static_cast<uint8_t>((record.is_native ? 1 : 0) | (record.is_pending ? 2 : 0)));
   writer.string(record.request);
   writer.string(record.response);
+  if (!record.is_pending || record.windows.empty()) return bytes;
+  writer.varint(record.charged);
+  writer.varint(record.windows.size());
+  for (const std::string& window : record.windows) writer.string(window);
   return bytes;
 }
 
@@ -176,6 +180,12 @@ std::optional<StoredResponse> decode_stored(ByteView bytes) {
   record.is_pending = (flags & 2) != 0;
   record.request = reader.string(kMaxRecordBodyBytes);
   record.response = reader.string(kMaxRecordBodyBytes);
+  if (record.is_pending && reader.ok() && !reader.done()) {
+    record.charged = reader.varint();
+    for (uint64_t left = reader.varint(); left > 0 && reader.ok(); --left)
+      record.windows.emplace_back(reader.string(kMaxNameBytes));
+    if (record.windows.empty()) reader.fail();
+  }
   if (!reader.ok()) return std::nullopt;
   return record;
 }

@@ -70,6 +70,9 @@ struct StoredResponse {
   bool is_pending = false;  // a background response that had not ended
   std::string request;      // empty when it was too large
   std::string response;
+  // What the budgets were charged at the start of a background response, and their window_name()s.
+  uint64_t charged = 0;
+  std::vector<std::string> windows{};
 
   bool operator==(const StoredResponse&) const = default;
 };

@@ -173,6 +173,23 @@ BatchCharge charge_batch(Visit& visit) {
   return charge;
 }
 
+runtime::Task<void> charge_excess(Visit& visit, const StoredResponse& record, std::string name) {
+  if (record.windows.empty() || !visit.outcome.usage) co_return;
+  Services& services = visit.services;
+  const WallTime now = services.loop.wall_now();
+  Biller biller(services.node.rows, services.config.ledger.unpriced == ledger::Config::Unpriced::estimate);
+  const metering::Amount cost =
+      to_amount(biller.bill(visit.outcome.model, *visit.outcome.usage, now).cost.value_or(Cost()).total());
+  if (cost <= record.charged) co_return;
+  BatchCharge charge;
+  charge.amount = record.charged;
+  charge.windows = record.windows;
+  std::vector<RowChange> changes = refunds_of(name, charge, cost);
+  add_removals_of_old_refunds(*services.node.rows, now, changes);
+  auto changing = change_rows(services, std::move(changes));
+  (void)co_await std::move(changing);
+}
+
 runtime::Task<void> note_batch_end(ObjectCall& call, StoredObject& batch) {
   if (!call.has_succeeded() || !batch.charge || batch.charge->is_booked || !has_batch_ended(call.body))
     co_return;

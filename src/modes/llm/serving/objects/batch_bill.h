@@ -17,4 +17,8 @@ BatchCharge charge_batch(Visit& visit);
 // by the next request. The call's status and body stay.
 runtime::Task<void> note_batch_end(ObjectCall& call, StoredObject& batch);
 
+// A background response is prepaid like a batch. Charges its budgets what the visit's outcome costs beyond
+// that.
+runtime::Task<void> charge_excess(Visit& visit, const StoredResponse& record, std::string name);
+
 }  // namespace kith::modes::llm
