@@ -5,7 +5,7 @@ import json
 import threading
 
 from harness.model_provider import Answer
-from llm_nodes import RESPONSES, chat_body, events_of
+from llm_nodes import MESSAGES, RESPONSES, chat_body, events_of
 from test_llm_spending import SpendingTest
 
 PRICE = {"input_per_mtok": 1, "output_per_mtok": 10}
@@ -115,3 +115,29 @@ class Background(SideDoorTest):
         [record] = self.records(1)
         self.assertAlmostEqual(record["total_cost"], 2.01)
         self.assertAlmostEqual(self.spent(), 2.01)
+
+
+class FurtherModels(SideDoorTest):
+    def test_an_advisor_has_to_be_a_model_that_the_caller_may_use(self):
+        name = self.provider(self.west, "anthropic")
+        tools = [{"type": "advisor_20260301", "name": "advisor", "model": "claude-opus-4-6"}]
+        body = chat_body("claude-sonnet-4-5", max_tokens=10, tools=tools)
+        routed = body | {"model": f"{name}/claude-sonnet-4-5"}
+        calls = {
+            MESSAGES: routed,
+            f"//p/{name}/other/messages": body,
+            MESSAGES + "/batches": {"requests": [{"custom_id": "a", "params": routed}]},
+        }
+        denied, allowed = self.key(denied_models=["*opus*"]), self.key(allowed_models=["claude-*"])
+        for path, sent in calls.items():
+            reply = self.assert_refused(self.send("POST", path, sent, denied), 403)
+            self.assertIn(b"as its advisor", reply.body)
+        self.assertEqual(self.west.requests, [])
+        self.send("POST", MESSAGES, routed, allowed)
+        self.assertEqual(self.west.requests[0].body["tools"], tools)
+
+    def test_a_provider_that_is_closed_but_for_one_model_gets_no_further_models(self):
+        self.put("model-overrides", "east/", {"user_paths": ["/nobody"]})
+        self.put("model-overrides", "east/small", {"user_paths": [self.path]})
+        self.assert_served(self.chat("east/small", key=self.caller, models=["big"]), "east")
+        self.assertNotIn("models", self.east.requests[-1].body)

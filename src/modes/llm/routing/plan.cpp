@@ -508,7 +508,9 @@ std::optional<ApiError> Planner::check_provider(const Provider& provider) const 
 }
 
 bool Planner::restricts_models(const Provider& provider) const {
-  if (caller_->restricts_models() || !team_without(catalog_, user_path_, {}, {}).empty()) return true;
+  if (caller_->restricts_models() || !team_without(catalog_, user_path_, {}, {}).empty() ||
+      check_overrides(provider.name, "").has_value())
+    return true;
   return std::ranges::any_of(*catalog_.overrides.items, [&](const auto& entry) {
     Selection selection{"", entry.first};
     split_place(selection);

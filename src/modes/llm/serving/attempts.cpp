@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "modes/llm/ledger/exposure.h"
+
 namespace kith::modes::llm {
 namespace {
 
@@ -20,6 +22,26 @@ bool is_self_hosted(const Provider& provider) {
 }  // namespace
 
 bool can_close_streams(const Provider& provider) { return provider.config.drain_timeout == Duration::zero(); }
+
+std::optional<dialects::ApiError> check_advisors(const Visit& visit, const Provider& provider,
+                                                 std::string_view body) {
+  const Planner planner = visit.planner();
+  if (visit.services.config.compatibility < Compatibility::v0_4 || !planner.restricts_models(provider))
+    return std::nullopt;
+  const ledger::Exposure exposure = ledger::exposure_of(body, "", "", 0);
+  if (exposure.is_unbounded && !exposure.most.iterations.empty())
+    return dialects::ApiError{403, "This caller may use only some models, and this call names too many.",
+                              "model_access_denied", "tools"};
+  for (const Usage& pass : exposure.most.iterations) {
+    if (pass.model.empty() || pass.output_images > 0) continue;
+    Plan plan;
+    auto refusal = planner.make({.model = pass.model, .provider = provider.name, .is_pinned = true}, plan);
+    if (!refusal) continue;
+    refusal->message += " The request names it as its advisor.";
+    return refusal;
+  }
+  return std::nullopt;
+}
 
 void begin_attempt(Visit& visit, ledger::Ticket& ticket, const Provider& provider,
                    const traits::Traits& model, bool is_streamed, uint64_t estimated_input_tokens) {

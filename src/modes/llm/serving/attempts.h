@@ -8,6 +8,10 @@ namespace kith::modes::llm {
 // Whether its streams may be closed at any time, which slices need.
 bool can_close_streams(const Provider& provider);
 
+// A provider runs the model of an advisor in the request too, so the caller has to be allowed that one.
+std::optional<dialects::ApiError> check_advisors(const Visit& visit, const Provider& provider,
+                                                 std::string_view body);
+
 // Before each request to a provider. It also decides for how long the response is read if the client leaves.
 void begin_attempt(Visit& visit, ledger::Ticket& ticket, const Provider& provider,
                    const traits::Traits& model, bool is_streamed, uint64_t estimated_input_tokens);

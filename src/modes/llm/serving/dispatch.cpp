@@ -366,6 +366,8 @@ std::optional<dialects::ApiError> Dispatcher::prepare(const Candidate& candidate
     prepare_model_api(*order_.api, order_.request, order_.body, target, prepared);
     return std::nullopt;
   }
+  if (order_.is_clients && order_.request.dialect == Dialect::messages)
+    if (auto refusal = check_advisors(visit_, *candidate.provider, order_.body)) return refusal;
   MendedBody mended;
   if (order_.history != nullptr)
     mended = order_.history->mend_for({dialect, candidate.provider->name, candidate.provider->type->name,

@@ -219,6 +219,7 @@ class Passthrough {
         (call_.model.empty() || names_other_models(visit_.body)))
       return ApiError{403, "This caller may use only some models, and this call does not show which it uses.",
                       "model_access_denied", ""};
+    if (Refusal refusal = check_advisors(visit_, *provider_, visit_.body)) return refusal;
     if (!call_.model.empty()) call_.model = plan.candidates.front().model;
     const Workflow& workflow =
         visit_.catalog->workflow_for(visit_.caller->pool, provider_->name, call_.model, visit_.user_path);

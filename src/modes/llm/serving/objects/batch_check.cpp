@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "modes/llm/ledger/exposure.h"
 #include "modes/llm/ledger/tool_limits.h"
+#include "modes/llm/serving/attempts.h"
 #include "modes/llm/serving/guard.h"
 
 namespace kith::modes::llm {
@@ -90,6 +91,8 @@ ObjectCall::Refusal BatchCheck::scan(const BatchRoute& route, std::string_view b
 }
 
 ObjectCall::Refusal BatchCheck::fit(const BatchRoute& route, std::string& body) {
+  if (route.dialect == dialects::Dialect::messages)
+    if (auto refusal = check_advisors(visit_, *call_.provider, body)) return refusal;
   dialects::ProviderRequest prepared;
   if (auto error = dialects::prepare_request(request_, body, target_, prepared)) return error;
   body = std::move(prepared.body);
