@@ -141,3 +141,40 @@ class FurtherModels(SideDoorTest):
         self.put("model-overrides", "east/small", {"user_paths": [self.path]})
         self.assert_served(self.chat("east/small", key=self.caller, models=["big"]), "east")
         self.assertNotIn("models", self.east.requests[-1].body)
+
+
+class WorkflowsOfFallbacks(SideDoorTest):
+    OVERFLOW = Answer(status=400, message="This model's maximum context length is 8192 tokens")
+
+    @classmethod
+    def config(cls):
+        rules = {"rules": {"east/local": ["west/paid"]}, "onOverflow": {"east/short": ["west/paid"]}}
+        return super().config() | {"llm": {"fallback": rules}}
+
+    def fail_over(self, text="Hi"):
+        for model, failure in (("east/local", Answer(status=503)), ("east/short", self.OVERFLOW)):
+            self.east.queue(failure)
+            yield self.chat(model, text, self.caller, max_tokens=20)
+
+    def test_a_fallback_gets_no_text_that_its_own_guardrail_would_redact(self):
+        self.put("guardrails", "mail", {"type": "pii_redact"})
+        self.workflow(guardrails=[("mail", 1)], user_path=self.path, provider_name="west")
+        for reply in self.fail_over("ann@example.com"):
+            self.assert_served(reply, "west")
+            self.assertEqual(self.west.requests[-1].body["messages"][0]["content"], "[EMAIL_REDACTED]")
+        self.chat("east/alone", "ann@example.com", self.caller)
+        self.assertEqual(self.east.requests[-1].body["messages"][0]["content"], "ann@example.com")
+
+    def test_the_cheaper_model_of_a_budget_is_skipped_for_a_guardrail_that_the_call_lacks(self):
+        self.put("guardrails", "mail", {"type": "pii_redact"})
+        self.workflow(guardrails=[("mail", 1)], user_path=self.path, provider_name="west")
+        self.put("budgets", f"{self.path}/monthly", {"amount": 0, "fallback_model": "west/gpt-5"})
+        self.assert_refused(self.chat("east/gpt-5", "ann@example.com", self.caller), 429)
+
+    def test_the_exemption_of_one_provider_does_not_pay_for_its_fallback(self):
+        self.put("model-pricing", "paid", {"input_per_mtok": 0, "output_per_mtok": 500})
+        self.workflow({"budget": False}, user_path=self.path, provider_name="east")
+        self.budget(0.02)
+        self.assertEqual(([reply.status for reply in self.fail_over()], self.spent()), ([200, 200], 0.02))
+        self.assertEqual(([reply.status for reply in self.fail_over()], len(self.west.requests)), ([503, 400], 2))
+        self.assert_served(self.chat("east/local", key=self.caller), "east")

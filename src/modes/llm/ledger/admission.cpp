@@ -308,7 +308,7 @@ bool Ledger::Parts::watch_lease(Ticket& ticket) const {
 runtime::Task<std::optional<Refusal>> Ledger::admit(const Call& call, const Demand& demand, Ticket& ticket) {
   Parts& parts = *parts_;
   const Model* model = demand.models.empty() ? nullptr : &demand.models.front();
-  const bool has_budgets = !parts.budgets_of(call).empty();
+  const bool has_budgets = parts.may_have_budgets(call);
   const bool has_key_limits = call.limits != nullptr && !call.limits->limits.empty();
   const bool has_limits = parts.meter != nullptr && (has_key_limits || has_budgets);
   const bool has_tokens = model != nullptr && demand.fixed_price == 0;

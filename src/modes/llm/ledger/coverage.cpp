@@ -70,6 +70,13 @@ const std::vector<const Budget*>& Ledger::Parts::budgets_of(const Call& call) {
   return budgets_->covering(call.user_path, call.tenant, call.budget, end_user);
 }
 
+bool Ledger::Parts::may_have_budgets(const Call& call) {
+  if (call.checks_budgets || !has_exemptions_by_model_) return !budgets_of(call).empty();
+  Call counted = call;
+  counted.checks_budgets = true;
+  return !budgets_of(counted).empty();
+}
+
 const std::vector<const Budget*>& Ledger::Parts::budgets_for(const Model* model,
                                                              const Reservation& reservation) {
   charged_.clear();

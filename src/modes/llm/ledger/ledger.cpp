@@ -127,6 +127,7 @@ Ledger::Parts::Parts(const Config& config_in, const gateway::Services& node, Com
       alerts(node.stores.service<BudgetAlerts>()),
       metrics(*node.metrics),
       biller(node.stores.rows(), config.unpriced == Config::Unpriced::estimate),
+      has_exemptions_by_model_(level >= Compatibility::v0_4),
       reservations_(config.reservations.value_or(
           level >= Compatibility::v0_4 ? Config::Reservations::sliced : Config::Reservations::estimated)),
       rows_(node.stores.rows()) {

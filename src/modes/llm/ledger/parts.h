@@ -9,6 +9,7 @@
 #include "modes/llm/ledger/ledger.h"
 #include "modes/llm/rows/budgets.h"
 #include "modes/llm/rows/refunds.h"
+#include "modes/llm/usage/record.h"
 
 namespace kith::modes::llm {
 class BudgetAlerts;
@@ -63,7 +64,11 @@ class Ledger::Parts {
   CallMetrics metrics;
   Biller biller;
 
+  // Whether a budget covers the call, or may cover its fallback although the first choice is exempt.
+  bool may_have_budgets(const Call& call);
+
  private:
+  const bool has_exemptions_by_model_;
   bool is_count_lost(rows::Kind kind, std::string_view id, int64_t began_ms, WallTime now) const;
   const Budget* budget_of(const Call& call, const metering::Share& share);
   std::optional<Refusal> list_key_shares(const Reservation& reservation, bool consumes_tokens,

@@ -131,6 +131,36 @@ std::string listed_id(const Provider& provider, std::string_view model) {
   return std::string(model);
 }
 
+// Guardrails run before anybody knows which model will answer, so those of another candidate's workflow run
+// too.
+void add_guardrails_of(const Workflow& other, Plan& plan) {
+  if (!other.guardrails || other.id == plan.workflow->id) return;
+  auto workflow = std::make_shared<Workflow>(*plan.workflow);
+  if (!std::exchange(workflow->guardrails, true)) workflow->steps.clear();
+  for (const Workflow::Step& step : other.steps)
+    if (std::ranges::count(workflow->steps, step.guardrail, &Workflow::Step::guardrail) == 0)
+      workflow->steps.push_back(step);
+  plan.workflow = workflow.get();
+  plan.own_workflow = std::move(workflow);
+}
+
+// With the models that follow a refused prompt.
+std::vector<Candidate> all_candidates(const Planner& planner, const LlmConfig& config, const Wish& wish,
+                                      const Plan& plan) {
+  std::vector<Candidate> all = plan.candidates;
+  if (!wish.takes_fallback_rules || wish.is_pinned || !plan.workflow->fallback ||
+      config.fallback_mode == FallbackMode::off)
+    return all;
+  for (const auto* rules : {&config.overflow_rules, &config.content_filter_rules}) {
+    const Strings* models = find_fallbacks(*rules, wish.model, plan.candidates.front());
+    if (models == nullptr) continue;
+    for (const std::string& model : *models)
+      if (Plan later; !planner.make({.model = model, .takes_fallback_rules = false}, later))
+        all.insert(all.end(), later.candidates.begin(), later.candidates.end());
+  }
+  return all;
+}
+
 bool is_claude_id(std::string_view model) { return model.starts_with("claude-"); }
 
 // How sure it is that a provider serves a model that it lists. Azure lists all that could be deployed.
@@ -191,7 +221,11 @@ std::optional<ApiError> Planner::make(const Wish& wish, Plan& plan) const {
   plan = {};
   Refusal refusal = add_all(wish, plan);
   if (!refusal && !catalog_.aliases.items->empty()) follow_aliases(wish, plan);
-  return refusal;
+  if (refusal || catalog_.workflows.items->empty() || config_.compatibility < Compatibility::v0_4)
+    return refusal;
+  for (const Candidate& one : all_candidates(*this, config_, wish, plan))
+    add_guardrails_of(catalog_.workflow_for(one.pool, one.provider->name, one.model, user_path_), plan);
+  return std::nullopt;
 }
 
 // Guardrails run before anybody knows which model will answer, so those of a fallback's alias run too.

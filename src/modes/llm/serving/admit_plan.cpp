@@ -58,6 +58,7 @@ runtime::Task<std::optional<dialects::ApiError>> admit_plan(Visit& visit, Plan& 
   for (;;) {
     const Candidate& candidate = plan.candidates.front();
     const ledger::Model model = model_of(candidate);
+    follow_exemption(visit, plan, candidate);
     demand.models = {&model, 1};
     demand.can_be_closed = may_be_closed && can_close_streams(*candidate.provider);
     if (first && candidate.is_fallback)

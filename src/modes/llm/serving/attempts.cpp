@@ -43,6 +43,13 @@ std::optional<dialects::ApiError> check_advisors(const Visit& visit, const Provi
   return std::nullopt;
 }
 
+void follow_exemption(Visit& visit, const Plan& plan, const Candidate& candidate) {
+  if (plan.workflow->budget || visit.services.config.compatibility < Compatibility::v0_4) return;
+  visit.call.checks_budgets =
+      visit.catalog->workflow_for(candidate.pool, candidate.provider->name, candidate.model, visit.user_path)
+          .budget;
+}
+
 void begin_attempt(Visit& visit, ledger::Ticket& ticket, const Provider& provider,
                    const traits::Traits& model, bool is_streamed, uint64_t estimated_input_tokens) {
   const bool drains = !can_close_streams(provider);

@@ -12,6 +12,9 @@ bool can_close_streams(const Provider& provider);
 std::optional<dialects::ApiError> check_advisors(const Visit& visit, const Provider& provider,
                                                  std::string_view body);
 
+// Before money is reserved for a candidate. It is exempt from budgets only if its own workflow says so too.
+void follow_exemption(Visit& visit, const Plan& plan, const Candidate& candidate);
+
 // Before each request to a provider. It also decides for how long the response is read if the client leaves.
 void begin_attempt(Visit& visit, ledger::Ticket& ticket, const Provider& provider,
                    const traits::Traits& model, bool is_streamed, uint64_t estimated_input_tokens);

@@ -397,6 +397,7 @@ std::optional<dialects::ApiError> Dispatcher::prepare(const Candidate& candidate
 // False: the candidate does not fit a budget, or has no price.
 runtime::Task<bool> Dispatcher::reserve_for(const Candidate& candidate) {
   charge_silent_stream();
+  if (order_.is_clients) follow_exemption(visit_, order_.plan, candidate);
   const bool can_be_closed = order_.request.stream && !order_.unstreamed && order_.api == nullptr &&
                              can_close_streams(*candidate.provider);
   std::optional<ledger::Refusal> refusal =

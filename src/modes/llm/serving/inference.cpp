@@ -102,9 +102,13 @@ void log_missing_fallbacks(const Visit& visit, const std::string& model, const P
 
 bool has_guardrails_of(const Visit& visit, const Plan& plan, const Plan& other) {
   const std::vector<GuardrailStep> steps = visit.catalog->guardrails_for(*plan.workflow, visit.user_path);
-  return std::ranges::all_of(other.workflow->alias_guardrails, [&steps](std::string_view name) {
+  const auto has = [&steps](std::string_view name) {
     return std::ranges::count(steps, name, &GuardrailStep::name) > 0;
-  });
+  };
+  if (visit.services.config.compatibility < Compatibility::v0_4)
+    return std::ranges::all_of(other.workflow->alias_guardrails, has);
+  return std::ranges::all_of(visit.catalog->guardrails_for(*other.workflow, visit.user_path), has,
+                             &GuardrailStep::name);
 }
 
 bool is_same_account(const Provider& one, const Provider& other) {
@@ -442,7 +446,7 @@ bool Inference::plan_fallback_model(std::string_view model, Plan& plan) {
   if (!refusal) refusal = visit_.follow_own_key(plan);
   if (!refusal) refusal = follow_objects(visit_, visit_.body, &plan);
   if (!refusal && !has_guardrails_of(visit_, plan_, plan))
-    refusal = ApiError{403, "Its alias has a guardrail that the call has not passed.", "", ""};
+    refusal = ApiError{403, "It has a guardrail that the call has not passed.", "", ""};
   if (refusal) {
     services_.log.warn(
         "fallback skipped",
@@ -507,6 +511,7 @@ runtime::Task<void> Inference::try_models_for_refused_prompt(std::string_view re
     Plan& plan = later_plans_.emplace_front();
     if (!plan_fallback_model(model, plan)) continue;
     plan.max_tokens = plan_.max_tokens;
+    plan.workflow = plan_.workflow;
     for (Candidate& candidate : plan.candidates) candidate.is_fallback = true;
     const Order order = order_for(plan, response_id);
     auto dispatching =

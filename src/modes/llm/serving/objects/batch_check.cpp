@@ -73,6 +73,7 @@ runtime::Task<ObjectCall::Refusal> BatchCheck::plan(const BatchLines& batch) {
   refusal = follow_objects(visit_, first.body, &plan_);
   if (refusal) co_return batch.at(first, std::move(*refusal));
   const Candidate& chosen = plan_.candidates.front();
+  follow_exemption(visit_, plan_, chosen);
   terms_.model = chosen.model;
   call_.turn_to(*chosen.provider);
   visit_.use_model(*chosen.provider, terms_.model);
@@ -154,15 +155,17 @@ runtime::Task<ObjectCall::Refusal> BatchCheck::confirm(const BatchTerms& earlier
   terms_ = earlier;
   const ObjectCall::Refusal refusal = co_await make_plan();
   if (refusal) co_return refusal;
-  const bool is_planned = std::ranges::any_of(plan_.candidates, [this](const Candidate& one) {
+  const auto chosen = std::ranges::find_if(plan_.candidates, [this](const Candidate& one) {
     return one.provider == call_.provider && one.model == terms_.model;
   });
+  const bool is_planned = chosen != plan_.candidates.end();
   if (!is_planned || (!terms_.guardrails.empty() && terms_.guardrails != earlier.guardrails))
     co_return ApiError{
         400,
         std::string(is_planned ? "The guardrails have" : "What the file's model stands for has") +
             " changed since the file was uploaded. Upload it again.",
         "invalid_batch", "input_file_id"};
+  follow_exemption(visit_, plan_, *chosen);
   visit_.use_model(*call_.provider, terms_.model);
   co_return std::nullopt;
 }
