@@ -44,6 +44,23 @@ class Shares(RosterTest):
         b.process.stop()
         self.assertEqual(served(a, 7, key), 5)
 
+    @slow("restarts nodes")
+    def test_a_disk_from_before_a_total_loss_does_not_block_the_limits(self):
+        old = self.start("abc")
+        self.kill(*old)
+        a, b, c = self.start("abc")
+        key = self.limited_key(10)
+        self.assertEqual(served(a, 4, key), 4)
+        c.process.stop()
+        old[2].env["CLUSTER_SEED_NODES"] = f"127.0.0.1:{a.gossip_port}"
+        self.nodes = [a, b, old[2].start()]
+
+        def seats():
+            return [[one["reachable"] for one in node.api.get("/limits/voters")["voters"]] for node in self.nodes]
+
+        wait_until(lambda: seats() == [[True] * 3] * 3, 60, seats)
+        self.assertEqual(served(old[2], 8, key), 6)
+
     def test_lenient_limits_need_no_majority_and_do_not_say_so(self):
         a, b = self.start("ab", limits={"enforcement": "lenient"})
         key = self.limited_key(4)

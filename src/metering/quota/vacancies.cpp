@@ -19,9 +19,11 @@ std::set<VoterId> Quotas::vacant_seats(bool counts_timed_out) const {
     const bool is_there = linked.contains(each.first) || live.contains(each.first);
     if (each.second.role() == Roster::Role::out || is_there) continue;
     const Fate fate = ports_.fate_of(name);
-    // Where several nodes have one name, it tells nothing.
+    // Where regions use the same names, a name tells nothing. Within a region, two seats of one name are two
+    // lives of a node: a disk from before a recovery brings the seats of its time along.
     const bool has_namesake = std::ranges::any_of(seats, [&](const auto& other) {
-      return other.first != each.first && other.second.name == name &&
+      const RegionTag here = each.second.region, there = other.second.region;
+      return here != 0 && there != 0 && here != there && other.second.name == name &&
              (other.second.role() == Roster::Role::voting || !live.contains(other.first));
     });
     if (fate == Fate::forgotten || (fate == Fate::replaced && !has_namesake) ||

@@ -1,4 +1,6 @@
 // Metering: what the cluster's roster means for the voters on limits.
+#include <algorithm>
+
 #include "base/in_words.h"
 #include "base/text.h"
 #include "cluster/roster.h"
@@ -23,8 +25,9 @@ Metering::Fate Metering::fate_of(const std::string& name) const {
     if (latest == nullptr || one.incarnation > latest->incarnation) latest = &one;
   }
   const cluster::Roster roster = cluster::roster_of(*cluster);
-  for (const cluster::Roster::Node& node : roster.nodes)
-    if (is_named(node.label)) return roster.reached() == roster.size() ? Fate::replaced : Fate::may_return;
+  const auto bearers = std::ranges::count_if(roster.nodes, is_named, &cluster::Roster::Node::label);
+  if (bearers > 0)
+    return bearers == 1 && roster.reached() == roster.size() ? Fate::replaced : Fate::may_return;
   if (latest == nullptr || latest->fate != Was::forgotten) return Fate::may_return;
   return latest->is_timed_out ? Fate::timed_out : Fate::forgotten;
 }
