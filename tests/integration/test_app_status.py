@@ -112,6 +112,8 @@ class Status(ProcessTest):
         said = self.kith(made.b, "status").stdout
         self.assertRegex(said, "not ready +clusters: the members refuse this node's pre-shared key")
         self.assertIn("\n  node_not_ready (critical): ", said)
+        cause = "it runs, and the link is refused with unknown_key"
+        wait_until(lambda: cause in self.kith(made.b, "status").stdout, 30, cause, 0.2)
 
     def test_an_only_upstream_is_unhealthy_while_it_fails_every_request(self):
         made = self.make_cluster(names=("a",)).start()

@@ -52,7 +52,8 @@ constexpr metrics::WarningKind kSharedName{"member_name_shared", metrics::Severi
                                            "Give each node its own node.name, and restart it."};
 constexpr metrics::WarningKind kMissing{
     "member_missing", metrics::Severity::warning,
-    "Start that node. If it is gone for good, run kith forget and remove it from the seeds."};
+    "Start that node, or mend what kith members names, such as the network or a key. If the node is gone for "
+    "good, run kith forget and remove it from the seeds."};
 constexpr metrics::WarningKind kDegraded{
     "cluster_degraded", metrics::Severity::warning,
     "Start the former members, or run kith forget for those that are gone."};
@@ -157,7 +158,13 @@ void warn_of_members(const json::object& cluster, metrics::Warnings& warnings) {
     if (why == "left" || (why != "full" && is_back(absent, members))) continue;
     const std::string_view who =
         find_string(absent, find_string(absent, "name").empty() ? "membership" : "name");
-    add_warning(warnings, kMissing, {"cluster ", name, ": ", who, " is not a member (", why, ")"});
+    // A node that refuses a handshake is running, whatever it was last known to do.
+    const json::object dial = object_at(absent, "dial");
+    const std::string_view refusal =
+        find_string(dial, "why") == "rejected" ? find_string(dial, "reason") : "";
+    add_warning(warnings, kMissing,
+                {"cluster ", name, ": ", who, " is not a member (", why, ")",
+                 refusal.empty() ? "" : ": it runs, and the link is refused with ", refusal});
   }
   if (cluster.at("degraded") == true)
     add_warning(warnings, kDegraded, {"cluster ", name, " is degraded: see kith members"});
