@@ -377,6 +377,31 @@ class CommonRows(SceneTest):
             self.assertEqual([each for each in people.values() if each in stored], [name])
             self.assertEqual([each for each in people.values() if scene.log_in(node, each)], [])
 
+    def test_a_region_keeps_the_backups_that_another_made_in_its_absence_in_their_common_folder(self):
+        scene = self.make_scene("regions", sites=["a", "b"], features=())
+        folder = scene.run.path("common-backups")
+        backups = {"every": "2s", "keep": 1, "directory": str(folder)}
+        rows = {"storage": {"cluster": {"name": "world"}, "backups": backups}}
+        scene.topology = dataclasses.replace(scene.topology, reach=rows)
+        scene.open()
+        here, there = scene.nodes
+
+        def await_backups(count):
+            seen = set(folder.glob("*.db"))
+            enough = len(seen) + count
+            eventually(lambda: seen.update(folder.glob("*.db")) or len(seen) >= enough, "the schedule makes none")
+
+        scene.stop(here, in_order=False)
+        await_backups(2)
+        scene.stop(there, in_order=False)
+        last_of_there = max(folder.glob("*.db"))
+        scene.start(here)
+        await_backups(3)
+        self.assertTrue(last_of_there.exists())
+        makers = {one["name"]: one.get("made_by") for one in here.api("GET", "/backups")}
+        self.assertEqual(makers[last_of_there.stem], there.name)
+        self.assertLessEqual(list(makers.values()).count(here.name), 3)
+
 
 class RaisingTheLevel(SceneTest):
     def test_the_copies_are_purged_and_subjects_disables_and_accounts_stay(self):

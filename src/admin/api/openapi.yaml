@@ -1103,6 +1103,7 @@ components:
         sealed: {type: boolean, description: "False: the node had no key, and left root secrets and grants out."}
         holds: {$ref: "#/components/schemas/BackupCounts"}
         missing_nodes: {$ref: "#/components/schemas/MissingNodes"}
+        made_by: {type: string, description: The node that made it.}
         other_regions:
           type: array
           description: The members whose users, grants and logs are only in the backups of their own region.

@@ -8,6 +8,7 @@
 #include "admin/backup/schedule.h"
 #include "admin/losses.h"
 #include "base/text.h"
+#include "cluster/roster.h"
 #include "gateway/config.h"
 #include "gateway/routes.h"
 
@@ -156,6 +157,17 @@ Backups::Members Backups::members() const {
   }
   for (const storage::Replicator::Peer* peer : replicator->gone()) found.absent.push_back(peer->node_id());
   return found;
+}
+
+// Regions may share a folder and a cluster id. A backup names only the other regions that its maker reached,
+// so it is this region's only if the maker is known here.
+bool Backups::is_of_this_region(const json::object& listed) const {
+  const std::string_view maker = find_string(listed, "made_by");
+  if (region_ == nullptr || maker.empty() || maker == plane_.node_id()) return true;
+  const auto is_maker = [maker](const auto& gone) { return gone.label_or_name() == maker; };
+  const cluster::Roster neighbors = cluster::roster_of(*region_);
+  return std::ranges::count(neighbors.nodes, maker, &cluster::Roster::Node::label) > 0 ||
+         std::ranges::any_of(region_->former_members().gone(), is_maker);
 }
 
 runtime::Task<Report> Backups::ask(Member member, json::object query) {

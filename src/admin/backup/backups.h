@@ -66,8 +66,11 @@ class Backups final : public part::Part {
   // These three before the start as well.
   void hold(part::BackupParts parts) { parts_ = std::move(parts); }
   void wrap_keys_with(KeyWrapping wrapping) { wrapping_ = std::move(wrapping); }
-  // Where users stay in their region: the cluster of all regions, which outlives the use of this.
-  void keep_regions_apart(const cluster::Cluster* all_regions) { all_regions_ = all_regions; }
+  // Where users stay in their region. Both clusters outlive the use of this.
+  void keep_regions_apart(const cluster::Cluster* region, const cluster::Cluster* all_regions) {
+    region_ = region;
+    all_regions_ = all_regions;
+  }
 
   void reload(const gateway::Routes& routes) override;
   void start() override;
@@ -105,6 +108,7 @@ class Backups final : public part::Part {
   std::vector<BackupPart*> takers_of(std::string_view name) const;  // that part, or those that take strays
   Members members() const;
   std::string mesh_id() const;
+  bool is_of_this_region(const json::object& listed) const;
   runtime::Task<Report> ask(Member member, json::object query);
   runtime::Task<Report> merge_here(std::string part, json::array items);
   bool is_stopping() const { return scope_.stopping(); }
@@ -127,6 +131,7 @@ class Backups final : public part::Part {
   part::BackupParts parts_;
   std::unique_ptr<BackupSchedule> schedule_;  // null: there is none
   KeyWrapping wrapping_;
+  const cluster::Cluster* region_ = nullptr;
   const cluster::Cluster* all_regions_ = nullptr;
   WallTime last_named_{};
   Compatibility level_ = Compatibility::v0_3;

@@ -56,7 +56,10 @@ json::object BackupFolder::describe(const std::string& name) const {
   const ClusterIdentity origin = ClusterIdentity::of(object_at(file->manifest(), "cluster"));
   if (origin.is_known()) described["cluster_id"] = origin.id();
   described["sealed"] = file->manifest().contains("key");
-  for (const char* key : {"holds", "missing_nodes", "other_regions"})
+  // Earlier releases name the maker only as the first of the nodes.
+  if (const json::array nodes = array_at(file->manifest(), "nodes"); !nodes.empty())
+    described["made_by"] = nodes.front();
+  for (const char* key : {"holds", "made_by", "missing_nodes", "other_regions"})
     if (const json::value* value = find(file->manifest(), key)) described[key] = *value;
   return described;
 }

@@ -24,6 +24,7 @@ class Making {
     KITH_CO_TRY_VOID(co_await await_identity(plane_));
     json::object manifest;
     manifest["created_ms"] = unix_ms(plane_.now());
+    manifest["made_by"] = plane_.node_id();
     manifest["cluster"] = plane_.identity().to_json();
     KITH_CO_TRY_VOID(make_key(manifest));
     // Before the copy, since a member may make up for the loss only after it.

@@ -60,8 +60,13 @@ runtime::Task<void> BackupSchedule::tend() {
   if (!ready_since_) ready_since_ = now;
   if (period == done_period_) co_return;
   runtime::Task<Backups::Listing> asking = backups_.list();
-  const Backups::Listing listing = co_await std::move(asking);
+  Backups::Listing listing = co_await std::move(asking);
   report_strangers(listing);
+  const auto is_foreign = [this](const json::value& each) {
+    return !backups_.is_of_this_region(each.as_object());
+  };
+  json::array& all = listing.backups;
+  all.erase(std::remove_if(all.begin(), all.end(), is_foreign), all.end());
   std::vector<const json::object*> scheduled = scheduled_of(listing, now + every_);
   // One without an id may be the work of a member of an earlier release.
   std::erase_if(scheduled, [this](const json::object* backup) {

@@ -125,9 +125,12 @@ void Node::build_regions() {
   if (!regions.reach.users_cache.empty() &&
       config_.gateway.session.store == gateway::SessionConfig::Store::local)
     regions.sticky_sessions = observed_sessions_.get();
-  if (plane_ && regions.reach.has_border && !regions.reach.has_regional_rows)
-    plane_->keep_people_within(clusters_.find(regions.reach.users.back()));
-  if (plane_ && regions.reach.has_border) plane_->backups().keep_regions_apart(clusters_.events);
+  if (plane_ && regions.reach.has_border) {
+    const std::vector<std::string>& homes = regions.reach.users;
+    const cluster::Cluster* home = homes.empty() ? nullptr : clusters_.find(homes.back());
+    if (!regions.reach.has_regional_rows) plane_->keep_people_within(home);
+    plane_->backups().keep_regions_apart(home, clusters_.events);
+  }
   const Log log = log_.named("users");
   for (const ReachReport::Gap& gap : report_reach(config_).gaps)
     log_.named("config").warn((gap.path + ": ").append(gap.message), {{"remedy", gap.remedy}});
