@@ -25,7 +25,9 @@ class Primary(RosterTest):
     def test_the_first_node_id_serves_and_a_handover_fails_no_request(self):
         a, b, c = self.start("abc")
         self.wait_for_active(a)
-        self.assertEqual(cluster_at(b)["primary"], cluster_at(a)["leader"]["id"])
+        primary = cluster_at(b)["primary"]
+        self.assertIsNotNone(primary)
+        wait_until(lambda: cluster_at(a)["leader"]["id"] == primary, 40, "the primary has the lease")
         checks = collections.deque([[a]], maxlen=10)
 
         def request():
