@@ -48,11 +48,13 @@ Roster roster_of(const Cluster& cluster) {
     const NodeId& id = known.member.id;
     const bool is_member = known.fate == FormerMembers::Fate::member;
     if (id == cluster.id() || (!is_member && !known.is_absent())) continue;
+    // A damped member is only left out of routing. After a time of overload all are, for minutes.
+    const bool is_heard = !cluster.is_silent(id) || cluster.membership().is_only_damped(id);
     roster.nodes.push_back({.id = id,
                             .name = known.member.name,
                             .label = known.label_or_name(),
                             .is_member = is_member,
-                            .is_reached = is_member && linked.contains(id) && !cluster.is_silent(id),
+                            .is_reached = is_member && linked.contains(id) && is_heard,
                             .version = known.version});
   }
   return roster;

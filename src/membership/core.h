@@ -239,6 +239,7 @@ class Core {
   uint8_t health() const { return health_; }  // 0 well; grows with our own recent stalls
   bool in_rings() const { return rings_; }    // the cluster is a large one
   size_t links() const;
+  bool is_only_damped(const NodeId& node) const;  // it is Unreachable, although we hear it
   size_t remembered() const { return peers_.size(); }
   const Counters& counters() const { return counters_; }
 

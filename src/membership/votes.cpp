@@ -61,6 +61,12 @@ void Core::judge(Edge& edge) {
   if (rings_ && edge.subject && !contact && !mute_) ask_relays(edge);
 }
 
+bool Core::is_only_damped(const NodeId& node) const {
+  if (!damped_.contains(node)) return false;
+  const Edge* edge = peers_.at(node).edge;
+  return edge == nullptr || !(edge->neighbour || edge->link) || edge->contact;
+}
+
 void Core::tell_reachable(Peer& peer) {
   if (!peer.in_view) return;
   const Edge* edge = peer.edge;

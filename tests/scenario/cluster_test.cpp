@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "client.h"
+#include "cluster/roster.h"
 #include "cluster_scenario.h"
 #include "crypto/hash.h"
 
@@ -335,6 +336,24 @@ TEST_F(ClusterScenario, AMemberThatIsDampedKeepsItsDataLinks) {
   EXPECT_TRUE(all_joined(3));
   create(c, 1, AckLevel::all);
   EXPECT_EQ(nodes[0]->state_of(1), SessionState::live);
+}
+
+TEST_F(ClusterScenario, AMemberThatIsDampedCountsForAMajorityWhileItIsHeard) {
+  start_all();
+  for (int crash = 0; crash < 3; ++crash) {
+    nodes[2]->kill();
+    world.run_for(1s);
+    nodes[2]->start(seeds());
+    ASSERT_TRUE(world.run_while_not([&] { return all_joined(3); }, 20s));
+  }
+  world.run_for(5s);
+  const cluster::Cluster& a = *nodes[0]->cluster;
+  ASSERT_TRUE(a.is_silent(nodes[2]->cluster->id()));
+  EXPECT_EQ(cluster::roster_of(a).reached(), 3U);
+  for (const size_t other : {1, 2}) world.block(nodes[0]->host, nodes[other]->host);
+  for (const size_t other : {1, 2}) world.block(nodes[other]->host, nodes[0]->host);
+  world.run_for(2s);
+  EXPECT_EQ(cluster::roster_of(a).reached(), 1U);
 }
 
 TEST_F(ClusterScenario, AGracefulLeaveHandsOverTheLastWriteAndIsNoCrash) {
