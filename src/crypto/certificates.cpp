@@ -1,5 +1,8 @@
 #include "crypto/certificates.h"
 
+#include <algorithm>
+#include <ctime>
+
 namespace kith::crypto {
 namespace {
 
@@ -24,6 +27,13 @@ Result<std::vector<Certificate>> read_certificates(std::string_view pem, std::st
     return Error(Code::invalid, "tls: malformed certificate in the " + where + ": " + reason, Side::config);
   if (certificates.empty()) return Error(Code::invalid, "tls: no certificate in the " + where, Side::config);
   return certificates;
+}
+
+std::optional<WallTime> wall_time_of(const ASN1_TIME* time) {
+  constexpr time_t kLastSecond = 9'000'000'000;  // "no end" is the year 9999, which a WallTime cannot hold
+  std::tm parts{};
+  if (ASN1_TIME_to_tm(time, &parts) != 1) return std::nullopt;
+  return WallTime(std::chrono::seconds(std::clamp<time_t>(::timegm(&parts), 0, kLastSecond)));
 }
 
 }  // namespace kith::crypto

@@ -53,13 +53,6 @@ Extension alternative_names(std::span<const std::string> names) {
   return extension_of("subjectAltName", list);
 }
 
-std::optional<WallTime> wall_time_of(const ASN1_TIME* time) {
-  constexpr time_t kLastSecond = 9'000'000'000;  // "no end" is the year 9999, which a WallTime cannot hold
-  std::tm parts{};
-  if (ASN1_TIME_to_tm(time, &parts) != 1) return std::nullopt;
-  return WallTime(std::chrono::seconds(std::clamp<time_t>(::timegm(&parts), 0, kLastSecond)));
-}
-
 ByteView bytes_of_string(const ASN1_STRING* string) {
   return {ASN1_STRING_get0_data(string), static_cast<size_t>(ASN1_STRING_length(string))};
 }

@@ -62,10 +62,7 @@ Certificate find_issuer(const std::vector<Certificate>& among, X509* certificate
 }
 
 WallTime to_wall(const ASN1_GENERALIZEDTIME* time) {
-  const Owned<ASN1_TIME, ASN1_TIME_free> epoch(ASN1_TIME_set(nullptr, 0));
-  int days = 0, seconds = 0;
-  if (ASN1_TIME_diff(&days, &seconds, epoch.get(), time) != 1) return {};  // malformed: long ago
-  return WallTime(std::chrono::hours(24) * days + std::chrono::seconds(seconds));
+  return wall_time_of(time).value_or(WallTime());  // malformed: long ago
 }
 
 // The issuer itself has signed, or whom it has named to sign answers (RFC 6960 section 4.2.2.2).

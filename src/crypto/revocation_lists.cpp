@@ -49,9 +49,7 @@ int excuse_authority_without_list(int is_valid, X509_STORE_CTX* check) {
 }
 
 WallTime time_or(const ASN1_TIME* time, WallTime absent) {
-  std::tm parts{};
-  if (time == nullptr || ASN1_TIME_to_tm(time, &parts) != 1) return absent;
-  return WallTime(std::chrono::seconds(::timegm(&parts)));
+  return time != nullptr ? wall_time_of(time).value_or(absent) : absent;
 }
 
 std::string issuer_of(const X509_CRL* list) {
