@@ -384,3 +384,14 @@ class Lists(unittest.TestCase):
             wanted = plant.read_text().splitlines()[1].removeprefix("Seen with: ").split()
             cast = next(draw_casts(1, list(parts()), wanted))
             self.assertLessEqual(set(wanted), {cast.topology, *cast.parts})
+
+    def test_each_plant_of_the_drill_and_the_simulator_applies_without_fuzz(self):
+        for folder in (HERE / "plants", ROOT / "tests" / "plants"):
+            plants = sorted(folder.glob("*.patch"))
+            self.assertTrue(plants, folder)
+            for plant in plants:
+                for change in plant.read_text().split("\n--- a/")[1:]:
+                    source = (ROOT / change.split()[0]).read_text()
+                    for hunk in re.split(r"^@@.*\n", change, flags=re.M)[1:]:
+                        before = "\n".join(line[1:] for line in hunk.splitlines() if line[:1] in " -")
+                        self.assertTrue(before in source, f"{plant.name} expects\n{before}")
