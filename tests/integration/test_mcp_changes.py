@@ -96,12 +96,27 @@ class Changes(AgentTest):
         self.upstream.broadcast("resources/updated", uri=REPORT)
         self.assertEqual(kept.next()["method"], "notifications/resources/updated")
 
+    def test_a_sessions_stream_outlasts_a_reload_and_its_updates_go_by_the_present_policy(self):
+        stream = self.stream(self.person(), REPORT)
+
+        def first_of_an_update_and_a_message():
+            self.upstream.broadcast("resources/updated", uri=REPORT)
+            self.upstream.broadcast("message", level="info", data="after it")
+            methods = []
+            while "notifications/message" not in methods:
+                methods.append(stream.next()["method"])
+            return next(one for one in methods if not one.endswith("list_changed"))
+
+        self.set_policy(tools="echo", allowAll=True)
+        self.assertEqual(first_of_an_update_and_a_message(), "notifications/message")
+        self.reload()
+        self.assertEqual(first_of_an_update_and_a_message(), "notifications/resources/updated")
+
     def test_a_stricter_policy_ends_the_streams_that_it_would_refuse(self):
         person = self.person()
-        subscribed, plain = [self.listen(person), self.stream(person, REPORT)], self.stream(person)
+        listening, plain = self.listen(person), self.stream(person)
         self.set_policy(tools="echo", allowAll=True)
-        for stream in subscribed:
-            self.assertNotIn("resources/updated", str(stream.all()))
+        self.assertNotIn("resources/updated", str(listening.all()))
         self.upstream.broadcast("message", level="info", data="still here")
         self.assertEqual(plain.next()["params"]["data"], "still here")
         self.set_policy(tools="echo", rules=only("token.groups", "leads"))

@@ -88,10 +88,7 @@ struct Retrial {
       const App* app = services.provider.find_by_tag(followed->tag);
       return app != nullptr && is_barred(*present, *app) && !is_barred(*open.principal, *followed);
     };
-    // A stream judges the updates of a session's subscriptions itself, by the policies that it began with.
-    const bool judges_updates = was_reloaded(services, open) && open.session &&
-                                open.session->kind == Session::Kind::stream && open.session->subscription();
-    is_denied = is_denied || judges_updates || std::ranges::any_of(open.services.provider.proxies, is_lost);
+    is_denied = is_denied || std::ranges::any_of(open.services.provider.proxies, is_lost);
   }
 
   Call call;  // shares `stop` with the open one, and is found by that

@@ -171,23 +171,34 @@ class Follower {
   }
 
   // A legacy subscription lies at the server and outlasts this stream, so each update is judged as the
-  // subscription would be now. As in an open call, a Rego that fails ends nothing.
+  // subscription would be now, also after a reload.
   [[gnu::noinline]] Task<bool> has_lost_resource(const Message& update) {
-    const std::shared_ptr<const json::object> http_input = call_.session->subscription();
-    if (!http_input) co_return false;
-    Call again(call_.services, call_.judged ? call_.judged : call_.principal, nullptr);
+    if (!call_.session->subscription()) co_return false;
+    const std::vector<Services*> alike = call_.services.state.watchers_like(call_.services);
+    Services& present = alike.empty() ? call_.services : *alike.back();
+    if (present.scope.stopping()) co_return true;
+    // The scope keeps that configuration if another reload comes while Rego is asked.
+    runtime::OneShot<bool> is_lost;
+    present.scope.spawn(judge_update(present, text_of(member(update.params, "uri")), is_lost));
+    co_return co_await is_lost.wait();
+  }
+
+  // As in an open call, a Rego that fails ends nothing.
+  Task<void> judge_update(Services& present, std::string uri, runtime::OneShot<bool>& is_lost) {
+    const App* app = present.provider.find_by_tag(app_.tag);
+    Call again(present, call_.judged ? call_.judged : call_.principal, nullptr);
     again.message.method = "resources/subscribe";
-    again.http_input = *http_input;
+    again.http_input = *call_.session->subscription();
     Target target;
     target.kind = Target::Kind::resource;
-    const Strings covering =
-        call_.session->subscriptions_over(app_.name, text_of(member(update.params, "uri")));
-    for (const std::string& uri : covering) {
-      target.name = uri;
-      const Decision decision = co_await judge(again, app_, target);
-      if (decision.verdict != Decision::Verdict::deny) co_return false;
+    bool is_denied = true;
+    for (const std::string& covering : call_.session->subscriptions_over(app_.name, uri)) {
+      if (app == nullptr || !is_denied) break;
+      target.name = covering;
+      const Decision decision = co_await judge(again, *app, target);
+      is_denied = decision.verdict == Decision::Verdict::deny;
     }
-    co_return true;
+    is_lost.set(is_denied);
   }
 
   bool is_subscribed(const Message& message) const {
