@@ -107,7 +107,9 @@ class Background(SideDoorTest):
         queued = {"id": "resp_long", "object": "response", "status": "queued", "output": [], "usage": None}
         self.east.queue(Answer(raw=json.dumps(queued).encode()))
         body = {"model": "east/big", "input": "Research it", "background": True}
-        self.assertEqual(self.send("POST", RESPONSES, body, self.caller).status, 200)
+        started = self.send("POST", RESPONSES, body, self.caller)
+        self.assertEqual(started.status, 200)
+        self.assertGreater(float(started.header("X-Kith-Cost")), 0)
         usage = {"input_tokens": 2_000_000, "output_tokens": 1000}
         self.east.stored_responses["resp_long"] = queued | {"status": "completed", "usage": usage}
         for _ in self.nodes:

@@ -224,6 +224,7 @@ class Inference {
   bool is_admitted_ = false;
   Reply reply_;
   bool has_history_ = false;
+  bool is_recorded_later_ = false;        // a background response: the record of its end has all its usage
   JsonIndex whole_;                       // from the scan, until history_ takes it or the call is made
   std::unique_ptr<History> history_;      // of body(), until the call
   std::unique_ptr<BatchCharge> prepaid_;  // of a background response that goes on
@@ -590,6 +591,7 @@ runtime::Task<void> Inference::respond_whole() {
     co_await std::move(keeping);
   }
   http::ResponseHead head = make_head(reply_.status, is_stream);
+  if (is_recorded_later_) visit_.outcome.usage.reset();  // after the head, which has the cost of the input
   visit_.outcome.response_id = reply_.outcome.id;
   visit_.outcome.response_body = reply_.body;
   const bool is_answer = is_success && !has_failed(reply_.outcome);
@@ -684,7 +686,7 @@ runtime::Task<void> Inference::store(std::string id, std::string_view response) 
   const bool is_pending = record.is_pending;
   auto writing = services_.responses.put(std::move(id), std::move(record));
   const Result<void> written = co_await std::move(writing);
-  if (written && is_pending) visit_.outcome.usage.reset();  // the record of its end has all of it
+  is_recorded_later_ = written && is_pending;
   if (!written)
     services_.log.warn("response not stored",
                        {{"request_id", visit_.context.request_id}, {"error", written.error().message()}});
