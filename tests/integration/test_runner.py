@@ -6,7 +6,9 @@ import pathlib
 import signal
 import subprocess
 import textwrap
+import unittest
 
+from harness import tiers
 from harness.process import wait_until
 from harness.testing import ProcessTest, program
 from harness.tiers import slow
@@ -206,6 +208,15 @@ class Runner(ProcessTest):
                 @heavy("why")
                 def test_third(self): pass
             """
-        tiers = {"not slow and not heavy": ["first"], "slow": ["second", "also_second"], "heavy": ["third"]}
-        for marks, names in tiers.items():
+        chosen = {"not slow and not heavy": ["first"], "slow": ["second", "also_second"], "heavy": ["third"]}
+        for marks, names in chosen.items():
             self.assertEqual(list(self.verdicts(tests, "-m", marks)), names)
+
+
+class LongClasses(unittest.TestCase):
+    def test_each_listed_class_exists_and_is_of_the_second_tier(self):
+        self.assertTrue(tiers.long_classes())
+        for file, name in tiers.long_classes():
+            self.assertRegex(file.read_text(), rf"(?m)^class {name}\(", f"tests/long.txt: {file.name} has no {name}")
+            self.assertEqual(tiers.tier_of(file, type(name, (), {"test": None}), "test"), "slow")
+            self.assertEqual(tiers.tier_of(file, type("Unlisted", (), {"test": None}), "test"), "")

@@ -22,7 +22,7 @@ from lint.files import all_files
 PROCESS_FOLDERS = ("tests/integration", "tests/e2e", "tests/upgrade")
 # How the tests are built and run.
 MACHINERY = re.compile(
-    r"dev$|\.ci/|cmake/|CMake|conftest|pytest|tools/(dev/|runner/|harness/__init__)|tests/(rooms|CMakeLists)\.txt$"
+    r"dev$|\.ci/|cmake/|CMake|conftest|pytest|tools/(dev/|runner/|harness/__init__)|tests/(rooms|long|CMakeLists)\.txt$"
 )
 # These reach a C++ test through its program, or not at all.
 NO_TEST_DATA = re.compile(rf"({'|'.join(PROCESS_FOLDERS)}|src|sim|web|tools|bench)/|.*\.(cpp|h)$")

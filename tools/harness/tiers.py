@@ -1,9 +1,14 @@
-"""Which tier a test with real processes belongs to. Unmarked tests outside tests/e2e run in every `./dev test`."""
+"""Which tier a test with real processes belongs to.
 
+Tests outside tests/e2e run in every `./dev test`, unless they are marked or their class is in tests/long.txt.
+"""
+
+import functools
 import pathlib
 from typing import Any, Callable, TypeVar
 
 Marked = TypeVar("Marked")
+TESTS = pathlib.Path(__file__).resolve().parents[2] / "tests"
 
 
 def _marker(tier: str, why: str) -> Callable[[Marked], Marked]:
@@ -20,7 +25,7 @@ def _marker(tier: str, why: str) -> Callable[[Marked], Marked]:
 def slow(why: str) -> Callable[[Marked], Marked]:
     """Marks a test or a class for `./dev test slow`, which CI runs too. All of tests/e2e belongs there without a mark.
 
-    For tests that drive other people's programs, and those that take long.
+    For tests that drive other people's programs, and single ones that take long.
     """
     return _marker("slow", why)
 
@@ -33,9 +38,15 @@ def heavy(why: str) -> Callable[[Marked], Marked]:
     return _marker("heavy", why)
 
 
+@functools.cache
+def long_classes() -> frozenset[tuple[pathlib.Path, str]]:
+    rows = [line.split() for line in (TESTS / "long.txt").read_text().splitlines() if line and line[0] != "#"]
+    return frozenset((TESTS / f"{file}.py", name) for file, *names in rows for name in names)
+
+
 def tier_of(file: pathlib.Path, case: type, method: str) -> str:
     """The tier "heavy" or "slow", or "" for the first."""
     for tier in "heavy", "slow":
         if any(hasattr(marked, f"{tier}_because") for marked in (case, getattr(case, method))):
             return tier
-    return "slow" if file.parent.name == "e2e" else ""
+    return "slow" if file.parent.name == "e2e" or (file.resolve(), case.__name__) in long_classes() else ""
