@@ -15,8 +15,10 @@ std::vector<RowPtr> Follower::take_changes(Kind kind) {
   followed.fingerprints.resize(kLeafCount);
   for (size_t leaf = 0; leaf < kLeafCount; ++leaf) {
     if (std::exchange(followed.sums[leaf], sums[leaf]) == sums[leaf]) continue;
+    const std::vector<Table::Slot> slots = table_.leaf(kind, static_cast<uint16_t>(leaf));
     std::vector<uint64_t> fingerprints;
-    for (const Table::Slot& slot : table_.leaf(kind, static_cast<uint16_t>(leaf))) {
+    fingerprints.reserve(slots.size());
+    for (const Table::Slot& slot : slots) {
       fingerprints.push_back(slot.fingerprint);
       if (!std::ranges::binary_search(followed.fingerprints[leaf], slot.fingerprint))
         changed.push_back(slot.row);

@@ -28,6 +28,9 @@ Row next_version(const Row* former, Kind kind, std::string id, State state, std:
           .created_ms = unix_ms(now),
           .id = std::move(id),
           .body = state == State::deleted ? std::string() : std::move(body)};
+  // The row stays in memory, and a text that was built by appending has up to twice the room that it needs.
+  row.id.shrink_to_fit();
+  row.body.shrink_to_fit();
   if (former == nullptr) return row;
   row.generation = former->generation;
   if (former->state == State::deleted && state != State::deleted) {
