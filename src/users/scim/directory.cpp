@@ -34,13 +34,6 @@ std::string Directory::key_of(By by, std::string_view text) {
   return identity::ldap::fold_case(text).insert(0, 1, static_cast<char>(by));
 }
 
-std::vector<const Directory::Resource*> Directory::all_with(const Index& index, const std::string& key) {
-  std::vector<const Resource*> found;
-  for (auto [one, last] = index.equal_range(key); one != last; ++one) found.push_back(one->second);
-  std::ranges::sort(found, {}, &Resource::id);
-  return found;
-}
-
 uint64_t Directory::revision() const {
   return table_.revision(kUsers) + table_.revision(kGroups) + table_.revision(kStatements);
 }
@@ -64,17 +57,15 @@ void Directory::take(const rows::RowPtr& row) {
 void Directory::take_resource(Resources& resources, const ResourceType& type, std::string_view id,
                               const rows::RowPtr& row) {
   Resource& resource = resources.at(id);
-  for (const std::string& key : std::exchange(resource.keys, {}))
-    erase_from(resources.by_key, key, &resource);
+  for (const std::string& key : resource.keys) erase_from(resources.by_key, key, &resource);
+  std::vector<std::string> keys;
   const auto add_key = [&](By by, std::string_view text) {
     std::string key = key_of(by, text);
-    if (text.empty() || std::ranges::count(resource.keys, key) > 0) return;
-    resources.by_key.emplace(key, &resource);
-    resource.keys.push_back(std::move(key));
+    if (!text.empty() && std::ranges::count(keys, key) == 0) keys.push_back(std::move(key));
   };
   Stored stored = decode_stored(*row);
   resource.row = row;
-  resource.name = find_string(stored.attributes, type.naming);
+  resource.name = std::string(find_string(stored.attributes, type.naming));
   add_key(By::name, resource.name);
   add_key(By::external_id, find_string(stored.attributes, "externalId"));
   for (const std::string& name : stored.former_names) add_key(By::former_name, name);
@@ -84,6 +75,8 @@ void Directory::take_resource(Resources& resources, const ResourceType& type, st
     add_key(By::email, address);
     if (is_of_guest) add_key(By::guest_address, address);
   }
+  resource.keys = std::vector(keys);  // a copy has no spare room
+  for (const std::string& key : resource.keys) resources.by_key.emplace(key, &resource);
 }
 
 void Directory::take_statement(Tenant& tenant, Resource& user, std::string_view about,

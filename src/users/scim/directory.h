@@ -3,6 +3,7 @@
 // Every method is for any thread, and returns copies.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -137,7 +138,8 @@ class Directory {
   using Index = std::unordered_multimap<std::string, const Resource*>;
   struct Resources {
     std::map<std::string, Resource, std::less<>> by_id;  // nothing is ever erased
-    Index by_key;
+    // Its keys lie in the resources.
+    std::unordered_multimap<std::string_view, const Resource*> by_key;
     Resource& at(std::string_view id);
     const Resource* find(std::string_view id) const;
   };
@@ -155,7 +157,12 @@ class Directory {
   const Resources& resources_of(std::string_view connector, const ResourceType& type) const;
 
   static std::string key_of(By by, std::string_view text);
-  static std::vector<const Resource*> all_with(const Index& index, const std::string& key);
+  static std::vector<const Resource*> all_with(const auto& index, const std::string& key) {
+    std::vector<const Resource*> found;
+    for (auto [one, last] = index.equal_range(key); one != last; ++one) found.push_back(one->second);
+    std::ranges::sort(found, {}, &Resource::id);
+    return found;
+  }
   // match.cpp
   static bool is_barred(const Resources& users, By by, std::string_view name, bool with_guests);
   static bool has_left(const Tenant& tenant, const Login& login, const Resource* user);
