@@ -30,7 +30,10 @@ class StreamServer::Acceptor {
         continue;
       }
       handler_.count_refused();
-      log_.debug("connection refused: too many are open");
+      if (loop_.now() >= next_warning_) {
+        next_warning_ = loop_.now() + kWarnEvery;
+        log_.warn("connections are refused because of maxConnections", {{"port", options_.port}});
+      }
       if (refusing_ < kMaxRefusing) scope_.spawn(refuse(std::move(*stream)));
     }
     listener_.reset();
@@ -46,6 +49,7 @@ class StreamServer::Acceptor {
 
  private:
   static constexpr size_t kMaxRefusing = 32;  // connections beyond the limit that are being told so
+  static constexpr Duration kWarnEvery = 1min;
 
   bool is_full() const {
     if (connections_.size() >= options_.max_connections) return true;
@@ -89,6 +93,7 @@ class StreamServer::Acceptor {
   std::shared_ptr<HandshakeQueue> handshakes_ = std::make_shared<HandshakeQueue>(loop_);
   std::set<StreamConnection*> connections_;
   size_t refusing_ = 0;
+  MonoTime next_warning_{};
   std::stop_source all_gone_;
   bool draining_ = false;
   runtime::Scope scope_;

@@ -5,6 +5,7 @@
 #include <unordered_map>
 
 #include "base/text.h"
+#include "state/local_records.h"
 #include "state/session_decorator.h"
 #include "state/table_backed.h"
 #include "store/held_values.h"
@@ -60,11 +61,15 @@ class FairSeenIds final : public SeenIds {
   size_t total_ = 0;
 };
 
-// Null for a store without shares.
-store::SessionTable* table_with_shares(SessionStore& records) {
+SessionStore& innermost_of(SessionStore& records) {
   SessionStore* innermost = &records;
   while (auto* decorator = dynamic_cast<SessionDecorator*>(innermost)) innermost = &decorator->inner();
-  auto* backed = dynamic_cast<TableBacked*>(innermost);
+  return *innermost;
+}
+
+// Null for a store without shares.
+store::SessionTable* table_with_shares(SessionStore& records) {
+  auto* backed = dynamic_cast<TableBacked*>(&innermost_of(records));
   return backed != nullptr && backed->table().shares() != nullptr ? &backed->table() : nullptr;
 }
 
@@ -73,7 +78,9 @@ store::SessionTable* table_with_shares(SessionStore& records) {
 Result<void> admit_holder(SessionStore& records, const store::Holder& holder) {
   const store::SessionTable* table = table_with_shares(records);
   if (table == nullptr) return {};
-  return table->shares()->admit(holder, table->fill());
+  Result<void> admitted = table->shares()->admit(holder, table->fill());
+  if (admitted || local_table(innermost_of(records)) != nullptr) return admitted;  // whose limits have no key
+  return Error(Code::limit, admitted.error().message() + " (session.store.cluster.capacity or maxMemoryMiB)");
 }
 
 bool has_shared_room(SessionStore& records) {

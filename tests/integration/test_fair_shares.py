@@ -38,6 +38,7 @@ class InCluster(Scene):
         self.assertGreater(statuses.index(503), 0.9 * CAPACITY)
         settle(*self.nodes)
         self.assertEqual([self.grant("lead1", 1), self.grant("lead2", 1)], [503, 200])
+        self.nodes[1].wait_log("(session.store.cluster.capacity or maxMemoryMiB)")
         self.assertTrue(self.person().token)
         self.assertRegex(self.warnings(), r"sessions \(main\) is at 10\d% .*the user lead1 holds \d+%")
         self.provider.command("sessions", "revoke", "--user", "lead1")

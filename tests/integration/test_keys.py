@@ -99,6 +99,8 @@ class Http(KeyTest):
         self.assertIn(b" 200 ", self.raw(node, head + b"X-A: 1\r\n\r\n"))
         self.assertIn(b" 431 ", self.raw(node, head + b"X-A: " + b"x" * 4000 + b"\r\n\r\n"))
         self.assertIn(b" 431 ", self.raw(node, head + b"".join(b"X-%d: 1\r\n" % n for n in range(30)) + b"\r\n"))
+        node.wait_log("the head is larger than http.limits.headBytes")
+        node.wait_log("there are more headers than http.limits.headers")
 
     def test_http_access_log_has_a_line_for_each_request_and_can_be_switched_off(self):
         node = self.node().start()

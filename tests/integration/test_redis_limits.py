@@ -42,3 +42,4 @@ class AcrossTheCluster(RedisTest):
             if replies[-1] != b"+PONG\r\n":
                 break
         self.assertEqual(replies[-1], b"-ERR max number of clients reached\r\n")
+        node.wait_log("connections are refused because of maxConnections")

@@ -189,9 +189,11 @@ HeadState RequestParser::parse(std::string_view buffer) {
     if (parse_line(text.substr(0, scanner_.first_line())) == HeadState::refused) return HeadState::refused;
   }
   // The request line and the empty line are lines too.
-  if (scanner_.lines() > limits_.max_headers + 2) return refuse(431, "too many headers");
+  if (scanner_.lines() > limits_.max_headers + 2)
+    return refuse(431, "there are more headers than http.limits.headers");
   if (state == HeadState::incomplete) {
-    return text.size() >= limits_.max_head_bytes ? refuse(431, "too large head") : HeadState::incomplete;
+    if (text.size() < limits_.max_head_bytes) return HeadState::incomplete;
+    return refuse(431, "the head is larger than http.limits.headBytes");
   }
   return parse_headers(text.substr(scanner_.first_line() + 2, scanner_.size() - scanner_.first_line() - 2));
 }

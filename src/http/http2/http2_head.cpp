@@ -30,11 +30,12 @@ void Http2RequestFields::refuse(int status, std::string_view why) {
 
 void Http2RequestFields::add(std::string_view name, std::string_view value) {
   bytes_ += name.size() + value.size() + kFieldOverhead;
-  if (name != "cookie" && ++count_ > limits_.max_headers + kPseudoFields) refuse(431, "too many headers");
+  if (name != "cookie" && ++count_ > limits_.max_headers + kPseudoFields)
+    refuse(431, "there are more headers than http.limits.headers");
   if (value.size() > limits_.max_target_bytes && name == ":path" && !refusal_)
     refusal_ = Refusal{414, "too long target",
                        std::make_shared<const RefusedTarget>(authority_, value, kTargetTooLong)};
-  if (bytes_ > limits_.max_head_bytes) refuse(431, "too large head");
+  if (bytes_ > limits_.max_head_bytes) refuse(431, "the head is larger than http.limits.headBytes");
   if (refusal_) return;
   if (name.starts_with(':')) return add_pseudo(name, value);
   value = trim(value);

@@ -29,7 +29,7 @@ constexpr uint64_t kSmallBody = 16 << 10;
 const Refusal* ServerPeer::refusal(const RequestHead& head) const {
   static const Refusal kMisdirected{421, "the connection was made for another host"},
       kTooLarge{413, "the body is larger than http.limits.bodyBytes"},
-      kShort{503, "this node is short of memory"};
+      kShort{503, "this node is short of memory (http.limits.memoryMiB)"};
   if (!serves(head.host)) return &kMisdirected;
   if (!takes(head.content_length.value_or(0))) return &kTooLarge;
   // What is small is taken all the same: logins, and that an application asks for something.

@@ -403,7 +403,9 @@ Task<std::vector<Strings>> subscribed_resources(Feed& feed, Strings& honoured) {
 }  // namespace
 
 Refusal too_many_sessions() {
-  Refusal refused = refusal(429, kServerError, "There are too many sessions. End those that are not in use.");
+  Refusal refused = refusal(
+      429, kServerError,
+      "There are too many sessions (transports.stream.session.capacity). End those that are not in use.");
   refused.retry_after_seconds = 10;
   return refused;
 }
