@@ -274,6 +274,13 @@ class ByLink(WithFactors, recheck.Scene):
         another = self.users("reset-factors", "ann")["url"]
         self.assertEqual([heading(self.begin("ann", one)[1]) for one in (url, another)], [NEEDS_LINK, ENROLLS])
 
+    def test_a_link_does_not_come_back_with_its_disabled_user(self):
+        earlier = self.users("enrollment-link", "ben", "--connector", "corp")["url"]
+        for verb in ("disable", "enable"):
+            self.users(verb, "ben", "--connector", "corp")
+        self.assertEqual(heading(self.begin("ben", earlier)[1]), NEEDS_LINK)
+        self.assertEqual(heading(self.begin("ben", self.users("enrollment-link", "ben")["url"])[1]), ENROLLS)
+
     def test_the_cache_of_passwords_is_no_way_around_a_new_factor(self):
         client = ldap.Client(self.ldap_ports["a"])
         self.addCleanup(client.close)

@@ -97,6 +97,10 @@ void CeremonyStep::find_link() {
     const identity::Factors factors = codes_.store.list(use.owner).value_or(identity::Factors());
     const identity::Factor* link = find_secret(factors, Kind::enrollment_link, ceremony_.link);
     if (link == nullptr) continue;
+    // A disable ends it for good. A new password does not, since the two are often handed out together.
+    if (users_.decide(user, {identity::Credential::bearer_token, link->created}).refusal ==
+        identity::Refusal::revoked)
+      continue;
     use.removed.push_back(link->id);
     link_ = std::move(use);
     return;
