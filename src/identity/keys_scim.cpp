@@ -113,6 +113,7 @@ Codec<std::shared_ptr<const ScimSettings>> make_scim_codec() {
             settings->put_clears_members = reader.around().compatibility >= Compatibility::v0_4;
             settings->removals_bind_later_logins = reader.around().compatibility < Compatibility::v0_4;
             settings->rehire_needs_external_id = reader.around().compatibility >= Compatibility::v0_4;
+            settings->links_across_regions = reader.around().compatibility >= Compatibility::v0_4;
             read(reader, node, *settings);
             out = std::move(settings);
           },

@@ -118,6 +118,26 @@ bool ProvisionedUsers::is_leaver(const UserRecord& user) const {
          scim::service_of(*plane_)->directory().is_leaver(user.connector, user.subject);
 }
 
+std::vector<UserRecord> ProvisionedUsers::linked_under(const std::string& connector, const std::string& name,
+                                                       bool by_address) const {
+  std::vector<UserRecord> users;
+  if (plane_ == nullptr) return users;
+  const auto add = [&](const std::string& at, const std::string& subject) {
+    const UserRecord user{.connector = at, .subject = subject, .username = fold_case(name)};
+    if (!subject.empty() && settings_of(at)->links_across_regions && std::ranges::count(users, user) == 0)
+      users.push_back(user);
+  };
+  for (const Holder& holder : holders_of(connector, name, by_address))
+    add(holder.joiner.connector, holder.subject);
+  const std::shared_ptr<const gateway::Routes> routes = plane_->routes();
+  for (const identity::ConnectorConfig& each : routes->config.connectors) {
+    if ((!connector.empty() && each->name != connector) || settings_of(each->name) == nullptr) continue;
+    for (const std::string& subject : scim::service_of(*plane_)->directory().leavers_under(each->name, name))
+      if (is_leaver({each->name, subject})) add(each->name, subject);
+  }
+  return users;
+}
+
 void ProvisionedUsers::describe(UserRecord& nameless) const {
   if (settings_of(nameless.connector) == nullptr) return;
   scim::Directory& directory = scim::service_of(*plane_)->directory();

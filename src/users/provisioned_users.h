@@ -27,6 +27,9 @@ class ProvisionedUsers {
   bool is_linked(const UserRecord& user) const;
   // SCIM has deleted this one's user, or given it to a newcomer.
   bool is_leaver(const UserRecord& user) const;
+  // Those whom SCIM knows by this name, also as leavers, as records that have only that name and the subject.
+  std::vector<UserRecord> linked_under(const std::string& connector, const std::string& name,
+                                       bool by_address) const;
   // Adds the name and the address of the SCIM user that has this name.
   void describe(UserRecord& nameless) const;
   // Whether a SCIM user stands for this one. None: the connector has no `scim`.

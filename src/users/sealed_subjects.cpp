@@ -26,27 +26,33 @@ struct Envelope {
     return {"name", connector, identity::ldap::fold_case(name)};
   }
 
-  // It has the record's version, so the subject that was issued first wins here too.
-  rows::RowPtr seal(const json::object& fields, const rows::Row& record) const {
+  std::string seal(const json::object& fields) const {
     std::string plain = json::serialize(fields);
     plain.append(kSealedPadding - (plain.size() % kSealedPadding), ' ');
     const std::string seed = hash_texts({"kith sealed subject nonce 1", key.reveal_text(), plain});
     crypto::AeadNonce nonce{};
     std::copy_n(as_bytes(seed).begin(), nonce.size(), nonce.begin());
-    return std::make_shared<const rows::Row>(
-        rows::Row{.kind = kSealedSubjects,
-                  .generation = record.generation,
-                  .stamp = record.stamp,
-                  .created_ms = record.created_ms,
-                  .id = id,
-                  .body = base64(crypto::aead_seal(key, nonce, as_bytes(plain), as_bytes(id)))});
+    return base64(crypto::aead_seal(key, nonce, as_bytes(plain), as_bytes(id)));
+  }
+
+  // It has the record's version, so the subject that was issued first wins here too.
+  rows::RowPtr seal(const json::object& fields, const rows::Row& record) const {
+    return std::make_shared<const rows::Row>(rows::Row{.kind = kSealedSubjects,
+                                                       .generation = record.generation,
+                                                       .stamp = record.stamp,
+                                                       .created_ms = record.created_ms,
+                                                       .id = id,
+                                                       .body = seal(fields)});
   }
 
   // Empty when there is no such row, or it has been erased.
   json::object open(const rows::Table& table) const {
     const rows::RowPtr row = table.find(kSealedSubjects, id).row;
-    if (!row) return {};
-    const Result<Bytes> plain = crypto::aead_open(key, unbase64(row->body).value_or(Bytes()), as_bytes(id));
+    return row ? open(row->body) : json::object();
+  }
+
+  json::object open(std::string_view sealed) const {
+    const Result<Bytes> plain = crypto::aead_open(key, unbase64(sealed).value_or(Bytes()), as_bytes(id));
     if (!plain) return {};
     Result<json::value> parsed = parse_json(as_text(*plain));
     return parsed && parsed->is_object() ? std::move(parsed->get_object()) : json::object();
@@ -106,6 +112,17 @@ std::optional<UserRecord> open_sealed_holder(const rows::Table& table, const Cla
   if (holder.immutable_id == hashed_id(claimant.immutable_id)) holder.immutable_id = claimant.immutable_id;
   if (holder.name == hashed_full_name(claimant.full_name)) holder.name = claimant.full_name;
   return holder;
+}
+
+std::string seal_link_subject(std::string_view connector, std::string_view secret, std::string_view subject) {
+  json::object fields;
+  fields["sub"] = subject;
+  return Envelope("link", connector, secret).seal(fields);
+}
+
+std::string open_link_subject(std::string_view connector, std::string_view secret, std::string_view sealed) {
+  const json::object fields = Envelope("link", connector, secret).open(sealed);
+  return std::string(find_string(fields, "sub"));
 }
 
 void erase_sealed_subject(UserStore& store, const UserRecord& user, WallTime now) {

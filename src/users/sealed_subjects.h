@@ -28,6 +28,11 @@ std::optional<std::string> open_sealed_subject(const rows::Table& table, const C
 // the claimant's where they agree with the record's, and otherwise hashes.
 std::optional<UserRecord> open_sealed_holder(const rows::Table& table, const Claimant& claimant);
 
+// A subject for the region that has its SCIM user (scim/far_links.h). secret: what both regions know.
+std::string seal_link_subject(std::string_view connector, std::string_view secret, std::string_view subject);
+// "" under another secret.
+std::string open_link_subject(std::string_view connector, std::string_view secret, std::string_view sealed);
+
 // Empties both rows of the user, in all regions.
 void erase_sealed_subject(UserStore& store, const UserRecord& user, WallTime now);
 

@@ -131,6 +131,21 @@ void UserAdmin::set_leavers_aside(const ProvisionedUsers::Holder& holder, Named&
   if (other == named.users.end()) named.users.push_back(joiner);
 }
 
+// Who logs in only in another region has no record here. SCIM's bar on their name is not a second user.
+void UserAdmin::add_linked_elsewhere(const std::string& connector, const std::string& name,
+                                     std::vector<UserRecord>& found) const {
+  for (UserRecord& user : provisioned_.linked_under(connector, name, found.empty())) {
+    if (has_record(user) || is_erased(user.connector, user.subject)) continue;
+    std::erase_if(found, [&](const UserRecord& one) {
+      return one.connector == user.connector && !has_record(one) &&
+             (one.subject == user.subject ||
+              (one.subject == user.username && !provisioned_.is_leaver(one) &&
+               !parts_.disabled.has(user_key(one.connector, one.subject), DisableCause::administrator)));
+    });
+    found.push_back(std::move(user));
+  }
+}
+
 // A record has the names of the last login. SCIM may have renamed its user since, and given the name to
 // another.
 void UserAdmin::add_provisioned(const std::string& connector, const std::string& name, Named& named) const {
@@ -182,6 +197,7 @@ runtime::Task<UserAdmin::Named> UserAdmin::resolve(std::string connector, std::s
   Named named;
   runtime::Task<std::vector<UserRecord>> finding = find_named(connector, name);
   named.users = co_await std::move(finding);
+  if (parts_.store.border() != nullptr) add_linked_elsewhere(connector, name, named.users);
   add_provisioned(connector, name, named);
   co_return named;
 }

@@ -96,6 +96,8 @@ class UserAdmin final : public UserControl {
   std::vector<UserRecord> find_nameless(const std::string& connector, const std::string& name) const;
   // Whom a name means in any command.
   runtime::Task<Named> resolve(std::string connector, std::string name);
+  void add_linked_elsewhere(const std::string& connector, const std::string& name,
+                            std::vector<UserRecord>& found) const;
   void add_provisioned(const std::string& connector, const std::string& name, Named& named) const;
   void set_leavers_aside(const ProvisionedUsers::Holder& holder, Named& named) const;
   std::optional<UserRecord> find_by_key(const std::string& key) const;

@@ -118,10 +118,11 @@ void add_user_parts(part::BackupParts& out, UserStore& store) {
   out.push_back(std::make_unique<UserPart>(
       admin::BackupPart::Traits{.name = "user_statuses", .is_replicated = is_replicated}, store,
       std::vector{kUserStatuses}));
-  if (store.border() != nullptr || store.clusters().size() > 1 || store.table().count(kWithdrawals) > 0) {
+  if (store.border() != nullptr || store.clusters().size() > 1 || store.table().count(kWithdrawals) > 0 ||
+      store.table().count(kLinkOffers) > 0) {
     out.push_back(std::make_unique<UserPart>(
         admin::BackupPart::Traits{.name = "user_hashes", .is_replicated = is_replicated}, store,
-        std::vector{kWithdrawals, kSealedSubjects}));
+        std::vector{kWithdrawals, kSealedSubjects, kLinkRequests, kLinkOffers}));
   }
   out.push_back(
       std::make_unique<UserPart>(admin::BackupPart::Traits{.name = "users",

@@ -11,6 +11,7 @@ namespace kith::users {
 
 inline constexpr rows::Kind kHashedStatuses{45}, kSealedSubjects{46}, kWithdrawals{47};
 inline constexpr rows::Kind kErasures{48}, kOwnUsers{49}, kOwnSecrets{50}, kRetentionCounts{51};
+inline constexpr rows::Kind kLinkRequests{57}, kLinkOffers{58};
 
 // These reach every region as they are, so neither their ids nor their bodies may name a person or a group.
 inline constexpr rows::Kind kKindsOfAllRegions[] = {
@@ -18,6 +19,8 @@ inline constexpr rows::Kind kKindsOfAllRegions[] = {
     kSealedSubjects,  // sealed_subjects.h
     kWithdrawals,     // scim/withdrawals.h
     kErasures,        // erasure/markers.h
+    kLinkRequests,    // scim/far_links.h
+    kLinkOffers,      // likewise
 };
 
 }  // namespace kith::users

@@ -40,6 +40,16 @@ struct Login {
   bool rehire_needs_external_id = false;
 };
 
+// A login in another region, which has asked to be linked to a user (far_links.h).
+struct FarLogin {
+  std::string connector, user;
+  Login login;                // with the one name that has led to the user
+  std::string external_hash;  // as the user had it then
+  WallTime time{};
+};
+// The last two: the user has since been activated again, or been given to a newcomer.
+enum class FarLink : uint8_t { none, link, undone, given_away };
+
 struct Match {
   bool is_disabled = false;
   std::string id{};        // of the active user that the login is; "": there is none
@@ -66,7 +76,7 @@ struct Namesakes {
 struct Entitlements {
   struct Name {
     std::string text;  // that a login is matched by, and that no other active user has
-    bool is_address = false, is_barred = false;
+    bool is_address = false, is_barred = false, is_former = false;
   };
   struct Group {
     std::string name;
@@ -78,6 +88,9 @@ struct Entitlements {
   uint64_t stamp = 0;   // of the names
   std::vector<Name> names{};
   std::vector<Group> groups{};
+  bool is_active = false;
+  std::string external_hash{};  // "": it has no externalId
+  WallTime linkable_since{};    // an earlier login makes no link
 };
 
 class Directory {
@@ -114,6 +127,12 @@ class Directory {
   Entitlements entitlements(std::string_view connector, std::string_view id, By by);
   std::set<std::string> past_and_present_members(std::string_view connector,
                                                  const std::set<std::string>& groups);
+  // far_logins.cpp. The folded names by which a login may have come to a user. None while no login can
+  // change anything.
+  std::vector<std::string> linkable_names(std::string_view connector, std::string_view id, By by);
+  FarLink judge_far(const FarLogin& far);
+  // The subjects who have lost a user of this name.
+  std::vector<std::string> leavers_under(std::string_view connector, std::string_view name);
   // The users that no login is linked to.
   std::vector<Entry> unlinked(std::string_view connector);
   Namesakes namesakes(std::string_view connector, std::string_view user);  // also of a deleted one
@@ -133,6 +152,9 @@ class Directory {
     bool exists() const { return row && row->state == rows::State::live; }
     bool is_active() const { return exists() && (!activity || activity->state == rows::State::live); }
     bool has_key(const std::string& key) const;
+    std::string text_of(By by) const;  // folded; "": it has none
+    std::string external_hash() const;
+    WallTime linkable_since() const;
     Entry entry() const { return {std::string(id), row, is_active(), std::max(row->updated(), stated)}; }
   };
   using Index = std::unordered_multimap<std::string, const Resource*>;
@@ -176,6 +198,7 @@ class Directory {
                              std::string_view subject) const;
   void find_groups(std::string_view connector, const Resource& user, const Login& login, Match& found) const;
   static bool succeeds(const Resource& user, const Resource& deleted);
+  static bool could_be_linked(const Resources& users, const Resource& user, const FarLogin& far);
 
   const rows::Table& table_;
   std::mutex mutex_;

@@ -30,6 +30,9 @@ Entitlements Directory::entitlements(std::string_view connector, std::string_vie
   const Resource* user = users.find(id);
   if (user == nullptr || !user->row) return {};
   Entitlements found{user->subject, std::max(user->row->stamp, user->activity ? user->activity->stamp : 0)};
+  found.is_active = user->is_active();
+  found.external_hash = user->external_hash();
+  found.linkable_since = user->linkable_since();
   for (const std::string& key : user->keys) {
     const auto kind = static_cast<By>(key.front());
     const std::string text = key.substr(1);
@@ -40,7 +43,9 @@ Entitlements Directory::entitlements(std::string_view connector, std::string_vie
     const bool is_address = kind == By::guest_address;
     const bool is_alias = by == By::name && (is_address || kind == By::former_name);
     if ((kind != by && !is_alias) || is_shared(by) || (is_address && is_shared(By::email))) continue;
-    found.names.push_back({text, is_address, is_barred(users, by, text, true)});
+    const bool is_former =
+        !user->has_key(key_of(by, text)) && !user->has_key(key_of(By::guest_address, text));
+    found.names.push_back({text, is_address, is_barred(users, by, text, true), is_former});
   }
   const auto add = [&](const Resource& group, std::optional<WallTime> left) {
     const rows::RowPtr stated = table_.find(kStatements, membership_row_id(connector, group.id, id)).row;

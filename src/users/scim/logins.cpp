@@ -75,6 +75,11 @@ std::vector<std::string> erased_names(const UserControl& control, const std::str
 
 }  // namespace
 
+bool can_be_linked(const identity::Identity& user, identity::Proof proof) {
+  return proof == identity::Proof::login &&
+         (!identity::has_transient_name(user) || user.claims.contains(identity::kIdClaim));
+}
+
 Login login_of(const identity::ScimSettings& settings, const identity::Identity& user) {
   Login login{user.subject, matched_by(settings)};
   login.stated = identity::stated_at(user);

@@ -9,7 +9,8 @@
 
 namespace kith::identity {
 struct Identity;
-}
+enum class Proof : uint8_t;
+}  // namespace kith::identity
 namespace kith::users {
 class UserControl;
 struct UserRecord;
@@ -17,6 +18,8 @@ struct UserRecord;
 
 namespace kith::users::scim {
 
+// Whether this subject is one that the person's later logins will have too.
+bool can_be_linked(const identity::Identity& user, identity::Proof proof);
 Login login_of(const identity::ScimSettings& settings, const identity::Identity& user);
 Login login_of(const identity::ScimSettings& settings, const UserRecord& record);
 // Adds the user's groups, and takes out those that the provider has removed the user from, which the login

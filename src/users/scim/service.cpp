@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "gateway/config.h"
-#include "identity/user_names.h"
 #include "identity/users.h"
 #include "users/scim/extension.h"
 #include "users/scim/logins.h"
@@ -52,20 +51,6 @@ runtime::Task<Result<void>> settle_on(admin::ControlPlane& plane, Directory& dir
   return settle_statuses(directory, *control, std::move(settling));
 }
 
-// An administrator who disables a user before the first login bars one of its names. That holds whichever
-// name the login brings, and after a rename.
-bool is_barred_joiner(const UserControl& control, Directory& directory, const std::string& connector,
-                      const rows::Row& user) {
-  const Stored stored = decode_stored(user);
-  const auto is_barred = [&](const std::string& name) { return control.is_name_barred(connector, name); };
-  const auto is_still_barred = [&](const std::string& name) {
-    return is_barred(name) && directory.find_by(connector, user_type(), By::name, name).empty();
-  };
-  return is_barred(std::string(find_string(stored.attributes, "userName"))) ||
-         std::ranges::any_of(addresses_of(stored.attributes), is_barred) ||
-         std::ranges::any_of(stored.former_names, is_still_barred);
-}
-
 }  // namespace
 
 const admin::Extension& extension() {
@@ -106,15 +91,27 @@ bool ScimService::is_shut() const {
 
 uint64_t ScimService::revision() const { return (2 * directory_.revision()) + (is_shut() ? 1 : 2); }
 
+// An administrator who disables a user before the first login bars one of its names. That holds whichever
+// name the login brings, and after a rename.
+bool ScimService::is_barred_joiner(const std::string& connector, const rows::Row& user) {
+  if (bars_ == nullptr) return false;
+  const Stored stored = decode_stored(user);
+  const auto is_barred = [&](const std::string& name) { return bars_->is_name_barred(connector, name); };
+  const auto is_still_barred = [&](const std::string& name) {
+    return is_barred(name) && directory_.find_by(connector, user_type(), By::name, name).empty();
+  };
+  return is_barred(std::string(find_string(stored.attributes, "userName"))) ||
+         std::ranges::any_of(addresses_of(stored.attributes), is_barred) ||
+         std::ranges::any_of(stored.former_names, is_still_barred);
+}
+
 Match ScimService::match(const identity::ConnectorSettings& connector, const identity::Identity& user,
                          identity::Proof proof, bool with_groups) {
   Login login = login_of(*connector.scim, user);
   Match found = directory_.match(connector.name, login, with_groups);
   if (found.id.empty() || found.is_linked || proof == identity::Proof::none) return found;
-  if (bars_ != nullptr && is_barred_joiner(*bars_, directory_, connector.name, *found.row))
-    return {.is_disabled = true};
-  if (proof != identity::Proof::login) return found;
-  if (identity::has_transient_name(user) && !user.claims.contains(identity::kIdClaim)) return found;
+  if (is_barred_joiner(connector.name, *found.row)) return {.is_disabled = true};
+  if (!can_be_linked(user, proof)) return found;
   const std::lock_guard lock(mutex_);
   const bool was_idle = wanted_links_.empty();
   wanted_links_.try_emplace(link_row_id(connector.name, found.id),
@@ -152,7 +149,7 @@ runtime::Task<void> ScimService::link_loop() {
     bool is_idle = false;
     {
       const std::lock_guard lock(mutex_);
-      is_idle = wanted_links_.empty();
+      is_idle = wanted_links_.empty() && far_logins_.empty();
     }
     if (is_idle) {
       (void)co_await link_wanted_.wait_until(control_, kNever, stop);
@@ -160,15 +157,17 @@ runtime::Task<void> ScimService::link_loop() {
     }
     const bool has_turn = co_await take_turn();
     if (!has_turn) continue;
-    const bool has_written = co_await write_links();
+    // Those of other regions were earlier, and may show that one of this region's is a leaver.
+    runtime::Task<bool> writing = far_logins_.empty() ? write_links() : write_far_link();
+    const bool has_written = co_await std::move(writing);
     end_turn();
     if (!has_written) (void)co_await runtime::sleep(control_, kRetryLinksAfter, stop);
   }
 }
 
 void ScimService::add_link(const std::string& connector, const std::string& user, const std::string& subject,
-                           std::vector<rows::RowPtr>& out) {
-  out.push_back(link_statement(directory_.table(), link_row_id(connector, user), subject, plane_.now()));
+                           WallTime when, std::vector<rows::RowPtr>& out) {
+  out.push_back(link_statement(directory_.table(), link_row_id(connector, user), subject, when));
   // Dated as the handover, so that these removals take nothing from the newcomer's own login.
   const Inheritance inherited = directory_.inheritance(connector, user, subject);
   for (const std::string& group : inherited.groups)
@@ -197,7 +196,7 @@ runtime::Task<Result<json::object>> ScimService::write_rehire(const std::string&
                     "SCIM has no new user of this person's name that is still without a login", Side::client);
   Settling settling{connector, caller.name, settings->scim, user};
   std::vector<rows::RowPtr> links;
-  add_link(connector, user, subject, links);
+  add_link(connector, user, subject, plane_.now(), links);
   std::string target = resource_row_id(connector, user).append(" ").append(subject);
   auto writing = plane_.write(std::move(links), caller, "scim_user.linked", std::move(target));
   KITH_CO_TRY(json::object written, co_await std::move(writing));
@@ -220,12 +219,18 @@ runtime::Task<bool> ScimService::write_links() {
   for (const auto& [row_id, link] : wanted) {
     const Match found = directory_.match(link.connector, link.login, false);
     if (found.is_linked || link_row_id(link.connector, found.id) != row_id) continue;
-    add_link(link.connector, found.id, link.login.subject, links);
+    add_link(link.connector, found.id, link.login.subject, plane_.now(), links);
     linked.push_back({link.connector, "scim:" + link.connector, link.settings, found.id});
     target = resource_row_id(link.connector, found.id).append(" ").append(link.login.subject);
   }
   if (links.empty()) co_return true;
   if (linked.size() > 1) target = std::to_string(linked.size()) + " users";
+  runtime::Task<bool> saving = save_links(std::move(links), std::move(target), std::move(linked));
+  co_return co_await std::move(saving);
+}
+
+runtime::Task<bool> ScimService::save_links(std::vector<rows::RowPtr> links, std::string target,
+                                            std::vector<Settling> linked) {
   const admin::Caller caller{"scim", "scim", admin::Role::none, ""};
   runtime::Task<Result<json::object>> writing =
       plane_.write(std::move(links), caller, "scim_user.linked", std::move(target));

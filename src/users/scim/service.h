@@ -5,11 +5,14 @@
 // searching runs in the pool.
 #pragma once
 
+#include <deque>
+
 #include "admin/control_plane.h"
 #include "gateway/provisioning.h"
 #include "identity/scim_settings.h"
 #include "users/redis_rows.h"
 #include "users/scim/activity.h"
+#include "users/scim/logins.h"
 #include "users/user_control.h"
 
 namespace kith::users::scim {
@@ -45,6 +48,9 @@ class ScimService final : public part::Part, public gateway::Provisioning {
   // ControlPlane::write does. last_names: as for Directory::successor_of.
   runtime::Task<Result<json::object>> link_rehire(std::string connector, std::string subject,
                                                   std::set<std::string> last_names, admin::Caller caller);
+  // far_logins.cpp, on the control loop. They are judged in this order.
+  void want_links(std::vector<FarLogin> logins);
+  WallTime now() const { return plane_.now(); }
   // overview.cpp: GET /v1/scim, and this node's part of it.
   void serve_overview(admin::RouteTable& table);
 
@@ -62,6 +68,7 @@ class ScimService final : public part::Part, public gateway::Provisioning {
   };
 
   bool is_shut() const;
+  bool is_barred_joiner(const std::string& connector, const rows::Row& user);
   Match match(const identity::ConnectorSettings& connector, const identity::Identity& user,
               identity::Proof proof, bool with_groups);
   // endpoint.cpp, on the request's loop. path: what follows /v2.
@@ -77,8 +84,12 @@ class ScimService final : public part::Part, public gateway::Provisioning {
   runtime::Task<admin::ControlReply> overview();
   runtime::Task<void> link_loop();
   runtime::Task<bool> write_links();
+  runtime::Task<bool> write_far_link();
+  std::vector<rows::RowPtr> rows_for(const FarLogin& far);
+  runtime::Task<bool> save_links(std::vector<rows::RowPtr> links, std::string target,
+                                 std::vector<Settling> linked);
   void add_link(const std::string& connector, const std::string& user, const std::string& subject,
-                std::vector<rows::RowPtr>& out);
+                WallTime when, std::vector<rows::RowPtr>& out);
   runtime::Task<Result<json::object>> write_rehire(const std::string& connector, const std::string& subject,
                                                    const std::set<std::string>& last_names,
                                                    const admin::Caller& caller);
@@ -90,6 +101,7 @@ class ScimService final : public part::Part, public gateway::Provisioning {
   Activity activity_;
   RedisRows* shared_ = nullptr;
   const UserControl* bars_ = nullptr;
+  std::deque<FarLogin> far_logins_;
   bool is_turn_taken_ = false;
   runtime::Event turn_ended_, link_wanted_;
   runtime::Scope scope_;

@@ -8,6 +8,7 @@
 #include "identity/identity.h"
 #include "identity/ldap/names.h"
 #include "users/scim/logins.h"
+#include "users/scim/service.h"
 #include "users/user_kinds.h"
 
 namespace kith::users::scim {
@@ -28,7 +29,12 @@ std::string withdrawal_id(const std::string& holder, std::string_view value) {
 
 }  // namespace
 
-uint64_t Withdrawals::revision() const { return own_.revision() + store_.table().revision(kWithdrawals); }
+Withdrawals::Withdrawals(ScimService& own, Directory& directory, UserStore& store)
+    : own_(own), directory_(directory), store_(store), links_(own, directory, store) {}
+
+uint64_t Withdrawals::revision() const {
+  return own_.revision() + store_.table().revision(kWithdrawals) + links_.revision();
+}
 
 std::vector<std::string> Withdrawals::holders_of(const std::string& connector, const Login& login) const {
   std::vector<std::string> holders;
@@ -70,16 +76,20 @@ gateway::Provisioned Withdrawals::judge(const identity::ConnectorSettings& conne
     const Login login = login_of(*connector.scim, user);
     if (is_barred(holders_of(connector.name, login))) return gateway::Provisioned::disabled;
   }
+  links_.request(connector, user, proof);
   return own_.judge(connector, user, proof);
 }
 
 gateway::Provisioned Withdrawals::lay_over(const identity::ConnectorSettings& connector,
                                            identity::Identity& user, identity::Proof proof) {
-  if (!connector.scim || store_.table().count(kWithdrawals) == 0)
+  if (!connector.scim || store_.table().count(kWithdrawals) == 0) {
+    links_.request(connector, user, proof);
     return own_.lay_over(connector, user, proof);
+  }
   const Login login = login_of(*connector.scim, user);
   const std::vector<std::string> holders = holders_of(connector.name, login);
   if (is_barred(holders)) return gateway::Provisioned::disabled;
+  links_.request(connector, user, proof);
   const auto groups =
       user.claims.find(identity::groups_claim_of(*connector.scim, connector.group_mapping.get()));
   const auto is_withdrawn = [&](const std::string& group) {
@@ -111,10 +121,14 @@ runtime::Task<void> Withdrawals::publish(runtime::Loop& loop,
     changed.merge(directory_.past_and_present_members(connector->name, groups[connector->name]));
     const By by = login_of(*connector->scim, UserRecord()).by;
     for (const std::string& user : changed) {
-      publish_user(*connector, directory_.entitlements(connector->name, user, by));
+      const Entitlements entitled = directory_.entitlements(connector->name, user, by);
+      publish_user(*connector, entitled);
+      links_.offer(*connector, user, entitled);
       if (++count % kPublishedPerTurn == 0) (void)co_await runtime::sleep(loop, 1us);
     }
   }
+  runtime::Task<void> following = links_.follow(loop, connectors_);
+  co_await std::move(following);
 }
 
 void Withdrawals::publish_user(const identity::ConnectorSettings& connector, const Entitlements& user) {

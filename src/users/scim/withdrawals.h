@@ -6,16 +6,14 @@
 #pragma once
 
 #include "gateway/provisioning.h"
-#include "users/scim/directory.h"
-#include "users/user_store.h"
+#include "users/scim/far_links.h"
 
 namespace kith::users::scim {
 
 class Withdrawals final : public gateway::Provisioning {
  public:
   // own: this region's SCIM, whose directory that is. All outlive this.
-  Withdrawals(gateway::Provisioning& own, Directory& directory, UserStore& store)
-      : own_(own), directory_(directory), store_(store) {}
+  Withdrawals(ScimService& own, Directory& directory, UserStore& store);
 
   uint64_t revision() const override;
   gateway::Provisioned judge(const identity::ConnectorSettings& connector, const identity::Identity& user,
@@ -49,6 +47,7 @@ class Withdrawals final : public gateway::Provisioning {
   gateway::Provisioning& own_;
   Directory& directory_;
   UserStore& store_;
+  FarLinks links_;
   std::vector<identity::ConnectorConfig> connectors_;  // that the rows were written for
   std::optional<rows::Follower> changes_;
 };
