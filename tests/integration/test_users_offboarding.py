@@ -254,6 +254,15 @@ class AtLevel4(Successions):
         self.kith("users", "readmit", "pia.wed@corp.test")
         self.assertEqual(self.groups(self.enter("s-pia", email="pia.wed@corp.test")), "of-wed")
 
+    def test_a_former_name_that_ends_the_last_one_counts_for_a_readmission_only_behind_an_id(self):
+        for name, prefix, status in (("ann", "jo", 404), ("ben", "0123456789abcdef" * 2, 200)):
+            user = self.link(name, f"old-{name}")
+            self.change(user, userName=f"{prefix}{name}@corp.test")
+            self.enter(f"s-{name}", email=f"{name}.other@corp.test")
+            self.call(204, "DELETE", f"/Users/{user}")
+            self.add_user(f"{name}@corp.test", externalId=f"new-{name}")
+            self.assertEqual(self.admin.send("POST", f"/users/s-{name}/readmit").status, status)
+
     def test_the_readmission_of_a_rehire_by_name_lets_no_erased_namesake_in(self):
         name = "tess@corp.test"
         self.call(204, "DELETE", f"/Users/{self.link('tess', 'e-14')}")

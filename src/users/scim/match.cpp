@@ -5,6 +5,16 @@
 #include "users/scim/directory.h"
 
 namespace kith::users::scim {
+namespace {
+
+// Entra ID puts the id of a user that it deletes before the name, as 32 hex digits.
+bool is_deleted_form(std::string_view present, std::string_view name) {
+  constexpr size_t kIdDigits = 32;
+  return present.size() == kIdDigits + name.size() && present.ends_with(name) &&
+         present.find_first_not_of("0123456789abcdef") >= kIdDigits;
+}
+
+}  // namespace
 
 bool Directory::Resource::has_key(const std::string& key) const { return std::ranges::count(keys, key) > 0; }
 
@@ -103,8 +113,8 @@ bool Directory::is_leaver(std::string_view connector, const std::string& subject
          std::ranges::all_of(former, [&](const Resource* one) { return has_lost(*one, subject); });
 }
 
-// A name of long ago may be a colleague's by now. A former one counts if the last login had it, or if it ends
-// the present one, since Entra ID puts an id before the name of a user that it deletes.
+// A name of long ago may be a colleague's by now. A former one counts if the last login had it, or if the
+// present one is made of it.
 std::string Directory::successor_of(std::string_view connector, const std::string& subject,
                                     const std::set<std::string>& last_names) {
   if (!is_leaver(connector, subject)) return "";
@@ -116,7 +126,8 @@ std::string Directory::successor_of(std::string_view connector, const std::strin
       for (const std::string& key : former->keys) {
         if (key.front() != static_cast<char>(by)) continue;
         std::string name = key.substr(1);
-        if (by != By::former_name || last_names.contains(name) || key_of(by, former->name).ends_with(name))
+        if (by != By::former_name || last_names.contains(name) ||
+            is_deleted_form(former->text_of(By::name), name))
           login.names.push_back(std::move(name));
       }
     }
