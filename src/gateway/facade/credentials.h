@@ -22,6 +22,9 @@ inline std::string_view facade_store_name(std::string_view cache) {
   return cache == "local_default" ? "" : cache;
 }
 
+// From compatibility level 0.4: the scopes of the login in hex, by which a search knows of a disable.
+inline constexpr std::string_view kFacadeScopesClaim = "kith.scopes";
+
 struct FacadeUser {
   std::string name;
   identity::ClaimMap claims;

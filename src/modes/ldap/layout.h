@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "base/bytes.h"
 #include "identity/claim.h"
 #include "identity/ldap/names.h"
 #include "modes/ldap/config.h"
@@ -32,6 +33,9 @@ struct Entry {
   std::string dn;
   std::string key;  // the normalized DN
   std::vector<EntryAttribute> attributes{};
+  // Of a user with groups (standing.h): who that is, and their memberOf while they are not let in.
+  Bytes holder{};
+  std::vector<Value> withheld{};
 
   const EntryAttribute* find(const AttributeType* type) const;
 };

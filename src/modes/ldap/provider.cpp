@@ -3,9 +3,10 @@
 #include <algorithm>
 
 #include "gateway/config.h"
-#include "identity/connectors/local/config.h"
+#include "identity/connectors/local/local_connector.h"
 #include "modes/ldap/connection.h"
 #include "modes/ldap/service.h"
+#include "modes/ldap/standing.h"
 
 namespace kith::modes::ldap {
 namespace {
@@ -43,14 +44,23 @@ const Tree* tree_in(const Trees& trees, std::string_view reader) {
   return found != trees.end() ? found->second.get() : nullptr;
 }
 
-std::vector<Entry> local_users(const Provider& provider, const identity::LocalConnectorConfig& local) {
+// Whoever was refused before the reload is so until the users have been judged again.
+std::vector<Entry> local_users(const Provider& provider, const identity::LocalConnectorConfig& local,
+                               const Tree* former) {
   std::vector<Entry> users;
   users.reserve(local.user_count());
   for (size_t i = 0; i < local.user_count(); ++i) {
     const identity::LocalUser& user = local.user(i);
     identity::ClaimMap claims = user.claims;
     claims["sub"] = claims["username"] = identity::Claim{{user.username}, false};
-    if (auto entry = provider.layout->make_user(user.username, claims)) users.push_back(std::move(*entry));
+    std::optional<Entry> entry = provider.layout->make_user(user.username, claims);
+    if (!entry) continue;
+    if (provider.withholds_groups) {
+      note_holder(*entry, identity::local::identity_of(local.name, user), provider.config, *provider.layout);
+      const std::optional<size_t> position = former != nullptr ? former->find(entry->key) : std::nullopt;
+      withhold_groups(*entry, position && !former->entries()[*position].withheld.empty(), *provider.layout);
+    }
+    users.push_back(std::move(*entry));
   }
   return users;
 }
@@ -72,7 +82,11 @@ void find_users(Provider& provider, const gateway::GatewayConfig& gateway, const
       provider.may_have_own_users = local != nullptr || connector->type == "continuity";
     if (local == nullptr || local->name != config.connector || local->own_users) continue;
     provider.has_local_users = true;
-    provider.exchange_trees(provider.make_trees(local_users(provider, *local), before));
+    provider.exchange_trees(provider.make_trees(local_users(provider, *local, tree_in(before, "")), before));
+    const bool is_carried =
+        former != nullptr && former->withholds_groups && former->layout == provider.layout &&
+        former->config.connector == config.connector && former->judged == Provider::Judged::yes;
+    if (provider.withholds_groups && !is_carried) provider.judged = Provider::Judged::not_yet;
     return;
   }
   if (former != nullptr && before.contains("") && former->config.enabled && !former->has_local_users &&
@@ -98,6 +112,7 @@ Result<std::shared_ptr<gateway::ModeFactory>> ProviderConfig::build(const gatewa
   auto factory = std::make_shared<ProviderFactory>();
   Provider& provider = factory->provider;
   provider.config = *this;
+  provider.withholds_groups = setup.gateway.compatibility >= Compatibility::v0_4;
   provider.registry = former != nullptr ? former->registry : std::make_shared<Registry>();
   KITH_TRY(provider.store, setup.stores.find(gateway::facade_store_name(cache)));
   provider.layout = former != nullptr && has_same_layout(former->config, *this)

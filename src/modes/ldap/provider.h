@@ -81,6 +81,13 @@ struct Provider {
   // The trees lack the users of a continuity connector's member that has not been read yet.
   std::atomic<bool> is_partial{false};
 
+  // From compatibility level 0.4 (standing.h).
+  bool withholds_groups = false;
+  std::atomic<bool> is_followed{false};  // set by the one loop that follows the decision
+  std::atomic<bool> is_building{false};  // by one of those two loops
+  enum class Judged : uint8_t { not_yet, impossible, yes };
+  std::atomic<Judged> judged{Judged::yes};
+
   // Null until a directory has been read. reader: the normalized DN of a service account.
   std::shared_ptr<const Tree> tree(std::string_view reader = "") const;
   Trees trees() const;

@@ -6,7 +6,7 @@
 #include "gateway/hooks/hooks.h"
 #include "identity/own_users.h"
 #include "identity/user_directory.h"
-#include "identity/users.h"
+#include "modes/ldap/standing.h"
 
 namespace kith::modes::ldap {
 namespace {
@@ -15,6 +15,7 @@ constexpr Duration kRetryInterval = 5s;  // after a directory could not be read
 constexpr Duration kLookAtOwnUsersEvery = 500ms;
 constexpr int kRestPerReading =
     4;  // times its length, since a large directory may be read with the own users
+constexpr Duration kLookAtDecisionsEvery = 100ms, kJudgementPatience = 10s;
 constexpr Duration kLeasePoll = 5ms;
 constexpr size_t kMaxFacadeLookups = 16;  // for one request
 
@@ -89,24 +90,53 @@ bool asks_for_one_user(const Layout& layout, const protocol::Dn& target, const p
   return !answers.empty() && answers.back();
 }
 
+void serve_users(Provider& provider, std::vector<Entry> users, WallTime changed) {
+  Trees trees = provider.make_trees(std::move(users), provider.trees());
+  for (const auto& [reader, tree] : trees) tree->set_times(changed);
+  provider.exchange_trees(std::move(trees));
+}
+
 // Runs in the pool, where the former trees are freed too. It takes seconds for a large directory, so it gives
 // up at a stop, and then returns false.
-bool replace_trees(Provider& provider, std::vector<identity::Identity> identities, WallTime changed,
-                   const std::stop_token& stop) {
+// records: null where no groups are withheld.
+Result<bool> replace_trees(Provider& provider, std::vector<identity::Identity> identities,
+                           identity::Users* records, WallTime changed, const std::stop_token& stop) {
   std::vector<Entry> users;
   users.reserve(identities.size());
   for (const identity::Identity& identity : identities) {
     if (stop.stop_requested()) return false;
-    if (auto entry = provider.layout->make_user(identity::provider_subject(identity), identity.claims))
-      users.push_back(std::move(*entry));
+    auto entry = provider.layout->make_user(identity::provider_subject(identity), identity.claims);
+    if (!entry) continue;
+    if (records != nullptr) {
+      note_holder(*entry, identity, provider.config, *provider.layout);
+      KITH_TRY(const bool withholds, is_refused(*entry, *records));
+      withhold_groups(*entry, withholds, *provider.layout);
+    }
+    users.push_back(std::move(*entry));
   }
   // Servers list in orders of their own, and a page's cookie is a position. Of two users with one name,
   // that of a continuity connector's preferred member stays in front.
   std::ranges::stable_sort(users, {}, &Entry::key);
-  Trees trees = provider.make_trees(std::move(users), provider.trees());
-  for (const auto& [reader, tree] : trees) tree->set_times(changed);
-  provider.exchange_trees(std::move(trees));
+  serve_users(provider, std::move(users), changed);
   return true;
+}
+
+// Likewise in the pool.
+Result<bool> rejudge_trees(Provider& provider, identity::Users& records, WallTime changed) {
+  const std::shared_ptr<const Tree> tree = provider.tree();
+  if (!tree) return true;
+  KITH_TRY(std::optional<std::vector<Entry>> users, rejudged_users(*tree, records));
+  if (users) serve_users(provider, *std::move(users), changed);
+  return true;
+}
+
+std::vector<store::Key> scopes_in(const gateway::FacadeUser& user) {
+  std::vector<store::Key> scopes;
+  const auto found = user.claims.find(gateway::kFacadeScopesClaim);
+  if (found == user.claims.end()) return scopes;
+  for (const std::string& text : found->second.values)
+    if (const auto scope = store::Key::from(unhex(text).value_or(Bytes()))) scopes.push_back(*scope);
+  return scopes;
 }
 
 }  // namespace
@@ -138,6 +168,8 @@ void Service::start() {
   if (config().enabled && connector_ != nullptr && !provider_.has_local_users &&
       !provider_.is_refreshed.exchange(true))
     scope_.spawn(refresh_users(scope_.stop_token()));
+  if (config().enabled && provider_.withholds_groups && !provider_.is_followed.exchange(true))
+    scope_.spawn(follow_decisions(scope_.stop_token()));
 }
 
 // The gateway waits for its scope, and so for the operations in flight.
@@ -200,12 +232,63 @@ runtime::Task<Result<void>> Service::read_users() {
   const WallTime changed =
       loop_.wall_now() + std::chrono::duration_cast<std::chrono::milliseconds>(config().refresh_interval);
   const std::stop_token stop = scope_.stop_token();
-  std::function<bool()> build = [&] { return replace_trees(provider_, std::move(*users), changed, stop); };
-  const std::optional<bool> built =
-      co_await runtime::run_in_pool<bool>(loop_, node_.ports.pool, std::move(build));
+  identity::Users* records = provider_.withholds_groups ? identity::users_of(&node_.stores) : nullptr;
+  auto building =
+      rebuild([&] { return replace_trees(provider_, std::move(*users), records, changed, stop); });
+  const std::optional<Result<bool>> built = co_await std::move(building);
   if (!built) co_return Error(Code::unavailable, "the thread pool is busy");
-  if (outcome && *built) provider_.is_partial = false;
+  if (!*built) co_return built->error();
+  if (outcome && **built) provider_.is_partial = false;
   co_return outcome;
+}
+
+runtime::Task<std::optional<Result<bool>>> Service::rebuild(std::function<Result<bool>()> work) {
+  while (provider_.is_building.exchange(true)) {
+    const bool has_slept = co_await runtime::sleep(loop_, kLeasePoll, scope_.stop_token());
+    if (!has_slept) co_return std::nullopt;
+  }
+  auto running = runtime::run_in_pool<Result<bool>>(loop_, node_.ports.pool, std::move(work));
+  std::optional<Result<bool>> done = co_await std::move(running);
+  provider_.is_building = false;
+  co_return done;
+}
+
+// Apart from the readings, so that a directory that hangs holds up no disable.
+runtime::Task<void> Service::follow_decisions(std::stop_token stop) {
+  identity::Users* records = identity::users_of(&node_.stores);
+  if (records == nullptr) {
+    provider_.judged = Provider::Judged::yes;
+    co_return;
+  }
+  uint64_t judged = 0;
+  for (bool goes_on = true; goes_on;) {
+    Duration pause = kLookAtDecisionsEvery;
+    if (const uint64_t revision = records->revision();
+        records->is_ready() && (revision != judged || provider_.judged != Provider::Judged::yes)) {
+      const MonoTime began = loop_.now();
+      auto building = rebuild(
+          [this, records, now = loop_.wall_now()] { return rejudge_trees(provider_, *records, now); });
+      const std::optional<Result<bool>> built = co_await std::move(building);
+      if (built) {
+        provider_.judged = *built ? Provider::Judged::yes : Provider::Judged::impossible;
+        judged = revision;
+      }
+      pause = std::max<Duration>(pause, loop_.now() - began);
+    }
+    goes_on = co_await runtime::sleep(loop_, pause, stop);
+  }
+}
+
+// Groups without their members would make an application that synchronizes remove them all.
+runtime::Task<Result<void>> Service::await_judgement() {
+  const MonoTime deadline = loop_.now() + kJudgementPatience;
+  while (provider_.judged == Provider::Judged::not_yet && loop_.now() < deadline) {
+    const bool has_slept = co_await runtime::sleep(loop_, kLeasePoll, scope_.stop_token());
+    if (!has_slept) break;
+  }
+  if (provider_.judged != Provider::Judged::yes)
+    co_return Error(Code::unavailable, "this node does not know who is disabled");
+  co_return Result<void>();
 }
 
 void Service::count(protocol::Operation operation, protocol::ResultCode code) {
@@ -227,6 +310,7 @@ bool Service::may_read(const Principal& who) const {
 
 runtime::Task<Result<View>> Service::view(const Principal& who, const protocol::Dn& target,
                                           const protocol::Filter& filter) {
+  if (provider_.judged != Provider::Judged::yes) KITH_CO_TRY_VOID(co_await await_judgement());
   const auto account = who.kind == Principal::Kind::service_account ? provider_.accounts.find(who.key)
                                                                     : provider_.accounts.end();
   const Provider::Account* reader = account != provider_.accounts.end() ? &account->second : nullptr;
@@ -278,6 +362,10 @@ runtime::Task<Result<void>> Service::add_facade_user(View& view, std::string val
       is_email ? credentials_.find_by_email(std::move(value)) : credentials_.find_by_name(std::move(value));
   KITH_CO_TRY(const std::optional<gateway::FacadeUser> user, co_await std::move(finding));
   std::optional<Entry> entry = user ? layout().make_user(user->name, user->claims) : std::nullopt;
+  // A disable is a mark that lies ahead, as for a bind.
+  if (const WallTime now = loop_.wall_now();
+      entry && provider_.withholds_groups && node_.store.marked_at(scopes_in(*user), now) > now)
+    withhold_groups(*entry, true, layout());
   if (entry && reach != nullptr) {
     // The connector's entry of that name counts, also where it is hidden.
     const bool is_known = provider_.tree()->find(entry->key).has_value();

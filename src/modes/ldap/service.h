@@ -87,6 +87,10 @@ class Service final : public gateway::Mode {
   runtime::Task<void> stay_current(std::stop_token stop);
   runtime::Task<void> refresh_users(std::stop_token stop);
   runtime::Task<Result<void>> read_users();
+  runtime::Task<void> follow_decisions(std::stop_token stop);
+  // Runs the work in the pool, once no other has the trees. nullopt: the pool is busy, or the service stops.
+  runtime::Task<std::optional<Result<bool>>> rebuild(std::function<Result<bool>()> work);
+  runtime::Task<Result<void>> await_judgement();
   runtime::Task<Result<void>> add_facade_user(View& view, std::string value, bool is_email,
                                               const Reach* reach);
 

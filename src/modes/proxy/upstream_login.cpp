@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "base/utf8.h"
+#include "gateway/config.h"
 #include "gateway/hooks/hooks.h"
 #include "gateway/policy/access.h"
 #include "gateway/policy/user_name.h"
@@ -95,6 +96,10 @@ Result<gateway::FacadeUser> UpstreamLogin::user_of(const gateway::RequestContext
     const gateway::Rendered rendered = gateway::render(value, claims);
     const auto values = rendered.is_list ? rendered.list : std::span(&rendered.text, 1);
     if (rendered.complete) user.claims[claim] = {{values.begin(), values.end()}, true};
+  }
+  if (context.routes.config.compatibility >= Compatibility::v0_4) {
+    for (const store::Key& scope : user.scopes)
+      user.claims[std::string(gateway::kFacadeScopesClaim)].values.push_back(scope.hex());
   }
   return user;
 }

@@ -1,0 +1,22 @@
+// A user whom the one decision refuses is in no group, since an application may admit by a search alone. The
+// entry itself stays: an application that synchronizes would delete the account. For any thread.
+#pragma once
+
+#include <optional>
+
+#include "identity/users.h"
+#include "modes/ldap/tree.h"
+
+namespace kith::modes::ldap {
+
+// Keeps in the entry what the decision needs, which is the identity without its groups.
+void note_holder(Entry& user, const identity::Identity& identity, const ProviderConfig& config,
+                 const Layout& layout);
+// Fails with unavailable when damage has taken what would tell.
+Result<bool> is_refused(const Entry& user, identity::Users& records);
+void withhold_groups(Entry& user, bool withholds, const Layout& layout);
+
+// The tree's users as they have to be served now, without our times. nullopt: the tree has them so.
+Result<std::optional<std::vector<Entry>>> rejudged_users(const Tree& tree, identity::Users& records);
+
+}  // namespace kith::modes::ldap
