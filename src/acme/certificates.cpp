@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "crypto/hash.h"
+#include "gateway/routes.h"
 #include "runtime/sync.h"
 
 namespace kith::acme {
@@ -21,7 +22,8 @@ Certificates::Certificates(Surroundings around, Listeners& tls, std::unique_ptr<
                            Folder folder)
     : around_(std::move(around)), tls_(tls), client_(std::move(client)), folder_(std::move(folder)) {}
 
-void Certificates::configure(const gateway::GatewayConfig& config) {
+void Certificates::reload(const gateway::Routes& routes) {
+  const gateway::GatewayConfig& config = routes.config;
   if (scope_.stopping()) return;
   std::map<std::string, http::AcmeConfig> wanted;
   for (const http::TlsProfileConfig& entry : config.tls) {
@@ -64,7 +66,19 @@ void Certificates::start() {
   for (auto& entry : entries_) entry.second.certificate->start();
 }
 
-runtime::Task<void> Certificates::close() {
+part::Readiness Certificates::readiness() const {
+  if (is_ready()) return {};
+  return {part::Health::syncing, kCertificatesPart, "it has not yet looked for the members' certificates"};
+}
+
+void Certificates::add_keyed_values(part::KeyedValues& out) const {
+  if (entries_.empty()) return;
+  out.push_back({.name = "certificates by ACME",
+                 .after_routine = "stay valid",
+                 .after_leak = "are replaced, with their account. Revoke the former ones at the authority"});
+}
+
+runtime::Task<void> Certificates::drain() {
   for (auto& entry : entries_) entry.second.certificate->stop();
   co_await scope_.close();
   co_await client_->close();

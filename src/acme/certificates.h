@@ -9,12 +9,13 @@
 #include "acme/certificate.h"
 #include "acme/listeners.h"
 #include "gateway/config.h"
-#include "metrics/samples.h"
-#include "metrics/warning.h"
+#include "part/part.h"
 
 namespace kith::acme {
 
-class Certificates {
+inline constexpr std::string_view kCertificatesPart = "certificates";
+
+class Certificates final : public part::Part {
  public:
   struct Folder {
     std::string prefix;                           // of the files' paths; "": the node has no state folder
@@ -25,9 +26,13 @@ class Certificates {
   Certificates(Surroundings around, Listeners& tls, std::unique_ptr<http::Client> client, Folder folder);
 
   // After the profiles have taken the same configuration. Blocks to read the file of a profile that is new.
-  void configure(const gateway::GatewayConfig& config);
-  void start();
-  runtime::Task<void> close();  // once, while the store still works
+  void reload(const gateway::Routes& routes) override;
+  void start() override;
+  part::Readiness readiness() const override;
+  void collect(metrics::Samples& out) const override;
+  void add_warnings(metrics::Warnings& out) const override;
+  void add_keyed_values(part::KeyedValues& out) const override;
+  runtime::Task<void> drain() override;  // since the store has to work still
 
   // From any thread: the node serves what the others do, as far as it can find out. A node that serves
   // stays ready through a reload.
@@ -38,9 +43,6 @@ class Certificates {
 
   // From any thread: the key authorization for a token of HTTP-01, or "".
   std::string find_answer(std::string_view token) const;
-  bool is_in_use() const { return !entries_.empty(); }
-  void add_warnings(metrics::Warnings& out) const;
-  void collect(metrics::Samples& out) const;
 
  private:
   struct Entry {

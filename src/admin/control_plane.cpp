@@ -94,6 +94,10 @@ part::Readiness ControlPlane::readiness() const {
   return Group::readiness();
 }
 
+bool ControlPlane::is_degraded() const {
+  return (replicator_ && replicator_->is_ready() && replicator_->is_degraded()) || Group::is_degraded();
+}
+
 void ControlPlane::add_keyed_values(part::KeyedValues& out) const {
   for (const RowKind* kind : kinds().all()) {
     if (kind->sealed_field.empty()) continue;

@@ -35,6 +35,7 @@ class ControlPlane final : public part::Group {
   // Its parts start and stop in the order in which they were kept, while the rows' database is open.
   void start() override;
   part::Readiness readiness() const override;
+  bool is_degraded() const override;
   void collect(metrics::Samples& out) const override;
   void add_warnings(metrics::Warnings& out) const override;
   void add_keyed_values(part::KeyedValues& out) const override;

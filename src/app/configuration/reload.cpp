@@ -205,6 +205,7 @@ runtime::Task<Result<Reloader::Taken>> Reloader::load(const std::string& why, bo
   auto taken = co_await apply_(loaded->config);
   if (taken) {
     note(loaded->config);
+    outcome_.last_taken = *taken;
   } else {
     log_.error("the new configuration cannot be used: " + taken.error().message());
   }

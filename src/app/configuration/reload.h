@@ -51,11 +51,12 @@ class Reloader {
   struct Outcome {  // the start counts as a reload that succeeded
     bool succeeded = true;
     WallTime last_success{};
+    Taken last_taken{};
   };
   const Outcome& outcome() const { return outcome_; }
   runtime::Pool& pool() { return pool_; }  // for reloads and restarts alone, so that no load refuses one
   std::optional<RemoteSecrets::Status> provider_status() const;  // nullopt: the provider is not a service
-  const std::shared_ptr<RemoteSecrets>& provider() const { return source_.remote; }  // null likewise
+  const ConfigSource& source() const { return source_; }
   DecidedLevel& decided_level() const { return *source_.decided; }
 
  private:

@@ -7,29 +7,17 @@
 #include <cstdlib>
 
 #include "app/node/node_parts.h"
+#include "app/node/node_users.h"
 #include "app/node/state_access.h"
 #include "app/upgrade/earlier_run.h"
-#include "app/version.h"
+#include "app/upgrade/restart_check.h"
 #include "cluster/node_name.h"
 #include "platform/limits.h"
-#include "runtime/sync.h"
 
 namespace kith::app {
 namespace {
 
-// How long a node that took over sockets lets who connects wait for it to be ready, and how often that is
-// looked at.
-constexpr Duration kLongestWait = 10s, kReadyPoll = 10ms;
 constexpr uint16_t kUsualMembershipPort = 9450;
-
-// SIG_BLOCK: SIGTERM and SIGINT wait, in this thread and in those it starts, until SIG_UNBLOCK in one of
-// them.
-void hold_signals_to_end(int how) {
-  sigset_t signals;
-  sigemptyset(&signals);
-  for (int signal : {SIGTERM, SIGINT}) sigaddset(&signals, signal);
-  ::pthread_sigmask(how, &signals, nullptr);
-}
 
 // Every release holds both signals when it restarts. A service manager hands over sockets too, and holds
 // none.
@@ -71,14 +59,13 @@ Node::Node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSource 
       sink_(std::move(sink)),
       log_(sink_, "node"),
       name_(node_name(config_)),
-      is_successor_(!before.sockets.empty()),
       follows_run_without_folder_(is_restart && before.lock.get() < 0),
-      check_(source.check),
       folder_(StateFolder::open(config_.state_path, std::move(before.lock))),
+      is_successor_(!before.sockets.empty()),
       runtime_(workers, std::move(before.sockets)),
       reloader_(
           runtime_.control_ports(), std::move(source),
-          [this](Config fresh) { return apply(std::move(fresh)); }, log_.named("reload")),
+          [this](Config fresh) { return reloads_->apply(std::move(fresh)); }, log_.named("reload")),
       counts_(std::move(before.counts), started_),
       sessions_(config_, runtime_.control(), clusters_, std::move(before.memory), log_),
       tls_(runtime_.control_ports(),
@@ -86,110 +73,24 @@ Node::Node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSource 
                                                       [this] { return runtime_.control().wall_now(); }),
            log_.named("tls")) {}
 
-part::Readiness Node::readiness() const {
-  using part::Health;
-  if (aim_ != Aim::serve) return {Health::draining, "node", "it is stopping"};
-  if (!serving_) return {Health::starting, "node", "it is starting"};
-  if (const part::Readiness found = parts_.readiness(); found.health != Health::up) return found;
-  switch (standing().kind) {
-    case cluster::Standing::Kind::serves: break;
-    case cluster::Standing::Kind::standby: return {Health::standby, "clusters", "this node does not lead"};
-    case cluster::Standing::Kind::no_majority:
-      return {Health::no_majority, "clusters", "this node reaches no majority"};
-  }
-  return {};
-}
-
-bool Node::fresh() const {
-  return clusters_.sessions == nullptr || clusters_.sessions->fresh(runtime_.control().now());
-}
-
-bool Node::degraded() const {
-  const storage::Replicator* rows = plane_ ? plane_->replicator() : nullptr;
-  return (serving_ && parts_.is_degraded()) || (rows != nullptr && rows->is_ready() && rows->is_degraded());
-}
-
-void Node::start() {
-  parts_.start();
-  serving_ = true;
-  for (const Endpoint& unused : runtime_.close_unused())
-    log_.warn("a socket was handed to this node for an address where it does not listen",
-              {{"address", unused.text()}});
-  if (is_successor_) {
-    reload_scope_.spawn(start_accepting_when_ready());
-  } else {
-    workers_.start_accepting();
-  }
-  // Last, since a signal may end what has to have begun.
-  runtime_.control().on_signal({SIGTERM, SIGINT, SIGHUP, SIGUSR2}, [this](int signal) { on_signal(signal); });
-  hold_signals_to_end(SIG_UNBLOCK);
-  service_.start([this] { return identity_->awaits_founders(); });
-  const http::HttpConfig& http = config_.gateway.http;
-  log_.info("serving", {{"node", name_},
-                        {"version", version()},
-                        {"address", http.host + ":" + std::to_string(http.port)},
-                        {"tls", tls_.http() != nullptr},
-                        {"workers", workers_.all.size()},
-                        {"apps", config_.gateway.apps.size()}});
-}
-
-// Who connects meanwhile waits in the queues of the sockets, and would only hear that this node is not
-// ready.
-runtime::Task<void> Node::start_accepting_when_ready() {
-  runtime::Loop& loop = runtime_.control();
-  const MonoTime latest = loop.now() + kLongestWait;
-  while (health() == gateway::Health::syncing && loop.now() < latest) {
-    const bool slept = co_await runtime::sleep(loop, kReadyPoll, reload_scope_.stop_token());
-    if (!slept) co_return;
-  }
-  if (aim_ == Aim::serve) workers_.start_accepting();
-}
-
-int Node::run() {
-  runtime_.start();
-  runtime_.control().post([this] { start(); });
-  runtime_.control().run();
-  if (aim_ == Aim::restart) hold_signals_to_end(SIG_BLOCK);
-  runtime_.stop();
-  runtime_.join();
-  return exit_status_;
-}
-
-// Both say in the log what became of it.
-runtime::Task<void> Node::obey(int signal) {
-  if (signal == SIGHUP) {
-    auto reload = service_.reloading(reloader_.reload("SIGHUP"));
-    (void)co_await std::move(reload);
-  } else {
-    auto restarting = restart(RestartWish());
-    (void)co_await std::move(restarting);
-  }
-}
-
-void Node::on_signal(int signal) {
-  if (signal == SIGHUP || signal == SIGUSR2) {
-    if (aim_ == Aim::serve) reload_scope_.spawn(obey(signal));
-    return;
-  }
-  if (end(Aim::stop, {{"signal", signal}})) return;
-  log_.warn("second signal: stopping at once");
-  std::_Exit(128 + signal);
-}
-
-// False when that, or what cannot be taken back, has begun already.
-bool Node::end(Aim how, Log::Fields why) {
-  const Aim former = aim_;
-  if (former == how || former == Aim::stop) return false;
-  aim_ = how;
-  service_.draining(how == Aim::restart);
-  if (former == Aim::restart) {
-    log_.info("stopping, and not starting again", why);
-    left_ = {};
-  } else {
-    log_.info("draining", why);
-    control_scope_.spawn(shut_down());
-  }
-  return true;
+std::optional<platform::Handover> Node::run() {
+  const rows::Table* rows = plane_ ? &plane_->store().table() : nullptr;
+  RestartCheck check{config_, runtime_.control(), reloader_, routes_, versions_.get(),
+                     rows,    users_->store,      *roots_};
+  const auto note_restart = [this] {
+    if (plane_) plane_->note_restarting();
+  };
+  const auto pack = [this](platform::Handover& left) {
+    left.memory = sessions_.pack(stores_->main().cache);
+    left.counts = counts_.pack();
+  };
+  auto left = life_.run({.awaits_founders = [this] { return identity_->awaits_founders(); },
+                         .check_restart = [&check](RestartWish wish) { return check.judge(wish); },
+                         .end_api_streams = [this] { control_->end_api_streams(); },
+                         .note_restart = note_restart,
+                         .pack = pack});
+  if (left) left->lock = folder_.hand_over();
+  return left;
 }
 
 int run_node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSource source) {
@@ -224,10 +125,10 @@ int run_node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSourc
     Node node(std::move(config), std::move(sink), std::move(source), workers, std::move(before), is_restart);
     auto built = node.build();
     if (!built) log.error("cannot start", {{"error", built.error().message()}});
-    status = built ? node.run() : 1;
+    status = built ? 0 : 1;
     has_folder = node.holds_state_folder();
+    if (built) left = node.run();
     goes_back = node.goes_back_to_0_2();
-    left = node.left();
   }
   if (has_folder) note_orderly_stop(state_path);
   if (!left) return status;

@@ -18,7 +18,6 @@
 #include "app/version.h"
 #include "cluster/links/node_key.h"
 #include "platform/limits.h"
-#include "runtime/awaited.h"
 #include "runtime/sync.h"
 #include "versions/stream_gate.h"
 
@@ -69,7 +68,7 @@ Result<void> Node::build_clusters() {
                                                  std::move(log)));
     clusters_.digests.push_back(std::make_unique<ConfigDigests>(*opened, digest));
     clusters_.successions.push_back(std::make_unique<cluster::Succession>(*opened, [this] {
-      const part::Readiness found = readiness();
+      const part::Readiness found = life_.readiness();
       return std::string(found.health == part::Health::standby ? "" : found.reason);
     }));
     clusters_.all.push_back(std::move(opened));
@@ -82,7 +81,7 @@ Result<void> Node::add_stream_server(const net::StreamOptions& options,
   std::vector<runtime::Ports*> loops;
   loops.reserve(runtime_.worker_count());
   for (size_t i = 0; i < runtime_.worker_count(); ++i) loops.push_back(&runtime_.worker_ports(i));
-  if (versions_) handler = versions::gate_by_policies(std::move(handler), *this);
+  if (versions_) handler = versions::gate_by_policies(std::move(handler), life_);
   KITH_TRY(auto server, net::StreamServer::bind(options, loops, std::move(handler), log));
   workers_.stream_servers.push_back(std::move(server));
   return {};
@@ -117,25 +116,7 @@ Result<void> Node::build_control() {
   if (!opened)
     log_.warn("no control socket: kith members and its like cannot reach this node",
               {{"error", opened.error().message()}});
-  serve_node(
-      *control_,
-      {.name = name_,
-       .loop = runtime_.control(),
-       .clusters = clusters_.all,
-       .digests = clusters_.digests,
-       .successions = clusters_.successions,
-       .parts = parts_,
-       .health = *this,
-       .workers = workers_.all,
-       .leave =
-           [this] {
-             (void)end(Aim::stop, {{"asked", "control socket"}});
-           },
-       .reload =
-           [this] {
-             return runtime::await_in(reload_scope_, service_.reloading(reloader_.reload("control socket")));
-           },
-       .restart = [this](RestartWish wish) { return runtime::await_in(reload_scope_, restart(wish)); }});
+  serve_node(*control_, {name_, runtime_.control(), life_, clusters_, workers_, parts_});
   admin::serve_events(*control_, runtime_.control(), clusters_.all);
   return {};
 }
@@ -155,7 +136,7 @@ Result<void> Node::attach_control_plane() {
                                    .routes = routes,
                                    .scrape = [this] { return reports_->scrape(); }});
   if (config_.admin.enabled || !config.server.master_key.empty())
-    front_ = std::make_unique<admin::Front>(*plane_, *control_, *this, config_.admin.enabled,
+    front_ = std::make_unique<admin::Front>(*plane_, *control_, life_, config_.admin.enabled,
                                             admin::serve_dashboard);
   return {};
 }
@@ -168,7 +149,7 @@ Result<void> Node::build_admin() {
   };
   auto opened =
       admin::Listener::open(admin_ports(), config_.admin, tls_.server(config_.admin.tls),
-                            {.health = *this,
+                            {.health = life_,
                              .scrape = scrape_there,
                              .other_paths = front_ ? &workers_.first().management_handler() : nullptr},
                             log_.named("admin"));
@@ -229,11 +210,10 @@ void Node::build_reports() {
                                       .name = name_,
                                       .started = started_,
                                       .ports = runtime_.control_ports(),
-                                      .readiness = [this] { return readiness(); },
+                                      .life = life_,
                                       .parts = parts_,
                                       .metrics = metrics_,
                                       .reloader = reloader_,
-                                      .last_reload = last_reload_,
                                       .routes = routes_,
                                       .workers = workers_,
                                       .clusters = clusters_,
@@ -299,6 +279,9 @@ Result<void> Node::build() {
   reports_->serve(*control_);
   if (plane_) serve_dashboard_routes();
   list_parts();
+  reloads_.emplace(NodeReloads{config_, routes_, tls_, workers_, *observed_sessions_, parts_, clusters_,
+                               *roots_, versions_.get(), *control_, vitals_, *sink_, runtime_.control(),
+                               reloader_.pool(), log_});
 
   std::vector<cluster::Worker> handlers;
   handlers.reserve(workers_.all.size());
@@ -323,7 +306,7 @@ Result<void> Node::build_mode_listeners() {
 }
 
 Result<void> Node::build_workers() {
-  KITH_TRY(routes_, gateway::make_routes(config_.gateway, place(), nullptr, stores_));
+  KITH_TRY(routes_, gateway::make_routes(config_.gateway, place_of(config_), nullptr, stores_));
   observed_sessions_->observe(*routes_);
   const Serving serving{routes_, std::make_shared<const gateway::TlsContexts>(tls_.clients())};
   const auto setup = std::make_shared<const WorkerSetup>(WorkerSetup{
@@ -337,7 +320,7 @@ Result<void> Node::build_workers() {
       .limits = counts_.counters,
       .strict_limits = counts_.shared_with != nullptr ? &counts_.shared_with->counters() : nullptr,
       .attempts = attempts_,
-      .health = *this,
+      .health = life_,
       .tls = tls_.http(),
       .clients = std::make_shared<http::ClientConnections>(),
       .is_short_of_memory = vitals_.is_short_of_memory(),

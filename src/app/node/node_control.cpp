@@ -2,6 +2,7 @@
 
 #include "app/version.h"
 #include "cluster/status.h"
+#include "runtime/awaited.h"
 
 namespace kith::app {
 namespace {
@@ -11,7 +12,7 @@ json::object counters_of(const NodeControl& node) {
   json::object out;
   for (const auto& [name, counter] : gateway::kCounters) {
     uint64_t sum = 0;
-    for (const auto& worker : node.workers) sum += (worker->counters().*counter).value();
+    for (const auto& worker : node.workers.all) sum += (worker->counters().*counter).value();
     out[name] = sum;
   }
   return out;
@@ -19,11 +20,11 @@ json::object counters_of(const NodeControl& node) {
 
 admin::ControlReply members(const NodeControl& node) {
   json::array clusters;
-  for (size_t i = 0; i < node.clusters.size(); ++i) {
-    json::object status = cluster::status_of(*node.clusters[i], node.loop.now(), node.loop.wall_now());
+  for (size_t i = 0; i < node.clusters.all.size(); ++i) {
+    json::object status = cluster::status_of(*node.clusters.all[i], node.loop.now(), node.loop.wall_now());
     for (json::value& member : status["members"].as_array()) {
       const auto id = NodeId::from(*unhex(find_string(member.as_object(), "id")));
-      const auto digest = node.digests[i]->of(*id);
+      const auto digest = node.clusters.digests[i]->of(*id);
       member.as_object()["config"] = digest ? json::value(*digest) : json::value();
     }
     add_roster(node, i, status);
@@ -43,7 +44,8 @@ admin::ControlReply refused(const Error& error) {
 }
 
 runtime::Task<admin::ControlReply> restart(const NodeControl& node, RestartWish wish) {
-  auto verdict = co_await node.restart(wish);
+  auto restarting = runtime::await_in(node.life.scope(), node.life.restart(wish));
+  auto verdict = co_await std::move(restarting);
   if (!verdict) co_return refused(verdict.error());
   admin::ControlReply reply;
   if (verdict->refusal.empty()) {
@@ -58,7 +60,8 @@ runtime::Task<admin::ControlReply> restart(const NodeControl& node, RestartWish 
 }
 
 runtime::Task<admin::ControlReply> reload(const NodeControl& node) {
-  auto taken = co_await node.reload();
+  auto reloading = runtime::await_in(node.life.scope(), node.life.reload("control socket"));
+  auto taken = co_await std::move(reloading);
   if (!taken) co_return refused(taken.error());
   co_return admin::ControlReply{200,
                                 {{"changed", list_of(taken->changed)},
@@ -73,13 +76,12 @@ void serve_node(admin::ControlServer& server, NodeControl node) {
   server.on("GET /v1/members",
             [node](const admin::ControlRequest&) { return admin::reply_now(members(node)); });
   server.on("GET /v1/health", [node](const admin::ControlRequest&) {
-    return admin::reply_now({200,
-                             {{"status", gateway::to_string(node.health.health())},
-                              {"version", version()},
-                              {"commit", commit()}}});
+    return admin::reply_now(
+        {200,
+         {{"status", gateway::to_string(node.life.health())}, {"version", version()}, {"commit", commit()}}});
   });
   server.on("POST /v1/leave", [node](const admin::ControlRequest&) {
-    node.leave();
+    (void)node.life.end(NodeLife::Aim::stop, {{"asked", "control socket"}});
     return admin::reply_now({202, {{"status", "leaving"}}});
   });
   server.on("POST /v1/reload", [node](const admin::ControlRequest&) { return reload(node); });

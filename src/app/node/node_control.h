@@ -1,19 +1,8 @@
 // What a running node answers at its control door.
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <vector>
-
 #include "admin/control_server.h"
-#include "app/configuration/reload.h"
-#include "app/serving/worker.h"
-#include "app/status/config_digests.h"
-#include "app/upgrade/going_back.h"
-#include "cluster/cluster.h"
-#include "cluster/succession.h"
-#include "gateway/health.h"
-#include "part/part.h"
+#include "app/node/node_life.h"
 
 namespace kith::app {
 
@@ -21,16 +10,10 @@ namespace kith::app {
 struct NodeControl {
   std::string name;
   runtime::Loop& loop;
-  const std::vector<std::unique_ptr<cluster::Cluster>>& clusters;
-  const std::vector<std::unique_ptr<ConfigDigests>>& digests;  // as the clusters
-  const std::vector<std::unique_ptr<cluster::Succession>>& successions;  // likewise
+  NodeLife& life;
+  const NodeClusters& clusters;
+  const NodeWorkers& workers;
   const part::Part& parts;
-  const gateway::HealthSource& health;
-  const std::vector<std::unique_ptr<Worker>>& workers;
-  std::function<void()> leave;  // begins to drain; returns at once
-  std::function<runtime::Task<Result<Reloader::Taken>>()> reload;
-  std::function<runtime::Task<Result<RestartVerdict>>(RestartWish)>
-      restart;  // when it is checked that it will start again
 };
 
 void serve_node(admin::ControlServer& server, NodeControl node);

@@ -43,7 +43,7 @@ std::vector<std::string> blocked_by(const NodeControl& node, const cluster::Clus
 admin::ControlReply forget_node(const NodeControl& node, const std::string& who) {
   std::set<NodeId> meant, unlisted;
   bool is_member = false;
-  for (const auto& cluster : node.clusters) {
+  for (const auto& cluster : node.clusters.all) {
     for (const auto& [id, absent] : cluster->absences().nodes()) {
       const cluster::FormerMembers::Known* known = cluster->former_members().find(id);
       if (is_meant(who, id, absent.name, known != nullptr ? known->label_or_name() : absent.name))
@@ -62,7 +62,7 @@ admin::ControlReply forget_node(const NodeControl& node, const std::string& who)
   if (meant.empty()) return admin::control_failure(404, "no node that is gone has this id or name");
   if (meant.size() > 1)
     return admin::control_failure(409, "several nodes that are gone are meant: give more of the id");
-  for (const auto& cluster : node.clusters) cluster->forget(*meant.begin());
+  for (const auto& cluster : node.clusters.all) cluster->forget(*meant.begin());
   return {200, {{"id", meant.begin()->hex()}}};
 }
 
@@ -70,10 +70,10 @@ admin::ControlReply forget_node(const NodeControl& node, const std::string& who)
 runtime::Task<admin::ControlReply> fail_over(const NodeControl& node, std::string who) {
   std::vector<std::pair<size_t, NodeId>> successors;
   bool has_leaders = false;
-  for (size_t i = 0; i < node.clusters.size(); ++i) {
-    if (!node.clusters[i]->leadership().runs()) continue;
+  for (size_t i = 0; i < node.clusters.all.size(); ++i) {
+    if (!node.clusters.all[i]->leadership().runs()) continue;
     has_leaders = true;
-    const std::set<NodeId> meant = members_meant(*node.clusters[i], who);
+    const std::set<NodeId> meant = members_meant(*node.clusters.all[i], who);
     if (meant.size() > 1) co_return admin::control_failure(409, "several members are meant: give the id");
     if (!meant.empty()) successors.emplace_back(i, *meant.begin());
   }
@@ -81,8 +81,9 @@ runtime::Task<admin::ControlReply> fail_over(const NodeControl& node, std::strin
   if (successors.empty()) co_return admin::control_failure(404, "no member has this id or name");
   json::array names;
   for (const auto& successor : successors) {
-    const std::string& name = node.clusters[successor.first]->name();
-    const Result<void> appointed = co_await node.successions[successor.first]->appoint(successor.second);
+    const std::string& name = node.clusters.all[successor.first]->name();
+    const Result<void> appointed =
+        co_await node.clusters.successions[successor.first]->appoint(successor.second);
     if (!appointed)
       co_return admin::control_failure(
           409, std::string("cluster ").append(name).append(": ").append(appointed.error().message()));
@@ -96,7 +97,7 @@ runtime::Task<admin::ControlReply> fail_over(const NodeControl& node, std::strin
 }  // namespace
 
 void add_roster(const NodeControl& node, size_t index, json::object& status) {
-  const cluster::Cluster& cluster = *node.clusters[index];
+  const cluster::Cluster& cluster = *node.clusters.all[index];
   const cluster::Roster roster = cluster::roster_of(cluster);
   for (const std::string_view list : {"members", "not_members"}) {
     for (json::value& each : status[list].as_array()) {
@@ -109,7 +110,7 @@ void add_roster(const NodeControl& node, size_t index, json::object& status) {
   }
   status["roster"] = json::object{
       {"nodes", roster.size()}, {"reached", roster.reached()}, {"majority", roster.has_majority()}};
-  const std::optional<NodeId> primary = node.successions[index]->primary();
+  const std::optional<NodeId> primary = node.clusters.successions[index]->primary();
   status["primary"] = primary ? json::value(primary->hex()) : json::value();
 }
 

@@ -103,7 +103,7 @@ void Node::list_parts() {
   parts_.keep(make_store_watch({config_, runtime_.control(), clusters_.all, *stores_,
                                 *sessions_.local_records, sessions_.local.get()}));
   parts_.add(telemetry_.get());
-  step([this] { reloader_.watch(reload_scope_, config_); });
+  step([this] { reloader_.watch(life_.scope(), config_); });
   parts_.add(versions_part_.get());
   parts_.add(&*level_);
   parts_.add(identity_.get());

@@ -1,24 +1,17 @@
-// A running node: wiring, and a list of parts (part/part.h). Only node*.cpp include this: node_build.cpp
-// makes the parts, node_order.cpp lists them, node.cpp runs them, node_reload.cpp gives them a new
-// configuration, and node_stop.cpp drains them.
+// The wiring of a node: it makes the parts (part/part.h) and connects them. Only node*.cpp include this:
+// node_build.cpp makes the parts, and node_order.cpp lists them. NodeLife then runs them, and NodeReloads
+// gives them a new configuration.
 #pragma once
 
-#include <atomic>
-
-#include "acme/certificates.h"
 #include "admin/api/front.h"
-#include "app/configuration/reload.h"
 #include "app/node/node_control.h"
 #include "app/node/node_counts.h"
 #include "app/node/node_journals.h"
+#include "app/node/node_life.h"
+#include "app/node/node_reload.h"
 #include "app/node/node_sessions.h"
 #include "app/node/node_status.h"
-#include "app/serving/tls_profiles.h"
-#include "app/status/service_status.h"
-#include "app/status/vitals.h"
-#include "app/versions/reloading_versions.h"
 #include "cluster/cluster.h"
-#include "gateway/session/observed_sessions.h"
 #include "identity/password_pool.h"
 #include "metrics/incidents.h"
 #include "platform/runtime.h"
@@ -30,36 +23,18 @@ namespace kith::app {
 struct NodeRegions;
 struct NodeUsers;
 
-// What a node is up to. Both ends begin with draining, and only a restart can still become the other.
-enum class Aim { serve, restart, stop };
-
-class Node final : public gateway::HealthSource {
+class Node {
  public:
   // before: what the program that ran in this process left for its successor. is_restart: there was one.
   Node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSource source, size_t workers,
        platform::Handover before, bool is_restart);
-  ~Node() override = default;
 
   Result<void> build();
-  int run();
-  MonoTime drain_deadline() const override { return drain_deadline_; }
-  // After run(): for the program that is to take our place; nullopt: none is.
-  std::optional<platform::Handover> left() {
-    if (aim_ != Aim::restart) return std::nullopt;
-    left_.lock = folder_.hand_over();
-    return std::move(left_);
-  }
+  std::optional<platform::Handover> run();  // as NodeLife::run
   bool holds_state_folder() const { return folder_.is_held(); }
-  bool goes_back_to_0_2() const { return aim_ == Aim::restart && next_release_ == Compatibility::v0_2; }
-
-  gateway::Health health() const override { return readiness().health; }
-  cluster::Standing standing() const override { return clusters_.standing(); }
-  bool fresh() const override;
-  bool degraded() const override;
-  bool has_current_policies() const override;
+  bool goes_back_to_0_2() const { return life_.goes_back_to_0_2(); }
 
  private:
-  part::Readiness readiness() const;  // from any thread
   void list_parts();
   void build_level();
   void read_records();
@@ -82,39 +57,25 @@ class Node final : public gateway::HealthSource {
   void serve_dashboard_routes();
   Result<void> add_stream_server(const net::StreamOptions& options,
                                  std::unique_ptr<net::StreamHandler> handler, const Log& log);
-  gateway::Place place() const { return {config_.node.region, config_.node.zone}; }
-  void start();
-  runtime::Task<void> start_accepting_when_ready();
-  void on_signal(int signal);
-  runtime::Task<void> obey(int signal);
-  runtime::Task<Result<RestartVerdict>> restart(RestartWish wish);
-  RestartVerdict judge_restart(Compatibility release, RestartWish wish);
-  runtime::Task<void> wait_for_a_good_moment(MonoTime deadline);
-  bool end(Aim how, Log::Fields why);
-  runtime::Task<Result<Reloader::Taken>> apply(Config fresh);
-  runtime::Task<Result<void>> serve_anew(const Config& next, bool is_rehearsal = false);
-  runtime::Task<Result<void>> rehearse(Config fresh);
   void begin_with_version();
   void serve_versions();
-  runtime::Task<void> shut_down();
 
   Config config_;  // what runs; of the control loop
   const std::shared_ptr<platform::LineLog> sink_;
   Log log_;
   const metrics::Incidents incidents_{};
   const std::string name_;
-  const bool is_successor_;
   const bool follows_run_without_folder_;  // as every run of release 0.2.0 is
-  const std::vector<std::string> check_;   // arguments; empty: there can be no restart
   StateFolder folder_;
+  const bool is_successor_;
   platform::Runtime runtime_;
   const std::unique_ptr<runtime::Dns> dns_ = runtime_.control().dns();
   const WallTime started_ = runtime_.control().wall_now();
   metrics::Registry metrics_;
   std::unique_ptr<telemetry::Exporter> telemetry_;  // null: nothing is exported
   Reloader reloader_;
-  Reloader::Taken last_reload_;  // that succeeded
-  ServiceStatus service_{runtime_, *this};
+  NodeLife life_{{config_, name_, runtime_, reloader_, parts_, clusters_, workers_, tls_, log_},
+                 is_successor_};
   const std::shared_ptr<cluster::Doorkeeper> doorkeeper_ = std::make_shared<cluster::Doorkeeper>();
   NodeCounts counts_;
   NodeClusters clusters_{config_, runtime_.control(), log_};
@@ -149,16 +110,8 @@ class Node final : public gateway::HealthSource {
   std::shared_ptr<IncidentsPart> known_incidents_;
   std::shared_ptr<IdentityPart> identity_;
   std::optional<NodeReports> reports_;
-  WayBack way_back_;
-  std::optional<Compatibility> next_release_;  // of a restart
+  std::optional<NodeReloads> reloads_;
   part::Group parts_;
-  runtime::Scope control_scope_;
-  runtime::Scope reload_scope_;  // what goes on beside serving, and ends before this node drains
-  std::atomic<bool> serving_{false};
-  std::atomic<MonoTime> drain_deadline_{kNever};
-  std::atomic<Aim> aim_{Aim::serve};  // changed by end() alone, on the control loop
-  platform::Handover left_;           // for a restart
-  int exit_status_ = 0;
 };
 
 }  // namespace kith::app

@@ -1,7 +1,30 @@
-// Wires the cluster's identity and its incidents.
+// Wires the compatibility level, the cluster's identity and its incidents.
 #include "app/node/node_parts.h"
+#include "app/upgrade/earlier_run.h"
 
 namespace kith::app {
+
+void Node::build_level() {
+  const Log log = log_.named("compatibility");
+  level_.emplace(LevelPart::Needs{.running = config_,
+                                  .reloader = reloader_,
+                                  .scope = life_.scope(),
+                                  .ports = runtime_.control_ports(),
+                                  .holds_state_folder = folder_.is_held(),
+                                  .log = log});
+  if (!folder_.is_held()) return;
+  if (follows_run_without_folder_ || has_earlier_release_run(config_.state_path)) {
+    const Result<void> noted = outdate_state_journals(config_.state_path);
+    if (!noted)
+      return log.error(
+          "grants that an earlier release has revoked may work again: run kith sessions revoke "
+          "--everybody",
+          {{"error", noted.error().message()}});
+  }
+  // That release may have changed the store, and does not keep the note.
+  if (has_release_0_3_run(config_.state_path)) (void)runtime_.disk().remove(folder_.path(kStoresNote));
+  forget_orderly_stop(config_.state_path);
+}
 
 void Node::read_records() {
   runtime::Ports& ports = runtime_.control_ports();

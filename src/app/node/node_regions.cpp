@@ -143,15 +143,15 @@ void Node::build_regions() {
       clusters_.routing != clusters_.sessions) {
     regions.others.sessions.emplace(*clusters_.routing, clusters_.sessions, cluster::Service::find_session,
                                     [this](std::string_view asked) {
-                                      return health() == part::Health::up &&
+                                      return life_.health() == part::Health::up &&
                                              holds_session(*clusters_.sessions, asked);
                                     });
   }
   if (regions.reach.forwards_keys && clusters_.events != nullptr) {
-    regions.others.rows.emplace(*clusters_.events, plane_->cluster(), cluster::Service::find_row,
-                                [this](std::string_view asked) {
-                                  return health() == part::Health::up && holds_row(plane_->store(), asked);
-                                });
+    regions.others.rows.emplace(
+        *clusters_.events, plane_->cluster(), cluster::Service::find_row, [this](std::string_view asked) {
+          return life_.health() == part::Health::up && holds_row(plane_->store(), asked);
+        });
     const auto roaming = plane_->services().find(typeid(gateway::RoamingState));
     if (roaming != plane_->services().end())
       static_cast<gateway::RoamingState*>(roaming->second)->roam(*regions.others.rows);

@@ -1,6 +1,6 @@
-// Gives a running node a new configuration.
+#include "app/node/node_reload.h"
+
 #include "app/configuration/changes.h"
-#include "app/node/node_parts.h"
 #include "app/versions/shared_part.h"
 #include "gateway/mode_config.h"
 #include "gateway/routes.h"
@@ -57,67 +57,65 @@ std::vector<std::string> notices_of(const gateway::Routes& routes, const roots::
 
 }  // namespace
 
-runtime::Task<Result<Reloader::Taken>> Node::apply(Config fresh) {
-  // The pool may read config_, since reloads take turns and nothing else changes it.
+runtime::Task<Result<Reloader::Taken>> NodeReloads::apply(Config fresh) const {
+  // The pool may read `running`, since reloads take turns and nothing else changes it.
   const std::function<Result<ReloadPlan>()> job = [this, &fresh] {
-    return plan_reload(config_, fresh, static_cast<bool>(versions_));
+    return plan_reload(running, fresh, versions != nullptr);
   };
-  auto planned = co_await runtime::run_in_pool<Result<ReloadPlan>>(runtime_.control(), reloader_.pool(), job);
+  auto planned = co_await runtime::run_in_pool<Result<ReloadPlan>>(loop, pool, job);
   if (!planned) co_return Error(Code::limit, "too much work at hand");
   KITH_CO_TRY(ReloadPlan plan, std::move(*planned));
   Changes& changes = plan.changes;
-  KITH_CO_TRY_VOID(co_await serve_anew(changes.next));
-  std::vector<std::string> refused = clusters_.reconfigure(fresh.clusters);
+  KITH_CO_TRY_VOID(co_await serve_anew(changes.next, false));
+  std::vector<std::string> refused = clusters.reconfigure(fresh.clusters);
   if (const std::vector<std::string>& idle = plan.idle_edits; !idle.empty()) {
     refused.push_back("the edits of " + in_words(idle) +
                       ", which follow the cluster's version: use `kith config apply`");
-    log_.warn("the file has edits that are not in force: use `kith config apply`",
-              {{"keys", in_words(idle)}});
+    log.warn("the file has edits that are not in force: use `kith config apply`", {{"keys", in_words(idle)}});
   }
-  const Config former = std::exchange(config_, std::move(changes.next));
-  if (plan.file_part) versions_->set_file_part(std::move(*plan.file_part));
-  roots_->configure(roots::configured_keys(config_.control_plane, config_.clusters, fresh.clusters));
-  if (config_.gateway.master_key != former.gateway.master_key) {
-    control_->cut_api_streams();
-    log_.info("the master key has changed: the former one is refused");
+  const Config former = std::exchange(running, std::move(changes.next));
+  if (plan.file_part) versions->set_file_part(std::move(*plan.file_part));
+  roots.configure(roots::configured_keys(running.control_plane, running.clusters, fresh.clusters));
+  if (running.gateway.master_key != former.gateway.master_key) {
+    control.cut_api_streams();
+    log.info("the master key has changed: the former one is refused");
   }
-  for (const auto& digests : clusters_.digests) digests->change(plan.digest);
-  if (config_.logger != former.logger) sink_->change(config_.logger);
-  vitals_.follow_reload(former);
-  log_.info("reloaded", {{"changed", changes.changed.empty() ? "nothing" : in_words(changes.changed)}});
+  for (const auto& digests : clusters.digests) digests->change(plan.digest);
+  if (running.logger != former.logger) sink.change(running.logger);
+  vitals.follow_reload(former);
+  log.info("reloaded", {{"changed", changes.changed.empty() ? "nothing" : in_words(changes.changed)}});
   if (!changes.waiting.empty())
-    log_.warn("some changes take effect at the next start only", {{"keys", in_words(changes.waiting)}});
-  last_reload_ = {std::move(changes.changed), std::move(changes.waiting), std::move(refused)};
-  last_reload_.notices = notices_of(*routes_, *roots_, runtime_.control_ports().loop.wall_now());
-  co_return last_reload_;
+    log.warn("some changes take effect at the next start only", {{"keys", in_words(changes.waiting)}});
+  Reloader::Taken taken{std::move(changes.changed), std::move(changes.waiting), std::move(refused),
+                        notices_of(*routes, roots, loop.wall_now())};
+  co_return taken;
 }
 
 // Everything is made before anything is used: what cannot be made leaves all as it was.
-runtime::Task<Result<void>> Node::serve_anew(const Config& next, bool is_rehearsal) {
+runtime::Task<Result<void>> NodeReloads::serve_anew(const Config& next, bool is_rehearsal) const {
   using Made = Result<std::shared_ptr<const gateway::Routes>>;
-  KITH_CO_TRY(TlsProfiles::Renewal profiles, tls_.renew(next.gateway));
-  std::function<Made()> make = [&next, here = place(), former = routes_] {
+  KITH_CO_TRY(TlsProfiles::Renewal profiles, tls.renew(next.gateway));
+  std::function<Made()> make = [&next, here = place_of(running), former = routes] {
     return gateway::make_routes(next.gateway, here, former.get(), former->stores);
   };
-  runtime::Ports& ports = runtime_.control_ports();
-  auto made = co_await runtime::run_in_pool<Made>(ports.loop, reloader_.pool(), make);
+  auto made = co_await runtime::run_in_pool<Made>(loop, pool, make);
   if (!made) co_return Error(Code::limit, "too much work at hand");
-  KITH_CO_TRY(auto routes, std::move(*made));
-  const Serving serving{routes, std::make_shared<const gateway::TlsContexts>(profiles.clients)};
-  auto preparing = workers_.prepare(serving);
+  KITH_CO_TRY(auto fresh, std::move(*made));
+  const Serving serving{fresh, std::make_shared<const gateway::TlsContexts>(profiles.clients)};
+  auto preparing = workers.prepare(serving);
   KITH_CO_TRY_VOID(co_await std::move(preparing));
   if (is_rehearsal) {
-    workers_.post(&Worker::forget_prepared);
+    workers.post(&Worker::forget_prepared);
     co_return Result<void>();
   }
 
-  tls_.take(std::move(profiles), next.gateway.http);
-  workers_.post(&Worker::take_prepared);
-  routes_ = std::move(routes);
-  observed_sessions_->observe(*routes_);
-  parts_.reload(*routes_);
+  tls.take(std::move(profiles), next.gateway.http);
+  workers.post(&Worker::take_prepared);
+  routes = std::move(fresh);
+  sessions.observe(*routes);
+  parts.reload(*routes);
   // After that on each loop: who hears that the configuration is taken over finds it everywhere.
-  auto renewing = workers_.renew_checks(serving);
+  auto renewing = workers.renew_checks(serving);
   co_await std::move(renewing);
   co_return Result<void>();
 }

@@ -26,22 +26,10 @@
 namespace kith::app {
 namespace {
 
-struct StatusFacts {
-  std::string_view node;
-  part::Readiness readiness;
-  WallTime started, now;
-  size_t workers;
-  const Config& config;
-  const metrics::Samples& samples;
-  const json::array& clusters;           // from cluster::status_of()
-  const RemoteSecrets::Status* secrets;  // null: the provider is not a service
-  metrics::Warnings warnings;
-};
-
 // Null where the node has no such metric.
-json::value total_of(const StatusFacts& facts, const char* name) {
-  const auto found = facts.samples.families().find(name);
-  if (found == facts.samples.families().end() || found->second.series.empty()) return nullptr;
+json::value total_of(const metrics::Samples& samples, const char* name) {
+  const auto found = samples.families().find(name);
+  if (found == samples.families().end() || found->second.series.empty()) return nullptr;
   double sum = 0;
   for (const auto& [labels, series] : found->second.series) sum += series.value;
   return static_cast<int64_t>(sum);
@@ -61,48 +49,6 @@ json::object summarize_cluster(const json::object& cluster) {
           {"phase", cluster.at("phase")},
           {"members", members.size()},
           {"leader", leader}};
-}
-
-// The response of `kith status`: a summary of a running node, and what needs attention in plain sentences.
-json::object status_report(const StatusFacts& facts) {
-  const gateway::GatewayConfig& served = facts.config.gateway;
-  json::array warnings, details, clusters, apps, connectors;
-  for (const auto& [kind, message] : facts.warnings) {
-    warnings.emplace_back(message);
-    details.push_back(json::object{{"code", kind.code},
-                                   {"severity", name_of(kind.severity)},
-                                   {"message", message},
-                                   {"remedy", kind.remedy}});
-  }
-  json::value not_ready;
-  if (facts.readiness.health != part::Health::up)
-    not_ready = json::object{{"part", facts.readiness.part}, {"reason", facts.readiness.reason}};
-  for (const json::value& cluster : facts.clusters)
-    clusters.push_back(summarize_cluster(cluster.as_object()));
-  for (const gateway::AppConfig& app : served.apps) apps.emplace_back(app.name);
-  for (const identity::ConnectorConfig& entry : served.connectors)
-    connectors.emplace_back(identity::connector_name(entry));
-  const bool is_v6 = served.http.host.find(':') != std::string::npos;
-  return {
-      {"node", facts.node},
-      {"version", version()},
-      {"status", gateway::to_string(facts.readiness.health)},
-      {"not_ready", std::move(not_ready)},
-      {"started", format_rfc3339(facts.started)},
-      {"uptime_seconds", (facts.now - facts.started) / 1s},
-      {"address",
-       (is_v6 ? "[" + served.http.host + "]" : served.http.host) + ":" + std::to_string(served.http.port)},
-      {"workers", facts.workers},
-      {"apps", std::move(apps)},
-      {"connectors", std::move(connectors)},
-      {"clusters", std::move(clusters)},
-      {"sessions", total_of(facts, "kith_sessions")},
-      {"requests", total_of(facts, "kith_http_requests_total")},
-      {"connections", total_of(facts, "kith_connections_open")},
-      {"memory_bytes", total_of(facts, "process_resident_memory_bytes")},
-      {"secret_provider", facts.secrets != nullptr ? json::value(facts.secrets->provider) : json::value()},
-      {"warnings", std::move(warnings)},
-      {"warning_details", std::move(details)}};
 }
 
 // The metrics of the node as a whole: its build, its configuration and its certificates.
@@ -182,13 +128,13 @@ json::value redacted_config(const Config& config) {
 }  // namespace
 
 void NodeReports::collect_metrics(metrics::Samples& out) {
-  collect_node(node_.running, node_.reloader.outcome(), node_.readiness().health, out);
+  collect_node(node_.running, node_.reloader.outcome(), node_.life.health(), out);
   if (const auto secrets = node_.reloader.provider_status())
     out.gauge("secret_provider_up",
               "0 while the secret provider cannot be read and its last values are used.", {},
               secrets->error.empty());
   out.gauge("config_restart_needed", "Settings that were reloaded and take effect at the next start only.",
-            {}, node_.last_reload.waiting.size());
+            {}, node_.reloader.outcome().last_taken.waiting.size());
   platform::collect_process(node_.started, out);
   gateway::collect(*node_.routes, node_.ports.loop.now(), out);
   for (const auto& worker : node_.workers.all) gateway::collect(worker->counters(), out);
@@ -214,11 +160,11 @@ runtime::Task<metrics::Samples> NodeReports::sample() {
 
 metrics::Warnings NodeReports::warnings(const metrics::Samples& samples) {
   metrics::Warnings found;
-  warn_of_health(node_.readiness().health, found);
+  warn_of_health(node_.life.health(), found);
   node_.incidents.tend();
   node_.parts.add_warnings(found);
   warn_of_outages(node_.logins, node_.running.gateway, node_.ports.loop.wall_now(), found);
-  warn_of_reloads(node_.last_reload, node_.reloader.provider_status(), found);
+  warn_of_reloads(node_.reloader.outcome().last_taken, node_.reloader.provider_status(), found);
   warn_of_metrics(samples, node_.running, node_.ports.loop.wall_now(), found);
   return found;
 }
@@ -248,25 +194,57 @@ void NodeReports::serve(admin::RouteTable& table) {
   table.on("GET /v1/debug", [this](const admin::ControlRequest&) { return diagnostics(); });
 }
 
+// The response of `kith status`: a summary of a running node, and what needs attention in plain sentences.
 runtime::Task<admin::ControlReply> NodeReports::status() {
   const metrics::Samples samples = co_await sample();
-  const json::array clusters = node_.clusters.statuses();
-  const auto secrets = node_.reloader.provider_status();
   admin::ControlReply reply;
-  reply.body = status_report({.node = node_.name,
-                              .readiness = node_.readiness(),
-                              .started = node_.started,
-                              .now = node_.ports.loop.wall_now(),
-                              .workers = node_.workers.all.size(),
-                              .config = node_.running,
-                              .samples = samples,
-                              .clusters = clusters,
-                              .secrets = secrets ? &*secrets : nullptr,
-                              .warnings = warnings(samples)});
-  reply.body["compatibility"] = node_.level.describe();
-  const admin::ClusterIdentity& cluster = *node_.identity.identity();
-  reply.body["cluster_id"] = cluster.is_known() ? json::value(cluster.id()) : json::value();
+  reply.body = summarize(samples);
   co_return reply;
+}
+
+json::object NodeReports::summarize(const metrics::Samples& samples) {
+  const part::Readiness readiness = node_.life.readiness();
+  const auto secrets = node_.reloader.provider_status();
+  const admin::ClusterIdentity& known = *node_.identity.identity();
+  const gateway::GatewayConfig& served = node_.running.gateway;
+  json::array sentences, details, clusters, apps, connectors;
+  for (const auto& [kind, message] : warnings(samples)) {
+    sentences.emplace_back(message);
+    details.push_back(json::object{{"code", kind.code},
+                                   {"severity", name_of(kind.severity)},
+                                   {"message", message},
+                                   {"remedy", kind.remedy}});
+  }
+  json::value not_ready;
+  if (readiness.health != part::Health::up)
+    not_ready = json::object{{"part", readiness.part}, {"reason", readiness.reason}};
+  for (const json::value& cluster : node_.clusters.statuses())
+    clusters.push_back(summarize_cluster(cluster.as_object()));
+  for (const gateway::AppConfig& app : served.apps) apps.emplace_back(app.name);
+  for (const identity::ConnectorConfig& entry : served.connectors)
+    connectors.emplace_back(identity::connector_name(entry));
+  const bool is_v6 = served.http.host.find(':') != std::string::npos;
+  return {{"node", node_.name},
+          {"version", version()},
+          {"status", gateway::to_string(readiness.health)},
+          {"not_ready", std::move(not_ready)},
+          {"started", format_rfc3339(node_.started)},
+          {"uptime_seconds", (node_.ports.loop.wall_now() - node_.started) / 1s},
+          {"address", (is_v6 ? "[" + served.http.host + "]" : served.http.host) + ":" +
+                          std::to_string(served.http.port)},
+          {"workers", node_.workers.all.size()},
+          {"apps", std::move(apps)},
+          {"connectors", std::move(connectors)},
+          {"clusters", std::move(clusters)},
+          {"sessions", total_of(samples, "kith_sessions")},
+          {"requests", total_of(samples, "kith_http_requests_total")},
+          {"connections", total_of(samples, "kith_connections_open")},
+          {"memory_bytes", total_of(samples, "process_resident_memory_bytes")},
+          {"secret_provider", secrets ? json::value(secrets->provider) : json::value()},
+          {"warnings", std::move(sentences)},
+          {"warning_details", std::move(details)},
+          {"compatibility", node_.level.describe()},
+          {"cluster_id", known.is_known() ? json::value(known.id()) : json::value()}};
 }
 
 // Of the environment only the names, since any value may be a secret.

@@ -2,8 +2,7 @@
 // loop.
 #pragma once
 
-#include "app/node/node_clusters.h"
-#include "app/node/node_workers.h"
+#include "app/node/node_life.h"
 #include "app/records/identity_part.h"
 #include "app/upgrade/level_part.h"
 #include "identity/login_log.h"
@@ -19,11 +18,10 @@ class NodeReports {
     const std::string& name;
     WallTime started;
     runtime::Ports& ports;
-    std::function<part::Readiness()> readiness;
+    const NodeLife& life;
     const part::Part& parts;
     metrics::Registry& metrics;
     const Reloader& reloader;
-    const Reloader::Taken& last_reload;
     const std::shared_ptr<const gateway::Routes>& routes;
     NodeWorkers& workers;
     const NodeClusters& clusters;
@@ -44,6 +42,7 @@ class NodeReports {
   runtime::Task<metrics::Samples> sample();
   metrics::Warnings warnings(const metrics::Samples& samples);
   runtime::Task<admin::ControlReply> status();
+  json::object summarize(const metrics::Samples& samples);
   runtime::Task<admin::ControlReply> diagnostics();
 
   const Needs node_;

@@ -73,24 +73,19 @@ class VersionsPart final : public part::Part {
 // So a node never has its file's policies in force in place of a version that it knows.
 void Node::begin_with_version() {
   if (config_.source != Config::Source::cluster) return;
-  versions_ = std::make_unique<ReloadingVersions>(
-      ReloadingVersions::Parts{.plane = *plane_,
-                               .reloader = reloader_,
-                               .scope = reload_scope_,
-                               .running = config_,
-                               .rehearse = [this](Config fresh) { return rehearse(std::move(fresh)); },
-                               .log = log_.named("configuration")});
+  versions_ = std::make_unique<ReloadingVersions>(ReloadingVersions::Parts{
+      .plane = *plane_,
+      .reloader = reloader_,
+      .scope = life_.scope(),
+      .running = config_,
+      .rehearse = [this](Config fresh) { return reloads_->rehearse(std::move(fresh)); },
+      .log = log_.named("configuration")});
+  life_.follow(*versions_);
   std::optional<Config> amended = versions_->begin();
   if (!amended) return;
   if (amended->logger != config_.logger) sink_->change(amended->logger);
   config_ = std::move(*amended);
 }
-
-bool Node::has_current_policies() const {
-  return !versions_ || versions_->state() == versions::Versions::State::current;
-}
-
-runtime::Task<Result<void>> Node::rehearse(Config fresh) { co_return co_await serve_anew(fresh, true); }
 
 void Node::serve_versions() {
   auto made = versions_ ? std::make_unique<VersionsPart>(*versions_) : nullptr;

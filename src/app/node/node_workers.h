@@ -1,12 +1,15 @@
 // The workers of a node, and the other listeners that run on their loops. Used on the control loop.
 #pragma once
 
+#include "app/configuration/config.h"
 #include "app/serving/worker.h"
 #include "http/server/redirect.h"
 #include "net/stream_server.h"
 #include "platform/runtime.h"
 
 namespace kith::app {
+
+inline gateway::Place place_of(const Config& config) { return {config.node.region, config.node.zone}; }
 
 // The fields are set while the node is built, and do not change after that.
 struct NodeWorkers {

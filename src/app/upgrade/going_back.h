@@ -2,6 +2,7 @@
 // (docs/reference/mixed-versions.md#going-back). No IO.
 #pragma once
 
+#include "app/configuration/compatibility.h"
 #include "app/configuration/config.h"
 #include "rows/table.h"
 
@@ -21,12 +22,15 @@ struct RestartWish {
   bool is_forced = false;
   // The command of an earlier release prints a refusal, but no warning.
   bool may_hide_warnings = false;
+  // A node that cannot run the cluster's version serves nobody, so a refusal for its sake would save nothing.
+  bool runs_version = true;
 };
 
 struct RestartVerdict {
   std::vector<std::string> warnings;  // a sentence for each loss
   std::string refusal;                // with the warnings in it; "": the node restarts
   bool needs_force = false;           // otherwise a refused wish only has to be repeated
+  Compatibility release = kNewestLevel;  // of the program that is to run
 };
 
 class WayBack {
