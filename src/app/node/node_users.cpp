@@ -197,6 +197,7 @@ void Node::offer_services(state::Stores& stores) {
   services[typeid(gateway::PasswordPages)] = static_cast<gateway::PasswordPages*>(&*users_->own);
   services[typeid(gateway::AccountSection)] = static_cast<gateway::AccountSection*>(&*users_->own);
   services[typeid(identity::Users)] = static_cast<identity::Users*>(&users_->records);
+  services[typeid(admin::KnownUsers)] = static_cast<admin::KnownUsers*>(&users_->records);
   services[typeid(users::UserControl)] = static_cast<users::UserControl*>(&*users_->control);
   stores.set_rows(stores.rows(), std::move(services));
   stores.decorate_records([this](state::SessionStore& records) {

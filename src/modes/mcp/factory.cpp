@@ -112,7 +112,7 @@ class McpFactory final : public gateway::ModeFactory, public gateway::AgentServe
     status["sessions"] = state_->sessions.size();
     json::array& apps = status["apps"].emplace_array();
     for (const App& app : provider_->apps) apps.push_back(app_status(app));
-    const auto* users = dynamic_cast<const admin::KnownUsers*>(identity::users_of(&stores_));
+    const auto* users = stores_.service<admin::KnownUsers>();
     const part::PersonsPtr erased = users != nullptr ? users->erased() : nullptr;
     status["calls"] = state_->recent.list(erased.get());
     return status;

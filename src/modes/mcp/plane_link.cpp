@@ -41,6 +41,11 @@ runtime::Task<Result<json::object>> PlaneLink::write_here(const Change& change) 
   co_return co_await std::move(writing);
 }
 
+const state::Rows* PlaneLink::whole_rows(const state::Stores& stores, rows::Kind kind) {
+  const PlaneLink* link = stores.service<PlaneLink>();
+  return link != nullptr && !link->plane_.store().is_shut(kind) ? &link->plane_.store() : nullptr;
+}
+
 void PlaneLink::reload(const gateway::Routes& routes) {
   pinned_apps_.clear();
   for (const gateway::AppConfig& app : routes.config.apps) {

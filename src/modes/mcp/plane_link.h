@@ -4,6 +4,7 @@
 #include "admin/route_table.h"
 #include "part/part.h"
 #include "rows/row.h"
+#include "state/stores.h"
 
 namespace kith::admin {
 class ControlPlane;
@@ -25,6 +26,9 @@ class PlaneLink final : public part::Part {
   };
   // From any loop. Fails as ControlPlane::write. The change outlives the task.
   runtime::Task<Result<json::object>> write(runtime::Loop& here, const Change& change);
+
+  // From any loop. Null when the node keeps no rows, or has lost some of this kind.
+  static const state::Rows* whole_rows(const state::Stores& stores, rows::Kind kind);
 
   void reload(const gateway::Routes& routes) override;
   void add_warnings(metrics::Warnings& out) const override;

@@ -10,6 +10,7 @@
 #include "gateway/config.h"
 #include "identity/jose/strict_json.h"
 #include "modes/mcp/access/authorization_server.h"
+#include "modes/mcp/plane_link.h"
 #include "runtime/random.h"
 
 namespace kith::modes::mcp {
@@ -45,9 +46,9 @@ components:
 std::string key_hash(std::string_view value) { return hex(crypto::sha256(as_bytes(value))); }
 
 // What damage has taken may be a deactivation.
-rows::RowPtr find_key_row(const state::Rows& rows, std::string_view id) {
-  const auto* store = dynamic_cast<const storage::RowStore*>(&rows);
-  return store != nullptr && store->is_shut(kAgentKeyKind) ? nullptr : rows.find(kAgentKeyKind, id);
+rows::RowPtr find_key_row(const state::Stores& stores, std::string_view id) {
+  const state::Rows* whole = PlaneLink::whole_rows(stores, kAgentKeyKind);
+  return whole != nullptr ? whole->find(kAgentKeyKind, id) : nullptr;
 }
 
 // Those of a list that the key did not have, so that a key can be changed after the configuration has.
@@ -155,15 +156,17 @@ std::string why_invalid(const rows::Row& key, const rows::Row* present, WallTime
   return name + (!expires.empty() && expires <= format_rfc3339(now) ? " has expired" : " is disabled");
 }
 
-rows::RowPtr find_agent_key(const state::Rows* rows, std::string_view value) {
+rows::RowPtr find_agent_key(const state::Stores& stores, std::string_view value) {
   const std::string hash = key_hash(value);
-  rows::RowPtr key = rows != nullptr ? find_key_row(*rows, hash.substr(0, kKeyIdDigits)) : nullptr;
+  rows::RowPtr key = find_key_row(stores, hash.substr(0, kKeyIdDigits));
   const json::object fields = key ? state::fields_of(*key) : json::object();
   return crypto::equal_constant_time(as_bytes(find_string(fields, "secret_hash")), as_bytes(hash)) ? key
                                                                                                    : nullptr;
 }
 
-rows::RowPtr present_key(const state::Rows& rows, const rows::Row& key) { return find_key_row(rows, key.id); }
+rows::RowPtr present_key(const state::Stores& stores, const rows::Row& key) {
+  return find_key_row(stores, key.id);
+}
 
 json::object agent_key_claims(const rows::Row& key, std::string_view usual_audience) {
   json::object fields = state::fields_of(key), claims;

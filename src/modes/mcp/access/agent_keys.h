@@ -6,6 +6,7 @@
 
 #include "base/json.h"
 #include "state/rows.h"
+#include "state/stores.h"
 
 namespace kith::admin {
 struct RowKind;
@@ -21,9 +22,9 @@ std::span<const admin::RowKind> agent_key_kinds();
 std::string agent_key_openapi();
 
 // Null when there is no such key. rows: may be null.
-rows::RowPtr find_agent_key(const state::Rows* rows, std::string_view value);
+rows::RowPtr find_agent_key(const state::Stores& stores, std::string_view value);
 // The row as it is now; null when it is gone.
-rows::RowPtr present_key(const state::Rows& rows, const rows::Row& key);
+rows::RowPtr present_key(const state::Stores& stores, const rows::Row& key);
 // Enabled, not expired and not deactivated.
 bool is_valid_key(const rows::Row& key, WallTime now);
 // For the log, of a key that is not valid. present: as present_key() gives it.

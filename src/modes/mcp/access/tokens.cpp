@@ -168,7 +168,7 @@ Task<Result<PrincipalPtr>> TokenVerifier::verify(std::string_view token) {
   }
   KITH_CO_TRY(const bool has_ended, co_await is_revoked(*principal));
   if (has_ended && principal->key) {
-    const rows::RowPtr present = present_key(*node_.stores.rows(), *principal->key);
+    const rows::RowPtr present = present_key(node_.stores, *principal->key);
     co_return invalid_token(why_invalid(*principal->key, present.get(), loop_.wall_now()));
   }
   if (has_ended) co_return invalid_token("it has been revoked");
@@ -204,7 +204,7 @@ Task<Result<bool>> TokenVerifier::has_other_servers(const Principal& principal) 
 
 // Its key, or the decision about its user, may have changed.
 bool TokenVerifier::is_outdated(const Principal& principal) const {
-  if (principal.key) return present_key(*node_.stores.rows(), *principal.key) != principal.key;
+  if (principal.key) return present_key(node_.stores, *principal.key) != principal.key;
   return principal.provisioned != 0 && principal.provisioned != users_->revision();
 }
 
@@ -219,7 +219,7 @@ bool TokenVerifier::is_user_refused(const Principal& principal) const {
 
 Task<Result<bool>> TokenVerifier::is_revoked(const Principal& principal) {
   if (principal.key) {
-    const rows::RowPtr key = present_key(*node_.stores.rows(), *principal.key);
+    const rows::RowPtr key = present_key(node_.stores, *principal.key);
     co_return !key || !is_valid_key(*key, loop_.wall_now());
   }
   if (principal.local && !local_) co_return true;
@@ -260,7 +260,7 @@ std::vector<const TokenVerifier::Server*> TokenVerifier::servers_for(std::string
 }
 
 Result<std::shared_ptr<Principal>> TokenVerifier::verify_key(std::string_view value) const {
-  rows::RowPtr key = find_agent_key(node_.stores.rows(), value);
+  rows::RowPtr key = find_agent_key(node_.stores, value);
   if (!key) return invalid_token("there is no such key");
   // That of the whole gateway, since an endpoint's own configuration has its audiences alone.
   const ProviderConfig& whole = *find_provider(routes_.config);

@@ -29,12 +29,8 @@ Duration time_left(const Approval& approval, WallTime now) {
   return std::max<Duration>(approval.expires - now, 1s);
 }
 
-const admin::KnownUsers* known_users(const Services& services) {
-  return dynamic_cast<const admin::KnownUsers*>(identity::users_of(&services.node.stores));
-}
-
 bool is_erased_person(const Services& services, const AccountOwner& who) {
-  const admin::KnownUsers* users = known_users(services);
+  const auto* users = services.node.stores.service<admin::KnownUsers>();
   const part::PersonsPtr erased = users != nullptr ? users->erased() : nullptr;
   return erased && !who.connector.empty() && erased->has(who.connector, who.subject);
 }
@@ -99,7 +95,7 @@ Task<Result<Approval>> Approvals::find(const std::string& digest) {
 }
 
 Task<Result<Strings>> Approvals::groups_kept(const Approval& approval) {
-  const admin::KnownUsers* users = known_users(services_);
+  const auto* users = services_.node.stores.service<admin::KnownUsers>();
   const std::optional<admin::KnownUsers::Maker> known =
       users != nullptr ? users->maker(approval.approver.connector, approval.approver.subject) : std::nullopt;
   gateway::Identities approver(1);

@@ -4,7 +4,7 @@
 #include "modes/mcp/pins/pin_rows.h"
 #include "modes/mcp/plane_link.h"
 #include "modes/mcp/protocol/canonical.h"
-#include "storage/row_store.h"
+#include "state/rows.h"
 
 namespace kith::modes::mcp {
 namespace {
@@ -29,8 +29,7 @@ std::optional<std::string> definition_of(std::string_view entry) {
 
 // Null also when rows were lost, of which one may have withdrawn an approval.
 const state::Rows* trusted_pins(const Services& services) {
-  const auto* store = dynamic_cast<const storage::RowStore*>(services.node.stores.rows());
-  return store != nullptr && !store->is_shut(kToolPinKind) ? store : nullptr;
+  return PlaneLink::whole_rows(services.node.stores, kToolPinKind);
 }
 
 // Drops those for which there is no room, and returns how many.
