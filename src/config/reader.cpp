@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "config/blank_names.h"
 #include "config/typing.h"
 
 namespace kith::config {

@@ -4,7 +4,6 @@
 #include <map>
 
 #include "base/text.h"
-#include "config/blank_names.h"
 #include "config/typing.h"
 #include "config/yaml_tree.h"
 
@@ -193,10 +192,8 @@ std::optional<std::string_view> reference_with_blanks(std::string_view value) {
 
 std::optional<std::string_view> reference_for(const SecretProvider* provider, std::string_view value) {
   if (!value.starts_with('<')) return std::nullopt;
-  const auto* with_blanks = dynamic_cast<const ProviderWithBlanks*>(provider);
   // A distinguished name, such as <CN=Kith CA>, stays a plain value.
-  if (with_blanks != nullptr && with_blanks->has_blanks_in_names() &&
-      value.find('=') == std::string_view::npos)
+  if (provider != nullptr && provider->has_blanks_in_names() && value.find('=') == std::string_view::npos)
     return reference_with_blanks(value);
   return secret_reference(value, provider != nullptr && provider->has_wide_names());
 }

@@ -60,7 +60,15 @@ class SecretProvider {
   // not_found when there is none of that name; other failures say what is wrong with the provider.
   virtual Result<crypto::Secret> find(std::string_view name) = 0;
   virtual bool has_wide_names() const { return false; }  // see secret_reference
+  // CyberArk names an account "Operating System-Unix-HOST-USER" by default. With a provider that has no such
+  // names, <two words> is a plain value.
+  virtual bool has_blanks_in_names() const { return false; }
 };
+
+// As secret_reference for wide names, which may also have blanks inside.
+std::optional<std::string_view> reference_with_blanks(std::string_view value);
+// By the names that this provider has. It may be null.
+std::optional<std::string_view> reference_for(const SecretProvider* provider, std::string_view value);
 
 inline constexpr size_t kMaxSecretBytes = 64 << 10;
 inline constexpr size_t kMaxSecretFileBytes = 1 << 20;

@@ -1,9 +1,7 @@
 #include "identity/connectors.h"
 
 #include "identity/config.h"
-#include "identity/password_connector.h"
-#include "state/login_keys.h"
-#include "state/stores.h"
+#include "identity/connector.h"
 
 namespace kith::identity {
 
@@ -46,13 +44,6 @@ Result<std::unique_ptr<Connector>> make_connector(const ConnectorSettings& setti
   KITH_TRY_VOID(check_connector(settings));
   Result<std::unique_ptr<Connector>> made = settings.make(services);
   if (!made) return std::move(made).error().within("connector '" + settings.name + "'");
-  if (auto* with_passwords = dynamic_cast<PasswordConnector*>(made->get())) {
-    with_passwords->admit_through(users_of(services.stores));
-    if (services.stores != nullptr) with_passwords->note_failures_in(services.stores->service<LoginLog>());
-    if (services.stores != nullptr && settings.second_factor)
-      with_passwords->check_factors(settings.second_factor, services.ports.loop,
-                                    state::login_store(*services.stores).seen_ids);
-  }
   return made;
 }
 

@@ -4,8 +4,11 @@
 
 #include "base/text.h"
 #include "identity/authentication.h"
+#include "identity/config.h"
 #include "identity/factors/proof.h"
 #include "identity/pages.h"
+#include "state/login_keys.h"
+#include "state/stores.h"
 
 namespace kith::identity {
 namespace {
@@ -23,16 +26,22 @@ crypto::Secret take_password(std::map<std::string, std::string>& params) {
 
 }  // namespace
 
-PasswordConnector::PasswordConnector(std::string name, Place form, const runtime::Clock& clock,
-                                     AttemptLimiter& attempts, Log log)
-    : name_(std::move(name)),
+PasswordConnector::PasswordConnector(const ConnectorSettings& settings, Place form,
+                                     const ConnectorServices& services)
+    : name_(settings.name),
       form_(std::move(form)),
-      clock_(clock),
-      attempts_(attempts),
-      log_(std::move(log)) {}
+      loop_(services.ports.loop),
+      attempts_(services.attempts),
+      log_(services.log),
+      users_(users_of(services.stores)) {
+  if (services.stores == nullptr) return;
+  login_log_ = services.stores->service<LoginLog>();
+  second_factor_ = settings.second_factor;
+  if (second_factor_) seen_ = &state::login_store(*services.stores).seen_ids;
+}
 
 PasswordConnector::Attempt::Attempt(PasswordConnector& connector, Claimant client)
-    : connector_(connector), client_(client), time_(connector.clock_.wall_now()) {}
+    : connector_(connector), client_(client), time_(connector.loop_.wall_now()) {}
 
 bool PasswordConnector::Attempt::count(const std::string& account) {
   std::string key = connector_.name_ + '\0' + account;
@@ -112,12 +121,12 @@ runtime::Task<Result<Identity>> PasswordConnector::note_failure(std::string user
   if (checked && login_log_ != nullptr) login_log_->end_outage(name_);
   if (checked || login_log_ == nullptr) co_return checked;
   if (checked.error().side() == Side::upstream && checked.error().code() != Code::unauthenticated)
-    login_log_->note_outage(name_, checked.error().message(), clock_.wall_now());
+    login_log_->note_outage(name_, checked.error().message(), loop_.wall_now());
   facts.outcome = LoginLog::Outcome::failure;
   facts.connector = name_;
   facts.client_ip = client.address.text();
   facts.cause = checked.error().message();
-  login_log_->note(std::move(facts), clock_.wall_now());
+  login_log_->note(std::move(facts), loop_.wall_now());
   co_return checked;
 }
 

@@ -5,7 +5,9 @@
 #include "base/log.h"
 #include "identity/attempt_limiter.h"
 #include "identity/connector.h"
+#include "identity/connectors.h"
 #include "identity/login_log.h"
+#include "identity/rechecker.h"
 #include "identity/users.h"
 #include "state/seen_ids.h"
 
@@ -16,7 +18,7 @@ struct SecondFactor;
 inline constexpr size_t kMaxUsernameBytes = 256;
 inline constexpr size_t kMaxPasswordBytes = 1024;
 
-class PasswordConnector : public Connector, public PasswordVerifier {
+class PasswordConnector : public Connector, public PasswordVerifier, public Rechecker {
  public:
   const std::string& name() const override { return name_; }
   std::vector<Place> login_callbacks() const override { return {form_}; }
@@ -35,20 +37,10 @@ class PasswordConnector : public Connector, public PasswordVerifier {
   runtime::Task<Result<Identity>> verify_password(std::string username, crypto::Secret password,
                                                   Claimant client) final;
   bool takes_password_alone() const final;
-  void admit_through(Users* users) { users_ = users; }        // before the first login; may be null
-  void note_failures_in(LoginLog* log) { login_log_ = log; }  // likewise
-  // Likewise. The loop is the connector's, and the ids outlive it.
-  void check_factors(std::shared_ptr<const SecondFactor> settings, runtime::Loop& loop,
-                     state::SeenIds& seen) {
-    second_factor_ = std::move(settings);
-    loop_ = &loop;
-    seen_ = &seen;
-  }
 
  protected:
-  // form: where the login form is served. The clock and the attempts outlive the connector.
-  PasswordConnector(std::string name, Place form, const runtime::Clock& clock, AttemptLimiter& attempts,
-                    Log log);
+  // form: where the login form is served. What the services refer to outlives the connector.
+  PasswordConnector(const ConnectorSettings& settings, Place form, const ConnectorServices& services);
 
   // Counts an attempt at the account, once for each name. False when there were too many: the password must
   // then not be checked.
@@ -88,13 +80,12 @@ class PasswordConnector : public Connector, public PasswordVerifier {
 
   const std::string name_;
   const Place form_;
-  const runtime::Clock& clock_;
+  runtime::Loop& loop_;
   AttemptLimiter& attempts_;
   const Log log_;
-  Users* users_ = nullptr;
+  Users* const users_;  // this and the rest are null where there is no node
   LoginLog* login_log_ = nullptr;
   std::shared_ptr<const SecondFactor> second_factor_;
-  runtime::Loop* loop_ = nullptr;
   state::SeenIds* seen_ = nullptr;
 };
 

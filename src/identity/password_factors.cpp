@@ -9,7 +9,6 @@
 #include "identity/factors/proof.h"
 #include "identity/factors/settings.h"
 #include "identity/password_connector.h"
-#include "identity/rechecker.h"
 #include "identity/user_directory.h"
 
 namespace kith::identity {
@@ -50,17 +49,17 @@ runtime::Task<Result<Identity>> PasswordConnector::check_with_code(std::string u
   if (second_factor_->totp && ends_with_code(text)) {
     // Before the password, so that the client can try another node and learns nothing.
     const FactorOwner anybody{name_, ""};
-    const bool may_take = co_await store.may_take_codes(*loop_, anybody);
+    const bool may_take = co_await store.may_take_codes(loop_, anybody);
     if (!may_take) co_return Error(Code::unavailable, "this node has no majority, and takes no codes");
     const size_t length = text.size() - kCodeSuffixBytes;
     auto checking = check_attempt(username, crypto::Secret(text.substr(0, length)), client);
     Result<Identity> user = co_await std::move(checking);
     if (user) {
-      const CodeCheck codes{*loop_, store, *seen_, attempts_.counters()};
+      const CodeCheck codes{loop_, store, *seen_, attempts_.counters()};
       auto redeeming = codes.redeem_totp(owner_of(*user), std::string(text.substr(length + 1)));
       const Result<void> redeemed = co_await std::move(redeeming);
       if (!redeemed) co_return refuse(redeemed.error().message(), 2);
-      note_factor(*user, clock_.wall_now(), {"pwd", "otp", "mfa"});
+      note_factor(*user, loop_.wall_now(), {"pwd", "otp", "mfa"});
       user->acr = kMultiFactorContext;
     }
     // Otherwise the password itself may end like that.
@@ -78,9 +77,7 @@ runtime::Task<Result<Identity>> PasswordConnector::check_with_code(std::string u
 runtime::Task<Result<Identity>> PasswordConnector::check_application_password(std::string username,
                                                                               crypto::Secret password,
                                                                               Claimant client) {
-  auto* directory = dynamic_cast<Rechecker*>(this);
-  if (username.empty() || username.size() > kMaxUsernameBytes || user_directory() == nullptr ||
-      directory == nullptr)
+  if (username.empty() || username.size() > kMaxUsernameBytes || user_directory() == nullptr)
     co_return wrong_password();
   Attempt attempt(*this, client);
   if (!attempt.count(account_of(username))) co_return too_many_attempts();
@@ -91,10 +88,10 @@ runtime::Task<Result<Identity>> PasswordConnector::check_application_password(st
   const Factor* found = find_secret(factors, Factor::Kind::application_password, password.reveal_text());
   if (found == nullptr) co_return wrong_password();
   attempt.refund();
-  auto asking = directory->recheck(*user);
+  auto asking = recheck(*user);
   KITH_CO_TRY(std::optional<ClaimMap> claims, co_await std::move(asking));
   if (!claims) co_return disabled_user(Code::unauthenticated);
-  user->authenticated = clock_.wall_now();
+  user->authenticated = loop_.wall_now();
   user->acr = kPasswordContext;
   // Without a time it meets the demand of a connector or a group, and that of no policy.
   user->claims[std::string(kFactorClaim)].values.assign(1, "application_password");

@@ -39,6 +39,8 @@ struct WriteTerms {
   std::optional<AckLevel> ack;
 };
 
+class FairCache;  // fair_shares.h
+
 class Cache {
  public:
   virtual ~Cache() = default;
@@ -56,6 +58,7 @@ class Cache {
   // Also when there is nothing of this key.
   virtual runtime::Task<Result<CacheWrite>> remove(runtime::Loop& here, std::string key,
                                                    WriteTerms terms) = 0;
+  virtual FairCache* fair() { return nullptr; }  // this, if it is one
 };
 
 }  // namespace kith::state

@@ -5,9 +5,6 @@
 #include <unordered_map>
 
 #include "base/text.h"
-#include "state/local_records.h"
-#include "state/session_decorator.h"
-#include "state/table_backed.h"
 #include "store/held_values.h"
 #include "store/session_table.h"
 
@@ -61,16 +58,10 @@ class FairSeenIds final : public SeenIds {
   size_t total_ = 0;
 };
 
-SessionStore& innermost_of(SessionStore& records) {
-  SessionStore* innermost = &records;
-  while (auto* decorator = dynamic_cast<SessionDecorator*>(innermost)) innermost = &decorator->inner();
-  return *innermost;
-}
-
 // Null for a store without shares.
 store::SessionTable* table_with_shares(SessionStore& records) {
-  auto* backed = dynamic_cast<TableBacked*>(&innermost_of(records));
-  return backed != nullptr && backed->table().shares() != nullptr ? &backed->table() : nullptr;
+  store::SessionTable* table = records.table();
+  return table != nullptr && table->shares() != nullptr ? table : nullptr;
 }
 
 }  // namespace
@@ -79,7 +70,7 @@ Result<void> admit_holder(SessionStore& records, const store::Holder& holder) {
   const store::SessionTable* table = table_with_shares(records);
   if (table == nullptr) return {};
   Result<void> admitted = table->shares()->admit(holder, table->fill());
-  if (admitted || local_table(innermost_of(records)) != nullptr) return admitted;  // whose limits have no key
+  if (admitted || !table->is_of_cluster()) return admitted;  // the limits of a local one have no key
   return Error(Code::limit, admitted.error().message() + " (session.store.cluster.capacity or maxMemoryMiB)");
 }
 

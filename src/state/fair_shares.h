@@ -21,6 +21,7 @@ bool has_shared_room(SessionStore& records);
 // A cache that evicts from its largest holder (store/held_values.h). From any thread.
 class FairCache : public Cache {
  public:
+  FairCache* fair() final { return this; }
   virtual double fill() const = 0;
   virtual double share_of(uint32_t holder) const = 0;
 

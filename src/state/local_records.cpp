@@ -3,14 +3,12 @@
 
 #include <atomic>
 
-#include "state/table_backed.h"
-
 namespace kith::state {
 namespace {
 
 using replication::StoreId;
 
-class LocalRecords final : public SessionStore, public TableBacked {
+class LocalRecords final : public SessionStore {
   using Written = runtime::Task<Result<SessionWrite>>;
 
  public:
@@ -70,7 +68,7 @@ class LocalRecords final : public SessionStore, public TableBacked {
 
   size_t size() const override { return table_.size(); }
   std::vector<SessionListing> list(size_t part, WallTime now) override { return table_.list(part, now); }
-  store::SessionTable& table() override { return table_; }
+  store::SessionTable* table() override { return &table_; }
   void set_keeper(RecordsKeeper& keeper) { keeper_ = &keeper; }
   void merge(const replication::StateEntry& state, WallTime now) {
     const bool is_new = table_.apply(state, now) != store::Merged::nothing;
@@ -104,7 +102,7 @@ std::unique_ptr<SessionStore> make_local_records(const store::SessionLimits& lim
 
 store::SessionTable* local_table(SessionStore& records) {
   auto* local = dynamic_cast<LocalRecords*>(&records);
-  return local != nullptr ? &local->table() : nullptr;
+  return local != nullptr ? local->table() : nullptr;
 }
 
 void keep_local_records(SessionStore& records, RecordsKeeper& keeper) {
@@ -126,7 +124,7 @@ Bytes pack_local_records(SessionStore& records) {
   replication::SnapshotCursor cursor;
   for (bool has_more = local != nullptr; has_more;) {
     std::vector<replication::StateEntry> entries;
-    has_more = local->table().next(cursor, kBatchBytes, entries);
+    has_more = local->table()->next(cursor, kBatchBytes, entries);
     for (const replication::StateEntry& entry : entries) {
       out.u8(static_cast<uint8_t>(entry.store));
       out.id(entry.key);

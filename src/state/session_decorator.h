@@ -65,6 +65,7 @@ class SessionDecorator : public SessionStore {
     return inner_.index_session(here, scope, key, expires, deadline);
   }
   SessionWatches& watches() override { return inner_.watches(); }
+  store::SessionTable* table() override { return inner_.table(); }
 
   SessionStore& inner() const { return inner_; }
 

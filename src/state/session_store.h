@@ -18,6 +18,10 @@
 #include "state/session_watch.h"
 #include "store/session_view.h"
 
+namespace kith::store {
+class SessionTable;
+}
+
 namespace kith::state {
 
 using SessionKey = store::Key;
@@ -124,6 +128,7 @@ class SessionStore {
 
   // Tells when a session is revoked, here or on another node. Not of expiry: the record says when.
   virtual SessionWatches& watches() { return watches_; }
+  virtual store::SessionTable* table() { return nullptr; }  // of this process, if the records are in one
 
  protected:
   // For sessions_of(): the keys that may be of the scope, and a get() that does not count as a use.

@@ -64,6 +64,7 @@ enum class Merged : uint8_t {
 class SessionTable final : public replication::Source {
  public:
   SessionTable(const SessionLimits& limits, NodeId self);
+  bool is_of_cluster() const { return !self_.is_zero(); }
 
   SessionView get(const Key& key, WallTime now) const;
   // By a revocation or a mark, and not by its age.

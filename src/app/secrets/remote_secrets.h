@@ -6,11 +6,11 @@
 #include <set>
 
 #include "app/secrets/secret_store.h"
-#include "config/blank_names.h"
+#include "config/secrets.h"
 
 namespace kith::app {
 
-class RemoteSecrets final : public config::ProviderWithBlanks {
+class RemoteSecrets final : public config::SecretProvider {
  public:
   static bool is_remote(std::string_view url);
 

@@ -128,7 +128,7 @@ class StoreWatch final : public part::Part {
 
   void add_cache(std::string_view name, const std::string& shown) {
     const Result<const state::Store*> found = watched_.stores.find(name);
-    auto* cache = found ? dynamic_cast<state::FairCache*>(&(*found)->cache) : nullptr;
+    auto* cache = found ? (*found)->cache.fair() : nullptr;
     if (cache != nullptr) caches_.emplace_back(shown, cache);
   }
 

@@ -7,7 +7,7 @@
 #include "app/configuration/file_limits.h"
 #include "app/configuration/keys.h"
 #include "base/text.h"
-#include "config/blank_names.h"
+#include "config/secrets.h"
 #include "config/tree_json.h"
 #include "crypto/hash.h"
 

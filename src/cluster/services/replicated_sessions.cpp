@@ -30,7 +30,7 @@ WallTime ReplicatedSessions::marked_at(std::span<const store::Key> scopes, WallT
 
 bool ReplicatedSessions::covers(const Dot& position) { return cluster_.writes().applied().covers(position); }
 
-store::SessionTable& ReplicatedSessions::table() { return cluster_.tables().sessions(); }
+store::SessionTable* ReplicatedSessions::table() { return &cluster_.tables().sessions(); }
 
 size_t ReplicatedSessions::size() const { return cluster_.tables().sessions().size(); }
 

@@ -3,13 +3,12 @@
 #pragma once
 
 #include "state/session_store.h"
-#include "state/table_backed.h"
 
 namespace kith::cluster {
 
 class Cluster;
 
-class ReplicatedSessions final : public state::SessionStore, public state::TableBacked {
+class ReplicatedSessions final : public state::SessionStore {
  public:
   explicit ReplicatedSessions(Cluster& cluster) : cluster_(cluster) {}
 
@@ -35,7 +34,7 @@ class ReplicatedSessions final : public state::SessionStore, public state::Table
   WallTime marked_at(std::span<const store::Key> scopes, WallTime now) override;
   void touch(const state::SessionKey& key, WallTime now) override;
   size_t size() const override;
-  store::SessionTable& table() override;
+  store::SessionTable* table() override;
   std::vector<state::SessionListing> list(size_t part, WallTime now) override;
 
  private:

@@ -118,8 +118,9 @@ runtime::Task<bool> FactorFlow::intercept(RequestContext& context, identity::Con
   const bool has_passkeys = passkey_settings(connector.name(), options) != nullptr;
   const bool by_passkey = has_passkeys && is_at_callback && query.ends_with(kByPasskey);
   // A password form has the link itself.
-  const bool has_form = dynamic_cast<const identity::PasswordVerifier*>(&connector.active()) != nullptr &&
-                        !is_known_to_be_down(routes_, connector.active().name());
+  const std::string& active = connector.active().name();
+  const bool has_form =
+      login_.find_connector(active)->password_verifier() != nullptr && !is_known_to_be_down(routes_, active);
   const bool offers = has_passkeys && !has_form && !ticket.restarted && !query.ends_with(kByProvider);
   if (!steps_up && !by_passkey && !offers) co_return false;
   const auto respond = [&]() -> runtime::Task<void> {

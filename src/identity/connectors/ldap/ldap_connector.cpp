@@ -11,7 +11,6 @@
 #include "identity/health.h"
 #include "identity/ldap/names.h"
 #include "identity/password_connector.h"
-#include "identity/rechecker.h"
 #include "identity/user_directory.h"
 #include "identity/users.h"
 #include "runtime/sync.h"
@@ -44,12 +43,11 @@ bool is_password_expired(const Outcome& outcome) {
                                            outcome.message.find(", data 773,") != std::string::npos));
 }
 
-class LdapConnector final : public PasswordConnector, public UserDirectory, public Rechecker {
+class LdapConnector final : public PasswordConnector, public UserDirectory {
  public:
   LdapConnector(const LdapConnectorConfig& config, const ConnectorServices& services,
                 std::shared_ptr<const crypto::TlsSlot> tls)
-      : PasswordConnector(config.name, login_place(config.login_url), services.ports.loop, services.attempts,
-                          services.log),
+      : PasswordConnector(config, login_place(config.login_url), services),
         config_(config),
         loop_(services.ports.loop),
         log_(services.log),

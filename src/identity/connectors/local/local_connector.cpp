@@ -67,14 +67,14 @@ Identity identity_of(const std::string& connector, const LocalUser& user) {
   return identity;
 }
 
-LocalConnector::LocalConnector(LocalConnectorConfig config, runtime::Ports& ports, runtime::Pool& pool,
-                               AttemptLimiter& attempts, Log log, const state::Stores* stores)
-    : PasswordConnector(config.name, {"", config.login_path}, ports.loop, attempts, std::move(log)),
+LocalConnector::LocalConnector(LocalConnectorConfig config, const ConnectorServices& services,
+                               runtime::Pool& pool)
+    : PasswordConnector(config, {"", config.login_path}, services),
       config_(std::move(config)),
-      ports_(ports),
+      ports_(services.ports),
       pool_(pool),
-      own_(config_.own_users && stores != nullptr ? stores->service<OwnUsers>() : nullptr),
-      records_(users_of(stores)) {
+      own_(config_.own_users && services.stores != nullptr ? services.stores->service<OwnUsers>() : nullptr),
+      records_(users_of(services.stores)) {
   std::ranges::sort(config_.users, {}, &LocalUser::username);
 }
 
@@ -162,9 +162,7 @@ Result<void> LocalConnectorConfig::check() const { return local::check(*this); }
 Result<std::unique_ptr<Connector>> LocalConnectorConfig::make(const ConnectorServices& services) const {
   const PasswordPool* own = services.stores != nullptr ? services.stores->service<PasswordPool>() : nullptr;
   runtime::Pool& pool = own != nullptr ? own->pool : services.ports.pool;
-  return std::unique_ptr<Connector>(
-      std::make_unique<local::LocalConnector>(*this, services.ports, pool, services.attempts, services.log,
-                                              services.stores));
+  return std::unique_ptr<Connector>(std::make_unique<local::LocalConnector>(*this, services, pool));
 }
 
 }  // namespace kith::identity

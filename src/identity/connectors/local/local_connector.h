@@ -9,7 +9,6 @@
 #include "identity/connectors/local/config.h"
 #include "identity/own_users.h"
 #include "identity/password_connector.h"
-#include "identity/rechecker.h"
 #include "identity/user_directory.h"
 
 namespace kith::identity::local {
@@ -18,11 +17,10 @@ Result<void> check(const LocalConnectorConfig& config);
 // What a login of the user gives, but for its time.
 Identity identity_of(const std::string& connector, const LocalUser& user);
 
-class LocalConnector final : public PasswordConnector, public UserDirectory, public Rechecker {
+class LocalConnector final : public PasswordConnector, public UserDirectory {
  public:
-  // config has passed check(). Ports, the pool for hashes and attempts outlive the connector.
-  LocalConnector(LocalConnectorConfig config, runtime::Ports& ports, runtime::Pool& pool,
-                 AttemptLimiter& attempts, Log log, const state::Stores* stores = nullptr);
+  // config has passed check(). The pool is for hashes, and outlives the connector.
+  LocalConnector(LocalConnectorConfig config, const ConnectorServices& services, runtime::Pool& pool);
 
   UserDirectory* user_directory() override { return this; }
   runtime::Task<Result<std::optional<Identity>>> find_user(std::string username) override;

@@ -40,8 +40,7 @@ runtime::Task<Result<void>> Blobs::put(std::string key, Bytes value, Duration tt
   if (value.size() > kMaxBytes) co_return Error(Code::limit, "it is larger than 4 MiB");
   const crypto::Digest hash = value.size() > kPieceBytes ? crypto::sha256(value) : crypto::Digest();
   uint64_t tag = Reader(hash).u64();
-  if (dynamic_cast<state::FairCache*>(&cache_) != nullptr)
-    tag = store::holder_tag(store::holder_number(holder), tag);
+  if (cache_.fair() != nullptr) tag = store::holder_tag(store::holder_number(holder), tag);
   const ByteView whole = value;
   // Writes reach the other nodes in order, so the key's own entry comes last.
   for (size_t at = kPieceBytes; at < whole.size(); at += kPieceBytes) {
@@ -61,7 +60,7 @@ runtime::Task<Result<void>> Blobs::put(std::string key, Bytes value, Duration tt
 }
 
 void Blobs::note_writer(std::string_view holder) {
-  if (auto* fair = dynamic_cast<state::FairCache*>(&cache_)) fair->note_writer(holder, loop_.now());
+  if (auto* fair = cache_.fair()) fair->note_writer(holder, loop_.now());
 }
 
 runtime::Task<Result<std::optional<Bytes>>> Blobs::get(std::string key) {
