@@ -18,9 +18,7 @@ void print_certificates(Shell& shell, const json::array& profiles) {
   constexpr size_t kMaxWarningBytes = 2000;
   Table table({"PROFILE", "STATE", "SERIAL", "EXPIRES", "RENEWS", "DOMAINS"});
   std::string warnings;
-  for (const json::value& each : profiles) {
-    if (!each.is_object()) continue;
-    const json::object& profile = each.get_object();
+  for (const json::object& profile : objects_in(profiles)) {
     const json::object served = served_by(profile);
     std::string domains;
     for (const std::string& name : find_strings(profile, "domains"))

@@ -48,9 +48,7 @@ std::string marked_lines(std::string_view mark, std::string_view text) {
 
 std::string differences_text(const json::object& body) {
   std::string out;
-  for (const json::value& each : array_at(body, "differences")) {
-    if (!each.is_object()) continue;
-    const json::object& one = each.get_object();
+  for (const json::object& one : objects_in(array_at(body, "differences"))) {
     if (one.contains("more")) {
       out += "and " + cell(one, "more") + " more\n";
       continue;
@@ -133,18 +131,14 @@ int NodeCommands::config_history() {
   if (!body) return kFailed;
   if (print_json(*body)) return kDone;
   Table table({"VERSION", "CREATED", "BY", "WHAT", "COMMENT"});
-  for (const json::value& each : array_at(*body, "versions")) {
-    if (!each.is_object()) continue;
-    const json::object& one = each.get_object();
+  for (const json::object& one : objects_in(array_at(*body, "versions"))) {
     std::string what = find_string(one, "source") == "file" ? "each node's file" : "applied";
     if (cell(one, "restores") != "-") what = "as version " + cell(one, "restores");
     const bool is_current = cell(one, "version") == cell(*body, "current");
     table.add({cell(one, "version") + (is_current ? " *" : ""), cell(one, "created_at"), cell(one, "actor"),
                std::move(what), cell(one, "comment")});
   }
-  for (const json::value& each : array_at(*body, "overruled")) {
-    if (!each.is_object()) continue;
-    const json::object& one = each.get_object();
+  for (const json::object& one : objects_in(array_at(*body, "overruled"))) {
     table.add({"(" + cell(one, "version") + ")", cell(one, "created_at"), cell(one, "actor"),
                "overruled: " + cell(one, "hash"), cell(one, "comment")});
   }

@@ -18,9 +18,7 @@ constexpr Duration kAskAgain = 50ms;
 
 std::string table_of_roots(const json::object& body) {
   Table table({"ROOT", "USE", "CLUSTER", "ORIGIN", "STATE", "CREATED", "SIGNS FROM", "ENDS"});
-  for (const json::value& each : array_at(body, "roots")) {
-    if (!each.is_object()) continue;
-    const json::object& root = each.as_object();
+  for (const json::object& root : objects_in(array_at(body, "roots"))) {
     table.add({cell(root, "id"), cell(root, "use"), cell(root, "cluster"), cell(root, "origin"),
                cell(root, "state"), cell(root, "created_at"), cell(root, "signs_from"), cell(root, "ends_at")});
   }
@@ -54,9 +52,7 @@ std::string members_text(const json::object& cluster) {
   Table table({"NAME", "ID", "STATE", "MEMBERSHIP", "DATA", "REGION", "ZONE", "SINCE", "EQUAL", "RTT", "KEY",
                "VERSION"});
   std::string leader = leader_of(cluster);
-  for (const json::value& each : array_at(cluster, "members")) {
-    if (!each.is_object()) continue;
-    const json::object& row = each.as_object();
+  for (const json::object& row : objects_in(array_at(cluster, "members"))) {
     bool leads = !leader.empty() && find_string(row, "id") == leader;
     table.add({cell(row, "name") + (is_true(row, "self") ? " *" : ""), cell(row, "id").substr(0, 8),
                state_of(row) + (leads ? ", leads" : ""), cell(row, "membership"), cell(row, "data"),
@@ -67,14 +63,14 @@ std::string members_text(const json::object& cluster) {
 }
 
 std::string other_configurations_text(const json::object& cluster) {
+  auto members = objects_in(array_at(cluster, "members"));
   std::string_view own;
-  for (const json::value& each : array_at(cluster, "members"))
-    if (each.is_object() && is_true(each.as_object(), "self")) own = find_string(each.as_object(), "config");
+  for (const json::object& each : members)
+    if (is_true(each, "self")) own = find_string(each, "config");
   std::string names;
-  for (const json::value& each : array_at(cluster, "members")) {
-    const std::string_view digest = each.is_object() ? find_string(each.as_object(), "config") : "";
-    if (!digest.empty() && digest != own)
-      names += (names.empty() ? "" : ", ") + cell(each.as_object(), "name");
+  for (const json::object& each : members) {
+    const std::string_view digest = find_string(each, "config");
+    if (!digest.empty() && digest != own) names += (names.empty() ? "" : ", ") + cell(each, "name");
   }
   return names.empty() ? "" : "  with another configuration than this node: " + names + "\n";
 }
@@ -95,11 +91,10 @@ std::string why_of(const json::object& row) {
 std::string blocks_text(const json::object& cluster) {
   std::string text;
   for (const std::string_view list : {"members", "not_members"}) {
-    for (const json::value& each : array_at(cluster, list)) {
-      if (!each.is_object()) continue;
-      const std::string words = joined(find_strings(each.as_object(), "blocks"));
+    for (const json::object& each : objects_in(array_at(cluster, list))) {
+      const std::string words = joined(find_strings(each, "blocks"));
       if (!words.empty())
-        text.append("  ").append(cell(each.as_object(), "name")).append(" blocks: ").append(words) += '\n';
+        text.append("  ").append(cell(each, "name")).append(" blocks: ").append(words) += '\n';
     }
   }
   return text;
@@ -107,9 +102,7 @@ std::string blocks_text(const json::object& cluster) {
 
 std::string absent_text(const json::object& cluster) {
   Table table({"NAME", "ID", "MEMBERSHIP", "SINCE", "WHY"});
-  for (const json::value& each : array_at(cluster, "not_members")) {
-    if (!each.is_object()) continue;
-    const json::object& row = each.as_object();
+  for (const json::object& row : objects_in(array_at(cluster, "not_members"))) {
     table.add({cell(row, "name"), cell(row, "id").substr(0, 8), cell(row, "membership"), cell(row, "since"),
                why_of(row)});
   }
@@ -126,9 +119,7 @@ std::string journal_text(const json::object& cluster) {
 
 std::string refusals_text(const json::object& cluster) {
   Table table({"REMOTE", "TIMES", "LAST", "WHY"});
-  for (const json::value& each : array_at(cluster, "refusals")) {
-    if (!each.is_object()) continue;
-    const json::object& row = each.as_object();
+  for (const json::object& row : objects_in(array_at(cluster, "refusals"))) {
     std::string why = cell(row, "reason") + ": " + cell(row, "explanation");
     if (!find_string(row, "detail").empty()) why += ": " + cell(row, "detail");
     table.add({cell(row, "remote"), cell(row, "count"), cell(row, "last"), std::move(why)});
@@ -196,9 +187,7 @@ int NodeCommands::members() {
   if (print_json(*body)) return kDone;
   const json::array& clusters = array_at(*body, "clusters");
   if (clusters.empty()) shell_.out << "this node belongs to no cluster\n";
-  for (const json::value& each : clusters) {
-    if (!each.is_object()) continue;
-    const json::object& cluster = each.as_object();
+  for (const json::object& cluster : objects_in(clusters)) {
     shell_.out << "cluster " << cell(cluster, "name") << ": " << array_at(cluster, "members").size()
                << " members, " << cell(cluster, "phase")
                << (is_true(cluster, "degraded") ? " (degraded)" : "") << journal_text(cluster) << '\n'
@@ -281,17 +270,14 @@ int NodeCommands::restart() {
 int NodeCommands::reload() {
   auto body = ask("POST", "/v1/reload");
   if (!body) return kFailed;
-  const json::array& changed = array_at(*body, "changed");
+  const std::vector<std::string> changed = texts_at(*body, "changed", 200),
+                                 refused = texts_at(*body, "refused", 400);
   if (changed.empty()) shell_.out << "nothing has changed but secrets or certificates, if at all\n";
-  for (const json::value& key : changed)
-    if (key.is_string()) shell_.out << "changed: " << printable(key.as_string(), 200) << '\n';
-  for (const json::value& key : array_at(*body, "waiting"))
-    if (key.is_string()) shell_.out << "waits for a restart: " << printable(key.as_string(), 200) << '\n';
-  for (const json::value& notice : array_at(*body, "notices"))
-    if (notice.is_string()) shell_.out << "note: " << printable(notice.as_string(), 400) << '\n';
-  const json::array& refused = array_at(*body, "refused");
-  for (const json::value& what : refused)
-    if (what.is_string()) shell_.err << "kith: refused: " << printable(what.as_string(), 400) << '\n';
+  for (const std::string& key : changed) shell_.out << "changed: " << key << '\n';
+  for (const std::string& key : texts_at(*body, "waiting", 200))
+    shell_.out << "waits for a restart: " << key << '\n';
+  for (const std::string& notice : texts_at(*body, "notices", 400)) shell_.out << "note: " << notice << '\n';
+  for (const std::string& what : refused) shell_.err << "kith: refused: " << what << '\n';
   return refused.empty() ? kDone : kFailed;
 }
 
@@ -325,14 +311,11 @@ int NodeCommands::list_sessions() {
   if (print_json(*body)) return kDone;
   Table table(
       {"SESSION", "USER", "CONNECTOR", "CREATED", "LAST SEEN", "EXPIRES", "EMAIL", "FROM", "BROWSER"});
-  for (const json::value& each : array_at(*body, "sessions")) {
-    if (!each.is_object()) continue;
-    const json::object& row = each.as_object();
-    for (const json::value& user : array_at(row, "users")) {
-      if (!user.is_object()) continue;
-      table.add({cell(row, "ref"), cell(user.as_object(), "user"), cell(user.as_object(), "connector"),
-                 cell(row, "created"), cell(row, "last_seen"), cell(row, "expires"), cell(row, "email"),
-                 cell(row, "client_ip"), cell(row, "user_agent")});
+  for (const json::object& row : objects_in(array_at(*body, "sessions"))) {
+    for (const json::object& user : objects_in(array_at(row, "users"))) {
+      table.add({cell(row, "ref"), cell(user, "user"), cell(user, "connector"), cell(row, "created"),
+                 cell(row, "last_seen"), cell(row, "expires"), cell(row, "email"), cell(row, "client_ip"),
+                 cell(row, "user_agent")});
     }
   }
   if (!table.empty()) shell_.out << table.text("");
@@ -347,11 +330,10 @@ int NodeCommands::show_session() {
   for (const char* name : {"ref", "state", "reason", "created", "last_seen", "expires",
                            "name", "email", "client_ip", "user_agent"})
     if (find(*body, name) != nullptr) shell_.out << name << ": " << cell(*body, name) << '\n';
-  for (const json::value& each : array_at(*body, "identities")) {
-    if (!each.is_object()) continue;
+  for (const json::object& each : objects_in(array_at(*body, "identities"))) {
     shell_.out << "identity:\n";
     for (const char* name : {"connector", "user", "issuer", "acr", "authenticated", "claims"})
-      shell_.out << "  " << name << ": " << cell(each.as_object(), name) << '\n';
+      shell_.out << "  " << name << ": " << cell(each, name) << '\n';
   }
   return kDone;
 }
@@ -415,14 +397,10 @@ int NodeCommands::show_caches() {
   if (!body) return kFailed;
   if (print_json(*body)) return kDone;
   Table table({"CACHE", "WHERE", "KEYS", "MEMORY", "LIMIT", "EVICTED", "PROBLEM"});
-  for (const json::value& each : array_at(*body, "caches")) {
-    if (!each.is_object()) continue;
-    for (const json::value& one : array_at(each.as_object(), "places")) {
-      if (!one.is_object()) continue;
-      const json::object& place = one.as_object();
-      table.add({cell(each.as_object(), "name"), cell(place, "where"), cell(place, "keys"),
-                 cell(place, "memory_bytes"), cell(place, "max_memory_bytes"), cell(place, "evicted"),
-                 cell(place, "error")});
+  for (const json::object& each : objects_in(array_at(*body, "caches"))) {
+    for (const json::object& place : objects_in(array_at(each, "places"))) {
+      table.add({cell(each, "name"), cell(place, "where"), cell(place, "keys"), cell(place, "memory_bytes"),
+                 cell(place, "max_memory_bytes"), cell(place, "evicted"), cell(place, "error")});
     }
   }
   shell_.out << (table.empty() ? "this node has no caches\n" : table.text(""));

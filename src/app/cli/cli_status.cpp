@@ -57,9 +57,7 @@ int NodeCommands::status() {
   row("memory", std::to_string(number("memory_bytes") >> 20) + " MiB");
   row("apps", text("apps"));
   row("connectors", text("connectors"));
-  for (const json::value& each : array_at(*body, "clusters")) {
-    if (!each.is_object()) continue;
-    const json::object& cluster = each.get_object();
+  for (const json::object& cluster : objects_in(array_at(*body, "clusters"))) {
     std::string line = status_text(cluster, "name");
     line.append(": ").append(status_text(cluster, "members"));
     line.append(status_text(cluster, "members") == "1" ? " member, " : " members, ")

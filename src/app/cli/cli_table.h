@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
+#include <ranges>
 #include <string>
 #include <vector>
 
@@ -45,6 +46,12 @@ inline std::string cell(const json::object& row, std::string_view key) {
   if (value == nullptr || value->is_null()) return "-";
   if (!value->is_string()) return json::serialize(*value);
   return value->as_string().empty() ? "-" : printable(value->as_string(), 120);
+}
+
+// The objects of a list, which outlives the view. Its other items are left out.
+inline auto objects_in(const json::array& list) {
+  return list | std::views::filter(&json::value::is_object) |
+         std::views::transform([](const json::value& item) -> auto& { return item.get_object(); });
 }
 
 // The strings of a list. They come from other nodes too, and must not steer the terminal.

@@ -94,9 +94,8 @@ Result<std::vector<StoredRow>> rows_of_database(const Config& config) {
 // What the other members show by their releases.
 std::vector<Decision> shown_by_members(const json::object& members) {
   std::vector<Decision> shown;
-  for (const json::value& cluster : array_at(members, "clusters")) {
-    if (!cluster.is_object()) continue;
-    for (const json::value& member : array_at(cluster.get_object(), "members")) {
+  for (const json::object& cluster : objects_in(array_at(members, "clusters"))) {
+    for (const json::value& member : array_at(cluster, "members")) {
       if (!member.is_object() || is_true(member.get_object(), "self")) continue;
       if (const auto release = release_of(find_string(member.get_object(), "version")))
         shown.push_back(shown_by(*release));

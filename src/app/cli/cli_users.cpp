@@ -13,11 +13,10 @@ namespace {
 std::string table_of_fields(const json::array& list, std::vector<std::string> head,
                             const std::vector<std::string_view>& fields, std::string_view indent) {
   Table table(std::move(head));
-  for (const json::value& each : list) {
-    if (!each.is_object()) continue;
+  for (const json::object& each : objects_in(list)) {
     std::vector<std::string> row;
     row.reserve(fields.size());
-    for (const std::string_view field : fields) row.push_back(cell(each.get_object(), field));
+    for (const std::string_view field : fields) row.push_back(cell(each, field));
     table.add(std::move(row));
   }
   return table.empty() ? "" : table.text(indent);
@@ -211,9 +210,7 @@ int NodeCommands::show_scim() {
   };
   const json::array& connectors = array_at(*body, "connectors");
   if (connectors.empty()) shell_.err << "no connector has scim\n";
-  for (const json::value& each : connectors) {
-    if (!each.is_object()) continue;
-    const json::object& view = each.get_object();
+  for (const json::object& view : objects_in(connectors)) {
     for (const char* name :
          {"connector", "users", "groups", "active_without_login", "inactive_without_login"})
       shell_.out << name << ": " << cell(view, name) << '\n';
