@@ -37,7 +37,6 @@ class Pool {
   explicit Pool(const PoolConfig& config);
 
   const Strings& names() const { return names_; }
-  double weight(size_t index) const { return weights_[index]; }
   bool is_health_aware() const { return is_health_aware_; }
   // Puts the strategy's choice first and the others behind it. members: those that may take the request.
   void order(std::vector<Member>& members, const Draw& draw) const;

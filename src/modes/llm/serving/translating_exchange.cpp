@@ -1,12 +1,12 @@
 #include "modes/llm/serving/translating_exchange.h"
 
+#include "base/in_words.h"
+
 namespace kith::modes::llm {
 
 runtime::Task<Result<void>> TranslatingExchange::start(http::ResponseHead head) {
   head.content_length.reset();
-  std::string names;
-  for (const std::string& name : dropped_) names.append(names.empty() ? "" : ", ").append(name);
-  if (!names.empty()) head.headers.add("X-Kith-Dropped", names);
+  if (const std::string names = joined(dropped_); !names.empty()) head.headers.add("X-Kith-Dropped", names);
   if (!head.headers.get("Content-Type").starts_with("text/event-stream")) {
     held_head_ = std::move(head);
     co_return Result<void>();

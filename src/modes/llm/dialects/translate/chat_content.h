@@ -82,4 +82,32 @@ class ChatContent {
   bool is_empty_ = true, only_text_ = true;
 };
 
+// The items of one assistant turn, which chat has in one message: it takes nothing between calls and their
+// results.
+struct AssistantTurn {
+  // Writes the message, unless it has nothing to say, and begins the next turn.
+  void flush(JsonWriter& json) {
+    if (!content.empty() || !calls.empty() || !images.empty()) {
+      json.object().escaped("role", "assistant");
+      if (content.empty()) {
+        json.null("content");
+      } else {
+        content.write(json);
+      }
+      reasoning.write(json);
+      if (!images.empty()) json.array("images").list(images).end_array();
+      if (!calls.empty()) json.array("tool_calls").list(calls).end_array();
+      json.end_object();
+    }
+    content = ChatContent();
+    reasoning = CarriedReasoning();
+    calls.clear();  // its memory serves the next turn
+    images.clear();
+  }
+
+  ChatContent content;
+  CarriedReasoning reasoning;
+  std::string calls, images;
+};
+
 }  // namespace kith::modes::llm::dialects

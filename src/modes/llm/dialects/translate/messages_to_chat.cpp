@@ -30,7 +30,7 @@ class MessagesToChat {
     size_t index = 0;
     for (const Json message : translation_.array("messages", body["messages"]))
       write_message(message, Place{nullptr, "messages", index++});
-    write_assistant_turn();
+    turn_.flush(json_);
     outline_.messages_end = out_.size();
     json_.end_array();
     write_tools(body);
@@ -41,13 +41,6 @@ class MessagesToChat {
   }
 
  private:
-  // Anthropic joins neighbours of one role, and chat takes nothing between calls and their results.
-  struct AssistantTurn {
-    ChatContent content;
-    CarriedReasoning reasoning;
-    std::string calls, images;
-  };
-
   // Where a value is in the request. Only an error spells it out.
   struct Place {
     const Place* parent;  // null at the top
@@ -91,7 +84,7 @@ class MessagesToChat {
   void write_message(Json message, const Place& at) {
     const Json role = message["role"];
     if (role == "assistant") return add_assistant_blocks(message["content"], at);
-    write_assistant_turn();
+    turn_.flush(json_);
     if (role != "user" && role != "system") return translation_.refuse_unsupported(at.path() + ".role", role);
     const Json content = message["content"];
     if (!content) return translation_.refuse(at.path() + ".content", "is required");
@@ -214,28 +207,6 @@ class MessagesToChat {
     }
   }
 
-  void write_assistant_turn() {
-    if (!turn_.content.empty() || !turn_.calls.empty() || !turn_.images.empty()) write_assistant_message();
-    turn_.content = ChatContent();
-    turn_.reasoning = CarriedReasoning();
-    turn_.calls.clear();  // its memory serves the next turn
-    turn_.images.clear();
-  }
-
-  void write_assistant_message() {
-    const auto& [content, reasoning, calls, images] = turn_;
-    json_.object().escaped("role", "assistant");
-    if (content.empty()) {
-      json_.null("content");
-    } else {
-      content.write(json_);
-    }
-    reasoning.write(json_);
-    if (!images.empty()) json_.array("images").list(images).end_array();
-    if (!calls.empty()) json_.array("tool_calls").list(calls).end_array();
-    json_.end_object();
-  }
-
   void write_tools(Json body) {
     const Json tools = translation_.array("tools", body["tools"]);
     if (tools.empty()) return;
@@ -319,7 +290,7 @@ class MessagesToChat {
   ChatOutline& outline_;
   std::string out_;
   JsonWriter json_{out_};
-  AssistantTurn turn_;
+  AssistantTurn turn_;  // Anthropic joins neighbours of one role
 };
 
 }  // namespace

@@ -48,20 +48,13 @@ class ResponsesToChat {
   }
 
  private:
-  // The items of one assistant turn, which chat has in one message.
-  struct AssistantTurn {
-    ChatContent content;
-    CarriedReasoning reasoning;
-    std::string calls, images;
-  };
-
   void write_input(Json input) {
     if (!input) return translation_.refuse("input", "is required");
     if (input.is_string()) return write_content_message("user", input, "", "input");
     size_t index = 0;
     for (const Json item : translation_.array("input", input))
       add_item(item, item_path("", "input", index++));
-    flush_assistant();
+    turn_.flush(json_);
     flush_result_media();
   }
 
@@ -88,7 +81,7 @@ class ResponsesToChat {
     if (role == "assistant") return add_parts(item["content"], at, "content", turn_.content, turn_.content);
     if (!is_one_of(role, {"user", "system", "developer"}))
       return translation_.refuse_unsupported(at + ".role", role);
-    flush_assistant();
+    turn_.flush(json_);
     write_content_message(role == "user" ? "user" : "system", item["content"], at, "content");
   }
 
@@ -155,26 +148,11 @@ class ResponsesToChat {
   }
 
   void write_result(Json item, const std::string& at) {
-    flush_assistant();
+    turn_.flush(json_);
     ChatContent content;
     add_parts(item["output"], at, "output", content, result_media_);
     json_.object().escaped("role", "tool").escaped("tool_call_id", translation_.string(at, item, "call_id"));
     content.write(json_);
-    json_.end_object();
-  }
-
-  void flush_assistant() {
-    const AssistantTurn turn = std::exchange(turn_, {});
-    if (turn.content.empty() && turn.calls.empty() && turn.images.empty()) return;
-    json_.object().escaped("role", "assistant");
-    if (turn.content.empty()) {
-      json_.null("content");
-    } else {
-      turn.content.write(json_);
-    }
-    turn.reasoning.write(json_);
-    if (!turn.images.empty()) json_.array("images").list(turn.images).end_array();
-    if (!turn.calls.empty()) json_.array("tool_calls").list(turn.calls).end_array();
     json_.end_object();
   }
 
