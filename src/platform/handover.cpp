@@ -63,11 +63,7 @@ Bytes read_memory(int fd) {
 Result<Fd> write_memory(ByteView bytes) {
   Fd file(::memfd_create("kith", MFD_CLOEXEC));
   if (file.get() < 0) return system_error(errno, "opening a file in memory");
-  while (!bytes.empty()) {
-    const ssize_t n = ::write(file.get(), bytes.data(), bytes.size());
-    if (n <= 0) return system_error(errno, "writing to memory");
-    bytes = bytes.subspan(static_cast<size_t>(n));
-  }
+  if (!write_all(file.get(), as_text(bytes))) return system_error(errno, "writing to memory");
   return file;
 }
 

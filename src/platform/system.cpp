@@ -25,12 +25,7 @@ Result<void> write_new_file(const std::string& path, std::string_view content, u
     return system_error(error, std::string(doing) + " " + path);
   };
   if (::fchmod(file.get(), mode) != 0) return failed("setting the mode of");
-  while (!content.empty()) {
-    ssize_t n = ::write(file.get(), content.data(), content.size());
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return failed("writing");
-    content.remove_prefix(static_cast<size_t>(n));
-  }
+  if (!write_all(file.get(), content)) return failed("writing");
   if (::fsync(file.get()) != 0) return failed("syncing");
   return {};
 }

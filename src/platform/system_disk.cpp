@@ -48,12 +48,7 @@ class FileWriter final : public runtime::DiskWriter {
  public:
   FileWriter(Fd file, std::string path) : file_(std::move(file)), path_(std::move(path)) {}
   Result<void> write(ByteView bytes) override {
-    while (!bytes.empty()) {
-      const ssize_t n = ::write(file_.get(), bytes.data(), bytes.size());
-      if (n < 0 && errno == EINTR) continue;
-      if (n < 0) return system_error(errno, "writing " + path_);
-      bytes = bytes.subspan(static_cast<size_t>(n));
-    }
+    if (!write_all(file_.get(), as_text(bytes))) return system_error(errno, "writing " + path_);
     return {};
   }
   Result<void> sync() override { return sync_file(file_, path_); }

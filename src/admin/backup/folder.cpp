@@ -125,11 +125,7 @@ Result<void> BackupFolder::append(const std::string& name, uint64_t offset, std:
   if (std::cmp_not_equal(status.st_size, offset))
     return Error(Code::conflict, "this node has " + std::to_string(status.st_size) + " bytes of " + name +
                                      ": send all pieces to one node, in order");
-  while (!bytes.empty()) {
-    const ssize_t count = ::write(file.get(), bytes.data(), bytes.size());
-    if (count < 0 && errno != EINTR) return storage::errno_error(path);
-    if (count > 0) bytes.remove_prefix(static_cast<size_t>(count));
-  }
+  if (!platform::write_all(file.get(), bytes)) return storage::errno_error(path);
   return {};
 }
 

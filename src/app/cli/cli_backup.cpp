@@ -54,15 +54,6 @@ std::string outlook_text(const json::object& plan) {
   return text;
 }
 
-Result<void> write_all(int fd, std::string_view bytes, const std::string& path) {
-  while (!bytes.empty()) {
-    const ssize_t count = ::write(fd, bytes.data(), bytes.size());
-    if (count < 0 && errno != EINTR) return storage::errno_error(path);
-    if (count > 0) bytes.remove_prefix(static_cast<size_t>(count));
-  }
-  return {};
-}
-
 class BackupClient {
  public:
   BackupClient(Shell& shell, const NodeOptions& options, std::string socket)
@@ -141,7 +132,9 @@ class BackupClient {
     const platform::Fd file(::mkostemp(partial.data(), O_CLOEXEC));
     if (file.get() < 0) return storage::errno_error(options_.file);
     const auto write = [&]() -> Result<void> {
-      const auto take = [&](std::string_view bytes) { return write_all(file.get(), bytes, options_.file); };
+      const auto take = [&](std::string_view bytes) {
+        return platform::write_all(file.get(), bytes) ? Result<void>() : storage::errno_error(options_.file);
+      };
       KITH_TRY_VOID(body_of(download_from_node(socket_, path + "/download", take, timeout())));
       if (::fsync(file.get()) != 0 || ::rename(partial.c_str(), options_.file.c_str()) != 0)
         return storage::errno_error(options_.file);

@@ -47,12 +47,7 @@ runtime::Task<bool> Spool::use_disk(std::string folder, uint64_t room_bytes) {
 runtime::Task<bool> Spool::write_tail() {
   const std::function<bool()> job = [this] {
     if (!has_disk_room(file_.get(), tail_.size())) return false;
-    for (size_t at = 0; at < tail_.size();) {
-      const ssize_t count = ::write(file_.get(), tail_.data() + at, tail_.size() - at);
-      if (count < 0 && errno == EINTR) continue;
-      if (count <= 0) return false;
-      at += static_cast<size_t>(count);
-    }
+    if (!platform::write_all(file_.get(), tail_)) return false;
     written_bytes_ += tail_.size();
     tail_.clear();
     return true;
