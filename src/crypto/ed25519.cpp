@@ -55,10 +55,7 @@ Secret SigningKey::to_pem() const {
   Owned<BIO, BIO_free_all> bio(BIO_new(BIO_s_secmem()));
   KITH_CHECK(bio && PEM_write_bio_PKCS8PrivateKey(bio.get(), key_->pkey.get(), nullptr, nullptr, 0, nullptr,
                                                   nullptr) == 1);
-  const char* text = nullptr;
-  const long size = BIO_get_mem_data(bio.get(), &text);
-  KITH_CHECK(size > 0);
-  return Secret(std::string_view(text, static_cast<size_t>(size)));
+  return Secret(written_to(bio.get()));
 }
 
 Signature SigningKey::sign(ByteView message) const {

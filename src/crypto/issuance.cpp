@@ -28,13 +28,6 @@ IssuedKey read_issued_key(const Secret& pem) {
   return key;
 }
 
-// Valid as long as the BIO.
-std::string_view written_to(BIO* memory) {
-  const char* text = nullptr;
-  const long size = BIO_get_mem_data(memory, &text);
-  return {text, static_cast<size_t>(size)};
-}
-
 Secret pem_of_key(const EVP_PKEY* key) {
   const Owned<BIO, BIO_free_all> bio(BIO_new(BIO_s_secmem()));
   KITH_CHECK(bio && PEM_write_bio_PrivateKey(bio.get(), key, nullptr, nullptr, 0, nullptr, nullptr) == 1);

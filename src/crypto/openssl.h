@@ -1,4 +1,4 @@
-// Shared by the files of this room only: owning handles of OpenSSL's objects, and its words for errors.
+// For the few files that call OpenSSL: owning handles of OpenSSL's objects, and its words for errors.
 #pragma once
 
 #include <openssl/bio.h>
@@ -32,6 +32,21 @@ inline Owned<BIO, BIO_free_all> memory_bio(std::string_view text) {
       BIO_new_mem_buf(text.empty() ? "" : text.data(), static_cast<int>(text.size())));
   KITH_CHECK(bio);
   return bio;
+}
+
+// Valid as long as the BIO.
+inline std::string_view written_to(BIO* memory) {
+  const char* text = nullptr;
+  const long size = BIO_get_mem_data(memory, &text);
+  return {text, static_cast<size_t>(size)};
+}
+
+// As RFC 2253 writes it; "" if it cannot.
+inline std::string name_text(const X509_NAME* name) {
+  const Owned<BIO, BIO_free_all> bio(BIO_new(BIO_s_mem()));
+  KITH_CHECK(bio);
+  return std::string(X509_NAME_print_ex(bio.get(), name, 0, XN_FLAG_RFC2253) > 0 ? written_to(bio.get())
+                                                                                 : "");
 }
 
 // OpenSSL writes ECDSA signatures in DER. JWS (RFC 7518 section 3.4) and XML want r and s side by side.

@@ -52,15 +52,6 @@ WallTime time_or(const ASN1_TIME* time, WallTime absent) {
   return time != nullptr ? wall_time_of(time).value_or(absent) : absent;
 }
 
-std::string issuer_of(const X509_CRL* list) {
-  const Owned<BIO, BIO_free_all> bio(BIO_new(BIO_s_mem()));
-  KITH_CHECK(bio);
-  if (X509_NAME_print_ex(bio.get(), X509_CRL_get_issuer(list), 0, XN_FLAG_RFC2253) <= 0) return "";
-  const char* text = nullptr;
-  const long size = BIO_get_mem_data(bio.get(), &text);
-  return std::string(text, static_cast<size_t>(size));
-}
-
 // A CA that has changed its key may be there twice under one name.
 RevocationListSummary::Signer signer_of(X509_CRL* list, const std::vector<Certificate>& authorities) {
   using Signer = RevocationListSummary::Signer;
@@ -97,7 +88,7 @@ std::vector<RevocationListSummary> summarize_revocation_lists(std::span<const st
     const auto lists = read_revocation_lists(file);
     if (!lists) continue;
     for (const RevocationList& list : *lists)
-      summaries.push_back({.issuer = issuer_of(list.get()),
+      summaries.push_back({.issuer = name_text(X509_CRL_get_issuer(list.get())),
                            .signer = signer_of(list.get(), *authorities),
                            .start = time_or(X509_CRL_get0_lastUpdate(list.get()), WallTime::min()),
                            .expiry = time_or(X509_CRL_get0_nextUpdate(list.get()), WallTime::max())});

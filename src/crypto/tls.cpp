@@ -445,13 +445,7 @@ std::string TlsEngine::peer_subject() const {
   if (!state_->done || !state_->hooks.context->verifies_clients() || SSL_get_verify_result(ssl) != X509_V_OK)
     return "";
   const X509* certificate = SSL_get0_peer_certificate(ssl);
-  if (certificate == nullptr) return "";
-  Owned<BIO, BIO_free_all> bio(BIO_new(BIO_s_mem()));
-  KITH_CHECK(bio);
-  if (X509_NAME_print_ex(bio.get(), X509_get_subject_name(certificate), 0, XN_FLAG_RFC2253) < 0) return "";
-  const char* text = nullptr;
-  const long size = BIO_get_mem_data(bio.get(), &text);
-  return std::string(text, size > 0 ? static_cast<size_t>(size) : 0);
+  return certificate != nullptr ? name_text(X509_get_subject_name(certificate)) : "";
 }
 
 std::optional<int> TlsEngine::received_alert() const { return state_->hooks.alert; }

@@ -1,6 +1,5 @@
 #include "demo/site.h"
 
-#include <openssl/pem.h>
 #include <openssl/x509.h>
 #include <unistd.h>
 
@@ -9,9 +8,11 @@
 #include <filesystem>
 
 #include "base/text.h"
+#include "crypto/openssl.h"
 #include "crypto/password.h"
 #include "platform/handover.h"
 #include "platform/system.h"
+#include "runtime/random.h"
 
 namespace kith::demo {
 namespace {
@@ -24,12 +25,6 @@ constexpr size_t kLogTailBytes = 3000;
 struct Certificate {
   std::string certificate_pem, private_key_pem;
 };
-
-std::string text_of_bio(BIO* memory) {
-  char* data = nullptr;
-  const long size = BIO_get_mem_data(memory, &data);
-  return {data, static_cast<size_t>(size)};
-}
 
 // A throwaway key pair for the demo's SAML provider, whose metadata needs a certificate.
 // RSA with 2,048 bits, self-signed and valid for a year.
@@ -54,7 +49,8 @@ Result<Certificate> make_certificate() {
       PEM_write_bio_X509(certificate_pem.get(), certificate) == 1 &&
       PEM_write_bio_PrivateKey(key_pem.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr) == 1;
   if (!made) return Error(Code::internal, "OpenSSL cannot make a certificate");
-  return Certificate{text_of_bio(certificate_pem.get()), text_of_bio(key_pem.get())};
+  return Certificate{std::string(crypto::written_to(certificate_pem.get())),
+                     std::string(crypto::written_to(key_pem.get()))};
 }
 
 Result<void> choose_ports(runtime::Ports& ports, Site& site) {
@@ -74,11 +70,7 @@ Result<void> choose_ports(runtime::Ports& ports, Site& site) {
 }
 
 Result<void> write_secrets(runtime::Ports& ports, Site& site) {
-  const auto random = [&ports](size_t size) {
-    Bytes bytes(size);
-    ports.entropy.fill(bytes);
-    return bytes;
-  };
+  const auto random = [&ports](size_t size) { return runtime::random_bytes(ports.entropy, size); };
   site.master_key = hex(random(32));
   site.client_secret = hex(random(32));
   std::string text = "secrets:\n";
