@@ -13,7 +13,7 @@ constexpr size_t kMaxIdleFrames = 1000;  // within a second
 
 // ---------------------------------------------------------------- what nghttp2 calls
 
-struct Http2Connection::Hooks {
+struct Http2Connection::Hooks : CommonHooks {
   static Http2Connection& self(void* user) { return *static_cast<Http2Connection*>(user); }
 
   // nghttp2 passes over a head of a stream that is behind the latest, since it may be trailers that have
@@ -80,21 +80,13 @@ struct Http2Connection::Hooks {
     return Http2Link::closed(session, stream, error, user);
   }
 
-  Hooks() : option(common_options()) {
-    KITH_CHECK(nghttp2_session_callbacks_new(&callbacks) == 0);
-    set_common(callbacks);
+  Hooks() {
     nghttp2_session_callbacks_set_on_begin_frame_callback(callbacks, begin_frame);
     nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, begin_headers);
     nghttp2_session_callbacks_set_on_header_callback(callbacks, header);
     nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, received);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, closed);
   }
-  ~Hooks() {
-    nghttp2_session_callbacks_del(callbacks);
-    nghttp2_option_del(option);
-  }
-  nghttp2_session_callbacks* callbacks = nullptr;
-  nghttp2_option* option;
 };
 
 bool Http2Connection::Streams::may_begin(int32_t stream) {

@@ -17,12 +17,9 @@ constexpr size_t kMaxQueuedFrames = 5000;
 
 // ---------------------------------------------------------------- what nghttp2 calls
 
-nghttp2_option* Http2Link::common_options() {
-  nghttp2_option* option = nullptr;
-  KITH_CHECK(nghttp2_option_new(&option) == 0);
-  nghttp2_option_set_no_auto_window_update(option, 1);                          // the readers decide
-  nghttp2_option_set_no_rfc9113_leading_and_trailing_ws_validation(option, 1);  // trimmed, as of HTTP/1.1
-  return option;
+Http2Link::CommonHooks::~CommonHooks() {
+  nghttp2_session_callbacks_del(callbacks);
+  nghttp2_option_del(option);
 }
 
 Http2Stream* Http2Link::find(nghttp2_session* session, int32_t stream) {
@@ -34,7 +31,11 @@ int Http2Link::closed(nghttp2_session* session, int32_t stream, uint32_t error, 
   return 0;
 }
 
-void Http2Link::set_common(nghttp2_session_callbacks* callbacks) {
+Http2Link::CommonHooks::CommonHooks() {
+  KITH_CHECK(nghttp2_option_new(&option) == 0);
+  nghttp2_option_set_no_auto_window_update(option, 1);                          // the readers decide
+  nghttp2_option_set_no_rfc9113_leading_and_trailing_ws_validation(option, 1);  // trimmed, as of HTTP/1.1
+  KITH_CHECK(nghttp2_session_callbacks_new(&callbacks) == 0);
   nghttp2_session_callbacks_set_on_data_chunk_recv_callback(
       callbacks,
       [](nghttp2_session* session, uint8_t, int32_t stream, const uint8_t* bytes, size_t size, void*) {

@@ -44,8 +44,12 @@ class Http2Link : private Flushable {
   ~Http2Link();
 
   // What both sides ask of nghttp2, and do when it calls.
-  static nghttp2_option* common_options();
-  static void set_common(nghttp2_session_callbacks* callbacks);
+  struct CommonHooks {
+    CommonHooks();
+    ~CommonHooks();
+    nghttp2_session_callbacks* callbacks = nullptr;
+    nghttp2_option* option = nullptr;
+  };
   static Http2Stream* find(nghttp2_session* session, int32_t stream);
   static int closed(nghttp2_session* session, int32_t stream, uint32_t error, void* user);
   void begin(nghttp2_session* session, std::vector<nghttp2_settings_entry> settings);

@@ -38,7 +38,7 @@ runtime::Task<void> send_meanwhile(std::shared_ptr<Http2Request> request, BodyRe
 
 // ---------------------------------------------------------------- the connection
 
-struct Http2Upstream::Hooks {
+struct Http2Upstream::Hooks : CommonHooks {
   static Http2Request* find(nghttp2_session* session, const nghttp2_frame* frame) {
     return static_cast<Http2Request*>(Http2Link::find(session, frame->hd.stream_id));
   }
@@ -68,19 +68,11 @@ struct Http2Upstream::Hooks {
     return 0;
   }
 
-  Hooks() : option(common_options()) {
-    KITH_CHECK(nghttp2_session_callbacks_new(&callbacks) == 0);
-    set_common(callbacks);
+  Hooks() {
     nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, begin_headers);
     nghttp2_session_callbacks_set_on_header_callback(callbacks, header);
     nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, received);
   }
-  ~Hooks() {
-    nghttp2_session_callbacks_del(callbacks);
-    nghttp2_option_del(option);
-  }
-  nghttp2_session_callbacks* callbacks = nullptr;
-  nghttp2_option* option;
 };
 
 Http2Upstream::Http2Upstream(runtime::Loop& loop, std::shared_ptr<Flusher> flusher,
