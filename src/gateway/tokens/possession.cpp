@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "gateway/config.h"
+#include "state/stores.h"
 
 namespace kith::gateway {
 namespace {
@@ -13,12 +14,11 @@ constexpr size_t kCapacityPerSharedProof = 20;
 
 }  // namespace
 
-std::string_view dpop_token_of(const http::Headers& headers) {
-  constexpr std::string_view kScheme = "DPoP ";
+std::string_view token_of_scheme(const http::Headers& headers, std::string_view scheme) {
   const std::string_view value = headers.get("Authorization");
   const bool has_scheme =
-      iequals(value.substr(0, kScheme.size()), kScheme) && headers.count("Authorization") == 1;
-  return has_scheme ? trim(value.substr(kScheme.size())) : std::string_view();
+      iequals(value.substr(0, scheme.size()), scheme) && headers.count("Authorization") == 1;
+  return has_scheme ? trim(value.substr(scheme.size())) : std::string_view();
 }
 
 Result<DpopProof> read_proof(const RequestContext& context, std::vector<std::string> origins) {

@@ -8,13 +8,15 @@
 
 #include "gateway/context.h"
 #include "identity/oidc/dpop.h"
+#include "state/seen_ids.h"
 
 namespace kith::gateway {
 
 using identity::oidc::DpopProof;
 
-// Of `Authorization: DPoP`. Empty for any other scheme, and beside a second field.
-std::string_view dpop_token_of(const http::Headers& headers);
+// Of `Authorization`; the scheme ends with a blank. Empty for any other scheme, and beside a second field.
+std::string_view token_of_scheme(const http::Headers& headers, std::string_view scheme);
+inline std::string_view dpop_token_of(const http::Headers& all) { return token_of_scheme(all, "DPoP "); }
 
 // Without a thumbprint when the request has no such token. origins: further ones by which clients know us.
 // Fails with identity::oidc::invalid_proof().

@@ -81,11 +81,7 @@ Result<CanonicalFrame> canonical_frame(const XmlOutline& outline, Element method
   return frame;
 }
 
-Bytes base64_within(Element element) {
-  std::string text = element.text();
-  std::erase_if(text, [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; });
-  return unbase64(text).value_or(Bytes());
-}
+Bytes base64_within(Element element) { return decode_base64(element.text()).value_or(Bytes()); }
 
 // The digest that a trusted key has signed.
 Result<Bytes> signed_digest(const Document& head, const Trust& trust) {

@@ -51,13 +51,6 @@ Rejection try_again(std::string_view reason, std::string message) {
   return rejected;
 }
 
-// Nothing when the request has no bearer token, or another Authorization field beside it.
-std::string_view bearer_token_of(const http::Headers& headers) {
-  const std::string_view value = headers.get("Authorization");
-  const bool is_bearer = iequals(value.substr(0, 7), "Bearer ") && headers.count("Authorization") == 1;
-  return is_bearer ? trim(value.substr(7)) : std::string_view();
-}
-
 // On the SSE transport the POST is answered at once: its connection may be needed for what the call asks
 // back.
 Task<void> serve_detached(std::unique_ptr<Call> call, std::shared_ptr<Outbox> outbox) {
@@ -181,7 +174,7 @@ class Visit {
   }
 
   [[gnu::noinline]] Outcome authenticate() {
-    const std::string_view bearer = bearer_token_of(headers());
+    const std::string_view bearer = gateway::token_of_scheme(headers(), "Bearer ");
     const std::string_view token = bearer.empty() ? gateway::dpop_token_of(headers()) : bearer;
     if (token.empty()) co_return unauthorized(false);
     Result<PrincipalPtr> verified = co_await services_.tokens.verify(token);

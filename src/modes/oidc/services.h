@@ -12,6 +12,7 @@
 #include "modes/oidc/grants/backchannel.h"
 #include "modes/oidc/grants/grant_store.h"
 #include "modes/oidc/tokens/signer.h"
+#include "runtime/random.h"
 
 namespace kith::modes::oidc {
 
@@ -69,9 +70,7 @@ class Services {
   MonoTime deadline() const { return loop.now() + kStoreTimeout; }
   template <size_t N>
   std::array<uint8_t, N> random() const {
-    std::array<uint8_t, N> bytes{};
-    node.ports.entropy.fill(bytes);
-    return bytes;
+    return runtime::random_array<N>(node.ports.entropy);
   }
   // Null: the system's trusted CAs.
   Result<std::shared_ptr<const crypto::TlsContext>> tls_of(const Client& client) const;
