@@ -11,6 +11,9 @@ constexpr size_t kMaxWords = 64;          // about one suspect; ten observers ha
 constexpr Duration kAlertsSettle = 50ms;  // without a new alert: what one event causes is told by then
 constexpr uint8_t kMuteHealth = 8;
 
+// Only a neighbor or a linked node can be missed. The edge may be null.
+bool lacks_contact(const auto* edge) { return edge && (edge->neighbour || edge->link) && !edge->contact; }
+
 }  // namespace
 
 Duration Core::silence_of(const Edge& edge) const {
@@ -62,16 +65,12 @@ void Core::judge(Edge& edge) {
 }
 
 bool Core::is_only_damped(const NodeId& node) const {
-  if (!damped_.contains(node)) return false;
-  const Edge* edge = peers_.at(node).edge;
-  return edge == nullptr || !(edge->neighbour || edge->link) || edge->contact;
+  return damped_.contains(node) && !lacks_contact(peers_.at(node).edge);
 }
 
 void Core::tell_reachable(Peer& peer) {
   if (!peer.in_view) return;
-  const Edge* edge = peer.edge;
-  bool ours = edge != nullptr && (edge->neighbour || edge->link);
-  bool reachable = !peer.damped && (!ours || edge->contact);
+  bool reachable = !peer.damped && !lacks_contact(peer.edge);
   if (reachable == peer.reachable) return;
   peer.reachable = reachable;
   events_.push_back(reachable ? Event(Reachable{peer.id()}) : Event(Unreachable{peer.id()}));
