@@ -22,11 +22,6 @@ class LocalRecords final : public SessionStore {
     return keeper_ != nullptr ? keeper_->look(here, key, now, deadline)
                               : SessionStore::look(here, key, now, deadline);
   }
-  bool covers(const Dot& position) override { return position.seq == 0; }
-  runtime::Task<CatchUp> catch_up(runtime::Loop&, SessionKey, Dot position, Duration, bool,
-                                  MonoTime) override {
-    co_return CatchUp{covers(position) ? CatchUp::Kind::here : CatchUp::Kind::lost, NodeId{}};
-  }
 
   Written create(runtime::Loop& here, SessionKey key, SessionRecord record, AckLevel, MonoTime) override {
     sweep(here.wall_now());

@@ -28,13 +28,6 @@ class LocalSessionStore final : public SessionStore {
     return entry == nullptr ? SessionLookup{} : view_of(*entry, now);
   }
 
-  bool covers(const Dot& position) override { return position.seq == 0; }
-
-  runtime::Task<CatchUp> catch_up(runtime::Loop&, SessionKey, Dot position, Duration, bool,
-                                  MonoTime) override {
-    co_return CatchUp{covers(position) ? CatchUp::Kind::here : CatchUp::Kind::lost, NodeId{}};
-  }
-
   runtime::Task<Result<SessionWrite>> create(runtime::Loop& here, SessionKey key, SessionRecord record, AckLevel,
                                              MonoTime) override {
     if (record.body.size() > store::kMaxSessionBody)

@@ -11,6 +11,11 @@ constexpr size_t kAtOnce = 100;  // sessions that are seen before other work of 
 
 }  // namespace
 
+runtime::Task<CatchUp> SessionStore::catch_up(runtime::Loop&, SessionKey, Dot position, Duration, bool,
+                                              MonoTime) {
+  co_return CatchUp{covers(position) ? CatchUp::Kind::here : CatchUp::Kind::lost, NodeId{}};
+}
+
 runtime::Task<Result<SessionLookup>> SessionStore::look(runtime::Loop&, SessionKey key, WallTime now,
                                                         MonoTime) {
   co_return get(key, now);

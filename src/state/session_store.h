@@ -63,11 +63,11 @@ class SessionStore {
   // What this node knows. Never waits.
   virtual SessionLookup get(const SessionKey& key, WallTime now) = 0;
   // Whether everything up to the position was applied here. True for the zero position.
-  virtual bool covers(const Dot& position) = 0;
+  virtual bool covers(const Dot& position) { return position.seq == 0; }
   // Waits up to `wait` for a write in flight; then, with pull, fetches the key's state from its
   // origin or another member that has it, until the deadline.
   virtual runtime::Task<CatchUp> catch_up(runtime::Loop& here, SessionKey key, Dot position, Duration wait,
-                                          bool pull, MonoTime deadline) = 0;
+                                          bool pull, MonoTime deadline);
 
   // Fails with limit (record or store full), conflict (the key exists), unavailable (draining).
   virtual runtime::Task<Result<SessionWrite>> create(runtime::Loop& here, SessionKey key,

@@ -139,11 +139,6 @@ class Sessions final : public RedisSessions {
   SessionLookup get(const SessionKey&, WallTime) override { return {}; }
   size_t size() const override { return 0; }
   std::vector<SessionListing> list(size_t, WallTime) override { return {}; }
-  bool covers(const Dot& position) override { return position.seq == 0; }
-  Task<state::CatchUp> catch_up(Loop&, SessionKey, Dot position, Duration, bool, MonoTime) override {
-    using Kind = state::CatchUp::Kind;
-    co_return state::CatchUp{covers(position) ? Kind::here : Kind::lost, NodeId{}};
-  }
   bool is_elsewhere() const override { return true; }
 
   Task<Result<SessionLookup>> look(Loop& here, SessionKey key, WallTime now, MonoTime deadline) override {
