@@ -4,6 +4,7 @@
 
 #include "admin/keys.h"
 #include "cluster/keys.h"
+#include "config/values.h"
 #include "crypto/hash.h"
 #include "http/message.h"
 #include "lease/voters.h"
@@ -174,45 +175,14 @@ Keys<ServerBlock> server_block_keys() {
               .reloads()};
 }
 
-Key<StorageBlock> database_path_key() {
-  const Shape shape{Shape::Kind::text, "the path of a file"};
-  return {config::Property{"path",
-                           "The node's database; its folder is created. By default data/NAME.db beside the "
-                           "configuration NAME.yaml, and /var/lib/kith/NAME.db for one in /etc/kith. In a "
-                           "cluster the node_id is added to the name.",
-                           shape},
-          [shape](config::Reader& reader, const config::Node& node, StorageBlock& out) {
-            config::read_scalar(reader, node, shape, [&](const std::string& text) -> Result<void> {
-              if (text.empty() || text.size() > 4000 || text.ends_with('/')) return config::plain_mismatch();
-              out.path = reader.absolute(text);
-              return {};
-            });
-          },
-          [](const StorageBlock& block) { return config::if_worth_showing(json::value(block.path)); }};
-}
-
-Key<BackupsBlock> backup_directory_key() {
-  const Shape shape{Shape::Kind::text, "the path of a folder"};
-  return {config::Property{"directory",
-                           "Where this node puts backups; it is created. By default PATH.backups beside the "
-                           "database. Nodes may share one.",
-                           shape},
-          [shape](config::Reader& reader, const config::Node& node, BackupsBlock& out) {
-            config::read_scalar(reader, node, shape, [&](const std::string& text) -> Result<void> {
-              if (text.empty() || text.size() > 4000) return config::plain_mismatch();
-              out.directory = reader.absolute(text);
-              return {};
-            });
-          },
-          [](const BackupsBlock& block) { return config::if_worth_showing(json::value(block.directory)); }};
-}
-
 Keys<BackupsBlock> backups_block_keys() {
   return {config::key("every", &BackupsBlock::every, config::duration(),
                       "The cluster makes one backup in each such period, of at least 1s. 0s makes none."),
           config::key("keep", &BackupsBlock::keep, config::number<size_t>(1, 1000),
                       "How many scheduled backups the cluster keeps. Others are never deleted."),
-          backup_directory_key()};
+          key("directory", &BackupsBlock::directory, config::path_of(true, 4000),
+              "Where this node puts backups; it is created. By default PATH.backups beside the database. "
+              "Nodes may share one.")};
 }
 
 Keys<StorageBlock> storage_block_keys() {
@@ -221,7 +191,10 @@ Keys<StorageBlock> storage_block_keys() {
   return {
       config::fixed_word<StorageBlock>("type", "sqlite", "Each node has a SQLite database of its own."),
       group<StorageBlock>("sqlite", "The durable copy of the rows, and the audit log.",
-                          {database_path_key()}),
+                          {key("path", &StorageBlock::path, config::path_of(false, 4000),
+                               "The node's database; its folder is created. By default data/NAME.db beside "
+                               "the configuration NAME.yaml, and /var/lib/kith/NAME.db for one in /etc/kith. "
+                               "In a cluster the node_id is added to the name.")}),
       group<StorageBlock>(
           "cluster", "The cluster that shares the rows.",
           {key("name", &StorageBlock::cluster, config::name("the name of a cluster"),

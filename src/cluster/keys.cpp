@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "cluster/keys.h"
+#include "config/values.h"
 #include "lease/voters.h"
 
 namespace kith::cluster {
@@ -206,20 +207,6 @@ Keys<AdmissionConfig> admission_keys() {
               "holds on all of them.")};
 }
 
-Key<JournalConfig> journal_directory() {
-  Shape shape{Shape::Kind::text, "the path of a folder"};
-  return {Property{"directory",
-                   "A directory used only by this cluster's journal. It is created if it is missing.", shape},
-          [shape](config::Reader& reader, const Node& node, JournalConfig& out) {
-            read_scalar(reader, node, shape, [&](const std::string& text) -> Result<void> {
-              if (text.empty() || text.size() > 4096) return plain_mismatch();
-              out.directory = reader.absolute(text);
-              return {};
-            });
-          },
-          [](const JournalConfig& value) { return if_worth_showing(json::value(value.directory)); }};
-}
-
 Keys<ClusterConfig> cluster_keys() {
   Keys<ClusterConfig> advertise = {
       optional_key("membership", &ClusterConfig::advertise_membership, peer_multiaddr(),
@@ -336,7 +323,8 @@ Keys<JournalConfig> journal_keys(const char* wait_key) {
           "current key."),
   };
   return {
-      journal_directory(),
+      key("directory", &JournalConfig::directory, config::path_of(true, 4096),
+          "A directory used only by this cluster's journal. It is created if it is missing."),
       key(wait_key, &JournalConfig::wait_for_members, duration(0s, 1h),
           "How long a node that finds no running cluster waits for the members that its journal names. After "
           "that it serves as degraded."),

@@ -60,6 +60,19 @@ Codec<std::string> name(std::string what, bool dots) {
       [](const std::string& value) { return json::value(value); });
 }
 
+Codec<std::string> path_of(bool is_folder, size_t max_bytes) {
+  const Shape shape{Shape::Kind::text, is_folder ? "the path of a folder" : "the path of a file"};
+  const auto read = [=](Reader& reader, const Node& node, std::string& out) {
+    read_scalar(reader, node, shape, [&](const std::string& text) -> Result<void> {
+      if (text.empty() || text.size() > max_bytes || (!is_folder && text.ends_with('/')))
+        return plain_mismatch();
+      out = reader.absolute(text);
+      return {};
+    });
+  };
+  return {shape, read, [](const std::string& path) { return json::value(path); }};
+}
+
 Codec<crypto::Secret> secret(std::string what) {
   Shape shape{Shape::Kind::text, std::move(what)};
   shape.secret = true;

@@ -12,6 +12,8 @@ Codec<std::string> name(std::string what, bool dots = true);  // letters, digits
 Codec<std::string> checked_text(std::string expected,
                                 std::function<Result<std::string>(const std::string&)> parse);
 Codec<std::string> text_if(std::string expected, bool (*is_good)(std::string_view));
+// Made absolute. What is no folder must not end with a slash.
+Codec<std::string> path_of(bool is_folder, size_t max_bytes);
 Codec<crypto::Secret> secret(std::string what);
 Codec<crypto::Secret> random_key();  // 32 bytes, as `kith keygen psk` makes them
 Codec<Level> level(std::vector<std::pair<std::string, Level>> words);

@@ -41,35 +41,25 @@ Result<std::string> checked_layout(std::string_view file, LayoutNeeds needs) {
   return layout;
 }
 
-config::Codec<PagesConfig::Layout> layout_codec(LayoutNeeds needs) {
-  const config::Shape shape{config::Shape::Kind::text, "an HTML template file"};
-  const auto read = [shape, needs](config::Reader& reader, const config::Node& node,
-                                   PagesConfig::Layout& out) {
-    const auto name = reader.scalar(node, shape.expected);
+// The key names a document, and `parse` makes of it the member beside T::file.
+template <class T, class M, class Parse>
+config::Codec<T> document_codec(const char* expected, M T::*member, Parse parse) {
+  const auto read = [=](config::Reader& reader, const config::Node& node, T& out) {
+    const auto name = reader.scalar(node, expected);
     if (!name) return;
     out.file = reader.absolute(name->text);
     const auto content = reader.read_document(name->text, kMaxLayoutBytes);
-    if (!content) return reader.mismatch(node, shape.expected, content.error().message());
-    auto layout = checked_layout(*content, needs);
-    if (!layout) return reader.mismatch(node, shape.expected, layout.error().message());
-    out.html = std::move(*layout);
+    Result<M> parsed = content ? parse(*content) : Result<M>(content.error());
+    if (!parsed) return reader.mismatch(node, expected, parsed.error().message());
+    out.*member = std::move(*parsed);
   };
-  return {shape, read, [](const PagesConfig::Layout& layout) { return json::value(layout.file); }};
+  return {
+      {config::Shape::Kind::text, expected}, read, [](const T& value) { return json::value(value.file); }};
 }
 
-config::Codec<PagesConfig::Translation> translation_codec() {
-  const config::Shape shape{config::Shape::Kind::text, "a JSON file of translations"};
-  const auto read = [shape](config::Reader& reader, const config::Node& node, PagesConfig::Translation& out) {
-    const auto name = reader.scalar(node, shape.expected);
-    if (!name) return;
-    out.file = reader.absolute(name->text);
-    const auto content = reader.read_document(name->text, kMaxLayoutBytes);
-    auto texts = content ? parse_translations(*content) : Result<PagesConfig::Texts>(content.error());
-    if (!texts) return reader.mismatch(node, shape.expected, texts.error().message());
-    out.texts = std::move(*texts);
-  };
-  return {shape, read,
-          [](const PagesConfig::Translation& translation) { return json::value(translation.file); }};
+config::Codec<PagesConfig::Layout> layout_codec(LayoutNeeds needs) {
+  return document_codec("an HTML template file", &PagesConfig::Layout::html,
+                        [needs](const std::string& content) { return checked_layout(content, needs); });
 }
 
 // By the content, since the name of a mounted file may have no ending. "" for anything else.
@@ -174,7 +164,9 @@ config::Keys<PagesConfig> pages_keys() {
           "The language of all pages. With `auto` each browser gets its own, which is the default from level "
           "0.4 or with `translations`."),
       key("translations", &PagesConfig::translations,
-          config::map_of(translation_codec(), "a map from language tags to files"),
+          config::map_of(document_codec("a JSON file of translations", &PagesConfig::Translation::texts,
+                                        parse_translations),
+                         "a map from language tags to files"),
           "Files that add a language, or replace texts of a built-in one."),
       key("connectorNames", &PagesConfig::connector_names,
           config::map_of(config::text("a name for people", 200), "a map of names"),
