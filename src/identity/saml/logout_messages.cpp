@@ -39,10 +39,10 @@ Result<Navigation> encode_logout_request(const LogoutRequest& request, const Out
   });
 }
 
-Result<Navigation> encode_logout_response(const MessageHead& head, const Status& status,
-                                          const Outgoing& how) {
+Result<Navigation> encode_status(std::string_view name, const MessageHead& head, const Status& status,
+                                 const Outgoing& how) {
   return encode_message(how, [&](XmlWriter& out, const std::function<void()>& after_issuer) {
-    write_head(out, "samlp:LogoutResponse", head);
+    write_head(out, name, head);
     after_issuer();
     write_status(out, status);
   });

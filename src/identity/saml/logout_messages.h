@@ -18,7 +18,10 @@ struct LogoutRequest {
 // Refuses one that has expired. key: for an EncryptedID; may be null.
 Result<LogoutRequest> read_logout_request(Element message, const KeyHandle& key, WallTime now, Duration skew);
 Result<Navigation> encode_logout_request(const LogoutRequest& request, const Outgoing& how);
-Result<Navigation> encode_logout_response(const MessageHead& head, const Status& status, const Outgoing& how);
+// A response that holds only a status: a LogoutResponse, or the Response to a login that has failed.
+Result<Navigation> encode_status(std::string_view name, const MessageHead& head, const Status& status,
+                                 const Outgoing& how);
+inline constexpr std::string_view kLogoutResponse = "samlp:LogoutResponse";
 
 // The NameID or EncryptedID among the element's children.
 Result<NameId> read_subject_name(Element parent, const KeyHandle& key);

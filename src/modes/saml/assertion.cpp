@@ -207,13 +207,4 @@ Result<identity::Navigation> encode_assertion(const Provider& provider, const Ap
   });
 }
 
-Result<identity::Navigation> encode_failure(const Outgoing& how, const MessageHead& head,
-                                            const Status& status) {
-  return encode_message(how, [&](XmlWriter& out, const std::function<void()>& after_issuer) {
-    write_head(out, "samlp:Response", head);
-    after_issuer();
-    write_status(out, status);
-  });
-}
-
 }  // namespace kith::modes::saml

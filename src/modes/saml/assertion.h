@@ -42,11 +42,9 @@ std::vector<Attribute> map_attributes(const App& app, const gateway::Claims& cla
 // What a hook returned replaces attributes of the same name. Fails (invalid) for a value that is an object.
 Result<void> merge_attributes(std::vector<Attribute>& attributes, const json::object& more);
 
-// These two sign, so they are for pool threads. head: of the Response.
+// It signs, so it is for pool threads. head: of the Response.
 Result<identity::Navigation> encode_assertion(const Provider& provider, const App& app,
                                               const Registration& registration, const Outgoing& how,
                                               const MessageHead& head, const Statement& statement);
-Result<identity::Navigation> encode_failure(const Outgoing& how, const MessageHead& head,
-                                            const Status& status);
 
 }  // namespace kith::modes::saml

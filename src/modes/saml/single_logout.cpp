@@ -246,7 +246,7 @@ Task<Result<void>> SingleLogout::respond(RequestContext& context, const Pending&
     MessageHead head = services_.head_of(how);
     head.in_response_to = pending.request_id;
     auto encoding =
-        services_.worker.run<Navigation>([&] { return encode_logout_response(head, status, how); });
+        services_.worker.run<Navigation>([&] { return encode_status(kLogoutResponse, head, status, how); });
     KITH_CO_TRY(next, co_await std::move(encoding));
   }
   co_return co_await go_to(context, next, pending.session);

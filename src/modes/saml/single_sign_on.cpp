@@ -10,6 +10,7 @@
 #include "gateway/policy/factor_demand.h"
 #include "gateway/recheck/user_checks.h"
 #include "identity/authentication.h"
+#include "identity/saml/logout_messages.h"
 #include "modes/saml/assertion.h"
 #include "modes/saml/demands.h"
 
@@ -323,7 +324,8 @@ class SignOn {
     const Outgoing how = outgoing();
     const MessageHead head = head_of(how);
     const Status status{code, detail};
-    auto encoding = services_.worker.run<Navigation>([&] { return encode_failure(how, head, status); });
+    auto encoding =
+        services_.worker.run<Navigation>([&] { return encode_status("samlp:Response", head, status, how); });
     KITH_CO_TRY(const Navigation navigation, co_await std::move(encoding));
     context_.decision = "deny";
     context_.reason = detail;

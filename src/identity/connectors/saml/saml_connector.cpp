@@ -154,12 +154,13 @@ class SamlConnector final : public Connector {
     how.is_request = false;
     MessageHead head = head_of(how);
     head.in_response_to = request.head.id;
-    auto encoding = worker_.run<Navigation>([&] { return encode_logout_response(head, Status(), how); });
+    auto encoding =
+        worker_.run<Navigation>([&] { return encode_status(kLogoutResponse, head, Status(), how); });
     KITH_CO_TRY(message.reply, co_await std::move(encoding));
     Status partial;
     partial.detail = "PartialLogout";
     auto encoding_partial =
-        worker_.run<Navigation>([&] { return encode_logout_response(head, partial, how); });
+        worker_.run<Navigation>([&] { return encode_status(kLogoutResponse, head, partial, how); });
     KITH_CO_TRY(message.partial_reply, co_await std::move(encoding_partial));
     co_return message;
   }
