@@ -113,12 +113,6 @@ Strings split_words(std::string_view text) {
   return words;
 }
 
-std::string join_words(const Strings& words) {
-  std::string text;
-  for (const std::string& word : words) text.append(text.empty() ? "" : " ").append(word);
-  return text;
-}
-
 Error oauth_error(std::string_view code, std::string_view description) {
   Error error = Error(Code::denied, std::string(description), Side::client).within(code);
   for (const auto& [cause, status] : kErrorStatuses)

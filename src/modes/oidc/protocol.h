@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/in_words.h"
 #include "base/json.h"
 #include "gateway/context.h"
 
@@ -45,7 +46,7 @@ Task<Result<Params>> read_params(RequestContext& context);
 
 // Space-separated values, each once.
 Strings split_words(std::string_view text);
-std::string join_words(const Strings& words);
+inline std::string join_words(const Strings& words) { return joined(words, " "); }
 
 // A refusal that the client is told. Both texts are constants. Any other Error is temporarily_unavailable.
 Error oauth_error(std::string_view code, std::string_view description);

@@ -24,19 +24,15 @@ std::string invalid_expiry(std::string_view command) {
 // A number of EX and its like, which has to be in the future but for the absolute ones. False, and the error
 // is written, when it is not one.
 bool read_expiry(std::string_view text, ExpiryUnit unit, std::string_view command, WallTime now,
-                 WallTime& out, ReplyWriter& reply) {
+                 std::optional<WallTime>& out, ReplyWriter& reply) {
   auto number = parse_number(text);
   if (!number) {
     reply.error(kNotAnInteger);
     return false;
   }
-  auto at = *number > 0 ? expiry(*number, unit, now) : std::nullopt;
-  if (!at) {
-    reply.error(invalid_expiry(command));
-    return false;
-  }
-  out = *at;
-  return true;
+  out = *number > 0 ? expiry(*number, unit, now) : std::nullopt;
+  if (!out) reply.error(invalid_expiry(command));
+  return out.has_value();
 }
 
 // Options that SET and GETEX share.
@@ -90,7 +86,7 @@ bool write(Keyspace& keys, std::string_view key, ByteView data, std::optional<Wa
 }
 
 void set_with_expiry(Keyspace& keys, Args args, ExpiryUnit unit, std::string_view name, ReplyWriter& reply) {
-  WallTime expires;
+  std::optional<WallTime> expires;
   if (!read_expiry(args[2], unit, name, keys.now(), expires, reply)) return;
   if (write(keys, args[1], as_bytes(args[3]), expires, reply)) reply.simple("OK");
 }
@@ -123,11 +119,8 @@ void set(Keyspace& keys, Args args, ReplyWriter& reply) {
   const auto options = parse_options(args.subspan(3), true);
   if (!options) return reply.error(kSyntaxError);
   std::optional<WallTime> expires;
-  if (options->unit) {
-    WallTime at;
-    if (!read_expiry(options->number, *options->unit, "set", keys.now(), at, reply)) return;
-    expires = at;
-  }
+  if (options->unit && !read_expiry(options->number, *options->unit, "set", keys.now(), expires, reply))
+    return;
   const bool asks = options->only_absent || options->only_present || options->keep_ttl || options->old_value;
   const auto old = asks ? keys.get(args[1]) : store::CacheTable::View{};
   if (options->keep_ttl) expires = old.expires;
@@ -167,11 +160,8 @@ void getex(Keyspace& keys, Args args, ReplyWriter& reply) {
   const auto view = keys.get(args[1]);
   if (!view) return reply.null();
   std::optional<WallTime> expires;
-  if (options->unit) {
-    WallTime at;
-    if (!read_expiry(options->number, *options->unit, "getex", keys.now(), at, reply)) return;
-    expires = at;
-  }
+  if (options->unit && !read_expiry(options->number, *options->unit, "getex", keys.now(), expires, reply))
+    return;
   const bool changes = options->unit || (options->persist && view.expires);
   if (changes && !write(keys, args[1], view.value->data, expires, reply)) return;
   reply_value(view, reply);
