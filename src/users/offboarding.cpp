@@ -60,9 +60,7 @@ runtime::Task<std::vector<UserRecord>> UserAdmin::find_by_address(std::string ad
     if (identity::ldap::fold_case(user.email) == address) found.push_back(std::move(user));
   };
   const Search search{"", address, std::move(collect)};
-  runtime::Task<std::vector<rows::RowPtr>> finding = record_names_.candidates(address);
-  const std::vector<rows::RowPtr> candidates = co_await std::move(finding);
-  for (const rows::RowPtr& row : candidates) offer_record(*row, search);
+  co_await offer_records(search);
   co_return found;
 }
 

@@ -174,6 +174,12 @@ void UserAdmin::add_provisioned(const std::string& connector, const std::string&
   }
 }
 
+runtime::Task<void> UserAdmin::offer_records(const Search& search) {
+  runtime::Task<std::vector<rows::RowPtr>> finding = record_names_.candidates(search.text);
+  const std::vector<rows::RowPtr> records = co_await std::move(finding);
+  for (const rows::RowPtr& row : records) offer_record(*row, search);
+}
+
 runtime::Task<std::vector<UserRecord>> UserAdmin::find_named(std::string connector, std::string name) {
   std::vector<UserRecord> found;
   if (name.empty()) co_return found;
@@ -184,9 +190,7 @@ runtime::Task<std::vector<UserRecord>> UserAdmin::find_named(std::string connect
       found.push_back(std::move(user));
   };
   const Search search{connector, name, std::move(collect)};
-  runtime::Task<std::vector<rows::RowPtr>> finding = record_names_.candidates(name);
-  const std::vector<rows::RowPtr> records = co_await std::move(finding);
-  for (const rows::RowPtr& row : records) offer_record(*row, search);
+  co_await offer_records(search);
   runtime::Task<std::vector<rows::RowPtr>> barring = status_names_.candidates(name);
   const std::vector<rows::RowPtr> statuses = co_await std::move(barring);
   offer_without_record(statuses, search);

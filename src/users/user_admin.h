@@ -89,6 +89,7 @@ class UserAdmin final : public UserControl {
   // Without their groups, and also those who have a status and no record. It may skip who lacks `text`.
   runtime::Task<void> visit(std::string connector, std::string text, Visitor visitor);
   void offer_record(const rows::Row& row, const Search& search) const;
+  runtime::Task<void> offer_records(const Search& search);  // by the index of names; it outlives the task
   void offer_without_record(const std::vector<rows::RowPtr>& statuses, const Search& search) const;
   // Those of SCIM's who have no status either, and whom no record is likely to stand for.
   runtime::Task<std::vector<UserRecord>> find_joiners(std::string connector, std::string text);
