@@ -27,13 +27,19 @@ class ObservedExchange final : public http::Exchange {
   uint64_t bytes_in() const override { return inner_.bytes_in(); }
   uint64_t bytes_out() const override { return inner_.bytes_out(); }
   void abort() override { inner_.abort(); }
-  void when_gone(std::function<void()> then) override { inner_.when_gone(std::move(then)); }
+  void when_gone(std::function<void()> then) override {
+    if (another_answers_) gone_ = then;
+    inner_.when_gone(std::move(then));
+  }
 
   int status() const { return status_; }  // 0 before a response
   // Our own headers, set on each response that starts here in place of any of the same name; not while
   // another node answers, which sets its own.
   http::Headers& response_headers() { return ours_; }
   void let_another_answer(bool another) { another_answers_ = another; }
+  void end_forwarding() {  // tells the forwarder that the client has left
+    if (const std::function<void()> gone = std::exchange(gone_, nullptr)) gone();
+  }
   // A cookie of ours beside those of the response, which then may not be kept by any cache.
   void add_cookie(std::string set_cookie) { cookie_ = std::move(set_cookie); }
   // What request() shows from now on.
@@ -52,6 +58,7 @@ class ObservedExchange final : public http::Exchange {
   http::Headers ours_;
   std::function<void(http::ResponseHead&)> adapt_;
   bool another_answers_ = false;
+  std::function<void()> gone_;  // the forwarder's
   std::string cookie_;
   int status_ = 0;
 };

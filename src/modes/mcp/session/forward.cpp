@@ -6,43 +6,6 @@
 namespace kith::modes::mcp {
 namespace {
 
-// A forwarded stream ends only when the owner ends it or the client leaves. A node that stops has to end it
-// too, and does so by telling the forwarder that the client has left.
-class EndableExchange final : public http::Exchange {
- public:
-  explicit EndableExchange(http::Exchange& inner) : inner_(inner) {}
-
-  void end() {
-    if (const std::function<void()> gone = std::exchange(gone_, nullptr)) gone();
-  }
-  void when_gone(std::function<void()> then) override {
-    gone_ = then;
-    inner_.when_gone(std::move(then));
-  }
-
-  const http::RequestHead& request() const override { return inner_.request(); }
-  const http::Origin& origin() const override { return inner_.origin(); }
-  http::BodyReader& body() override { return inner_.body(); }
-  runtime::Task<Result<void>> start(http::ResponseHead head) override {
-    return inner_.start(std::move(head));
-  }
-  runtime::Task<Result<void>> write(ByteView data) override { return inner_.write(data); }
-  runtime::Task<Result<void>> finish() override { return inner_.finish(); }
-  bool is_writable() override { return inner_.is_writable(); }
-  runtime::Task<Result<void>> until_writable() override { return inner_.until_writable(); }
-  runtime::Task<Result<std::unique_ptr<runtime::Stream>>> upgrade(http::ResponseHead head) override {
-    return inner_.upgrade(std::move(head));
-  }
-  bool started() const override { return inner_.started(); }
-  uint64_t bytes_in() const override { return inner_.bytes_in(); }
-  uint64_t bytes_out() const override { return inner_.bytes_out(); }
-  void abort() override { inner_.abort(); }
-
- private:
-  http::Exchange& inner_;
-  std::function<void()> gone_;
-};
-
 void prepare_forwarding(gateway::RequestContext& context) {
   http::RequestHead head = context.request();
   head.headers.remove_folded(gateway::kRequestIdHeader.text);
@@ -59,15 +22,16 @@ runtime::Task<Forwarded> forward_to_owner(const gateway::Services& node, gateway
   if (node.forwarder == nullptr || !context.forwarded_by().empty()) co_return Forwarded::owner_gone;
   context.forwarded_to = node.forwarder->node_name(owner);
   prepare_forwarding(context);
-  EndableExchange exchange(context.exchange);
+  // A forwarded stream ends only when the owner ends it or the client leaves. A node that stops has to end it
+  // too.
   std::optional<std::stop_callback<std::function<void()>>> on_shutdown;
   if (context.request().method == "GET" && node.under_way != nullptr) {
     context.place.unlink();
-    on_shutdown.emplace(node.under_way->streams_end(), [&exchange] { exchange.end(); });
+    on_shutdown.emplace(node.under_way->streams_end(), [&context] { context.exchange.end_forwarding(); });
   }
   runtime::Loop& loop = node.ports.loop;
   const MonoTime deadline = loop.now() + context.routes.config.http.routing.timeout;
-  const Result<void> sent = co_await node.forwarder->forward(loop, exchange, owner, deadline);
+  const Result<void> sent = co_await node.forwarder->forward(loop, context.exchange, owner, deadline);
   if (sent) {
     node.counters.requests_forwarded_out.add();
     context.decision = "forward";
