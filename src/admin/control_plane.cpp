@@ -123,8 +123,8 @@ void ControlPlane::add_warnings(metrics::Warnings& out) const {
 }
 
 runtime::Task<void> ControlPlane::stop() {
-  if (replicator_) co_await replicator_->stop();
-  for (Part* part : parts()) co_await part->stop();
+  if (replicator_) co_await replicator_->stop();  // first, since a part's task may wait for it
+  co_await Group::stop();
   co_await store_->stop();
 }
 

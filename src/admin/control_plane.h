@@ -32,7 +32,7 @@ class ControlPlane final : public part::Group {
   // Before start(). cluster: the one that shares the rows, or null. requests: how many the node has served.
   Result<void> attach(cluster::Cluster* cluster, RouteTable& table, PresentRoutes routes,
                       std::function<uint64_t()> requests);
-  // Its parts start and stop in the order in which they were kept, while the rows' database is open.
+  // The rows' database is open from before the first part starts until the last has stopped.
   void start() override;
   part::Readiness readiness() const override;
   bool is_degraded() const override;

@@ -57,7 +57,7 @@ void Losses::start() {
     log_.error("stored state is missing", {{"detail", each.message}});
 }
 
-runtime::Task<void> Losses::stop() {
+runtime::Task<void> Losses::disconnect() {
   timer_.reset();
   co_return;
 }

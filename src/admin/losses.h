@@ -43,7 +43,7 @@ class Losses final : public part::Part {
   void take(const json::object& packed, bool is_database);  // before the backup's rows and counts are merged
 
   void start() override;
-  runtime::Task<void> stop() override;
+  runtime::Task<void> disconnect() override;  // it looks at parts that stop before this one
   part::Readiness readiness() const override;
   void collect(metrics::Samples& out) const override;
   void add_warnings(metrics::Warnings& out) const override;

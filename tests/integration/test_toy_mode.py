@@ -280,6 +280,18 @@ class ToyPart(ProcessTest):
         order += ["left the cluster", "the tally disconnects", "the tally stops", "stopped"]
         self.assertEqual([line["msg"] for line in node.log_lines() if line["msg"] in order], order)
 
+    def test_the_parts_of_the_control_plane_hand_over_in_order_and_then_stop_in_reverse(self):
+        config = self.run_.path("toy.yaml", json.dumps({"http": {"drain": {"delay": "0s"}}}))
+        node = admin.EnvironmentNode(self.run_, program("kith-toy"), "a")
+        node.env.update(KITH_CONFIG=str(config), CLUSTER_ENABLED="false")
+        node.start()
+        self.assertEqual(node.process.stop(), 0)
+        order = ["the first starts", "the second starts", "the tally starts"]
+        order += ["the first leaves", "the second leaves", "the tally leaves"]
+        order += ["the first disconnects", "the second disconnects", "the tally disconnects"]
+        order += ["the tally stops", "the second stops", "the first stops"]
+        self.assertEqual(re.findall("|".join(order), node.process.log_text()), order)
+
     def test_its_state_is_in_a_backup(self):
         apps = [{"name": "toy", "type": "toy", "routePatterns": ["/toy"]}]
         config = self.run_.path("toy.yaml", json.dumps({"apps": apps, "http": {"drain": {"delay": "0s"}}}))

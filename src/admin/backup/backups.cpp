@@ -79,7 +79,7 @@ runtime::Task<void> Backups::leave(MonoTime /*deadline*/) {
   co_return;
 }
 
-runtime::Task<void> Backups::stop() { return scope_.close(); }
+runtime::Task<void> Backups::disconnect() { return scope_.close(); }
 
 void Backups::collect(metrics::Samples& out) const {
   out.gauge("backup_schedule_failing",

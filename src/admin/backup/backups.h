@@ -75,7 +75,7 @@ class Backups final : public part::Part {
   void reload(const gateway::Routes& routes) override;
   void start() override;
   runtime::Task<void> leave(MonoTime deadline) override;
-  runtime::Task<void> stop() override;
+  runtime::Task<void> disconnect() override;  // a backup reads parts that stop before this one
   void collect(metrics::Samples& out) const override;
   void add_warnings(metrics::Warnings& out) const override;
   void add_backup_parts(part::BackupParts& out) override;

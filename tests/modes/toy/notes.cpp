@@ -42,7 +42,29 @@ admin::ControlReply count_letters(const state::Rows& rows) {
   return {200, {{"letters", letters}}};
 }
 
+// A part of the control plane that only says when it is called.
+class Witness final : public part::Part {
+ public:
+  Witness(std::string name, Log log) : name_(std::move(name)), log_(std::move(log)) {}
+
+  void start() override { log_.info(name_ + " starts"); }
+  runtime::Task<void> leave(MonoTime /*deadline*/) override { return say(" leaves"); }
+  runtime::Task<void> disconnect() override { return say(" disconnects"); }
+  runtime::Task<void> stop() override { return say(" stops"); }
+
+ private:
+  runtime::Task<void> say(const char* step) {
+    log_.info(name_ + step);
+    co_return;
+  }
+
+  const std::string name_;
+  const Log log_;
+};
+
 Result<void> attach(admin::RouteTable& table, admin::ControlPlane& plane) {
+  for (const char* name : {"the first", "the second"})
+    plane.keep(std::make_unique<Witness>(name, plane.log()));
   table.on("GET /v1/toy/letters", when_ready(plane, [&plane](const admin::ControlRequest&) {
              return reply_now(count_letters(plane.store()));
            }));

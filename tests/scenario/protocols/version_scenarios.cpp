@@ -84,6 +84,7 @@ class VersionNode final : public StoredNode {
   runtime::Task<void> stop_parts() override {
     co_await reloads_->close();
     co_await requests().close();
+    co_await plane_->disconnect();
     co_await plane_->stop();
   }
   void drop_parts() override {
