@@ -41,6 +41,7 @@
 #include "gateway/upstream/webdav.h"
 #include "http/chars.h"
 #include "http/http1/codec.h"
+#include "runtime/random.h"
 #include "state/login_keys.h"
 
 namespace kith::gateway {
@@ -79,9 +80,7 @@ std::string choose_request_id(const RequestContext& context, runtime::Entropy& e
     const std::string_view received = headers.get(kRequestIdHeader.text);
     if (is_request_id(received)) return std::string(received);
   }
-  std::array<uint8_t, kRequestIdBytes> random;
-  entropy.fill(random);
-  return hex(random);
+  return hex(runtime::random_array<kRequestIdBytes>(entropy));
 }
 
 // A logout goes on whatever a hook would say, also when the hook is broken.

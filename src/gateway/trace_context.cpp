@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
+#include "runtime/random.h"
 #include "telemetry/tracer.h"
 
 namespace kith::gateway {
@@ -38,17 +39,13 @@ void TraceContext::read(const http::Headers& headers, runtime::Entropy& entropy)
     received_ = ++count == 1 ? id_of(header.value) : std::string_view();
   }
   if (count == 0 || !received_.empty()) return;
-  std::array<uint8_t, (kIdSize + kParentSize) / 2> random;
-  entropy.fill(random);
-  const std::string digits = hex(random);
+  const std::string digits = hex(runtime::random_array<(kIdSize + kParentSize) / 2>(entropy));
   made_.reserve(kSize);
   made_.append("00-").append(digits, 0, kIdSize).append("-").append(digits, kIdSize).append("-00");
 }
 
 void TraceContext::begin_span(const telemetry::Tracer& tracer, runtime::Entropy& entropy) {
-  std::array<uint8_t, (kIdSize + kParentSize) / 2> random;
-  entropy.fill(random);
-  const std::string digits = hex(random);
+  const std::string digits = hex(runtime::random_array<(kIdSize + kParentSize) / 2>(entropy));
   std::string_view trace_id = std::string_view(digits).substr(0, kIdSize);
   std::optional<bool> parent;
   if (!received_.empty()) {

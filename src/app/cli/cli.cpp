@@ -34,6 +34,7 @@
 #include "platform/system.h"
 #include "platform/wall_clock.h"
 #include "redis/server/keyspace.h"
+#include "runtime/random.h"
 
 namespace kith::app {
 
@@ -188,16 +189,14 @@ class Commands {
   }
 
   int keygen_psk(const Options& options) {
-    Bytes key(32);
-    shell_.entropy.fill(key);
+    Bytes key = runtime::random_bytes(shell_.entropy, 32);
     std::string text = hex(key) + "\n";
     crypto::wipe(key);
     return put(options.out_file, text);
   }
 
   int keygen_node(const Options& options) {
-    Bytes seed(32);
-    shell_.entropy.fill(seed);
+    Bytes seed = runtime::random_bytes(shell_.entropy, 32);
     const crypto::SigningKey key = crypto::SigningKey::from_seed(seed);
     crypto::wipe(seed);
     const int status = put(options.out_file, key.to_pem().reveal_text());
@@ -213,8 +212,7 @@ class Commands {
       shell_.err << "kith: expected a password of 1 to 1024 bytes on standard input\n";
       return kFailed;
     }
-    Bytes salt(16);
-    shell_.entropy.fill(salt);
+    const Bytes salt = runtime::random_bytes(shell_.entropy, 16);
     shell_.out << crypto::hash_password(crypto::Secret(std::string_view(text)), salt) << '\n';
     return kDone;
   }

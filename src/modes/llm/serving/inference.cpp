@@ -23,6 +23,7 @@
 #include "modes/llm/serving/objects/object_rows.h"
 #include "modes/llm/serving/response_cache.h"
 #include "modes/llm/serving/stream_pump.h"
+#include "runtime/random.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -526,9 +527,7 @@ runtime::Task<void> Inference::call_providers() {
   const std::stop_callback stopping(services_.last_moment.get_token(), [this] { visit_.end_for_stop(); });
   std::string response_id;
   if (visit_.dialect == Dialect::responses) {
-    std::array<uint8_t, 24> random{};
-    services_.ports.entropy.fill(random);
-    response_id = std::string(kOwnResponsePrefix) + hex(random);
+    response_id = std::string(kOwnResponsePrefix) + hex(runtime::random_array<24>(services_.ports.entropy));
   }
   if (has_history_) co_await fit_plan_to_history();  // again, since a budget or a guardrail may change either
   whole_ = {};

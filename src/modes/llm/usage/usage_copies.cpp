@@ -6,6 +6,7 @@
 #include "gateway/config.h"
 #include "gateway/routes.h"
 #include "platform/system.h"
+#include "runtime/random.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -148,9 +149,7 @@ void UsageCopies::find_own_id() {
     (void)std::remove((file.path() + "-id").c_str());
   }
   if (is_book_id(own_.id)) return;
-  std::array<uint8_t, 8> random{};
-  plane_.ports().entropy.fill(random);
-  own_.id = hex(random);
+  own_.id = hex(runtime::random_array<8>(plane_.ports().entropy));
 }
 
 // The store reports a disk that refuses, and the book then stays as it was.
