@@ -98,15 +98,7 @@ std::optional<Division::By> Roster::possible_division() const {
 // Any two majorities of all voters meet, so one of them can break a tie within a side. A region of two nodes
 // therefore outlives the crash of one.
 bool Roster::is_quorum_of(SideId side, const std::set<VoterId>& votes) const {
-  size_t in_favour = 0, silent = 0;
-  for (const auto& [voter, seat] : seats_) {
-    if (seat.role() == Role::out || side_of(voter) != side) continue;
-    if (!votes.contains(voter)) {
-      ++silent;
-    } else if (seat.role() == Role::voting) {
-      ++in_favour;
-    }
-  }
+  const auto [in_favour, silent] = tally(votes, side);
   if (!division_.has(side)) return false;
   return silent == 0 || in_favour > silent || (in_favour == silent && is_quorum(votes));
 }

@@ -29,16 +29,21 @@ size_t Roster::count(Role role) const {
 }
 
 // The hardest set to have a majority of includes every pending seat that is silent, and none that voted.
-bool Roster::is_quorum(const std::set<VoterId>& votes) const {
+std::pair<size_t, size_t> Roster::tally(const std::set<VoterId>& votes, std::optional<SideId> side) const {
   size_t in_favour = 0, silent = 0;
   for (const auto& [voter, seat] : seats_) {
-    if (seat.role() == Role::out) continue;
+    if (seat.role() == Role::out || (side && side_of(voter) != *side)) continue;
     if (!votes.contains(voter)) {
       ++silent;
     } else if (seat.role() == Role::voting) {
       ++in_favour;
     }
   }
+  return {in_favour, silent};
+}
+
+bool Roster::is_quorum(const std::set<VoterId>& votes) const {
+  const auto [in_favour, silent] = tally(votes, std::nullopt);
   return digest_ != 0 && (silent == 0 || in_favour > silent);
 }
 

@@ -76,6 +76,7 @@ class Roster {
   void read_sides(Reader& in);
 
  private:
+  std::pair<size_t, size_t> tally(const std::set<VoterId>& votes, std::optional<SideId> side) const;
   static constexpr size_t kMaxSeats = 2048;
   static constexpr uint64_t kMaxStage = uint64_t{1} << 62;
 
