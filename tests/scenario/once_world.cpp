@@ -11,6 +11,19 @@ constexpr Duration kLook = 250ms;  // how often the view of the members is renew
 constexpr Duration kMinDelay = 100us;
 constexpr Duration kMintPatience = 1s;
 
+std::string_view outcome_name(Outcome outcome) {
+  switch (outcome) {
+    case Outcome::unknown: return "unknown";
+    case Outcome::expired: return "expired";
+    case Outcome::used: return "used";
+    case Outcome::wrong_proof: return "wrong_proof";
+    case Outcome::no_majority: return "no_majority";
+    case Outcome::late: return "late";
+    case Outcome::won: return "won";
+  }
+  return "unknown";
+}
+
 template <class IdType>
 IdType random_id(Random& random) {
   IdType id;
@@ -311,7 +324,7 @@ std::string OnceWorld::describe(size_t number) {
   for (const Presentation& one : presentations_) {
     if (one.code != number) continue;
     out += "  " + one.proof.hex().substr(0, 6) + " at n" + std::to_string(one.node) + ": ";
-    out += one.told ? to_string(*one.told) : one.over ? "lost" : "open";
+    out += one.told ? outcome_name(*one.told) : one.over ? "lost" : "open";
     out += one.again ? " again\n" : "\n";
   }
   return out;
