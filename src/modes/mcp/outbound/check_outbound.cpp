@@ -14,6 +14,7 @@
 #include "identity/oidc/metadata.h"
 #include "modes/mcp/accounts/addresses.h"
 #include "modes/mcp/keys.h"
+#include "modes/mcp/protocol/request_headers.h"
 
 namespace kith::modes::mcp {
 namespace {
@@ -56,10 +57,6 @@ void check_exchange(const gateway::Checks& checks, const std::string& path, cons
                     "there is no token to exchange while mcpProvider.authorization.oauth is not enabled");
 }
 
-bool fits_header(std::string_view value) {
-  return std::ranges::all_of(value, [](char c) { return c >= ' ' && c <= '~'; });
-}
-
 void check_credential(config::Reader& reader, const std::string& path, const OutboundConfig& outbound) {
   const bool has_header = !outbound.header.empty();
   if (has_header == outbound.header_value.empty() || has_header != outbound.bearer_token.empty())
@@ -67,7 +64,7 @@ void check_credential(config::Reader& reader, const std::string& path, const Out
   if (has_header && (!http::chars::is_token(outbound.header) || !gateway::is_injectable(outbound.header)))
     reader.error_at(path + ".header", "a header of this name cannot be set");
   const std::string_view value = (has_header ? outbound.header_value : outbound.bearer_token).reveal_text();
-  if (!fits_header(value))
+  if (!is_printable_ascii(value))
     reader.error_at(path, "the secret has a line break or another character that a header cannot carry");
 }
 
@@ -93,7 +90,7 @@ void check_headers(config::Reader& reader, const std::string& path, const Outbou
     taken.push_back(folded);
     if (header.value.parts.empty() == header.secret.empty())
       reader.error_at(here, "needs either value or secret");
-    if (!fits_header(header.secret.reveal_text()))
+    if (!is_printable_ascii(header.secret.reveal_text()))
       reader.error_at(here, "the secret has a line break or another character that a header cannot carry");
     for (const gateway::Template::Part& part : header.value.parts)
       if (part.is_claim && !part.text.starts_with("token."))

@@ -19,10 +19,6 @@ bool is_base64_value(std::string_view value) {
          value.ends_with(kBase64End);
 }
 
-bool is_printable_ascii(std::string_view value) {
-  return std::ranges::all_of(value, [](char c) { return c >= ' ' && c <= '~'; });
-}
-
 Refusal header_mismatch(std::string_view header) {
   return refusal(400, kHeaderMismatch,
                  "Header mismatch: " + std::string(header) + " is missing or does not match the body.");
@@ -74,6 +70,10 @@ bool is_same_number(std::string_view left, std::string_view right) {
 }
 
 }  // namespace
+
+bool is_printable_ascii(std::string_view value) {
+  return std::ranges::all_of(value, [](char c) { return c >= ' ' && c <= '~'; });
+}
 
 std::string encode_header_value(std::string_view value) {
   if (is_printable_ascii(value) && trim(value) == value && !is_base64_value(value)) return std::string(value);

@@ -14,6 +14,7 @@ namespace kith::modes::mcp {
 inline constexpr std::string_view kVersionHeader = "MCP-Protocol-Version";
 inline constexpr std::string_view kSessionHeader = "Mcp-Session-Id";
 
+bool is_printable_ascii(std::string_view value);  // which any header can carry
 // As it is, or as =?base64?...?= where a header could not carry it.
 std::string encode_header_value(std::string_view value);
 std::optional<std::string> decode_header_value(std::string_view value);
