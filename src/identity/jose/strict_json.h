@@ -19,5 +19,9 @@ Result<std::optional<std::string>> optional_text(const json::object& object, std
 Result<std::vector<std::string>> optional_texts(const json::object& object, std::string_view name);
 // NumericDate (RFC 7519 section 2): seconds since 1970, maybe with a fraction, up to the year 9999.
 Result<std::optional<WallTime>> optional_date(const json::object& object, std::string_view name);
+// A NumericDate claim; zero when it is absent or not a date.
+inline WallTime find_time(const json::object& claims, std::string_view name) {
+  return optional_date(claims, name).value_or(std::nullopt).value_or(WallTime());
+}
 
 }  // namespace kith::identity::jose

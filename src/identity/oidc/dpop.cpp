@@ -63,7 +63,7 @@ Result<DpopProof> verify_dpop_proof(std::string_view text, const DpopTarget& tar
   if (!opened) return invalid_proof("The DPoP proof is malformed, or its key did not sign it.");
   const json::object& claims = opened->claims;
   DpopProof proof{jose::thumbprint(opened->key), std::string(find_string(claims, "jti")),
-                  jose::optional_date(claims, "iat").value_or(std::nullopt).value_or(WallTime())};
+                  jose::find_time(claims, "iat")};
   if (proof.id.empty()) return invalid_proof("The DPoP proof has no jti.");
   const auto is_claimed = [&claims](const std::string& url) {
     return is_same_target(find_string(claims, "htu"), url);

@@ -139,10 +139,6 @@ Task<void> respond_json(RequestContext& context, int status, std::string body, h
   (void)co_await context.exchange.respond(std::move(head), std::move(body), std::move(type));
 }
 
-WallTime find_time(const json::object& claims, std::string_view name) {
-  return identity::jose::optional_date(claims, name).value_or(std::nullopt).value_or(WallTime{});
-}
-
 Strings find_strings(const json::object& claims, std::string_view name) {
   if (const std::string_view one = find_string(claims, name); !one.empty()) return {std::string(one)};
   return identity::jose::optional_texts(claims, name).value_or(Strings());

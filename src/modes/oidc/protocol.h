@@ -8,6 +8,7 @@
 #include "base/in_words.h"
 #include "base/json.h"
 #include "gateway/context.h"
+#include "identity/jose/strict_json.h"
 
 namespace kith::modes::oidc {
 
@@ -69,8 +70,7 @@ inline int64_t unix_seconds(WallTime time) { return unix_ms(time) / 1000; }
 inline WallTime later_by(WallTime time, Duration duration) {
   return time + std::chrono::duration_cast<std::chrono::milliseconds>(duration);
 }
-// A NumericDate claim; zero when it is absent or not a date.
-WallTime find_time(const json::object& claims, std::string_view name);
+using identity::jose::find_time;
 // A claim that is one text or a list of texts, such as `aud`.
 Strings find_strings(const json::object& claims, std::string_view name);
 json::array to_array(const Strings& values);

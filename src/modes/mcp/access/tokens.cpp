@@ -26,10 +26,6 @@ std::string_view without_slash(std::string_view text) {
   return text.ends_with('/') ? text.substr(0, text.size() - 1) : text;
 }
 
-WallTime time_claim(const json::object& claims, std::string_view name) {
-  return jose::optional_date(claims, name).value_or(std::nullopt).value_or(WallTime());
-}
-
 Result<void> check_audience(const json::object& claims, const Strings& accepted) {
   const Strings named = identity::oidc::audiences_of(claims).value_or(Strings());
   if (std::ranges::find_first_of(named, accepted) != named.end()) return {};
@@ -335,7 +331,7 @@ std::shared_ptr<Principal> TokenVerifier::principal_of(std::string_view token, g
   issued.user_claims = json::object();
   if (!issued.user_id.empty()) principal->user_id = issued.user_id;
   principal->verify_again =
-      std::min({time_claim(issued.claims, "exp"), loop_.wall_now() + kVerifiedFor, issued.check_again});
+      std::min({jose::find_time(issued.claims, "exp"), loop_.wall_now() + kVerifiedFor, issued.check_again});
   if (!issued.user_id.empty()) principal->provisioned = revision;
   principal->client_name = issued.client_name;
   // The principal has the claims, and a revocation needs only this one.

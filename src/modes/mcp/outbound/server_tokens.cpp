@@ -60,8 +60,7 @@ TokensTask ask_authorization_server(const gateway::Services& node, const App& ap
 
 bool has_live_id_token(const identity::Identity& login, WallTime now) {
   const json::object claims = identity::jose::unverified_claims(login.id_token).value_or(json::object());
-  return now + kIdTokenMargin <
-         identity::jose::optional_date(claims, "exp").value_or(std::nullopt).value_or(WallTime());
+  return now + kIdTokenMargin < identity::jose::find_time(claims, "exp");
 }
 
 }  // namespace
