@@ -1,11 +1,119 @@
 #include "app/node/node_control.h"
 
+#include <set>
+
 #include "app/version.h"
+#include "cluster/roster.h"
 #include "cluster/status.h"
 #include "runtime/awaited.h"
 
 namespace kith::app {
 namespace {
+
+bool is_meant(std::string_view who, const NodeId& id, std::string_view name, std::string_view label) {
+  return name == who || label == who || (who.size() >= 4 && id.hex().starts_with(who));
+}
+
+std::set<NodeId> members_meant(const cluster::Cluster& cluster, std::string_view who) {
+  std::set<NodeId> meant;
+  const cluster::Roster roster = cluster::roster_of(cluster);
+  for (const cluster::Roster::Node& each : roster.nodes)
+    if (each.is_member && is_meant(who, each.id, each.name, each.label)) meant.insert(each.id);
+  return meant;
+}
+
+std::vector<std::string> blocked_by(const NodeControl& node, const cluster::Cluster& cluster,
+                                    const cluster::Roster& roster, const NodeId& id) {
+  std::vector<std::string> blocked;
+  const cluster::Roster::Node* listed = roster.find(id);
+  if (listed != nullptr && listed->version < cluster::kRelease04Version) blocked.emplace_back("upgrade");
+  if (listed != nullptr && listed->is_reached) return blocked;
+  if (listed != nullptr) {
+    blocked.emplace_back("confirmations");
+    if (cluster.keeps_rows()) blocked.emplace_back("backups");
+    if (!roster.has_majority()) blocked.emplace_back("majority");
+  }
+  if (cluster.former_members().awaits(id)) blocked.emplace_back("catch-up");
+  const lease::Core& lease = cluster.leadership().core();
+  if (lease.voters() && lease.voters()->contains(id) && !lease.has_majority()) blocked.emplace_back("leader");
+  const cluster::FormerMembers::Known* known = cluster.former_members().find(id);
+  if (known != nullptr && cluster.keeps_rows()) node.parts.add_blocked(known->label_or_name(), blocked);
+  return blocked;
+}
+
+// The one node that is gone and has this id, the beginning of it (4 digits at least) or this name.
+admin::ControlReply forget_node(const NodeControl& node, const std::string& who) {
+  std::set<NodeId> meant, unlisted;
+  bool is_member = false;
+  for (const auto& cluster : node.clusters.all) {
+    for (const auto& [id, absent] : cluster->absences().nodes()) {
+      const cluster::FormerMembers::Known* known = cluster->former_members().find(id);
+      if (is_meant(who, id, absent.name, known != nullptr ? known->label_or_name() : absent.name))
+        meant.insert(id);
+    }
+    // These may still have a seat or a share of the limits, which only an operator gives up.
+    for (const cluster::FormerMembers::Known& one : cluster->former_members().gone())
+      if ((one.is_timed_out || one.fate == cluster::FormerMembers::Fate::left) &&
+          is_meant(who, one.member.id, one.member.name, one.label_or_name()))
+        unlisted.insert(one.member.id);
+    is_member = is_member || !members_meant(*cluster, who).empty();
+  }
+  if (meant.empty() && is_member)
+    return admin::control_failure(409, "it is a member: ask itself to leave (kith leave)");
+  if (meant.empty()) meant = std::move(unlisted);
+  if (meant.empty()) return admin::control_failure(404, "no node that is gone has this id or name");
+  if (meant.size() > 1)
+    return admin::control_failure(409, "several nodes that are gone are meant: give more of the id");
+  for (const auto& cluster : node.clusters.all) cluster->forget(*meant.begin());
+  return {200, {{"id", meant.begin()->hex()}}};
+}
+
+// In each cluster of the member that has a leader, since a node serves only if all of them let it.
+runtime::Task<admin::ControlReply> fail_over(const NodeControl& node, std::string who) {
+  std::vector<std::pair<size_t, NodeId>> successors;
+  bool has_leaders = false;
+  for (size_t i = 0; i < node.clusters.all.size(); ++i) {
+    if (!node.clusters.all[i]->leadership().runs()) continue;
+    has_leaders = true;
+    const std::set<NodeId> meant = members_meant(*node.clusters.all[i], who);
+    if (meant.size() > 1) co_return admin::control_failure(409, "several members are meant: give the id");
+    if (!meant.empty()) successors.emplace_back(i, *meant.begin());
+  }
+  if (!has_leaders) co_return admin::control_failure(409, "no cluster of this node elects a leader");
+  if (successors.empty()) co_return admin::control_failure(404, "no member has this id or name");
+  json::array names;
+  for (const auto& successor : successors) {
+    const std::string& name = node.clusters.all[successor.first]->name();
+    const Result<void> appointed =
+        co_await node.clusters.successions[successor.first]->appoint(successor.second);
+    if (!appointed)
+      co_return admin::control_failure(
+          409, std::string("cluster ").append(name).append(": ").append(appointed.error().message()));
+    names.emplace_back(name);
+  }
+  admin::ControlReply reply;
+  reply.body["clusters"] = std::move(names);
+  co_return reply;
+}
+
+// To the cluster::status_of() of the cluster with that index.
+void add_roster(const NodeControl& node, size_t index, json::object& status) {
+  const cluster::Cluster& cluster = *node.clusters.all[index];
+  const cluster::Roster roster = cluster::roster_of(cluster);
+  for (const std::string_view list : {"members", "not_members"}) {
+    for (json::value& each : status[list].as_array()) {
+      json::object& row = each.as_object();
+      const auto id = NodeId::from(unhex(find_string(row, "id")).value_or(Bytes()));
+      const auto blocked = id ? blocked_by(node, cluster, roster, *id) : std::vector<std::string>();
+      row["on_roster"] = id && roster.find(*id) != nullptr;
+      row["blocks"] = json::array(blocked.begin(), blocked.end());
+    }
+  }
+  status["roster"] = json::object{
+      {"nodes", roster.size()}, {"reached", roster.reached()}, {"majority", roster.has_majority()}};
+  const std::optional<NodeId> primary = node.clusters.successions[index]->primary();
+  status["primary"] = primary ? json::value(primary->hex()) : json::value();
+}
 
 // Since the start, of all workers.
 json::object counters_of(const NodeControl& node) {
@@ -89,7 +197,11 @@ void serve_node(admin::ControlServer& server, NodeControl node) {
     return restart(node, {.is_forced = request.get("force") == "true",
                           .may_hide_warnings = request.caller.method == "socket"});
   });
-  serve_members(server, node);
+  server.on("DELETE /v1/departed/", [node](const admin::ControlRequest& request) {
+    return admin::reply_now(forget_node(node, request.argument));
+  });
+  server.on("POST /v1/failover/",
+            [node](const admin::ControlRequest& request) { return fail_over(node, request.argument); });
 }
 
 }  // namespace kith::app

@@ -1,4 +1,5 @@
-// What a running node answers at its control door.
+// What a running node answers at its control door: about its life, and about the members. That is who they
+// are and what each blocks, forgetting one, and making one the leader.
 #pragma once
 
 #include "admin/control_server.h"
@@ -17,10 +18,5 @@ struct NodeControl {
 };
 
 void serve_node(admin::ControlServer& server, NodeControl node);
-
-// In node_members.cpp, for serve_node().
-void serve_members(admin::ControlServer& server, const NodeControl& node);
-// To the cluster::status_of() of the cluster with that index.
-void add_roster(const NodeControl& node, size_t index, json::object& status);
 
 }  // namespace kith::app
