@@ -1,10 +1,12 @@
 """Ways on which a call could pass a budget, a guardrail or a list of models."""
 
+import http.client
 import http.server
 import json
 import threading
 
 from harness.model_provider import Answer
+from harness.process import wait_until
 from llm_nodes import MESSAGES, RESPONSES, chat_body, events_of
 from test_llm_spending import SpendingTest
 
@@ -100,23 +102,70 @@ class OtherApis(SideDoorTest):
 
 class Background(SideDoorTest):
     names = "abc"
+    BODY = {"model": "east/big", "input": "Research it", "background": True}
+    LABELS = {"X-Kith-End-User": "ann", "X-Kith-Tags": "survey"}
 
-    def test_a_background_response_is_recorded_once_and_charged_its_excess_once(self):
-        self.put("model-pricing", "big", PRICE)
+    def setUp(self):
+        super().setUp()
+        self.put("model-pricing", "big", PRICE | {"cached_input_per_mtok": 0.1})
         self.budget(10)
-        queued = {"id": "resp_long", "object": "response", "status": "queued", "output": [], "usage": None}
-        self.east.queue(Answer(raw=json.dumps(queued).encode()))
-        body = {"model": "east/big", "input": "Research it", "background": True}
-        started = self.send("POST", RESPONSES, body, self.caller)
+        self.queued = {"id": "resp_" + self.path[1:], "object": "response", "status": "queued", "output": []}
+
+    def start(self, **more):
+        self.east.queue(Answer(raw=json.dumps(self.queued).encode()))
+        started = self.send("POST", RESPONSES, self.BODY | more, self.caller, self.LABELS)
         self.assertEqual(started.status, 200)
-        self.assertGreater(float(started.header("X-Kith-Cost")), 0)
-        usage = {"input_tokens": 2_000_000, "output_tokens": 1000}
-        self.east.stored_responses["resp_long"] = queued | {"status": "completed", "usage": usage}
+        return float(started.headers["X-Kith-Cost"])
+
+    def end(self, **usage):
+        self.east.stored_responses[self.queued["id"]] = self.queued | {"status": "completed", "usage": usage}
         for _ in self.nodes:
-            self.assertEqual(self.send("GET", RESPONSES + "/resp_long", key=self.caller).json()["usage"], usage)
-        [record] = self.records(1)
-        self.assertAlmostEqual(record["total_cost"], 2.01)
+            reply = self.send("GET", f"{RESPONSES}/{self.queued['id']}", key=self.caller)
+            self.assertEqual(reply.json().get("usage"), usage, reply.body)
+
+    def assert_recorded(self, input_tokens, output_tokens, cost):
+        records = self.records(2)
+        for name, total in (("input_tokens", input_tokens), ("output_tokens", output_tokens), ("total_cost", cost)):
+            self.assertAlmostEqual(sum(record[name] for record in records), total)
+        return records
+
+    def test_a_background_response_is_counted_once_with_its_labels_and_charged_its_excess_once(self):
+        self.start()
+        self.end(input_tokens=2_000_000, output_tokens=1000)
+        for record in self.assert_recorded(2_000_000, 1000, 2.01):
+            self.assertEqual((record["end_user"], record["tags"]), ("ann", ["survey"]))
         self.assertAlmostEqual(self.spent(), 2.01)
+
+    def test_one_whose_end_nobody_asks_for_has_the_record_of_its_start(self):
+        cost = self.start()
+        self.assertGreater(cost, 0)
+        self.assertAlmostEqual(self.records(1)[0]["total_cost"], cost)
+
+    def test_the_end_makes_up_for_an_input_that_was_cheaper_than_its_estimate(self):
+        self.start(input="word " * 8000)
+        self.end(input_tokens=20_000, input_tokens_details={"cached_tokens": 20_000}, output_tokens=2000)
+        self.assert_recorded(20_000, 2000, 0.022)
+
+    def test_one_whose_stream_broke_is_fetched_and_charged(self):
+        text = {"type": "response.output_text.delta", "delta": "Some words so far"}
+        self.east.queue(Answer(events=[{"type": "response.created", "response": self.queued}, text]))
+        self.send("POST", RESPONSES, self.BODY | {"stream": True}, self.caller)
+        self.end(input_tokens=2_000_000, output_tokens=1000)
+        self.assert_recorded(2_000_000, 1000, 2.01)
+        self.assertAlmostEqual(self.spent(), 2.01)
+
+    def test_one_whose_client_left_its_stream_is_recorded_with_what_it_really_wrote(self):
+        created = {"type": "response.created", "response": self.queued}
+        self.east.queue(Answer(events=[created, created], fault="hold"))
+        connection = http.client.HTTPConnection("127.0.0.1", self.admin.port, timeout=60)
+        body = json.dumps(self.BODY | {"stream": True})
+        connection.request("POST", RESPONSES[1:], body, {"Authorization": f"Bearer {self.caller}"})
+        with connection.getresponse() as response:
+            response.readline()
+        connection.close()
+        wait_until(lambda: self.admin.get(f"/usage/log?user_path={self.path}")["entries"], 30, "the start is recorded")
+        self.end(input_tokens=1000, output_tokens=1)
+        self.assert_recorded(1000, 1, 0.00101)
 
 
 class FurtherModels(SideDoorTest):

@@ -150,14 +150,17 @@ Outcome Meter::outcome(uint64_t estimated_input_tokens) const {
     if (usage.input_tokens == 0) usage.input_tokens = estimated_input_tokens;
     usage.output_tokens = std::max(usage.output_tokens, estimate_tokens(output_bytes_));
   }
-  // Whatever a provider says, no part exceeds its whole.
+  keep_parts_within_wholes(usage);  // whatever a provider says
+  return outcome;
+}
+
+void keep_parts_within_wholes(Usage& usage) {
   usage.cache_read_tokens = std::min(usage.cache_read_tokens, usage.input_tokens);
   usage.cache_write_tokens = std::min(usage.cache_write_tokens, usage.input_tokens - usage.cache_read_tokens);
   usage.cache_write_1h_tokens = std::min(usage.cache_write_1h_tokens, usage.cache_write_tokens);
   usage.input_audio_tokens = std::min(usage.input_audio_tokens, usage.input_tokens);
   usage.reasoning_tokens = std::min(usage.reasoning_tokens, usage.output_tokens);
   usage.output_audio_tokens = std::min(usage.output_audio_tokens, usage.output_tokens);
-  return outcome;
 }
 
 std::string error_message_of(Json error) {

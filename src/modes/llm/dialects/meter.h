@@ -51,4 +51,7 @@ class Meter {
 // The message in an error body or an error event of any dialect; empty if there is none.
 std::string error_message_of(Json error);
 
+// Such as the cached tokens within the input.
+void keep_parts_within_wholes(Usage& usage);
+
 }  // namespace kith::modes::llm::dialects

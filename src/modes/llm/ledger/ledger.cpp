@@ -8,6 +8,7 @@
 #include "gateway/config.h"
 #include "gateway/routes.h"
 #include "modes/llm/alerts/budget_alerts.h"
+#include "modes/llm/dialects/meter.h"
 #include "modes/llm/ledger/call_metrics.h"
 #include "modes/llm/ledger/error_text.h"
 #include "modes/llm/ledger/parts.h"
@@ -87,6 +88,20 @@ class CallFacts final : public gateway::ModeFacts {
 
 // What the access log and the span say of a model call, in the names of OpenTelemetry's GenAI conventions.
 // For each call that a request books. Tokens and costs add up, and the last one names the model.
+// No record is negative, so an estimate that was too high stays.
+void keep_only_the_rest(const Usage& whole, const Recorded& start, const Bill& bill, RequestRecord& record) {
+  Usage rest = whole;
+  rest.prompt_tokens = whole.input_tokens;
+  rest.input_tokens = metering::minus(whole.input_tokens, start.input_tokens);
+  rest.output_tokens = metering::minus(whole.output_tokens, start.output_tokens);
+  dialects::keep_parts_within_wholes(rest);
+  record.tokens = with_iterations(rest);
+  record.billed = billed_details(rest, bill);
+  if (!bill.cost) return;
+  const double input = bill.cost->input - to_dollars(start.cost);
+  record.cost = Cost{std::max(input, 0.0), std::max(bill.cost->output + std::min(input, 0.0), 0.0)};
+}
+
 void add_call_facts(const Call& call, const Outcome& outcome, const RequestRecord& record) {
   std::unique_ptr<gateway::ModeFacts>& facts = call.context->mode_facts;
   if (!facts) facts = std::make_unique<CallFacts>();
@@ -150,6 +165,7 @@ void Ledger::Parts::book(const Call& call, const Outcome& outcome, const Usage* 
     record.cost = bill.cost;
     record.cost_source = bill.source;
     record.billed = billed_details(*usage, bill);
+    if (outcome.recorded != nullptr) keep_only_the_rest(*usage, *outcome.recorded, bill, record);
   }
   if (!outcome.is_cache_hit) {
     spent.tokens = metering::plus(spent.tokens, record.tokens.total_tokens());
@@ -239,7 +255,7 @@ void Ledger::settle(const Call& call, Ticket& ticket, const Outcome& outcome) {
   std::optional<Usage> completed;
   if (ticket.presumed) completed = with_presumed(outcome, *ticket.presumed);
   Reservation* reservation = ticket.reservation.get();
-  if (reservation != nullptr && !completed && usage != nullptr && usage->estimated &&
+  if (reservation != nullptr && !completed && usage != nullptr && usage->estimated && !outcome.goes_on &&
       (reservation->is_closed_early ||
        (!reservation->has_ended && (outcome.status == 499 || ticket.hold.is_cut_off)))) {
     completed = *usage;
@@ -271,15 +287,19 @@ void Ledger::settle(const Call& call, Ticket& ticket, const Outcome& outcome) {
   ticket.hold.settle(spent.tokens, spent.money);
 }
 
-void Ledger::add_cost_header(const Outcome& outcome, http::Headers& headers) const {
-  if (!outcome.usage) return;
+std::optional<metering::Amount> Ledger::cost_of(const Outcome& outcome) const {
+  if (!outcome.usage) return std::nullopt;
   const std::optional<Cost> cost =
       outcome.is_cache_hit ? Cost()
                            : parts_->biller.bill(outcome.model, *outcome.usage, parts_->loop.wall_now()).cost;
+  return cost ? std::optional(to_amount(cost->total())) : std::nullopt;
+}
+
+void Ledger::add_cost_header(const Outcome& outcome, http::Headers& headers) const {
+  const std::optional<metering::Amount> cost = cost_of(outcome);
   if (!cost) return;
   std::array<char, 40> digits{};
-  const auto made = std::to_chars(digits.begin(), digits.end(), to_dollars(to_amount(cost->total())),
-                                  std::chars_format::fixed);
+  const auto made = std::to_chars(digits.begin(), digits.end(), to_dollars(*cost), std::chars_format::fixed);
   headers.add_named("X-Kith-Cost", std::string_view(digits.data(), made.ptr));
 }
 

@@ -147,6 +147,12 @@ struct Refusal {
   std::shared_ptr<const Budget> budget{};                    // that has no room, if it has rules
 };
 
+// The record of the start of a background response.
+struct Recorded {
+  uint64_t input_tokens = 0, output_tokens = 0;
+  metering::Amount cost = 0;
+};
+
 struct Outcome {
   int status = 0;               // as sent to the client; 499 when it left first
   std::string_view error_type;  // empty on success; else a constant, such as "provider_error"
@@ -159,6 +165,9 @@ struct Outcome {
   std::string_view request_body;        // these two are read only if Ledger::logs_bodies()
   std::string_view response_body;
   std::optional<double> fixed_price{};  // of a tool, in place of what the usage would cost
+  // A background response has two records. The first presumes nothing, and the second has only the rest.
+  bool goes_on = false;
+  const Recorded* recorded = nullptr;
 };
 
 // One for each Mode, on its loop.
@@ -180,8 +189,9 @@ class Ledger {
   void settle(const Call& call, Ticket& ticket, const Outcome& outcome);
   // X-RateLimit-* of the key's tightest limit and X-Kith-Lowered, for the response to an admitted call.
   void add_limit_headers(const Ticket& ticket, http::Headers& headers) const;
-  // X-Kith-Cost, where the outcome has its usage already and the model has a price.
-  void add_cost_header(const Outcome& outcome, http::Headers& headers) const;
+  // Where the outcome has its usage already and the model has a price.
+  std::optional<metering::Amount> cost_of(const Outcome& outcome) const;
+  void add_cost_header(const Outcome& outcome, http::Headers& headers) const;  // X-Kith-Cost, likewise
   bool logs_bodies() const;
   admin::ControlPlane* plane() const;  // null: the node keeps no rows
   Metering* meter() const;             // likewise

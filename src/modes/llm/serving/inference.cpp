@@ -71,17 +71,29 @@ void release(std::string& text) { std::string().swap(text); }
 
 // A background response goes on at its provider, and its client need never come back for the counts. So
 // limits and budgets are charged what they had reserved for it.
-BatchCharge spend_reservation(metering::Hold& hold) {
-  BatchCharge charge;
+BackgroundStart start_in_background(Visit& visit) {
+  metering::Hold& hold = visit.ticket.hold;
+  const dialects::Usage usage = visit.outcome.usage.value_or(dialects::Usage());
+  BackgroundStart start{.input_tokens = usage.input_tokens,
+                        .output_tokens = usage.output_tokens,
+                        .cost = visit.services.ledger.cost_of(visit.outcome).value_or(0),
+                        .records_usage = visit.call.records_usage,
+                        .end_user = visit.labels.end_user,
+                        .tags = visit.labels.tags};
   metering::Amount tokens = metering::kMaxAmount, money = metering::kMaxAmount;
   for (const metering::Share& share : hold.shares) {
     if (share.unit == metering::Unit::tokens) tokens = std::min(tokens, share.taken);
     if (share.unit != metering::Unit::money) continue;
-    charge.amount = money = std::min(money, share.taken);
-    charge.windows.push_back(window_name(share.window));
+    start.charged = money = std::min(money, share.taken);
+    start.windows.push_back(window_name(share.window));
   }
   hold.settle(tokens, money);
-  return charge;
+  return start;
+}
+
+// It stands for the response until the provider is asked.
+std::string unfinished_response(std::string_view id) {
+  return R"({"id":)" + quote(id) + R"(,"object":"response","status":"in_progress","output":[]})";
 }
 
 // A name that is wrong in a rule or a combo shows only in an outage, so that is when it is logged.
@@ -187,6 +199,7 @@ class Inference {
   [[gnu::noinline]] runtime::Task<void> respond_whole();
   runtime::Task<void> respond_stream();
   [[gnu::noinline]] runtime::Task<void> end_stream(dialects::StreamRelay& relay, StreamPump& pump);
+  [[gnu::noinline]] runtime::Task<void> leave_in_background(const dialects::StreamRelay& relay);
   runtime::Task<void> store(std::string id, std::string_view response);
   Refusal scan();
   void open_cache();
@@ -225,10 +238,9 @@ class Inference {
   bool is_admitted_ = false;
   Reply reply_;
   bool has_history_ = false;
-  bool is_recorded_later_ = false;        // a background response: the record of its end has all its usage
-  JsonIndex whole_;                       // from the scan, until history_ takes it or the call is made
-  std::unique_ptr<History> history_;      // of body(), until the call
-  std::unique_ptr<BatchCharge> prepaid_;  // of a background response that goes on
+  JsonIndex whole_;                         // from the scan, until history_ takes it or the call is made
+  std::unique_ptr<History> history_;        // of body(), until the call
+  std::unique_ptr<BackgroundStart> start_;  // of a background response that goes on
   Heartbeat heartbeat_;
 };
 
@@ -547,7 +559,7 @@ runtime::Task<void> Inference::call_providers() {
   if (const int status = reply_.error ? reply_.error->status : reply_.status; status >= 500 || status == 429)
     log_missing_fallbacks(visit_, request_.model, plan_);
   if (request_.background && reply_.usage && reply_.usage->estimated)
-    prepaid_ = std::make_unique<BatchCharge>(spend_reservation(visit_.ticket.hold));
+    start_ = std::make_unique<BackgroundStart>(start_in_background(visit_));
   auto responding = reply_.error    ? visit_.refuse(*reply_.error)
                     : reply_.stream ? respond_stream()
                                     : respond_whole();
@@ -590,7 +602,6 @@ runtime::Task<void> Inference::respond_whole() {
     co_await std::move(keeping);
   }
   http::ResponseHead head = make_head(reply_.status, is_stream);
-  if (is_recorded_later_) visit_.outcome.usage.reset();  // after the head, which has the cost of the input
   visit_.outcome.response_id = reply_.outcome.id;
   visit_.outcome.response_body = reply_.body;
   const bool is_answer = is_success && !has_failed(reply_.outcome);
@@ -645,7 +656,7 @@ runtime::Task<void> Inference::end_stream(dialects::StreamRelay& relay, StreamPu
     co_await std::move(keeping);
   }
   if (!reply_.is_free_stream) visit_.outcome.usage = result.usage;
-  if (request_.background && result.usage.estimated) spend_reservation(visit_.ticket.hold);
+  if (request_.background && result.usage.estimated) co_await leave_in_background(relay);
   visit_.outcome.response_id = result.id;
   visit_.outcome.response_body = pump.kept();
   if (visit_.hangup.has_happened()) {
@@ -665,6 +676,15 @@ runtime::Task<void> Inference::end_stream(dialects::StreamRelay& relay, StreamPu
   co_await pump.finish();
 }
 
+// The response outlives its stream, and its client comes back for it.
+runtime::Task<void> Inference::leave_in_background(const dialects::StreamRelay& relay) {
+  start_ = std::make_unique<BackgroundStart>(start_in_background(visit_));
+  if (!is_stored() || !relay.final_response().empty()) co_return;
+  const std::string response = unfinished_response(reply_.outcome.id);
+  auto storing = store(reply_.outcome.id, response);
+  co_await std::move(storing);
+}
+
 runtime::Task<void> Inference::store(std::string id, std::string_view response) {
   if (id.empty()) co_return;
   StoredResponse record;
@@ -678,14 +698,11 @@ runtime::Task<void> Inference::store(std::string id, std::string_view response) 
   record.is_pending = request_.background && record.is_native && reply_.outcome.usage.estimated;
   record.request = visit_.body;
   record.response = response;
-  if (record.is_pending && prepaid_) {
-    record.charged = prepaid_->amount;
-    record.windows = std::move(prepaid_->windows);
-  }
+  if (record.is_pending && start_) record.start = std::move(*start_);
   const bool is_pending = record.is_pending;
   auto writing = services_.responses.put(std::move(id), std::move(record));
   const Result<void> written = co_await std::move(writing);
-  is_recorded_later_ = written && is_pending;
+  visit_.outcome.goes_on = written && is_pending;
   if (!written)
     services_.log.warn("response not stored",
                        {{"request_id", visit_.context.request_id}, {"error", written.error().message()}});

@@ -178,13 +178,23 @@ class StoredEndpoint {
       visit_.call.user_path = record_.user_path;
       visit_.use_model(provider, record_.model);
       visit_.outcome.usage = outcome->usage;
-      co_await charge_excess(visit_, record_, name);
+      if (record_.start) co_await book_the_rest(*record_.start, name);
     }
     record_.is_pending = false;
     record_.response = body_;
     auto writing = services_.responses.put(id_, record_);
     (void)co_await std::move(writing);  // if it fails, the provider is asked again
     co_return std::nullopt;
+  }
+
+  // With the labels of the start, since a client sends none when it asks for the end.
+  runtime::Task<void> book_the_rest(const BackgroundStart& start, std::string name) {
+    recorded_ = {start.input_tokens, start.output_tokens, start.cost};
+    visit_.outcome.recorded = &recorded_;
+    visit_.call.records_usage = start.records_usage;
+    visit_.labels.end_user = start.end_user;
+    visit_.labels.tags = start.tags;
+    return charge_excess(visit_, start, std::move(name));
   }
 
   runtime::Task<Refusal> ask_provider(std::string_view method, std::string_view action) {
@@ -218,6 +228,7 @@ class StoredEndpoint {
   Services& services_;
   const std::string id_;
   StoredResponse record_;
+  ledger::Recorded recorded_;
   int status_ = 200;
   std::string body_;
   bool is_stream_ = false;

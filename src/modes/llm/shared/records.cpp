@@ -58,6 +58,29 @@ void read_callers(Reader& reader, Health& health) {
   health.failed_prober = reader.u64();
 }
 
+void write_start(Writer& writer, const BackgroundStart& start) {
+  for (const uint64_t count : {start.charged, start.input_tokens, start.output_tokens, start.cost})
+    writer.varint(count);
+  writer.u8(start.records_usage ? 1 : 0);
+  writer.string(start.end_user);
+  for (const auto* names : {&start.windows, &start.tags}) {
+    writer.varint(names->size());
+    for (const std::string& name : *names) writer.string(name);
+  }
+}
+
+BackgroundStart read_start(Reader& reader) {
+  BackgroundStart start;
+  for (uint64_t* count : {&start.charged, &start.input_tokens, &start.output_tokens, &start.cost})
+    *count = reader.varint();
+  start.records_usage = reader.u8() != 0;
+  start.end_user = reader.string(kMaxNameBytes);
+  for (auto* names : {&start.windows, &start.tags})
+    for (uint64_t left = reader.varint(); left > 0 && reader.ok(); --left)
+      names->emplace_back(reader.string(kMaxNameBytes));
+  return start;
+}
+
 }  // namespace
 
 void Health::close_breaker() {
@@ -123,10 +146,7 @@ Bytes encode(const StoredResponse& record) {
   writer.u8(static_cast<uint8_t>((record.is_native ? 1 : 0) | (record.is_pending ? 2 : 0)));
   writer.string(record.request);
   writer.string(record.response);
-  if (!record.is_pending || record.windows.empty()) return bytes;
-  writer.varint(record.charged);
-  writer.varint(record.windows.size());
-  for (const std::string& window : record.windows) writer.string(window);
+  if (record.is_pending && record.start) write_start(writer, *record.start);
   return bytes;
 }
 
@@ -180,12 +200,7 @@ std::optional<StoredResponse> decode_stored(ByteView bytes) {
   record.is_pending = (flags & 2) != 0;
   record.request = reader.string(kMaxRecordBodyBytes);
   record.response = reader.string(kMaxRecordBodyBytes);
-  if (record.is_pending && reader.ok() && !reader.done()) {
-    record.charged = reader.varint();
-    for (uint64_t left = reader.varint(); left > 0 && reader.ok(); --left)
-      record.windows.emplace_back(reader.string(kMaxNameBytes));
-    if (record.windows.empty()) reader.fail();
-  }
+  if (record.is_pending && reader.ok() && !reader.done()) record.start = read_start(reader);
   if (!reader.ok()) return std::nullopt;
   return record;
 }

@@ -60,6 +60,18 @@ struct CachedResponse {
   bool operator==(const CachedResponse&) const = default;
 };
 
+// What was booked at the start of a background response, and to whom. Its end books the rest.
+struct BackgroundStart {
+  uint64_t charged = 0;                                    // to the budgets, in billionths of a dollar
+  std::vector<std::string> windows{};                      // of the budgets, by window_name()
+  uint64_t input_tokens = 0, output_tokens = 0, cost = 0;  // in the record of usage
+  bool records_usage = true;
+  std::string end_user{};
+  std::vector<std::string> tags{};
+
+  bool operator==(const BackgroundStart&) const = default;
+};
+
 // A response of the Responses API.
 struct StoredResponse {
   std::string owner;  // Caller::identity()
@@ -70,9 +82,7 @@ struct StoredResponse {
   bool is_pending = false;  // a background response that had not ended
   std::string request;      // empty when it was too large
   std::string response;
-  // What the budgets were charged at the start of a background response, and their window_name()s.
-  uint64_t charged = 0;
-  std::vector<std::string> windows{};
+  std::optional<BackgroundStart> start{};  // while it is pending. Release 0.3.0 stores none
 
   bool operator==(const StoredResponse&) const = default;
 };

@@ -173,19 +173,15 @@ BatchCharge charge_batch(Visit& visit) {
   return charge;
 }
 
-runtime::Task<void> charge_excess(Visit& visit, const StoredResponse& record, std::string name) {
-  if (record.windows.empty() || !visit.outcome.usage) co_return;
+runtime::Task<void> charge_excess(Visit& visit, const BackgroundStart& start, std::string name) {
   Services& services = visit.services;
-  const WallTime now = services.loop.wall_now();
-  Biller biller(services.node.rows, services.config.ledger.unpriced == ledger::Config::Unpriced::estimate);
-  const metering::Amount cost =
-      to_amount(biller.bill(visit.outcome.model, *visit.outcome.usage, now).cost.value_or(Cost()).total());
-  if (cost <= record.charged) co_return;
+  const metering::Amount cost = services.ledger.cost_of(visit.outcome).value_or(0);
+  if (start.windows.empty() || cost <= start.charged) co_return;
   BatchCharge charge;
-  charge.amount = record.charged;
-  charge.windows = record.windows;
+  charge.amount = start.charged;
+  charge.windows = start.windows;
   std::vector<RowChange> changes = refunds_of(name, charge, cost);
-  add_removals_of_old_refunds(*services.node.rows, now, changes);
+  add_removals_of_old_refunds(*services.node.rows, services.loop.wall_now(), changes);
   auto changing = change_rows(services, std::move(changes));
   (void)co_await std::move(changing);
 }

@@ -19,6 +19,6 @@ runtime::Task<void> note_batch_end(ObjectCall& call, StoredObject& batch);
 
 // A background response is prepaid like a batch. Charges its budgets what the visit's outcome costs beyond
 // that.
-runtime::Task<void> charge_excess(Visit& visit, const StoredResponse& record, std::string name);
+runtime::Task<void> charge_excess(Visit& visit, const BackgroundStart& start, std::string name);
 
 }  // namespace kith::modes::llm
