@@ -330,12 +330,16 @@ Result<AwsCredentials> fetch_instance_credentials(BlockingRequest roles) {
   return credentials_at("the instance's metadata service", roles, role);
 }
 
+std::string aws_origin(const std::string& service, const std::string& region) {
+  const char* end = region.starts_with("cn-") ? "com.cn" : region.starts_with("eusc-") ? "eu" : "com";
+  return "https://" + service + "." + region + ".amazonaws." + end;
+}
+
 std::string aws_endpoint(const config::Surroundings& around, const std::string& variable,
                          const std::string& service, const std::string& region) {
   std::string url = aws_variable(around, "ENDPOINT_URL_" + variable);
   if (url.empty()) url = aws_variable(around, "ENDPOINT_URL");
-  if (url.empty())
-    url = "https://" + service + "." + region + ".amazonaws.com" + (region.starts_with("cn-") ? ".cn" : "");
+  if (url.empty()) url = aws_origin(service, region);
   return url.ends_with('/') ? url : url + "/";
 }
 

@@ -34,6 +34,8 @@ std::string aws_identity_change(const config::Surroundings& around);
 // Of a role that is listed at this address of an instance's metadata service. The request has its headers.
 Result<AwsCredentials> fetch_instance_credentials(BlockingRequest roles);
 
+// In the domain of the region's partition.
+std::string aws_origin(const std::string& service, const std::string& region);
 // AWS_ENDPOINT_URL_<variable> or AWS_ENDPOINT_URL, else the service's address in that region. Ends with "/".
 std::string aws_endpoint(const config::Surroundings& around, const std::string& variable,
                          const std::string& service, const std::string& region);

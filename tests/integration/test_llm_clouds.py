@@ -4,6 +4,7 @@ import base64
 import json
 import struct
 
+from harness import model_replies
 from harness.cloud_providers import AWS_CLAUDE, AWS_NOVA, GCP_CLAUDE, GCP_GEMINI, CloudTest
 from harness.cloud_replies import aws_frame
 from harness.model_checks import SIGNATURES
@@ -45,13 +46,14 @@ class Clouds(CloudTest):
     def providers(cls):
         providers = super().providers()
         providers["aws-betas"] = cls.bedrock.settings(headers={"anthropic-beta": "output-128k-2025-02-19"})
+        providers["foundry"] = cls.provider.config("azure", base_url=cls.provider.url + "/v1", dialects=["messages"])
         # A refusal makes a provider rest, so these are no other test's.
-        return providers | {f"aws-{number}": cls.bedrock.settings() for number in range(7)}
+        return providers | {f"aws-{number}": cls.bedrock.settings() for number in range(8)}
 
     @classmethod
     def settings(cls):
         rule = {"providers": "bedrock", "models": "*/a1b2c3", "like": "claude-sonnet-4-5"}
-        combos = {f"safe-{n}": [f"aws-{n}/us.amazon.nova-pro-v1:0", CLAUDE] for n in range(7)}
+        combos = {f"safe-{n}": [f"aws-{n}/us.amazon.nova-pro-v1:0", CLAUDE] for n in range(8)}
         return {"llm": {"models": {"traits": [rule]}, "combos": combos | {"safe": [GCP_CLAUDE, CLAUDE]}}}
 
     def test_each_api_gets_an_answer_whole_and_streamed(self):
@@ -200,6 +202,7 @@ class Clouds(CloudTest):
             Answer(status=400, message="The provided model identifier is invalid."),
             Answer(status=400, headers={"x-amzn-ErrorType": "ServiceQuotaExceededException"}),
             Answer(status=424, headers={"x-amzn-ErrorType": "ModelErrorException"}),
+            Answer(status=424, headers={"x-amzn-ErrorType": "ModelStreamErrorException"}),
             Answer(events=[started, {"throttlingException": {"message": "Too many tokens."}}]),
             Answer(raw=frame.replace(b"Hi", b"Ho")),
             Answer(raw=frame[:-1]),
@@ -253,3 +256,18 @@ class Clouds(CloudTest):
         reply = self.send("/v1/messages/batches", {"requests": [{"custom_id": "a", "params": params}]})
         self.assertIn("no batches at Bedrock", reply.json()["error"]["message"])
         self.assertEqual(self.bedrock.requests + self.vertex.requests, [])
+
+    def test_the_cache_is_counted_where_bedrock_reports_it_only_in_the_last_event(self):
+        cached = {"cache_read_input_tokens": 1000, "cache_creation_input_tokens": 300}
+        metrics = {"inputTokenCount": 100, "cacheReadInputTokenCount": 1000, "cacheWriteInputTokenCount": 300}
+        *begun, stop = model_replies.messages_events(model_replies.messages(Answer(), "claude-sonnet-4-5", 1))
+        for counts in ({"usage": cached | {"output_tokens": 1}}, {"amazon-bedrock-invocationMetrics": metrics}):
+            self.bedrock.queue(Answer(events=[*begun, stop | counts]))
+            request = simple_request("chat", AWS_CLAUDE, stream_options={"include_usage": True})
+            usage = self.stream("chat", request)[-2]["usage"]
+            self.assertEqual((usage["prompt_tokens"], usage["completion_tokens"]), (1400, 20))
+            self.assertEqual(usage["prompt_tokens_details"]["cached_tokens"], 1000)
+
+    def test_claude_at_azure_gets_the_key_in_anthropics_header(self):
+        self.post("messages", simple_request("messages", "foundry/claude-sonnet-4-5"))
+        self.assertEqual(self.provider.requests[-1].headers.get("x-api-key"), self.provider.api_key)

@@ -107,6 +107,7 @@ Meter::Event Meter::read_messages(Json event) {
     counts_.read_anthropic(event["usage"]);
     final_counts_ = final_counts_ || (!event["usage"].empty() && !finish_reason_.empty());
   } else if (type == "message_stop") {
+    counts_.read_message_stop(event);
     return Event::terminal;
   }
   return Event::content;

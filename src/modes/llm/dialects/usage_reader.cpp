@@ -232,6 +232,17 @@ void UsageReader::read_anthropic(Json counts) {
   if (counts["iterations"].is_array()) read_iterations(counts["iterations"].raw());
 }
 
+// Some streams of Bedrock have the cache's counts only here. The other counts here can be too low.
+void UsageReader::read_message_stop(Json event) {
+  if (usage_.cache_read_tokens + usage_.cache_write_tokens > 0 || !usage_.iterations.empty()) return;
+  const Json counts = event["usage"], metrics = event["amazon-bedrock-invocationMetrics"];
+  take(either(counts["cache_read_input_tokens"], metrics["cacheReadInputTokenCount"]),
+       usage_.cache_read_tokens);
+  take(either(counts["cache_creation_input_tokens"], metrics["cacheWriteInputTokenCount"]),
+       usage_.cache_write_tokens);
+  usage_.input_tokens += usage_.cache_read_tokens + usage_.cache_write_tokens;
+}
+
 // The counts at the top are those of the messages of the model that answered, and of nothing else.
 void UsageReader::read_iterations(std::string_view list) {
   JsonIndex index;

@@ -18,6 +18,7 @@ class UsageReader {
   void read_output_items(Json response);
   void read_output_item(Json item);
   void read_anthropic(Json counts);
+  void read_message_stop(Json event);
   void read_gemini(Json chunk);
   // A whole response without choices: images, a transcription, OCR, a reranking, Bedrock's Converse. True
   // when it has counts outside `usage` that are final.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "cloud/aws_credentials.h"
 #include "cloud/google_token.h"
 #include "crypto/hash.h"
 #include "http/message.h"
@@ -124,11 +125,8 @@ bool needs_identity(const ProviderConfig& config) {
 
 std::string cloud_base_url(const ProviderConfig& config) {
   const CloudConfig& settings = config.cloud;
-  if (config.type == "bedrock") {
-    if (!config.base_url.empty()) return config.base_url;
-    return "https://bedrock-runtime." + settings.region + ".amazonaws.com" +
-           (settings.region.starts_with("cn-") ? ".cn" : "");
-  }
+  if (config.type == "bedrock")
+    return config.base_url.empty() ? cloud::aws_origin("bedrock-runtime", settings.region) : config.base_url;
   const std::string& location = settings.location;
   std::string host = location + "-aiplatform.googleapis.com";
   if (location == "global") host = "aiplatform.googleapis.com";

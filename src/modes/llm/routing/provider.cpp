@@ -84,6 +84,8 @@ void add_credential(http::Headers& headers, const ProviderType& type, Dialect di
     headers.add_named("x-api-key", key);
   } else if (type.name == "azure") {
     headers.add_named("api-key", key);
+    if (dialect == Dialect::messages)
+      headers.add_named("x-api-key", key);  // Foundry's Claude reads only this
   } else {
     headers.add_named("Authorization", std::string("Bearer ").append(key));
   }

@@ -69,7 +69,7 @@ Failure::Cause cause_of(int status, const http::Headers& headers, Json error) {
   if (refuses_token(status, headers) || (status < 500 && is_about_credential(status, error, message)))
     return Cause::credential;
   if (is_aws_error(headers, {"ServiceQuotaExceededException"})) return Cause::busy;
-  if (is_aws_error(headers, {"ModelErrorException"})) return Cause::sick;
+  if (is_aws_error(headers, {"ModelErrorException", "ModelStreamErrorException"})) return Cause::sick;
   // Google's for a project or a place that may not use the model.
   if (status == 400 && error["status"] == "FAILED_PRECONDITION") return Cause::unserved;
   // Bedrock's words for a model that this region does not have, or not by this id.

@@ -13,6 +13,8 @@ TEST(CloudBaseUrl, FollowsFromTheRegionOrTheLocation) {
     return cloud_base_url({.type = "bedrock", .cloud = {.region = region}});
   };
   EXPECT_EQ(aws("eu-central-1"), "https://bedrock-runtime.eu-central-1.amazonaws.com");
+  EXPECT_EQ(aws("cn-north-1"), "https://bedrock-runtime.cn-north-1.amazonaws.com.cn");
+  EXPECT_EQ(aws("eusc-de-east-1"), "https://bedrock-runtime.eusc-de-east-1.amazonaws.eu");
   const auto google = [](const char* location, const char* base_url = "") {
     return cloud_base_url(
         {.type = "vertex", .base_url = base_url, .cloud = {.project = "p", .location = location}});
