@@ -4,6 +4,7 @@
 #include "http/chars.h"
 #include "modes/mcp/access/admission.h"
 #include "modes/mcp/access/metering.h"
+#include "modes/mcp/access/task_owners.h"
 #include "modes/mcp/bridge/rest.h"
 #include "modes/mcp/methods/catalog.h"
 #include "modes/mcp/methods/gate.h"
@@ -271,6 +272,16 @@ Task<bool> check_pinned(Call& call, Reply& reply, const App& app, const Target& 
   co_return false;
 }
 
+// False when it has responded.
+Task<bool> check_task(Call& call, Reply& reply, const App& app, const Named& named) {
+  const std::string_view id = named.task.empty() ? member(call.message.params, "taskId") : named.task;
+  const std::optional<Refusal> refused = co_await check_task_owner(call, app, id);
+  if (!refused) co_return true;
+  note_refusal(call, app, named.target, "deny", "not the caller's task");
+  co_await reply.refuse(call.message.id, *refused);
+  co_return false;
+}
+
 Task<void> refuse_over_limit(Call& call, Reply& reply, const App& app, const Target& target, int64_t wait) {
   note_refusal(call, app, target, "limited", "too many requests");
   call.services.node.counters.rate_limited.add();
@@ -294,6 +305,10 @@ Task<void> serve_allowed(Call& call, Reply& reply, const App& app, Named& named,
   Target& target = named.target;
   const std::optional<int64_t> wait = co_await take_limits(call, app, target);
   if (wait) co_return co_await refuse_over_limit(call, reply, app, target, *wait);
+  if (target.kind == Target::Kind::method) {
+    const bool is_open = co_await check_task(call, reply, app, named);
+    if (!is_open) co_return;
+  }
   if (app.is_metered) {
     Result<void> admitted;
     if (!metering) admitted = co_await metering.emplace(call, app).begin(target);

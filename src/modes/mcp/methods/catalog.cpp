@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "modes/mcp/access/admission.h"
+#include "modes/mcp/access/task_owners.h"
 #include "modes/mcp/methods/prompt.h"
 #include "modes/mcp/methods/references.h"
 #include "modes/mcp/pins/review.h"
@@ -404,9 +405,13 @@ Task<void> serve_task_list(Call& call, Reply& reply) {
   const std::vector<Listing> listings = co_await fetch_allowed_lists(call, kTaskList);
   std::string tasks;
   for (const App* app : call.services.provider.proxies) {
-    for (const Listing::Entry& task : listings[app->index].entries)
-      tasks.append(tasks.empty() ? "" : ",")
-          .append(with_member(task.text, kTaskList.key, mark_task(quote(task.name), app->tag)));
+    for (const Listing::Entry& task : listings[app->index].entries) {
+      const std::string id = quote(task.name);
+      const bool is_listed = co_await may_list_task(call, *app, id);
+      if (is_listed)
+        tasks.append(tasks.empty() ? "" : ",")
+            .append(with_member(task.text, kTaskList.key, mark_task(id, app->tag)));
+    }
   }
   std::string response = format_result(call.message.id, R"({"tasks":[)" + tasks + "]}");
   co_await reply.finish(std::move(response));

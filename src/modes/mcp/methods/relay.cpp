@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "modes/mcp/access/metering.h"
+#include "modes/mcp/access/task_owners.h"
 #include "modes/mcp/bridge/rest.h"
 #include "modes/mcp/methods/gate.h"
 #include "modes/mcp/methods/guarded_message.h"
@@ -186,8 +187,12 @@ class Relay {
     std::string_view result = member(message.result, "isError") == "true" ? "tool_error" : "ok";
     if (call_.approval != nullptr && member(message.result, "resultType") == R"("input_required")")
       co_await call_.approval->allow_next_round(message.result);
-    const Edit marked = mark_result(call_, app_, message.result, was_marked_);
-    const std::string_view value = marked ? std::string_view(*marked) : message.result;
+    std::string reviewed;
+    if (may_name_tasks(call_, app_, message.result))
+      reviewed = co_await review_tasks(call_, app_, message.result);
+    const std::string_view own = reviewed.empty() ? message.result : reviewed;
+    const Edit marked = mark_result(call_, app_, own, was_marked_);
+    const std::string_view value = marked ? std::string_view(*marked) : own;
     std::string response;
     int status = 200;
     if (!message.error.empty()) {

@@ -2,6 +2,7 @@
 
 #include "identity/jose/strict_json.h"
 #include "modes/mcp/access/admission.h"
+#include "modes/mcp/access/task_owners.h"
 #include "modes/mcp/methods/catalog.h"
 #include "modes/mcp/methods/guarded_message.h"
 #include "modes/mcp/methods/prompt.h"
@@ -163,7 +164,13 @@ class Follower {
       message = co_await guarded.check(call_, app_, link_, *message);
       if (message == nullptr) co_return true;
     }
-    std::string frame = frame_of(incoming, *message);
+    Message shown = *message;
+    std::string reviewed;
+    if (may_name_tasks(call_, app_, shown.result)) {
+      reviewed = co_await review_tasks(call_, app_, shown.result);
+      shown.result = reviewed;
+    }
+    std::string frame = frame_of(incoming, std::move(shown));
     if (frame.empty()) co_return true;
     std::stop_token stop = call_.stop.get_token();
     const bool is_sent = co_await feed_.outbox->send(call_.services.loop, std::move(frame), std::move(stop));
@@ -226,8 +233,9 @@ class Follower {
     // A replay could hold a list as it was before the policy filtered it.
     if (Services::is_own_request_id(message.id)) return "";
     if (app_.settings.is_guarded()) return "";  // likewise a result before the guardrails
-    const Edit result = mark_result(call_, app_, message.result, false);
-    return event_frame(result ? format_result(message.id, *result) : std::string(incoming.text()), id);
+    if (message.result.empty()) return event_frame(incoming.text(), id);
+    const Edit marked = mark_result(call_, app_, message.result, false);
+    return event_frame(format_result(message.id, marked ? *marked : message.result), id);
   }
 
   Feed& feed_;

@@ -1,0 +1,128 @@
+"""Tasks at a server that gets one credential for all callers, and so shows each of them all tasks."""
+
+import secrets
+
+from harness import mcp
+from harness.mcp_server import MODERN, text_result
+from mcp_scene import GatewayTest
+
+SHARED = {"type": "credential", "credential": {"bearerToken": "one-for-all"}}
+
+
+class Scene(GatewayTest):
+    names = ("a", "b")
+    level = "0.3"
+
+    @classmethod
+    def prepare(cls):
+        cls.jobs, cls.tasks = cls.server(), []
+        cls.jobs.tool("begin", cls.begin)
+        cls.jobs.handlers["tasks/list", ""] = cls.list_tasks
+        for verb in ("get", "result", "cancel"):
+            cls.jobs.handlers[f"tasks/{verb}", ""] = lambda call: text_result("of " + call.params["taskId"])
+
+    @classmethod
+    def begin(cls, call):
+        cls.tasks.append({"taskId": call.arguments["id"], "status": "working"})
+        result = {"resultType": "task", **cls.tasks[-1]} if call.is_modern else {"task": cls.tasks[-1]}
+        return cls.after_a_resumption(call, result) if call.arguments.get("is_late") else result
+
+    @classmethod
+    def list_tasks(cls, call):
+        result = {"tasks": cls.tasks}
+        return cls.after_a_resumption(call, result) if call.params.get("is_late") else result
+
+    @classmethod
+    def after_a_resumption(cls, call, result):
+        event = secrets.token_hex(4)
+        cls.jobs.replays[event] = {"id": call.message["id"], "result": result}
+        call.write(f"id: {event}\ndata:\n\n")
+
+    @classmethod
+    def configure(cls, config):
+        config["compatibility"] = cls.level
+        audiences = [mcp.AUDIENCE]
+        config["mcpProvider"]["endpoints"] = [
+            {"path": "/mcp", "apps": ["jobs"], "audiences": audiences},
+            {"path": "/mcp/all", "audiences": audiences},
+        ]
+        config["apps"] += [
+            mcp.proxy_app("jobs", cls.jobs.url, outbound=SHARED),
+            mcp.proxy_app("more", cls.server().url),
+        ]
+
+    def setUp(self):
+        self.tasks.clear()
+
+    def user(self, path="/mcp", token=None):
+        client = mcp.Client(self.nodes, token or self.token())
+        client.path = path
+        return client.initialize()
+
+    def task_of(self, client, name=None):
+        return client.call("jobs_begin", id=name or secrets.token_hex(4))["task"]["taskId"]
+
+    def listed(self, client):
+        return [task["taskId"] for task in client.result("tasks/list")["tasks"]]
+
+    def resumed(self, client, method, **params):
+        reply = client.send(method, **params)
+        self.assertEqual(reply.all(), [])
+        return client.http("GET", headers={"Last-Event-ID": reply.last_event_id}).last()["result"]
+
+
+class Lists(Scene):
+    def test_a_list_has_the_callers_tasks_in_any_session_and_no_other_callers(self):
+        for path in ("/mcp", "/mcp/all"):
+            ann, bob = self.user(path), self.user(path)
+            anns, bobs = self.task_of(ann), self.task_of(bob)
+            elsewhere = self.user(path, ann.token)
+            self.assertEqual([self.listed(one) for one in (ann, elsewhere, bob)], [[anns], [anns], [bobs]])
+
+    def test_a_resumed_stream_makes_no_exception(self):
+        ann, bob = self.user(), self.user()
+        self.resumed(ann, "tools/call", name="jobs_begin", arguments={"id": "late", "is_late": True})
+        self.assertEqual(self.listed(ann), ["late"])
+        self.assertEqual(self.resumed(bob, "tasks/list", is_late=True), {"tasks": []})
+
+    def test_a_task_can_be_handed_over_and_one_from_elsewhere_is_listed(self):
+        ann, bob = self.user(), self.user()
+        anns = self.task_of(ann)
+        self.assertEqual(bob.result("tasks/result", taskId=anns), text_result("of " + anns))
+        self.tasks.append({"taskId": "earlier", "status": "working"})
+        self.assertEqual(self.listed(bob), ["earlier"])
+
+
+class Owners(Scene):
+    level = "0.4"
+
+    def test_another_callers_task_is_not_found(self):
+        for path in ("/mcp", "/mcp/all"):
+            ann, bob = self.user(path), self.user(path)
+            anns = self.task_of(ann)
+            for method in ("tasks/get", "tasks/result", "tasks/cancel"):
+                self.assertEqual(
+                    self.assert_error(bob.send(method, taskId=anns), 200, -32602)["message"], "Task not found"
+                )
+                self.assertIn("content", ann.result(method, taskId=anns))
+            self.assert_error(bob.send("tasks/get", TaskId=anns), 200, -32602 if path == "/mcp" else -32601)
+
+    def test_so_is_that_of_a_modern_client_at_any_node(self):
+        ann, bob = self.client(MODERN), self.client(MODERN)
+        named = {"Mcp-Name": ann.call("jobs_begin", id="modern")["taskId"]}
+        for _ in self.nodes:
+            self.assert_error(bob.send("tasks/get", named, taskId="modern"), 200, -32602)
+            self.assertIn("content", ann.send("tasks/get", named, taskId="modern").last()["result"])
+
+    def test_callers_keep_an_id_that_the_server_has_given_to_both(self):
+        both = self.user(), self.user()
+        for client in both:
+            self.task_of(client, "task-1")
+        for client in both:
+            self.assertEqual(client.result("tasks/get", taskId="task-1"), text_result("of task-1"))
+
+    def test_a_task_without_a_note_is_not_listed_and_can_be_fetched_by_its_id(self):
+        self.tasks.append({"taskId": "earlier", "status": "working"})
+        client = self.user()
+        self.assertEqual(self.listed(client), [])
+        self.assertEqual(client.result("tasks/get", taskId="earlier"), text_result("of earlier"))
