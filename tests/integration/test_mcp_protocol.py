@@ -151,6 +151,12 @@ class ProtocolTest(GatewayTest):
         (response,) = client.http("GET", headers={"Last-Event-ID": reply.last_event_id}).all()
         self.assertEqual((response["id"], response["result"]), (client.last_id, text_result("resumed")))
 
+    def test_the_gateway_resumes_a_stream_for_a_client_that_cannot(self):
+        client, before = self.client(MODERN), len(self.old.seen("tools/call"))
+        self.assertEqual(client.text("old_poll"), "resumed")
+        self.assertEqual(len(self.old.seen("tools/call")), before + 1)
+        self.assert_error(client.send("tools/call", name="old_cut"), 200, -32603)
+
     def test_lines_of_json_become_events_and_one_indented_message_stays_one(self):
         client = self.client(MODERN)
         progress, response = client.send("tools/call", name="new_lines").all()

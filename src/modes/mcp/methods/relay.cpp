@@ -16,6 +16,7 @@ namespace kith::modes::mcp {
 namespace {
 
 constexpr size_t kMaxQuestionRounds = 32;  // a server that asks for ever must not hold a call for ever
+constexpr uint64_t kUsualRetryMs = 1000, kShortestRetryMs = 50, kLongestRetryMs = 3'600'000;
 
 // For a modern client. Empty when the result is right as it is.
 std::string modern_result(const Call& call, std::string_view result, bool is_from_modern) {
@@ -84,7 +85,12 @@ class Relay {
         co_return std::string_view("ok");
       }
       if (!has_more) co_return has_more.error();
-      if (!*has_more) co_return missing_response(*incoming_);
+      if (!*has_more) {
+        KITH_CO_TRY_VOID(co_await resume());
+        continue;
+      }
+      if (!incoming_->event_id().empty()) server_event_id_ = incoming_->event_id();
+      retry_ms_ = incoming_->retry_ms().value_or(retry_ms_);
       const Message* message = incoming_->message();
       if (message != nullptr && message->kind == Message::Kind::response) {
         if (has_questions(*message)) co_return co_await ask_client(*message);
@@ -111,6 +117,29 @@ class Relay {
   }
 
  private:
+  // Where the client cannot. The call has run, and a GET is the only way to its result.
+  [[gnu::noinline]] Task<Result<void>> resume() {
+    if (server_event_id_.empty() || request_.link->is_modern) co_return missing_response(*incoming_);
+    runtime::Loop& loop = call_.services.loop;
+    resumes_until_ = std::min(resumes_until_, loop.now() + app_.settings.timeout);
+    const MonoTime due =
+        loop.now() + std::chrono::milliseconds(std::clamp(retry_ms_, kShortestRetryMs, kLongestRetryMs));
+    if (due >= resumes_until_) co_return Error(Code::timeout, "its stream has no response", Side::upstream);
+    std::stop_token stop = call_.stop.get_token();
+    const bool has_slept = co_await runtime::sleep_until(loop, due, std::move(stop));
+    if (!has_slept) co_return Error(Code::cancelled, "the call was stopped");
+    Outgoing rest;
+    rest.last_event_id = server_event_id_;
+    rest.http.terms = request_.http.terms;
+    rest.http.deadline = resumes_until_;
+    rest.http.is_repeatable = true;
+    KITH_CO_TRY(IncomingPtr next, co_await send_request(call_, app_, rest));
+    if (!next->is_stream() || rest.link->session_id != request_.link->session_id)
+      co_return missing_response(*incoming_);
+    incoming_ = std::move(next);
+    co_return Result<void>();
+  }
+
   std::string event_id() const {
     // A result that came by a resumed stream would pass no guardrail.
     if (!is_in_session_ || !reply_.can_resume() || app_.settings.is_guarded()) return "";
@@ -222,6 +251,9 @@ class Relay {
   const bool was_marked_;
   IncomingPtr incoming_;
   std::string params_;  // with the client's answers
+  std::string server_event_id_;
+  uint64_t retry_ms_ = kUsualRetryMs;
+  MonoTime resumes_until_ = kNever;
   size_t round_count_ = 0;
   bool is_in_session_ = false;  // client and server are both legacy, and each has a session
   bool has_event_id_ = false;
