@@ -1,5 +1,7 @@
 """What an agent has begun, when the configuration, its user or the user's account changes."""
 
+import types
+
 from agent_scene import AgentTest
 from harness import mcp, oidc
 from harness.mcp_server import LEGACY, MODERN, text_result
@@ -109,6 +111,8 @@ class Changes(AgentTest):
 
         self.set_policy(tools="echo", allowAll=True)
         self.assertEqual(first_of_an_update_and_a_message(), "notifications/message")
+        self.set_policy(resources="*", scopes=["more"])
+        self.assertEqual(first_of_an_update_and_a_message(), "notifications/message")
         self.reload()
         self.assertEqual(first_of_an_update_and_a_message(), "notifications/resources/updated")
 
@@ -121,6 +125,57 @@ class Changes(AgentTest):
         self.assertEqual(plain.next()["params"]["data"], "still here")
         self.set_policy(tools="echo", rules=only("token.groups", "leads"))
         self.assertNotIn("resources/updated", str(plain.all()))
+
+    def test_a_stream_ends_once_the_endpoint_would_refuse_its_token(self):
+        def oauth(config):
+            return config["mcpProvider"]["authorization"]["oauth"]
+
+        def validate(**keys):
+            return lambda config: oauth(config)["servers"][0]["tokenValidation"].update(keys)
+
+        for change in (
+            validate(subjects=["somebody-else"]),
+            lambda config: oauth(config).update(requiredScopes=["more"]),
+            validate(expectedAudiences=["https://other.example.test/mcp"]),
+        ):
+            person = self.person()
+            streams = self.stream(person), self.listen(person)
+            self.reload(change)
+            for stream in streams:
+                self.assertNotIn("resources/updated", str(stream.all()))
+            self.reload()
+
+    def test_a_stream_ends_when_its_key_moves_to_another_endpoint(self):
+        other = mcp.AUDIENCE + "/other"
+
+        def add_endpoint(config):
+            config["mcpProvider"]["endpoints"] = [{"path": "/mcp"}, {"path": "/mcp/other"}]
+            (server,) = config["mcpProvider"]["authorization"]["oauth"]["servers"]
+            server["tokenValidation"]["expectedAudiences"].append(other)
+
+        key = self.api.call("POST", "/mcp-keys", {"name": "listener", "groups": ["staff"]})
+        kept, of_key = self.listen(self.person()), self.listen(types.SimpleNamespace(token=key["value"]))
+        self.reload(add_endpoint)
+        self.upstream.broadcast("resources/updated", uri=REPORT)
+        for stream in (kept, of_key):
+            self.assertEqual(stream.next()["method"], "notifications/resources/updated")
+        self.api.call("PUT", f"/mcp-keys/{key['id']}", {"audiences": [other]})
+        self.assertNotIn("resources/updated", str(of_key.all()))
+        self.upstream.broadcast("resources/updated", uri=REPORT)
+        self.assertEqual(kept.next()["method"], "notifications/resources/updated")
+
+    def test_a_stream_brings_nothing_of_an_account_that_is_disconnected(self):
+        person = self.person()
+        self.connect(person, "work")
+        stream = self.stream(person)
+        self.notes.broadcast("message", level="info", data="before")
+        self.assertEqual(stream.next()["params"]["data"], "before")
+        held = list(self.notes.streams)
+        oidc.submit(person, person.get(link_in(person.agent.text("notes_connect_account"))), action="disconnect")
+        self.notes.broadcast("message", level="info", data="after")
+        wait_until(lambda: not any(one in self.notes.streams for one in held), 20, "the end of the server's stream")
+        self.upstream.broadcast("message", level="info", data="of another server")
+        self.assertEqual(stream.next()["params"]["data"], "of another server")
 
     def test_an_exchanged_token_is_kept_only_while_the_provider_would_give_it(self):
         def refusal(person):

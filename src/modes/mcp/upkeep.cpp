@@ -59,8 +59,15 @@ Task<Fate> find_fate(Services& services, PrincipalPtr principal, Standing standi
     const Result<PrincipalPtr> found =
         co_await services.tokens.find_present(*principal, standing.was_reloaded);
     if (found) fate.present = *found;
+    if (!found && found.error().code() == Code::unauthenticated) fate.halt = Call::Halt::restart;
   }
   const Principal& present = fate.present ? *fate.present : *principal;
+  const auto is_missing = [&present](const std::string& one) {
+    return std::ranges::count(present.granted, one) == 0;
+  };
+  if (standing.was_reloaded && services.config.oauth_enabled &&
+      std::ranges::any_of(services.config.required_scopes, is_missing))
+    fate.halt = Call::Halt::restart;
   const Result<bool> has_ended = co_await services.tokens.is_revoked(present);
   const Result<bool> has_changed = co_await services.tokens.has_other_servers(*principal);
   if (has_changed && *has_changed) fate.halt = Call::Halt::restart;

@@ -172,10 +172,23 @@ Task<Result<PrincipalPtr>> TokenVerifier::verify(std::string_view token) {
 }
 
 Task<Result<PrincipalPtr>> TokenVerifier::find_present(const Principal& principal, bool was_reloaded) {
+  const auto takes_it = [&principal](const Server* server) {
+    const Strings audiences = accepted_audiences(server->config);
+    const Strings& subjects = server->config.subjects;
+    // Some providers' tokens name their client in place of an audience.
+    return (check_audience(principal.claims, audiences) ||
+            std::ranges::count(audiences, principal.client_id) > 0) &&
+           (subjects.empty() || matches_any(subjects, principal.subject));
+  };
+  if (was_reloaded && !principal.key && !servers_.empty() &&
+      std::ranges::none_of(servers_for(find_string(principal.claims, "iss")), takes_it))
+    co_return invalid_token("its issuer, audience or subject is no longer listed");
+  if (principal.key && !servers_.empty() && (was_reloaded || is_outdated(principal))) {
+    KITH_CO_TRY(PrincipalPtr present, verify_key(principal.text));
+    co_return present;
+  }
   const bool is_due = principal.local && (was_reloaded || loop_.wall_now() >= principal.local->check_again);
-  if (!is_due && !is_outdated(principal)) co_return PrincipalPtr();
-  if (principal.key)
-    co_return PrincipalPtr(verify_key(principal.text).value_or(std::shared_ptr<Principal>()));
+  if (principal.key || (!is_due && !is_outdated(principal))) co_return PrincipalPtr();
   const uint64_t revision = users_ != nullptr ? users_->revision() : 0;
   if (principal.local) {
     if (!local_) co_return PrincipalPtr();

@@ -23,7 +23,7 @@ class TokenVerifier {
   Task<Result<PrincipalPtr>> verify(std::string_view token);
   Task<Result<bool>> is_revoked(const Principal& principal);
   // For a call that is open, whose token may have expired: its caller with the present claims. Null when they
-  // cannot have changed, and when the token is revoked, which is_revoked() tells.
+  // cannot have changed or is_revoked() tells more. Unauthenticated: this endpoint takes the token no longer.
   Task<Result<PrincipalPtr>> find_present(const Principal& principal, bool was_reloaded);
   // Whether the user has given the agent other servers since its token was verified.
   Task<Result<bool>> has_other_servers(const Principal& principal);

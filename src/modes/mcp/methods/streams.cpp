@@ -113,8 +113,19 @@ class Follower {
     if (!std::exchange(has_opened_, true) && --feed_.opening_count == 0) feed_.outbox->wake();
   }
 
+  // When the user connected the account that they have at the server. Zero without one.
+  [[gnu::noinline]] Task<Result<WallTime>> present_account() {
+    const std::optional<AccountOwner> owner = owner_of(*call_.principal);
+    if (!owner || !app_.settings.outbound.is_per_user()) co_return WallTime();
+    KITH_CO_TRY(const AccountRecord record,
+                co_await call_.services.credentials.accounts.store.find(*owner, app_));
+    co_return record.connected;
+  }
+
   // Not inlined, or an idle stream would keep its frame. So are the other steps that take a moment.
   [[gnu::noinline]] Task<Result<IncomingPtr>> connect() {
+    KITH_CO_TRY(const WallTime account, co_await present_account());
+    if (std::exchange(account_, account) != account && link_) last_event_id.clear();
     KITH_CO_TRY(link_, co_await open_link(call_, app_, kNever));
     Outgoing request;
     request.http.is_endless = request.http.is_repeatable = true;
@@ -150,6 +161,9 @@ class Follower {
   [[gnu::noinline]] Task<bool> pass_on(Incoming& incoming) {
     const Message* message = incoming.message();
     if (message == nullptr) co_return true;
+    // A server checks a token when its stream begins, and does not hear of a disconnect.
+    const Result<WallTime> account = co_await present_account();
+    if (account && *account != account_) co_return false;
     if (message->kind == Message::Kind::request && (call_.is_modern || link_->is_modern)) {
       co_await decline(call_, app_, link_, *message);
       co_return true;
@@ -203,9 +217,18 @@ class Follower {
       if (app == nullptr || !is_denied) break;
       target.name = covering;
       const Decision decision = co_await judge(again, *app, target);
-      is_denied = decision.verdict == Decision::Verdict::deny;
+      is_denied =
+          decision.verdict == Decision::Verdict::deny ||
+          (decision.verdict == Decision::Verdict::insufficient_scope && !has_stepped_up(decision.scopes));
     }
     is_lost.set(is_denied);
+  }
+
+  // The client may have subscribed with a later token than that of this stream.
+  bool has_stepped_up(const Strings& scopes) const {
+    const PrincipalPtr latest = call_.session->principal();
+    return std::ranges::all_of(
+        scopes, [&latest](const std::string& one) { return std::ranges::count(latest->granted, one) > 0; });
   }
 
   bool is_subscribed(const Message& message) const {
@@ -242,6 +265,7 @@ class Follower {
   Call& call_;
   const App& app_;
   LinkPtr link_;
+  WallTime account_{};  // with which the server's stream began
   bool has_opened_ = false, was_away_ = false;
 };
 
