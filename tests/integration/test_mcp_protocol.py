@@ -251,6 +251,15 @@ class ProtocolTest(GatewayTest):
         unclear = {"region": "north", "Region": "south"}
         self.assert_error(self.client().send("tools/call", name="new_where", arguments=unclear), 200, -32602)
 
+    def test_an_argument_is_mirrored_after_a_list_that_lacked_its_tool(self):
+        client, tools = self.client(), self.new.lists["tools"]
+        self.new.lists["tools"] = tools[:1]
+        try:
+            self.assertNotIn("new_where", client.tools())
+        finally:
+            self.new.lists["tools"] = tools
+        self.assertEqual(client.text("new_where", region="north"), "north")
+
     def test_bad_requests_get_the_specifications_errors_and_reach_no_server(self):
         legacy, modern = self.client(), self.client(MODERN)
         call = '{"jsonrpc":"2.0","id":1,"method":"tools/call","params":%s}'

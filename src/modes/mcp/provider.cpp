@@ -210,7 +210,7 @@ std::shared_ptr<const ServerState::Mirrored> ServerState::mirrored(MonoTime now)
 }
 
 void ServerState::note_tools(size_t count, Mirrored mirrored, MonoTime now) {
-  mirrors_arguments = !mirrored.empty();
+  mirrors_arguments = std::ranges::any_of(mirrored, [](const auto& tool) { return !tool.second.empty(); });
   auto shared = std::make_shared<const Mirrored>(std::move(mirrored));
   const std::lock_guard lock(mutex_);
   tool_count_ = count;

@@ -78,10 +78,8 @@ Task<Result<void>> fetch_pages(Call& call, const App& app, const ListKind& kind,
 
 void remember_tools(const App& app, const Listing& listing, MonoTime now) {
   ServerState::Mirrored mirrored;
-  for (const Listing::Entry& tool : listing.entries) {
-    std::vector<MirroredArgument> arguments = find_mirrored_arguments(member(tool.text, "inputSchema"));
-    if (!arguments.empty()) mirrored.emplace(tool.name, std::move(arguments));
-  }
+  for (const Listing::Entry& tool : listing.entries)
+    mirrored.emplace(tool.name, find_mirrored_arguments(member(tool.text, "inputSchema")));
   app.state->note_tools(listing.entries.size(), std::move(mirrored), now);
 }
 
@@ -472,7 +470,8 @@ Task<std::vector<const App*>> find_resource_apps(Call& call, const Strings& uris
 Task<std::shared_ptr<const std::vector<MirroredArgument>>> mirrored_arguments(Call& call, const App& app,
                                                                               std::string_view tool) {
   std::shared_ptr<const ServerState::Mirrored> all = app.state->mirrored(call.services.loop.now());
-  if (!all) {
+  // The last list may be that of a user to whom the server shows fewer tools.
+  if (!all || !all->contains(tool)) {
     Listing listing;
     co_await fetch_list(call, app, kToolList, listing);
     all = app.state->mirrored(call.services.loop.now());
