@@ -37,19 +37,18 @@ def initialize(node: Node, bearer: str) -> Response:
     return node.send("POST", "/mcp", message, bearer, Accept="application/json, text/event-stream")
 
 
-def ask(world: World, user: str, node: Any, method: str, **params: Any) -> str:
+def ask(world: World, user: str, node: Any, method: str, version: str = LEGACY, **params: Any) -> str:
     world.outwait_sweeps()
     try:
-        return json.dumps(
-            mcp.Client([node], world.realm.token(sub=user, aud=AUDIENCE)).initialize().result(method, **params)
-        )
+        client = mcp.Client([node], world.realm.token(sub=user, aud=AUDIENCE), version)
+        return json.dumps(client.initialize().result(method, **params))
     except AssertionError as problem:
         raise Refused(f"{method}: {problem}") from None
 
 
-def _submit(world: World, user: str, at: Node, **fields: str) -> None:
+def submit(world: World, user: str, at: Node, app: str, **fields: str) -> None:
     cookie = logged_in(world, user, at)
-    told = ask(world, user, at, "tools/call", name="notes_connect_account", arguments={})
+    told = ask(world, user, at, "tools/call", name=f"{app}_connect_account", arguments={})
     link = re.search(r"/\.kith/mcp/connect/[\w?=/-]+", told)
     proof = link and re.search(
         'name="proof" value="([^"]+)"', at.send("GET", link[0], Cookie=cookie, Accept="text/html").text
@@ -65,7 +64,7 @@ def _submit(world: World, user: str, at: Node, **fields: str) -> None:
 @part.act(weight=3)
 def connect_account(world: World, user: str, at: Node) -> None:
     """{user} connects an account at {at}."""
-    _submit(world, user, at, action="store", token="dummy")
+    submit(world, user, at, "notes", action="store", token="dummy")
     world.model.drop(of("MCP account", user=user))
     account = Fact("MCP account", lambda node: "notes_echo" in ask(world, user, node, "tools/list"), user)
     world.give(account, at, world.write(Store.GRANTS, at))
@@ -76,5 +75,5 @@ def disconnect_account(world: World, user: str, at: Node) -> None:
     """{user} disconnects the account at {at}."""
     account = world.held(of("MCP account", user=user), at)
     need(account.probe(at))
-    _submit(world, user, at, action="disconnect")
+    submit(world, user, at, "notes", action="disconnect")
     account.taken.append(world.write(Store.GRANTS, at))
