@@ -238,6 +238,7 @@ paths:
         - {name: overwrite, in: query, description: "As for an import, but true by default.", schema: {type: boolean}}
         - {name: dry_run, in: query, description: Checks and reports without a change., schema: {type: boolean}}
         - {name: skip_sealed, in: query, description: Goes on without what no key opens., schema: {type: boolean}}
+        - {name: any_region, in: query, description: Also takes what is of nodes that this region has never had., schema: {type: boolean}}
       requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/RestoreKeys"}}}}
       responses:
         "200":

@@ -58,6 +58,7 @@ Backups::Backups(ControlPlane& plane)
   plane.on_report("backup.piece", [this](const json::object& query) { return report_piece(query); });
   plane.on_report("backup.remove", [this](const json::object& query) { return report_removal(query); });
   plane.on_report("backup.lost", [this](const json::object& query) { return report_loss(query); });
+  plane.on_report("backup.region", [this](const json::object& query) { return report_region(query); });
   plane.on_report("backup.merge", [this](const json::object& query) {
     return merge_here(std::string(find_string(query, "part")), array_at(query, "items"));
   });
@@ -159,15 +160,32 @@ Backups::Members Backups::members() const {
   return found;
 }
 
+bool Backups::knows_in_region(std::string_view node_id) const {
+  if (region_ == nullptr || node_id == plane_.node_id()) return true;
+  const auto is_meant = [node_id](const auto& gone) { return gone.label_or_name() == node_id; };
+  const cluster::Roster neighbors = cluster::roster_of(*region_);
+  return std::ranges::count(neighbors.nodes, node_id, &cluster::Roster::Node::label) > 0 ||
+         std::ranges::any_of(region_->former_members().gone(), is_meant);
+}
+
 // Regions may share a folder and a cluster id. A backup names only the other regions that its maker reached,
 // so it is this region's only if the maker is known here.
 bool Backups::is_of_this_region(const json::object& listed) const {
   const std::string_view maker = find_string(listed, "made_by");
-  if (region_ == nullptr || maker.empty() || maker == plane_.node_id()) return true;
-  const auto is_maker = [maker](const auto& gone) { return gone.label_or_name() == maker; };
-  const cluster::Roster neighbors = cluster::roster_of(*region_);
-  return std::ranges::count(neighbors.nodes, maker, &cluster::Roster::Node::label) > 0 ||
-         std::ranges::any_of(region_->former_members().gone(), is_maker);
+  return all_regions_ == nullptr || maker.empty() || knows_in_region(maker);
+}
+
+runtime::Task<std::set<std::string>> Backups::known_in_any_region(json::array node_ids) {
+  std::set<std::string> known;
+  if (!has_common_rows()) co_return known;
+  json::object query;
+  query["op"] = "backup.region";
+  query["nodes"] = std::move(node_ids);
+  runtime::Task<Reports> gathering = plane_.gather(std::move(query), kListPatience);
+  const Reports reports = co_await std::move(gathering);
+  for (const auto& [node_id, report] : reports.by_node)
+    for (std::string& name : find_strings(report, "nodes")) known.insert(std::move(name));
+  co_return known;
 }
 
 runtime::Task<Report> Backups::ask(Member member, json::object query) {
@@ -311,6 +329,15 @@ runtime::Task<Report> Backups::merge_here(std::string part, json::array items) {
   json::object made;
   made["added"] = static_cast<int64_t>(added);
   made["waiting_for"] = std::move(waiting_for);
+  co_return made;
+}
+
+runtime::Task<Report> Backups::report_region(const json::object& query) {
+  json::array known;
+  for (const std::string& name : find_strings(query, "nodes"))
+    if (region_ != nullptr && knows_in_region(name)) known.emplace_back(name);
+  json::object made;
+  made["nodes"] = std::move(known);
   co_return made;
 }
 

@@ -30,6 +30,7 @@ struct RestoreOptions {
   bool is_dry_run = false;
   std::vector<std::string> former_keys;  // tried beside the node's own, as one writes them
   bool skips_sealed = false;             // goes on without what no key opens
+  bool takes_any_region = false;         // also what nodes have held that this region has never had
   // The file is this node's database. Its rows are there already, and other nodes may be at the same work.
   bool is_own_database = false;
 };
@@ -66,7 +67,8 @@ class Backups final : public part::Part {
   // These three before the start as well.
   void hold(part::BackupParts parts) { parts_ = std::move(parts); }
   void wrap_keys_with(KeyWrapping wrapping) { wrapping_ = std::move(wrapping); }
-  // Where users stay in their region. Both clusters outlive the use of this.
+  // Of a node with several clusters. all_regions: null unless users stay in their region. Both clusters
+  // outlive the use of this.
   void keep_regions_apart(const cluster::Cluster* region, const cluster::Cluster* all_regions) {
     region_ = region;
     all_regions_ = all_regions;
@@ -108,6 +110,9 @@ class Backups final : public part::Part {
   std::vector<BackupPart*> takers_of(std::string_view name) const;  // that part, or those that take strays
   Members members() const;
   std::string mesh_id() const;
+  bool knows_in_region(std::string_view node_id) const;  // now or formerly; always true without regions
+  runtime::Task<std::set<std::string>> known_in_any_region(json::array node_ids);  // of the members
+  bool has_common_rows() const { return region_ != nullptr && region_ != plane_.cluster(); }
   bool is_of_this_region(const json::object& listed) const;
   runtime::Task<Report> ask(Member member, json::object query);
   runtime::Task<Report> merge_here(std::string part, json::array items);
@@ -119,6 +124,7 @@ class Backups final : public part::Part {
   runtime::Task<Report> report_page(const json::object& query);
   runtime::Task<Report> report_piece(const json::object& query);
   runtime::Task<Report> report_removal(const json::object& query);
+  runtime::Task<Report> report_region(const json::object& query);
   runtime::Task<Report> report_loss(const json::object& query);
   runtime::Task<void> restore_own_database();
   runtime::Task<void> drop_own_pages();

@@ -9,11 +9,11 @@
 #include "admin/backup/backups.h"
 #include "admin/backup/brought_versions.h"
 #include "admin/backup/file.h"
+#include "admin/backup/origin.h"
 #include "admin/backup/since.h"
 #include "admin/erased_rows.h"
 #include "admin/losses.h"
 #include "base/text.h"
-#include "cluster/roster.h"
 
 namespace kith::admin {
 namespace {
@@ -95,7 +95,13 @@ class Restoring {
     runtime::Task<Result<void>> reading = in_pool(plane_.ports(), read);
     KITH_CO_TRY_VOID(co_await std::move(reading));
     KITH_CO_TRY_VOID(check_seals());
-    KITH_CO_TRY_VOID(check_region());
+    if (!options_.only && !options_.is_own_database) {
+      runtime::Task<std::set<std::string>> asking =
+          backups_.known_in_any_region(array_at(file_->manifest(), "nodes"));
+      const std::set<std::string> claimed = co_await std::move(asking);
+      origin_ = BackupOrigin(backups_, file_->manifest(), heads_, claimed, options_);
+      if (!origin_.verdict()) co_return origin_.verdict().error();
+    }
     if (!options_.only) KITH_CO_TRY_VOID(check_brought_tokens(plane_, rows_, caller_));
     const std::string_view wrapped = find_string(file_->manifest(), "key");
     if (options_.only || wrapped.empty()) co_return Result<void>();
@@ -123,25 +129,6 @@ class Restoring {
               "the backup was changed: its " + printable(word_of_part(head.part)) + " are not sealed",
               Side::client);
     return {};
-  }
-
-  // Nothing takes another region's people and keys out again. A region that is lost has no node that answers,
-  // so another one can still take its place.
-  Result<void> check_region() const {
-    if (backups_.all_regions() == nullptr || options_.only || options_.is_own_database) return {};
-    const std::vector<std::string> makers = find_strings(file_->manifest(), "nodes");
-    const Backups::Members members = backups_.members();
-    for (const Backups::Member& member : members.present)
-      if (std::ranges::count(makers, member.node_id) > 0) return {};
-    const cluster::Roster everybody = cluster::roster_of(*backups_.all_regions());
-    const auto maker = std::ranges::find_if(everybody.nodes, [&makers](const cluster::Roster::Node& node) {
-      return node.is_reached && std::ranges::count(makers, node.label) > 0;
-    });
-    if (maker == everybody.nodes.end()) return {};
-    return Error(
-        Code::invalid,
-        "the backup is of another region, and nothing was changed: restore it at " + printable(maker->label),
-        Side::client);
   }
 
   // To every member, since each would serve by the rows that follow. The node's own database has handed it
@@ -196,6 +183,7 @@ class Restoring {
       plan.notes.push_back(
           "The backup is of the cluster " + origin.id() +
           (is_continued ? ", which this cluster continues." : ". This cluster keeps its own id."));
+    plan.notes.insert(plan.notes.begin(), origin_.notes().begin(), origin_.notes().end());
     reply_["notes"] = json::array(plan.notes.begin(), plan.notes.end());
     const size_t count = plan.rows.size();
     reply_["written"] = count;
@@ -217,6 +205,7 @@ class Restoring {
       const PageHead& head = heads_[i];
       const std::vector<BackupPart*> takers = backups_.takers_of(head.part);
       if (stage != (takers.empty() ? Stage::sealed : takers.front()->traits().stage)) continue;
+      if (origin_.leaves_out(i)) continue;
       if (head.is_sealed && is_locked_) lacking_.emplace(word_of_part(head.part));
       if ((head.is_sealed && is_locked_) || given_up_.contains(source_of(head.part, head))) continue;
       if (backups_.is_stopping()) co_return Error(Code::unavailable, "the node is stopping: restore again");
@@ -327,6 +316,7 @@ class Restoring {
   std::optional<BackupFile> file_;
   std::vector<rows::RowPtr> rows_;
   std::vector<PageHead> heads_;
+  BackupOrigin origin_;
   crypto::Secret key_;
   bool is_locked_ = false;  // the file has a key, and nothing unwraps it
   Backups::Members members_;

@@ -12,7 +12,7 @@ struct BackupOptions {
   std::string file;      // "-": standard output or input
   std::string name;      // backup: one that the cluster has; "": a new one
   std::string key_file;  // restore: former keys, one on each line
-  bool is_dry_run = false, overwrites = false, skips_sealed = false;
+  bool is_dry_run = false, overwrites = false, skips_sealed = false, takes_any_region = false;
   int timeout_seconds = 3600;
 };
 

@@ -130,6 +130,9 @@ void Node::build_regions() {
     const cluster::Cluster* home = homes.empty() ? nullptr : clusters_.find(homes.back());
     if (!regions.reach.has_regional_rows) plane_->keep_people_within(home);
     plane_->backups().keep_regions_apart(home, clusters_.events);
+  } else if (plane_ && clusters_.all.size() > 1) {  // users cross, but roots and grants stay
+    const cluster::Cluster* of_sessions = clusters_.find(config_.gateway.session.cluster);
+    plane_->backups().keep_regions_apart(of_sessions != nullptr ? of_sessions : plane_->cluster(), nullptr);
   }
   const Log log = log_.named("users");
   for (const ReachReport::Gap& gap : report_reach(config_).gaps)
