@@ -21,6 +21,10 @@ constexpr Duration kUntilGone = 2s;        // from a failed question until membe
 constexpr Duration kLookAgainAfter = 10ms;
 constexpr size_t kMaxProblemBytes = 32 << 10;
 constexpr const char* kOvertaken = "another version is current by now";
+constexpr const char* kMayBeOverruled =
+    "this is the cluster's first version, and not all expectedNodes check it. A node with a disk from an "
+    "earlier cluster would bring back that cluster's version: set expectedNodes and start all nodes first, "
+    "or keep such disks away";
 
 json::object question_of(std::string_view op) {
   json::object question;
@@ -92,9 +96,9 @@ std::vector<rows::RowPtr> outdated_by(const rows::Row& committed, const admin::C
 }
 
 // A silent seed may be a member of a cluster that has outgrown expectedNodes.
-bool is_whole_cluster(const cluster::Cluster* cluster, size_t present_count) {
+bool is_whole_cluster(const cluster::Cluster* cluster, size_t present_count, bool goes_by_seeds) {
   if (cluster == nullptr) return false;
-  const size_t expected = cluster->expected_nodes().value_or(0);
+  const size_t expected = cluster->expected_nodes().value_or(goes_by_seeds ? present_count : 0);
   const cluster::Absences& absences = cluster->absences();
   return expected > 1 && present_count >= expected &&
          std::ranges::all_of(absences.addresses(), [&absences](const auto& each) {
@@ -189,7 +193,7 @@ runtime::Task<Result<void>> Agreement::reserve(std::vector<Member>& asked, const
 }
 
 // From the answers to the reservation.
-Rank Agreement::next_rank(const std::vector<Member>& asked) const {
+Rank Agreement::next_rank(const std::vector<Member>& asked, bool goes_by_seeds) const {
   Rank rank;
   for (const Member& member : asked) {
     const Rank told = member.answer ? Rank::of(object_at(*member.answer, "highest")) : Rank();
@@ -199,8 +203,8 @@ Rank Agreement::next_rank(const std::vector<Member>& asked) const {
   if (rank.serial == 0)
     rank.founded_ms =
         identity.is_known() ? identity.founded_ms() : static_cast<uint64_t>(unix_ms(plane_.now()));
-  if (rank.serial == 0 && is_whole_cluster(plane_.cluster(), static_cast<size_t>(std::ranges::count(
-                                                                 asked, false, &Member::is_gone))))
+  const auto present = static_cast<size_t>(std::ranges::count(asked, false, &Member::is_gone));
+  if (rank.serial == 0 && is_whole_cluster(plane_.cluster(), present, goes_by_seeds))
     rank.unanimous_ms = static_cast<uint64_t>(unix_ms(plane_.cluster()->agreed_now()));
   const auto begin_terms = [&rank](uint64_t& known, uint64_t count) {
     rank.term += count - std::min(std::exchange(known, count), count);
@@ -288,6 +292,8 @@ runtime::Task<Result<json::object>> Agreement::rehearse(std::vector<Member>& ask
     for (const storage::Replicator::Peer* peer : plane_.replicator()->gone())
       warnings.insert(peer->node_id() + " is away, and has not checked it; it takes it when it is back");
   }
+  if (asked.size() > 1 && version.parent.empty() && version.rank && version.rank->unanimous_ms == 0)
+    warnings.insert(kMayBeOverruled);
   version.file_marks = joined_marks(marks);
   asked = std::move(others);
   asked.push_back(std::move(self.front()));
@@ -386,7 +392,7 @@ runtime::Task<Result<json::object>> Agreement::propose(Proposal proposal) {
   Result<void> outcome = co_await std::move(reserving);
   Result<json::object> report = json::object();
   if (outcome) {
-    proposal.version.rank = next_rank(asked);
+    proposal.version.rank = next_rank(asked, proposal.goes_by_seeds);
     runtime::Task<Result<json::object>> rehearsing = rehearse(asked, proposal.version);
     report = co_await std::move(rehearsing);
     if (!report) outcome = report.error();

@@ -23,7 +23,8 @@ class Agreement {
     admin::Caller caller;
     bool is_dry_run = false;  // only has the members check it
     std::optional<std::string>
-        parent{};  // the hash of the version that it replaces; none: of the current one
+        parent{};                // the hash of the version that it replaces; none: of the current one
+    bool goes_by_seeds = false;  // without expectedNodes, the cluster is whole if no seed is silent
   };
   // Returns `checked_by` and `warnings`, and unless it is a dry run `confirmed`, `waiting_for` and
   // `failures`. Fails, and nothing has changed, with invalid (a node cannot run it), conflict (another
@@ -52,7 +53,7 @@ class Agreement {
                                       std::string token);
   // If the content of the question is large, sends it ahead and takes it out of the question.
   runtime::Task<Result<void>> stage(std::vector<Member>& asked, json::object& question);
-  Rank next_rank(const std::vector<Member>& asked) const;
+  Rank next_rank(const std::vector<Member>& asked, bool goes_by_seeds) const;
   runtime::Task<Result<void>> save_proposal(rows::RowPtr row, size_t size);
   runtime::Task<Result<json::object>> rehearse(std::vector<Member>& asked, ConfigVersion& version);
   runtime::Task<Result<void>> commit(std::vector<Member>& asked, const Proposal& proposal, size_t size,

@@ -170,9 +170,22 @@ class Rivals(IdentityTest):
         self.assertNotIn("config_version_overruled", self.codes(self.lose(b).start()))
 
     def test_an_old_disk_replaces_nothing_that_all_expected_nodes_applied_after_a_total_loss(self):
-        a, b = nodes = self.start(self.nodes("ab", CLUSTER_EXPECTED_NODES="2"))
+        self.check_that_an_old_disk_loses(CLUSTER_EXPECTED_NODES="2")
+
+    def test_at_level_0_4_the_seeds_stand_in_for_the_expected_nodes(self):
+        self.check_that_an_old_disk_loses(KITH_COMPATIBILITY="0.4")
+
+    def test_a_first_version_that_an_old_disk_would_overrule_draws_a_warning(self):
+        a, _ = self.start(self.nodes("ab"))
+        warning, text = "a disk from an earlier cluster", json.dumps({"version": "first", **SHARED})
+        self.assertIn(warning, self.kith(a, "config", "diff", "-", text=text))
+        self.assertIn(warning, self.apply(a, "first"))
+        self.assertNotIn(warning, self.apply(a, "second"))
+
+    def check_that_an_old_disk_loses(self, **env):
+        a, b = nodes = self.start(self.nodes("ab", **env))
         for mark in ("old-1", "old-2"):
-            self.apply(a, mark)
+            self.assertNotIn("earlier cluster", self.apply(a, mark))
         b.process.kill()
         old_disk = (self.run_.dir / "b").rename(self.run_.dir / "old")
         self.lose(a)

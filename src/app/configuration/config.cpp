@@ -43,7 +43,8 @@ void note_cluster_changes(const Config& config, config::Reader& reader) {
   if (config.source == Config::Source::cluster)
     note("configuration.source",
          "kith config apply refuses a file from kith config get whose version is no longer current. A new "
-         "node whose seeds are silent takes no change.",
+         "node whose seeds are silent takes no change. Without expectedNodes, a disk from before a total "
+         "loss no longer overrules what you have applied since.",
          "Get the current version before each edit, and set expectedNodes.");
 }
 

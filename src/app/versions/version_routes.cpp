@@ -171,9 +171,10 @@ Replying make_current(VersionParts parts, ConfigVersion version, const VersionCo
 
   Agreement::Proposal proposal;
   proposal.is_dry_run = is_same || find_bool(body, "dry_run").value_or(false);
-  const bool heeds_doubts = parts.versions.parts().running.gateway.compatibility >= Compatibility::v0_4;
-  if (heeds_doubts && !proposal.is_dry_run && !doubts.empty()) co_return doubts.front();
+  const bool is_0_4 = parts.versions.parts().running.gateway.compatibility >= Compatibility::v0_4;
+  if (is_0_4 && !proposal.is_dry_run && !doubts.empty()) co_return doubts.front();
   proposal.parent = parent;
+  proposal.goes_by_seeds = is_0_4;
   version.number = base + 1;
   version.actor = printable(caller.name);
   version.comment = find_string(body, "comment");
