@@ -13,6 +13,7 @@ import unittest
 
 from harness import oidc
 from harness.admin import MASTER_KEY, Api, EnvironmentNode, wait_for_cluster
+from harness.clock import ShiftedClock
 from harness.model_provider import ModelProvider
 from harness.oidc import RelyingParty, succeeded
 from harness.process import Failure, inherited_environment, wait_until
@@ -460,6 +461,26 @@ class Schedule(BackupTest):
         periods = {(name[:13], int(name[13:15]) // 2) for name in seen}
         self.assertEqual((len(periods), set(seen.values())), (len(seen), {"a", "b"}))
         self.assertIn(by_hand, [one["name"] for one in b.api.get("/backups")])
+
+    def test_the_schedule_goes_on_after_a_clock_that_was_ahead_since_the_start_is_set_right(self):
+        (node,) = self.nodes("a", {"every": "1s", "keep": 1})
+        clock = ShiftedClock(self.run_, "a", 2 * 86400)
+        node.env.update(clock.environment)
+        self.start([node])
+
+        def names():
+            return {one["name"] for one in node.api.get("/backups")}
+
+        misdated = min(wait_until(names, 30, "a backup by the wrong clock"))
+        clock.set(0)
+        seen = set()
+
+        def has_made_three_and_kept_one():
+            kept = {name for name in names() if name < misdated}
+            seen.update(kept)
+            return len(seen) >= 3 and len(kept) == 1
+
+        wait_until(has_made_three_and_kept_one, 30, lambda: f"backups by the right clock: {sorted(names())}")
 
     def test_a_failing_schedule_needs_attention_until_it_works(self):
         in_the_way = self.run_.path("volume", "a file")

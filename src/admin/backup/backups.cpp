@@ -122,8 +122,10 @@ void Backups::add_warnings(metrics::Warnings& out) const {
 
 void Backups::add_backup_parts(part::BackupParts& out) { out.push_back(make_audit_part(plane_)); }
 
+// The schedule goes by the names, so they follow a clock that is set back.
 std::string Backups::new_name() {
-  last_named_ = std::max(plane_.now(), last_named_ + 1ms);
+  const WallTime now = plane_.now();
+  last_named_ = last_named_ > now + 1s ? now : std::max(now, last_named_ + 1ms);
   return backup_name_at(last_named_);
 }
 

@@ -57,7 +57,7 @@ runtime::Task<void> BackupSchedule::tend() {
   if (cluster != nullptr && cluster->has_wrong_clock()) co_return;  // it would misjudge which are the newest
   const WallTime now = loop_.wall_now();
   const WallTime period = from_unix_ms(unix_ms(now) - (unix_ms(now) % every_.count()));
-  if (!ready_since_) ready_since_ = now;
+  if (!ready_since_) ready_since_ = loop_.now();
   if (period == done_period_) co_return;
   runtime::Task<Backups::Listing> asking = backups_.list();
   Backups::Listing listing = co_await std::move(asking);
@@ -75,7 +75,7 @@ runtime::Task<void> BackupSchedule::tend() {
   });
   const std::string_view newest = scheduled.empty() ? "" : find_string(*scheduled.front(), "name");
   const WallTime long_ago = now - 2 * every_;
-  const bool is_overdue = *ready_since_ < long_ago && newest < backup_name_at(long_ago);
+  const bool is_overdue = loop_.now() - *ready_since_ > 2 * every_ && newest < backup_name_at(long_ago);
   overdue_ =
       is_overdue ? "the cluster has no scheduled backup of the last " + format_duration(2 * every_) : "";
   if (newest >= backup_name_at(period)) {
@@ -105,12 +105,12 @@ void BackupSchedule::report_strangers(const Backups::Listing& listing) const {
 
 bool BackupSchedule::is_our_turn(const Backups::Listing& listing, WallTime period, WallTime now) const {
   const auto own = listing.schedulers.find(backups_.mesh_id());
-  if (own == listing.schedulers.end() || now < retry_at_) return false;
+  if (own == listing.schedulers.end() || loop_.now() < retry_at_) return false;
   const auto count = static_cast<int64_t>(listing.schedulers.size());
   const int64_t place =
       (std::distance(listing.schedulers.begin(), own) + (unix_ms(period) / every_.count())) % count;
-  const WallTime warm = *ready_since_ + std::min(every_ / 2, kLongestWarmUp);
-  return now >= std::max(period, warm) + place * std::min(every_ / (count + 1), kLongestTurn);
+  const Millis turn = place * std::min(every_ / (count + 1), kLongestTurn);
+  return now >= period + turn && loop_.now() >= *ready_since_ + std::min(every_ / 2, kLongestWarmUp) + turn;
 }
 
 runtime::Task<void> BackupSchedule::make() {
@@ -119,7 +119,7 @@ runtime::Task<void> BackupSchedule::make() {
   const Result<json::object> made = co_await std::move(making);
   is_running_ = false;
   if (made || backups_.is_stopping()) co_return;
-  retry_at_ = loop_.wall_now() + std::min(every_ / 2, kLongestRetry);
+  retry_at_ = loop_.now() + std::min(every_ / 2, kLongestRetry);
   failure_ = "the last scheduled backup on this node failed: " + made.error().message();
   backups_.log().error("a scheduled backup failed", {{"error", made.error().message()}});
 }

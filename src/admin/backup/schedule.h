@@ -34,8 +34,10 @@ class BackupSchedule {
   runtime::Loop& loop_;
   const std::chrono::milliseconds every_;
   const size_t keep_;
-  std::optional<WallTime> ready_since_;
-  WallTime done_period_{}, retry_at_{};
+  // Waits do not go by the wall clock, which may be set back.
+  std::optional<MonoTime> ready_since_;
+  MonoTime retry_at_{};
+  WallTime done_period_{};
   bool is_running_ = false;
   std::string failure_, overdue_;
 };

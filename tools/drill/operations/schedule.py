@@ -2,12 +2,13 @@
 
 import contextlib
 import pathlib
+import time
 from typing import Optional
 
 from ..model import Fact, Store, of
 from ..node import Json, Node
 from ..parts import Part, Refused, need
-from ..world import World, soon
+from ..world import Broken, World, soon
 
 part = Part(needs=["auth-keys"], fits=lambda topology: topology.is_one_cluster)
 PERIOD_SECONDS, KEEP = 2, 2
@@ -15,6 +16,11 @@ PERIOD_SECONDS, KEEP = 2, 2
 
 def _backups(world: World) -> set[pathlib.Path]:
     return set(world.run.dir.glob("*/volume/*.db"))
+
+
+def _rightly_dated(world: World) -> set[pathlib.Path]:
+    latest = time.strftime("%Y%m%dT%H%M%S", time.gmtime(time.time() + 3600))
+    return {path for path in _backups(world) if path.name < latest}
 
 
 @part.hook
@@ -30,8 +36,11 @@ def configure(world: World, node: Node, config: Json) -> None:
 def await_backups(world: World, via: Node) -> None:
     """The schedule makes a few backups, and the operator looks at them from {via}."""
     need(world.is_whole)
-    seen, enough = _backups(world), len(_backups(world)) + KEEP + 1
-    if not soon(lambda: seen.update(_backups(world)) or len(seen) >= enough):  # type: ignore[func-returns-value]
+    seen = _rightly_dated(world)
+    enough = len(seen) + KEEP + 1
+    if not soon(lambda: seen.update(_rightly_dated(world)) or len(seen) >= enough):  # type: ignore[func-returns-value]
+        if "wrong-clock" in world.circumstances and via.is_ready and not world.has_old_node:
+            raise Broken("health", "schedule", "the clocks are right again, and no backup has the right time")
         raise Refused("the schedule makes no backups")
     for key in world.model.find(of("auth key")):
         if not key.taken and key.given[0].is_known(via) and not world.model.find(of("backup of a key")):
