@@ -46,15 +46,6 @@ bool is_grant(const replication::StateEntry& state) {
   return entry && entry->record && state::is_mode_record(*entry->record) && !entry->record->scopes.empty();
 }
 
-bool has_grants(const store::SessionTable& table, WallTime now) {
-  for (size_t shard = 0; shard < store::SessionTable::kShards; ++shard) {
-    const auto listed = table.list(shard, now);
-    if (std::any_of(listed.begin(), listed.end(), [](const auto& each) { return is_grant(each.view); }))
-      return true;
-  }
-  return false;
-}
-
 bool is_journal_file(const std::string& name) {
   return (name.starts_with("journal-") || name.starts_with("snapshot-")) &&
          name.find('.') == std::string::npos;
@@ -79,8 +70,18 @@ std::unique_ptr<StateJournal> StateJournal::open(StateJournalOptions options, ru
                                                  runtime::Ports& ports, store::SessionTable& table, Log log) {
   std::unique_ptr<StateJournal> out(new StateJournal(std::move(options), disk, ports, table, std::move(log)));
   out->load();
-  out->has_read_grants_ = has_grants(table, out->opened_);
+  out->note_read_grants();
   return out;
+}
+
+void StateJournal::note_read_grants() {
+  for (size_t shard = 0; shard < store::SessionTable::kShards; ++shard) {
+    for (const auto& [key, view] : table_.list(shard, opened_)) {
+      if (!is_grant(view)) continue;
+      has_read_grants_ = true;
+      if (view.record->created >= opened_) read_from_the_future_.insert(key);
+    }
+  }
 }
 
 void StateJournal::load() {
@@ -184,13 +185,14 @@ std::optional<replication::Op> StateJournal::settle(bool has_witness) {
 }
 
 // Also on a new node, which may have the grant from a member with an old disk.
-bool StateJournal::withholds(const store::SessionView& found) const {
-  return is_grant(found) && found.record->created < opened_ && is_withholding();
+bool StateJournal::withholds(const store::Key& key, const store::SessionView& found) const {
+  return is_grant(found) && (found.record->created < opened_ || read_from_the_future_.contains(key)) &&
+         is_withholding();
 }
 
 store::SessionView StateJournal::get(const store::Key& key, WallTime now) const {
   store::SessionView found = table_.get(key, now);
-  if (withholds(found)) return {};
+  if (withholds(key, found)) return {};
   return found;
 }
 
@@ -199,7 +201,7 @@ runtime::Task<Result<store::SessionView>> StateJournal::look(runtime::Loop& here
   deadline = std::min(deadline, here.now() + kWithheldWait);
   for (;;) {
     store::SessionView found = table_.get(key, now);
-    if (!withholds(found)) co_return found;
+    if (!withholds(key, found)) co_return found;
     if (now - opened_ >= kWithheldAsUnavailable) co_return store::SessionView{};
     if (here.now() >= deadline)
       co_return Error(Code::unavailable, "former members that may have revoked the grant are missing");

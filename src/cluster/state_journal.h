@@ -8,6 +8,7 @@
 #pragma once
 
 #include <atomic>
+#include <set>
 
 #include "cluster/journal.h"
 #include "runtime/scope.h"
@@ -91,7 +92,8 @@ class StateJournal final : public state::RecordsKeeper, replication::Source {
             const Choose& choose) override;
   std::optional<Bytes> state_of(replication::StoreId store, const store::Key& key) override;
 
-  bool withholds(const store::SessionView& found) const;
+  bool withholds(const store::Key& key, const store::SessionView& found) const;
+  void note_read_grants();
   void load();
   Result<void> open_files();
   Result<void> set_files_aside();
@@ -126,6 +128,7 @@ class StateJournal final : public state::RecordsKeeper, replication::Source {
   bool is_damaged_ = false;  // until settle()
   bool has_ended_all_ = false;
   bool has_read_grants_ = false;
+  std::set<store::Key> read_from_the_future_;  // grants, if the clock was behind; constant after open()
   std::function<bool()> is_missing_;
   // The file `incomplete` says that the journal lacks such a write. A full disk still takes an empty file.
   uint64_t lost_ = 0;  // the last write for which it is needed; 0: none

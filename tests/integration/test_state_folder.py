@@ -6,6 +6,7 @@ import shutil
 import subprocess
 
 from harness import oidc
+from harness.clock import ShiftedClock
 from harness.cluster import new_psk
 from harness.oidc import RelyingParty, client_app, succeeded
 from harness.process import wait_until
@@ -141,6 +142,22 @@ class Kept(StateFolderTest):
             self.assert_refused(provider, tokens, c)
         described = self.client(provider, c).post("/oauth2/introspect", token=kept["access_token"])
         self.assertEqual(described.json(), {"active": False})
+
+    def test_nor_does_one_whose_clock_is_behind_at_the_start(self):
+        provider = self.provider("cluster").start()
+        a, b, c = provider.nodes
+        token = self.grant(provider, "bob")["refresh_token"]
+        wait_until(lambda: self.client(provider, c).post("/oauth2/introspect", token=token).json()["active"], 30, "c")
+        c.stop()
+        self.assertEqual(self.client(provider).post("/oauth2/revoke", token=token).status, 200)
+        a.stop()
+        b.stop()
+        clock = ShiftedClock(self.run_, "c", -3600)
+        c.process.env.update(clock.environment)
+        c.start(ready=False)
+        wait_until(lambda: c.status()[0] == 200, 30, c.process.tail)
+        clock.set(0)
+        self.assert_refused(provider, {"refresh_token": token}, c)
 
     def test_nor_does_one_with_local_sessions_whose_user_a_member_has_revoked(self):
         lifetime = {}
