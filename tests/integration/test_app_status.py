@@ -123,6 +123,17 @@ class Status(ProcessTest):
         self.assert_known(alice, made.a)
         self.wait_for(made.a)
 
+    def test_a_crashed_node_is_missed_although_another_name_has_its_address(self):
+        made = self.make_cluster(names=("a", "b")).start()
+        made.b.kill()
+        made.b.key_file.unlink()
+        made.b.process.env["KITH_NODE_NAME"] = "c"
+        made.b.start()
+        wait_until(lambda: {one["name"] for one in made.a.members()["members"]} == {"a", "c"}, 30, "c is a member")
+        self.wait_for(made.a, "b is not a member (crashed)")
+        self.assertEqual(self.kith(made.a, "forget", "b").returncode, 0)
+        self.wait_for(made.a)
+
     def test_nodes_without_names_differ_and_one_that_is_back_under_a_new_id_is_not_missed(self):
         made = self.make_cluster()
         for node in made.nodes:

@@ -108,12 +108,14 @@ bool is_nearly_full(const metrics::Samples& samples, const char* used, const cha
 }
 
 // A node without a lasting key comes back under another id: at its address, or later under its name.
+// Another name at its address is another node, so the roster keeps waiting for this one.
 bool is_back(const json::object& absent, const json::array& members) {
-  return std::ranges::any_of(members, [&absent](const json::value& each) {
+  const std::string_view name = find_string(absent, "name");
+  return std::ranges::any_of(members, [&absent, name](const json::value& each) {
     const json::object& member = each.as_object();
-    return find_string(member, "membership") == find_string(absent, "membership") ||
-           (find_string(member, "name") == find_string(absent, "name") &&
-            find_string(member, "since") >= find_string(absent, "since"));
+    const bool has_address = find_string(member, "membership") == find_string(absent, "membership");
+    if (find_string(member, "name") != name) return has_address && name.empty();
+    return has_address || find_string(member, "since") >= find_string(absent, "since");
   });
 }
 
