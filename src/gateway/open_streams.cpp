@@ -1,10 +1,26 @@
 #include "gateway/open_streams.h"
 
 #include "gateway/context.h"
+#include "gateway/mode_config.h"
 #include "gateway/policy/access.h"
+#include "gateway/upstream/servers.h"
 
 namespace kith::gateway {
 namespace {
+
+// A stream stays at its server, so the policies of an app that has only taken over its address say nothing of
+// it. A renamed app is known by that server.
+bool is_app_of(const App& app, const RequestContext& context) {
+  if (app.config.name == context.app->config.name) return true;
+  if (context.server == nullptr) return false;
+  for (const UpstreamPool* pool : app.mode->pools()) {
+    for (size_t i = 0; i < pool->servers.size(); ++i) {
+      const Server& server = pool->servers[i];
+      if (server.origin == context.server->origin && server.prefix == context.server->prefix) return true;
+    }
+  }
+  return false;
+}
 
 bool lets_in(const Routes& routes, const RequestContext& context, const Identities& identities,
              bool is_user_unconfirmed = false) {
@@ -12,7 +28,8 @@ bool lets_in(const Routes& routes, const RequestContext& context, const Identiti
   const auto index = routes.router.find(request.host, request.target.path);
   if (!index) return false;
   const App& app = routes.apps[*index];
-  if (!app.config.mode->needs_policies()) return app.config.name == context.app->config.name;
+  if (!is_app_of(app, context)) return false;
+  if (!app.config.mode->needs_policies()) return true;
   const Verdict verdict = judge_request(app, request, Claims(identities, &context.hook_effects.facts));
   if (is_user_unconfirmed && verdict.policy != nullptr && verdict.policy->fail_closed) return false;
   return verdict.decision == Decision::allow;
