@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "identity/authentication.h"
+#include "identity/connectors/oidc/tenants.h"
 #include "identity/factors/proof.h"
 #include "identity/factors/settings.h"
 #include "identity/ldap/names.h"
@@ -131,18 +132,19 @@ identity::Decision UserRecords::decide(const identity::Identity& user,
     return refuse(Refusal::password_changed);
   }
 
+  const identity::ConnectorConfig settings = settings_of(identity::provider_of(user));
+  const identity::Proof proof = proof_of(user, holding.credential);
+  if (settings && identity::is_outside_tenants(*settings, user, proof == identity::Proof::token))
+    return refuse(Refusal::deprovisioned);
   gateway::Provisioning* provisioning = provisioning_.load();
-  const identity::ConnectorConfig settings =
-      provisioning != nullptr ? settings_of(identity::provider_of(user)) : nullptr;
-  if (settings && settings->scim) {
+  if (provisioning != nullptr && settings && settings->scim) {
     identity::Identity present;
     present.connector = user.connector;
     present.issuer = user.issuer;
     present.subject = user.subject;
     present.authenticated = user.authenticated;
     present.claims = user.claims;
-    const gateway::Provisioned verdict =
-        provisioning->lay_over(*settings, present, proof_of(user, holding.credential));
+    const gateway::Provisioned verdict = provisioning->lay_over(*settings, present, proof);
     if (verdict != gateway::Provisioned::allowed)
       return refuse(verdict == gateway::Provisioned::disabled ? Refusal::deprovisioned : Refusal::unknown);
     decision.is_provisioned = true;
@@ -152,12 +154,10 @@ identity::Decision UserRecords::decide(const identity::Identity& user,
   if (factors_ != nullptr && factors_->is_from_before_reset(user, holding.made))
     return refuse(Refusal::second_factor);
   // A provider's own token has no login at Kith behind it, and a grant without room for claims has no issuer.
-  if (proof_of(user, holding.credential) == identity::Proof::login && !user.issuer.empty() &&
-      !user.claims.contains(identity::kFactorClaim)) {
-    const identity::ConnectorConfig connector = settings_of(identity::provider_of(user));
-    if (connector && requires_factor(*connector, decision.claims ? *decision.claims : user.claims))
-      return refuse(Refusal::second_factor);
-  }
+  if (proof == identity::Proof::login && !user.issuer.empty() &&
+      !user.claims.contains(identity::kFactorClaim) && settings &&
+      requires_factor(*settings, decision.claims ? *decision.claims : user.claims))
+    return refuse(Refusal::second_factor);
   decision.refusal = Refusal::none;
   return decision;
 }

@@ -180,6 +180,29 @@ class SeveralServers(GatewayTest):
             self.assertEqual(self.status_of(self.tenant.token(aud=audience)), status, audience)
 
 
+class ConnectorForEachTenant(GatewayTest):
+    @classmethod
+    def prepare(cls):
+        cls.upstream = cls.server()
+        cls.shared = cls.idp.realm("shared")
+        cls.shared.issuer = cls.idp.url + "/{tenantid}"
+
+    @classmethod
+    def configure(cls, config):
+        bearer = {"enabled": True, "audiences": [mcp.AUDIENCE]}
+        for name in ("one", "two"):
+            connector = cls.shared.connector(name, "http://localhost:8080", tenants=[name], bearerTokens=bearer)
+            config["connectors"].append(connector)
+        servers = config["mcpProvider"]["authorization"]["oauth"]["servers"]
+        servers.append({**servers[0], "wellKnownEndpoint": cls.shared.url + WELL_KNOWN})
+        config["apps"].append(mcp.proxy_app("tools", cls.upstream.url))
+
+    def test_a_token_needs_only_one_connector_that_lists_its_tenant(self):
+        for tenant, status in (("one", 200), ("two", 200), ("three", 401)):
+            token = self.shared.token(aud=mcp.AUDIENCE, iss=f"{self.idp.url}/{tenant}", tid=tenant)
+            self.assertEqual(mcp.Client(self.nodes, token, MODERN).send("tools/list").status, status, tenant)
+
+
 class WithoutTokens(GatewayTest):
     @classmethod
     def prepare(cls):

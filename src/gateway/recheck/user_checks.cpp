@@ -8,6 +8,7 @@
 #include "gateway/tokens/refresh_phase.h"
 #include "gateway/tokens/token_memo.h"
 #include "identity/authentication.h"
+#include "identity/connectors/oidc/tenants.h"
 #include "identity/factors/proof.h"
 #include "identity/factors/settings.h"
 #include "identity/unread_groups.h"
@@ -55,8 +56,9 @@ UserChecks::UserChecks(const Services& services, const Routes& routes, RefreshPh
       users_(identity::users_of(&services.stores)) {
   for (const identity::ConnectorConfig& connector : routes.config.connectors)
     if (connector && connector->scim) provisioned_.push_back(connector->name);
-  has_factors_ = std::ranges::any_of(routes.config.connectors,
-                                     [](const auto& each) { return each && each->second_factor; });
+  has_demands_ = std::ranges::any_of(routes.config.connectors, [](const auto& each) {
+    return each && (each->second_factor || identity::has_tenants(*each));
+  });
 }
 
 bool UserChecks::is_provisioned(const identity::Identity& identity) const {
@@ -67,7 +69,7 @@ bool UserChecks::is_provisioned(const identity::Identity& identity) const {
 bool UserChecks::applies_to(const Identities& identities) const {
   return std::ranges::any_of(identities, [this](const identity::Identity& each) {
     return directories_.rechecker_of(each.connector) != nullptr || is_provisioned(each) ||
-           identity::is_password_login(each) || has_factors_ || is_fallback_login(each);
+           identity::is_password_login(each) || has_demands_ || is_fallback_login(each);
   });
 }
 

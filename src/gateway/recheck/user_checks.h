@@ -67,7 +67,7 @@ class UserChecks {
   DirectoryChecks directories_;
   const identity::Users* const users_;    // may be null
   std::vector<std::string> provisioned_;  // the connectors with `scim`
-  bool has_factors_ = false;              // some connector has
+  bool has_demands_ = false;              // some connector has `secondFactor` or `tenants`
   bool has_started_ = false;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "gateway/config.h"
+#include "identity/connectors/oidc/tenants.h"
 
 namespace kith::modes::mcp {
 namespace {
@@ -129,6 +130,8 @@ Result<gateway::Identities> AuthorizationServer::identify(
     for (const Verifier& verifier : *group) {
       if (verifier.config.name.empty()) continue;
       KITH_TRY(identity::Identity user, verifier.bearer.identify(accepted));
+      // Another connector has accepted this tenant. Without the claim, this one's list is not applied again.
+      if (identity::is_outside_tenants(verifier.config, user, false)) user.claims.erase("iss");
       users.push_back(std::move(user));
     }
   }

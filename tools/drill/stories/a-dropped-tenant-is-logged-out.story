@@ -1,0 +1,3 @@
+topology one-node
+log-partner-in a
+drop-tenant
