@@ -5,6 +5,7 @@
 #include "gateway/mode_config.h"
 #include "gateway/routes.h"
 #include "runtime/sync.h"
+#include "users/renamed_connectors.h"
 #include "versions/difference.h"
 
 namespace kith::app {
@@ -94,6 +95,14 @@ runtime::Task<Result<Reloader::Taken>> NodeReloads::apply(Config fresh) const {
 // Everything is made before anything is used: what cannot be made leaves all as it was.
 runtime::Task<Result<void>> NodeReloads::serve_anew(const Config& next, bool is_rehearsal) const {
   using Made = Result<std::shared_ptr<const gateway::Routes>>;
+  if (Result<void> kept =
+          users::check_renames(user_rows, running.gateway.connectors, next.gateway.connectors);
+      !kept) {
+    // A node that has missed a version takes two changes at once, which were each checked.
+    const bool is_checked = !is_rehearsal && next.overlay_digest != running.overlay_digest;
+    if (!is_checked && next.gateway.compatibility >= Compatibility::v0_4) co_return kept;
+    log.warn(kept.error().message());
+  }
   KITH_CO_TRY(TlsProfiles::Renewal profiles, tls.renew(next.gateway));
   std::function<Made()> make = [&next, here = place_of(running), former = routes] {
     return gateway::make_routes(next.gateway, here, former.get(), former->stores);

@@ -33,6 +33,7 @@ struct NodeReloads {
   Vitals& vitals;
   platform::LineLog& sink;
 
+  const rows::Table& user_rows;
   runtime::Loop& loop;
   runtime::Pool& pool;
   Log log;
