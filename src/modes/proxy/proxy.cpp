@@ -1,5 +1,9 @@
 // The reverse proxy: a request that its policy allows goes to one of the app's servers.
 
+#include <algorithm>
+
+#include "gateway/answers.h"
+#include "gateway/config.h"
 #include "gateway/mode.h"
 #include "gateway/relay/upstream.h"
 #include "modes/proxy/config.h"
@@ -8,6 +12,32 @@
 namespace kith::modes::proxy {
 
 namespace {
+
+// Some load balancers repeat each request's own URL in such a header.
+bool names_another_path(const http::RequestHead& request) {
+  return std::ranges::any_of(request.headers, [&request](const http::Header& header) {
+    if (!header.is("x-original-url") && !header.is("x-original-uri") && !header.is("x-forwarded-uri"))
+      return false;
+    std::string_view told = header.value;
+    told = told.substr(0, told.find('?'));
+    if (const size_t scheme = told.find("://"); scheme != std::string_view::npos && !told.starts_with('/'))
+      told.remove_prefix(std::min(told.find('/', scheme + 3), told.size()));
+    return told != request.target.path;
+  });
+}
+
+// A proxy in front goes on asking when its forwardAuth app is gone, and takes every 2xx for a yes.
+bool is_forward_auth_question(const gateway::RequestContext& context) {
+  const std::string& path = context.request().target.path;
+  const auto is_under = [&path](std::string_view prefix) {
+    return gateway::path_under(path, prefix, gateway::Case::counts);
+  };
+  if (path == "/.kith/auth" || is_under("/.kith/ext-authz")) return true;
+  // The application may be the product whose paths these are.
+  if (!context.client.peer_trusted || context.routes.config.compatibility < Compatibility::v0_4) return false;
+  return is_under("/api/authz/ext-authz") ||
+         ((path == "/oauth2/auth" || is_under("/api/authz")) && names_another_path(context.request()));
+}
 
 class Proxy final : public gateway::Mode {
  public:
@@ -24,6 +54,11 @@ class Proxy final : public gateway::Mode {
   }
   bool accepts_bearer_tokens() const override { return true; }
   runtime::Task<void> serve(gateway::RequestContext& context) override {
+    if (is_forward_auth_question(context)) {
+      context.decision = "deny";
+      context.reason = "no route";
+      return gateway::answer_error(context, 403, "You are not allowed to see this.");
+    }
     return login_ ? login_->serve(context) : upstream_.run(context, pool_);
   }
 
