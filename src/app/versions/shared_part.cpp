@@ -29,6 +29,10 @@ const config::Property* property_named(const config::Shape& shape, const std::st
   return nullptr;
 }
 
+bool has_entry(const config::Node& map, const std::string& key) {
+  return std::ranges::count(map.entries, key, &config::Entry::key) > 0;
+}
+
 SplitKeys split_keys(const config::Node& map, const config::Shape& shape, const std::string& prefix) {
   SplitKeys parts;
   parts.own.kind = parts.shared.kind = config::Node::Kind::map;
@@ -53,6 +57,20 @@ SplitKeys split_keys(const config::Node& map, const config::Shape& shape, const 
     }
   }
   return parts;
+}
+
+// A node's own keys in a block that a version leaves out, such as ldapProvider.uri, wait for a version that
+// has the block. Otherwise neither the files nor a version could be the first to have it.
+void drop_keys_without_block(SplitKeys& file, const config::Node& version, const config::Shape& shape) {
+  for (const config::Entry& block : file.shared.entries) {
+    const config::Property* property = property_named(shape, block.key);
+    if (property == nullptr || has_entry(version, block.key)) continue;
+    const auto is_missed = [&block](const config::Property& key) {
+      return key.required && has_entry(block.value, key.name);
+    };
+    if (std::ranges::any_of(property->shape.properties, is_missed))
+      std::erase_if(file.own.entries, [&block](const config::Entry& own) { return own.key == block.key; });
+  }
 }
 
 // The two have only groups in common. Where the other has an empty one, or something else, this one wins.
@@ -149,7 +167,9 @@ config::Overlay overlay_of(std::shared_ptr<const versions::VersionContent> conte
     const config::Shape& shape = config_codec().shape;
     // Split again, since a later release may keep a key to the node that this version has.
     config::Node amended = split_keys(tree_of_json(json::value(content->settings)), shape, "").shared;
-    add_own_keys(split_keys(root, shape, "").own, amended);
+    SplitKeys file = split_keys(root, shape, "");
+    drop_keys_without_block(file, amended, shape);
+    add_own_keys(std::move(file.own), amended);
     root = std::move(amended);
   };
   overlay.read_document = [content = std::move(content)](
