@@ -34,15 +34,19 @@ def _give(world: World, user: str, at: Node, token: str) -> None:
     world.give(Fact("grant", is_active, user, token), at, world.write(Store.GRANTS, at))
 
 
-def tokens_of(world: World, user: str, at: Node) -> Any:
+def code_of(world: World, user: str, at: Node, client: str = "client") -> str:
     cookie = logged_in(world, user, at)
-    query = {"client_id": "client", "response_type": "code", "redirect_uri": BACK, "scope": "openid offline_access"}
+    query = {"client_id": client, "response_type": "code", "redirect_uri": BACK, "scope": "openid offline_access"}
     endpoint = accepted(at.send("GET", "/.well-known/openid-configuration"))["authorization_endpoint"]
     response = at.send("GET", f"{endpoint}?{urllib.parse.urlencode(query)}", Cookie=cookie, Accept="text/html")
     code = dict(urllib.parse.parse_qsl(response.header("Location", "").partition("?")[2])).get("code")
     if not code:
         raise Refused(f"no code: {response.status} {response.header('Location', '')}")
-    return _post(at, "token", grant_type="authorization_code", code=code, redirect_uri=BACK)
+    return code
+
+
+def tokens_of(world: World, user: str, at: Node) -> Any:
+    return _post(at, "token", grant_type="authorization_code", code=code_of(world, user, at), redirect_uri=BACK)
 
 
 @part.act(weight=2)

@@ -1,0 +1,3 @@
+topology one-node
+join-group bob a
+redeem-late a
