@@ -83,13 +83,6 @@ std::string choose_request_id(const RequestContext& context, runtime::Entropy& e
   return hex(runtime::random_array<kRequestIdBytes>(entropy));
 }
 
-// A logout goes on whatever a hook would say, also when the hook is broken.
-bool needs_expiry_hooks(const RequestContext& context) {
-  const SessionConfig& session = context.routes.config.session;
-  return (session.eval_max_lifetime || session.eval_idle_timeout) && context.own_place != OwnPlace::logout &&
-         context.own_place != OwnPlace::logout_callback;
-}
-
 }  // namespace
 
 Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
@@ -263,7 +256,7 @@ runtime::Task<void> Gateway::run_phases(RequestContext& context, ListenerKind li
       co_await refresh_phase_->inherit(context.session);
       co_await sessions_->end_former(context.session);
     }
-    if (context.session.live && needs_expiry_hooks(context)) answer = co_await run_expiry_hooks(context);
+    if (needs_expiry_hooks(context)) answer = co_await run_expiry_hooks(context);
     is_passed_logout = !answer && LogoutFlow::reaches_application(context);
     if (!answer && !is_passed_logout) answer = endpoint_phase(context);
     if (!answer && refresh_phase_->is_due(context)) co_await refresh_phase_->run(context);

@@ -5,6 +5,7 @@
 #include "gateway/answers.h"
 #include "gateway/config.h"
 #include "gateway/gateway.h"
+#include "gateway/hooks/phases.h"
 #include "gateway/login/login.h"
 #include "gateway/logout/logout.h"
 #include "gateway/recheck/user_checks.h"
@@ -37,11 +38,16 @@ runtime::Task<void> Gateway::serve_management(RequestContext& context, bool is_t
     co_await refresh_phase_->inherit(context.session);
     co_await sessions_->end_former(context.session);
   }
+  if (!is_taken) route_phase(context);
+  const std::string_view after_logout = is_taken ? services_.management->after_logout(context) : "";
+  if (after_logout.empty() && needs_expiry_hooks(context)) {
+    Answer refusal = co_await run_expiry_hooks(context);
+    if (refusal) co_return co_await *std::move(refusal);
+  }
   // A role comes from claims, which the provider may have changed.
   if (is_taken && refresh_phase_->is_due(context)) co_await refresh_phase_->run(context);
   if (is_taken && !user_checks_->recognize(context)) co_await user_checks_->run(context, Patience::request);
 
-  const std::string_view after_logout = is_taken ? services_.management->after_logout(context) : "";
   // An event stream ends with the session that opened it.
   const bool is_watched =
       is_taken && after_logout.empty() && context.session.live && context.is_safe_method();
@@ -50,7 +56,6 @@ runtime::Task<void> Gateway::serve_management(RequestContext& context, bool is_t
                                  : SessionWatch();
   Answer answer;
   if (!is_taken) {
-    route_phase(context);
     answer = endpoint_phase(context);
     if (!answer) answer = answer_error(context, 404, "There is nothing here.");
   } else if (auto* connector = find_connector(std::string(services_.management->login_connector(context)))) {

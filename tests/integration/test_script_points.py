@@ -9,6 +9,7 @@ import threading
 import time
 
 from harness import process, redis, upstream
+from harness.admin import API, MASTER_KEY
 from harness.browser import Browser
 from harness.cluster import Cluster, new_psk
 from harness.mock_provider import MockProvider
@@ -121,6 +122,8 @@ class Scene(HookTest):
     @classmethod
     def customize(cls, config, node):
         config["admin"] = {"address": f"127.0.0.1:{cls.admin_ports[node.name]}"}
+        config["admin"].update(connector="corp", roleClaim="groups", roles={"admin": ["admins"]})
+        config["server"] = {"master_key": MASTER_KEY}
         config["session"]["lifetime"] = {
             "evalMaxLifetimeSE": cls.hook("too_old", "expiry.lua", seconds=3600),
             "evalIdleTimeoutSE": cls.hook("idle_too_long", "expiry.lua", seconds=600),
@@ -170,6 +173,21 @@ class WithEveryStore:
             self.assertEqual(admin.get("/echo", headers=old).status, 302)
             wait_until(lambda: {one.status for one in self.at_each_node(thief, "/echo")} == {302}, 20, "the end")
 
+    def test_the_expiry_hooks_hold_at_the_admin_api_and_spare_its_logout(self):
+        def ask(browser, headers, method="GET", path="/auth/me"):
+            browser.route(("127.0.0.1", self.admin_ports["a"]))
+            return browser.request(method, API + path, None, {"X-Requested-With": "tests", **headers}).status
+
+        for function in ("too_old", "idle_too_long"):
+            admin = self.user(groups=["admins"])
+            requests = (breaking(function), {}, {f"X-Age-{function}": "3601"}, {})
+            self.assertEqual([ask(admin, headers) for headers in requests], [500, 200, 401, 401], function)
+        admin = self.user(groups=["admins"])
+        thief = admin.copy()
+        self.addCleanup(thief.close)
+        self.assertLess(ask(admin, breaking("too_old"), "POST", "/auth/logout"), 400)
+        self.assertEqual(ask(thief, {}), 401)
+
     def test_the_hooks_get_the_time_of_the_login_and_of_the_last_use_at_any_node(self):
         began = int(time.time())
         browser = self.user()
@@ -207,6 +225,21 @@ class InRedis(WithEveryStore, Scene):
 
 class OnOneNode(WithEveryStore, Scene):
     store = "local"
+
+    @classmethod
+    def customize(cls, config, node):
+        super().customize(config, node)
+        config["connectors"].append(cls.peers.realm("other").connector("other", ORIGIN))
+        policy = {"location": "/other", "authentication": {"idps": ["other"]}, "authorization": ALL}
+        config["apps"][0]["policies"].append(policy)
+
+    def test_a_login_at_another_connector_makes_the_session_no_younger(self):
+        browser = self.user()
+        created = int(seen_headers(browser.get("/echo"))["x-got-too_old"])
+        wait_until(lambda: time.time() >= created + 1, 5, "the next second")
+        browser.open("/other")
+        self.assertEqual(len(self.peers.realm("other").seen("userinfo")), 1)
+        self.assertEqual(int(seen_headers(browser.get("/echo"))["x-got-too_old"]), created)
 
     def test_a_reload_reads_the_script_again_and_keeps_the_old_one_when_it_is_wrong(self):
         browser, script = self.user(), self.run_.dir / "points.lua"

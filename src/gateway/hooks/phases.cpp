@@ -53,6 +53,12 @@ runtime::Task<Result<void>> create_headers(RequestContext& context, const Hook& 
 
 runtime::Task<void> already_responded() { co_return; }
 
+bool needs_expiry_hooks(const RequestContext& context) {
+  const SessionConfig& session = context.routes.config.session;
+  return context.session.live && (session.eval_max_lifetime || session.eval_idle_timeout) &&
+         context.own_place != OwnPlace::logout && context.own_place != OwnPlace::logout_callback;
+}
+
 HookPhase run_expiry_hooks(RequestContext& context) {
   const SessionConfig& config = context.routes.config.session;
   Result<bool> has_expired = false;

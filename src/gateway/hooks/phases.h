@@ -14,8 +14,10 @@ using HookPhase = runtime::Task<std::optional<runtime::Task<void>>>;
 // For a phase whose hook has sent the response itself.
 runtime::Task<void> already_responded();
 
-// evalMaxLifetimeSE and evalIdleTimeoutSE, for a live session. One that has expired is revoked, and the
-// request goes on without it.
+// Not for a logout, which a broken hook must not prevent.
+bool needs_expiry_hooks(const RequestContext& context);
+// evalMaxLifetimeSE and evalIdleTimeoutSE. A session that has expired is revoked, and the request goes on
+// without it.
 HookPhase run_expiry_hooks(RequestContext& context);
 // createHeaderSE and modifyRequestSE, for a request that is allowed.
 HookPhase run_request_hooks(RequestContext& context);

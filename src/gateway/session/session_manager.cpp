@@ -188,13 +188,12 @@ runtime::Task<Result<SessionManager::Created>> SessionManager::create(const Sess
     record.scopes.push_back(scope_of(provider_of(each)));
   }
   if (provider_limit != WallTime()) record.expires = std::min(record.expires, provider_limit);
-  if (routes_.receives_signals) {
-    // A late signal about an identity that was taken over must still find this session old enough.
-    if (identities.size() > 1) record.created = first_login;
-    if (!add_signal_scopes(record.scopes, identities, store::kMaxScopes)) {
-      log_.warn("this session has too many identities for signals to find it by each sid and e-mail address",
-                {{"user_id", identities.back().subject}});
-    }
+  // A late signal, or the hook for the lifetime, must find an identity that was taken over as old as it is.
+  if (identities.size() > 1 && (routes_.receives_signals || routes_.config.session.eval_max_lifetime))
+    record.created = first_login;
+  if (routes_.receives_signals && !add_signal_scopes(record.scopes, identities, store::kMaxScopes)) {
+    log_.warn("this session has too many identities for signals to find it by each sid and e-mail address",
+              {{"user_id", identities.back().subject}});
   }
   // An identity taken over does not live longer by another's login.
   if (identities.size() > 1) record.expires = std::min(record.expires, old.expires);
