@@ -99,6 +99,7 @@ class OauthConnector final : public Connector, Refresher {
     start.remember["state"] = request.state;
     start.remember["verifier"] = request.pkce_verifier;
     start.remember["redirect_uri"] = request.redirect_uri;
+    start.remember["issuer"] = metadata_.issuer;
     co_return start;
   }
 
@@ -131,6 +132,9 @@ class OauthConnector final : public Connector, Refresher {
 
  private:
   runtime::Task<Result<LoginResult>> redeem_code(Callback callback, Private remembered) {
+    // A node of release 0.3.0 remembers none.
+    if (remembered.contains("issuer") && remembered["issuer"] != metadata_.issuer)
+      co_return Error(Code::protocol, "the login was begun with another issuer", Side::client);
     if (config_.issuer.empty()) callback.params.erase("iss");  // what the provider calls itself is not known
     KITH_CO_TRY(const std::string code, oidc::read_callback(metadata_, callback.params, remembered["state"]));
     const oidc::Grant grant = oidc::code_grant(code, remembered["redirect_uri"], remembered["verifier"]);

@@ -175,6 +175,7 @@ runtime::Task<std::optional<Navigation>> OidcConnector::start_logout(const Ident
                                                                      std::string state, std::string origin) {
   if (config_.disable_provider_logout) co_return std::nullopt;
   if (identity.id_token.empty() && provider_.habits().needs_logout_hint) co_return std::nullopt;
+  const std::string issuer = identity.issuer;
   LogoutRequest request;
   request.style = provider_.habits().logout;
   request.extra = config_.logout_params;
@@ -188,6 +189,9 @@ runtime::Task<std::optional<Navigation>> OidcConnector::start_logout(const Ident
               {{"connector", config_.name}, {"error", metadata.error().message()}});
     co_return std::nullopt;
   }
+  // The connector may name another provider than at the login, and that one must not get the token.
+  if (!is_issuer((*metadata)->issuer, issuer)) request.id_token.clear();
+  if (request.id_token.empty() && provider_.habits().needs_logout_hint) co_return std::nullopt;
   std::optional<Navigation> navigation = logout_navigation(**metadata, request);
   if (navigation && request.redirect_uri.empty() && request.extra.empty() &&
       !std::exchange(has_warned_of_logout_, true)) {
