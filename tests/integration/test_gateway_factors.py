@@ -11,6 +11,8 @@ from harness import factors, ldap, oidc, saml
 from harness.admin import Api
 from harness.cluster import PASSWORD
 from harness.factors import SECURITY, Passkey, heading, passkey_options, shown_secrets, totp
+from harness.faults import FaultProxy
+from harness.regions import loopback
 from harness.settle import settle
 from harness.testing import seen_headers
 from ldap_scene import GROUPS, user_dn
@@ -319,3 +321,22 @@ class InACluster(WithFactors, recheck.Directory):
         self.users("disable", "alone")
         for passkey in passkeys:
             self.assertIn("Your account is disabled.", self.by_passkey(passkey)[1].text)
+
+
+class WithLocalSessions(WithFactors, recheck.Directory):
+    """The links are slow, so no node learns of a code's use from the user's record in time."""
+
+    names = ["stayer", "racer"]
+    test_one_code_at_all_nodes_at_once_has_one_winner = InACluster.test_one_code_at_all_nodes_at_once_has_one_winner
+
+    @classmethod
+    def customize(cls, config, node):
+        super().customize(config, node)
+        del config["http"]["routing"], config["session"]["store"]
+        proxy = FaultProxy(cls.run_.ports.next(), node.data_port)
+        cls.addClassCleanup(proxy.close)
+        proxy.delay = 0.1
+        config["clusters"][0]["addresses"]["advertise"] = {"membership": node.membership, "data": loopback(proxy.port)}
+
+    def browser(self, *nodes):
+        return super().browser(*(nodes or self.provider.nodes[:1]))

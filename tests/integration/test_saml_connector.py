@@ -374,3 +374,33 @@ class Connector(SamlTest):
         response = Message(browser.go(browser.get(saml.redirect_url(LOGOUT, done, request.relay_state))))
         self.assertEqual((response.url, response.root.get("InResponseTo")), ("https://wiki.test/slo", "_w"))
         self.assertEqual(response.relay_state, "r" * 800)
+
+
+class WithLocalSessions(SamlTest):
+    """The nodes are no cluster, and share only a cache in Redis."""
+
+    store = "redis"
+
+    @classmethod
+    def prepare(cls):
+        cls.idp = cls.make_idp(saml.KeyPair(cls.run_, "idp"))
+
+    @classmethod
+    def configure(cls, config):
+        del config["session"]["store"]
+        config["connectors"] = [saml_connector("corp", cls.idp)]
+        config["apps"] = [proxy_app("corp", cls.upstream.url)]
+
+    def post_at_each_node(self):
+        browser = self.visitor(self.nodes[:1])
+        form, statuses = self.idp.accept(Message(browser.get("/echo/corp"))), []
+        for node in self.nodes * 2:
+            thief = self.visitor([node])
+            thief.cookies = browser.cookies.copy()
+            statuses.append(thief.request("POST", ACS, form).status)
+        return statuses
+
+    def test_an_assertion_counts_once_and_without_redis_once_at_each_node(self):
+        self.assertEqual(self.post_at_each_node(), [303, 400, 400, 400])
+        self.redis.process.kill()
+        self.assertEqual(self.post_at_each_node(), [303, 303, 400, 400])

@@ -76,6 +76,14 @@ std::shared_ptr<state::Stores> build_stores(const Config& config,
   }
   stores->add_global_revocations((*events)->sessions());
   const Reach reach = reach_of(config);
+  // Members with their own sessions tell each other of used codes, and seal their logins each by itself.
+  for (const auto& cluster : clusters) {
+    if (session.store != Sessions::local || std::ranges::count(reach.users, cluster->name()) == 0) continue;
+    const std::string name(state::kLoginsStore);
+    state::Store logins = cluster_store(*cluster, name, state::AckLevel::local, *stores);
+    logins.keys = nullptr;
+    stores->add(name, logins);
+  }
   for (const auto& [name, is_shared] :
        {std::pair(std::string(state::kAccountsStore), reach.shares_accounts),
         std::pair(std::string(kCertificatesStore), reach.shares_certificates)})

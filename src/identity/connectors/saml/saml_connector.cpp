@@ -10,6 +10,7 @@
 #include "identity/saml/logout_messages.h"
 #include "identity/users.h"
 #include "metrics/cells.h"
+#include "state/login_keys.h"
 #include "state/stores.h"
 
 namespace kith::identity {
@@ -17,6 +18,7 @@ namespace saml {
 namespace {
 
 constexpr const char* kRememberedRequest = "request";
+constexpr const char* kAssertionKind = "saml/assertion";
 constexpr size_t kMaxResponseForm = 1 << 20;  // kResponseLimits in base64, percent-encoded
 constexpr size_t kMaxLogoutForm = 128 << 10;
 constexpr size_t kConnectorJobs = 2;
@@ -53,6 +55,12 @@ std::string own_metadata(const SamlConnectorConfig& config) {
   return write_metadata(entity, Role::service_provider, config.signs_metadata ? &credential : nullptr);
 }
 
+// Of nodes without a cluster that have their own sessions and can finish each other's logins. Otherwise null.
+state::SeenIds* ids_in_redis(const state::Stores& stores) {
+  const Result<const state::Store*> logins = stores.find(state::kLoginsStore);
+  return logins && (*logins)->keys ? &(*logins)->seen_ids : nullptr;
+}
+
 class SamlConnector final : public Connector {
  public:
   SamlConnector(SamlConnectorConfig config, const ConnectorServices& services,
@@ -62,6 +70,7 @@ class SamlConnector final : public Connector {
         client_(services.client),
         tls_(std::move(tls)),
         seen_ids_(state::events_store(*services.stores).seen_ids),
+        shared_ids_(ids_in_redis(*services.stores)),
         users_(users_of(services.stores)),
         metrics_(services.metrics),
         log_(services.log),
@@ -304,8 +313,7 @@ class SamlConnector final : public Connector {
       // The status must not tell a bad signature from a failed decryption, or CBC would have an oracle.
       co_return code == Code::unauthenticated ? refusal(assertion.error().message()) : assertion.error();
     }
-    const Result<void> claimed =
-        co_await claim_once("saml/assertion", *idp, assertion->id, assertion->expires);
+    const Result<void> claimed = co_await claim_once(kAssertionKind, *idp, assertion->id, assertion->expires);
     count(claimed ? "accepted" : claimed.error().code() == Code::invalid ? "replayed" : "refused");
     if (!claimed) co_return claimed.error();
     Identity identity = identity_of(std::move(*assertion), *idp);
@@ -342,7 +350,14 @@ class SamlConnector final : public Connector {
   runtime::Task<Result<void>> claim_once(const char* kind, const Entity& idp, const std::string& id,
                                          WallTime until) {
     auto claiming = seen_ids_.claim(ports_.loop, kind, idp.id, id, until, ports_.loop.now() + kClaimTimeout);
-    const state::Claim claim = co_await std::move(claiming);
+    state::Claim claim = co_await std::move(claiming);
+    // These nodes log users in while Redis is down too, and an ID then counts once at each.
+    if (claim == state::Claim::first && shared_ids_ != nullptr && kind == kAssertionKind) {
+      auto sharing =
+          shared_ids_->claim(ports_.loop, kind, idp.id, id, until, ports_.loop.now() + kClaimTimeout);
+      const state::Claim shared = co_await std::move(sharing);
+      if (shared == state::Claim::seen) claim = shared;
+    }
     if (claim == state::Claim::first) co_return Result<void>();
     if (claim == state::Claim::seen)
       co_return refusal("the message is a replay: its ID has been seen before");
@@ -402,6 +417,7 @@ class SamlConnector final : public Connector {
   http::Client& client_;
   const std::shared_ptr<const crypto::TlsSlot> tls_;
   state::SeenIds& seen_ids_;
+  state::SeenIds* const shared_ids_;  // may be null
   Users* const users_;
   metrics::Cells* const metrics_;
   const Log log_;
