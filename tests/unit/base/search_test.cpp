@@ -20,5 +20,15 @@ TEST(FindLiteral, AgreesWithTheStandardLibraryAtEachPlaceAndStart) {
   }
 }
 
+TEST(FindLiteral, FindsAWordAtEachPlaceOfATextThatHasNothingLikeIt) {
+  for (const std::string_view word : {R"("1h")", "application/pdf", "\xC3\xA4\xC3\xB6\xC3\xBC"}) {
+    for (size_t at = 0; at <= 300; ++at) {
+      const std::string text = std::string(300, ' ').insert(at, word);
+      for (size_t from = 0; from <= text.size() + 1; ++from)
+        ASSERT_EQ(find_literal(text, word, from), text.find(word, from)) << word << " " << at << " " << from;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace kith
