@@ -28,14 +28,18 @@ size_t plain_prefix(const char* bytes) {
   return static_cast<size_t>(std::countr_zero(special & kHighBits)) / 8;
 }
 
+// A bit for each of these sixteen bytes that a string does not hold as it is.
+uint64_t special_bytes(const char* bytes) {
+  const ByteBlock block = load_block(bytes);
+  return bits_of((block == '"') | (block == '\\') | (block < ' '));
+}
+
 // Stops at a byte that needs a closer look, or within the last eight.
 size_t skip_plain_words(std::string_view text, size_t at) {
-  while (at + 8 <= text.size()) {
-    const size_t plain = plain_prefix(text.data() + at);
-    if (plain < 8) return at + plain;
-    at += 8;
-  }
-  return at;
+  for (; at + sizeof(ByteBlock) <= text.size(); at += sizeof(ByteBlock))
+    if (const uint64_t stops = special_bytes(text.data() + at); stops != 0)
+      return at + static_cast<size_t>(std::countr_zero(stops));
+  return at + 8 <= text.size() ? at + plain_prefix(text.data() + at) : at;
 }
 
 // For source code and prose, which have an escape every few bytes. It passes over ASCII and the escapes of a
@@ -195,8 +199,7 @@ class JsonScanner {
   [[gnu::always_inline]] bool string() {
     const size_t start = ++at_;
     if (start + sizeof(ByteBlock) <= text_.size()) {
-      const ByteBlock block = load_block(text_.data() + start);
-      const uint64_t stops = bits_of((block == '"') | (block == '\\') | (block < ' '));
+      const uint64_t stops = special_bytes(text_.data() + start);
       if (const size_t end = start + static_cast<size_t>(std::countr_zero(stops));
           stops != 0 && text_[end] == '"') {
         at_ = end + 1;
