@@ -13,6 +13,7 @@ namespace {
 struct Named {
   std::string_view name, layout;
 };
+constexpr std::string_view kUsualLayout = "2006-01-02T15:04:05.000Z07:00";
 // Go's package time, and RFC3339Milli, which is ours.
 constexpr Named kNamed[] = {
     {"ANSIC", "Mon Jan _2 15:04:05 2006"},
@@ -24,7 +25,7 @@ constexpr Named kNamed[] = {
     {"RFC1123", "Mon, 02 Jan 2006 15:04:05 MST"},
     {"RFC1123Z", "Mon, 02 Jan 2006 15:04:05 -0700"},
     {"RFC3339", "2006-01-02T15:04:05Z07:00"},
-    {"RFC3339Milli", "2006-01-02T15:04:05.000Z07:00"},
+    {"RFC3339Milli", kUsualLayout},
     {"RFC3339Nano", "2006-01-02T15:04:05.999999999Z07:00"},
     {"Kitchen", "3:04PM"},
     {"Stamp", "Jan _2 15:04:05"},
@@ -111,6 +112,22 @@ std::optional<std::string_view> element_at(std::string_view rest) {
   return std::nullopt;
 }
 
+// To interpret this layout would be a tenth of the work of a proxied request.
+std::string in_usual_layout(const std::tm& parts, int milliseconds) {
+  std::string out = "0000-00-00T00:00:00.000Z";
+  const auto put = [&out](size_t last, int value) {
+    for (; value > 0; value /= 10) out[last--] = static_cast<char>('0' + value % 10);
+  };
+  put(3, parts.tm_year + 1900);
+  put(6, parts.tm_mon + 1);
+  put(9, parts.tm_mday);
+  put(12, parts.tm_hour);
+  put(15, parts.tm_min);
+  put(18, parts.tm_sec);
+  put(22, milliseconds);
+  return out;
+}
+
 }  // namespace
 
 Result<std::string> time_layout(std::string_view name_or_layout) {
@@ -130,6 +147,8 @@ std::string format_time(std::string_view layout, WallTime time) {
   std::time_t when = static_cast<std::time_t>(seconds);
   std::tm parts{};
   gmtime_r(&when, &parts);
+  if (const int year = parts.tm_year + 1900; layout == kUsualLayout && year >= 0 && year <= 9999)
+    return in_usual_layout(parts, static_cast<int>(rest_ms));
   std::string out;
   while (!layout.empty()) {
     if (auto form = fraction(layout)) {

@@ -248,6 +248,8 @@ TEST(TimeLayout, writes_the_named_layouts_as_go_does) {
     EXPECT_EQ(format_time(*known, time), expected) << layout;
   }
   EXPECT_EQ(format_time(*time_layout("RFC3339Nano"), from_unix_ms(0)), "1970-01-01T00:00:00Z");
+  EXPECT_EQ(format_time(*time_layout("RFC3339Milli"), from_unix_ms(0)), "1970-01-01T00:00:00.000Z");
+  EXPECT_EQ(format_time(*time_layout("RFC3339Milli"), from_unix_ms(-1)), "1969-12-31T23:59:59.999Z");
   EXPECT_FALSE(time_layout("epoch"));
   EXPECT_FALSE(time_layout(""));
 }
