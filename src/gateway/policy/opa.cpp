@@ -1,6 +1,5 @@
 #include "gateway/policy/opa.h"
 
-#include <algorithm>
 #include <boost/json/serialize.hpp>
 
 #include "base/text.h"
@@ -53,6 +52,13 @@ std::string canonical_header_name(std::string_view name) {
   return out;
 }
 
+// Without an early end the compiler takes sixteen bytes at once, and a token has a thousand.
+bool is_all_ascii(std::string_view text) {
+  uint8_t bits = 0;
+  for (const char c : text) bits |= static_cast<uint8_t>(c);
+  return bits < 0x80;
+}
+
 OpaDecision decision_of(const std::optional<json::value>& result) {
   OpaDecision decision;
   const json::object* fields = result ? result->if_object() : nullptr;
@@ -101,9 +107,8 @@ json::object opa_http_input(const RequestContext& context) {
     if (header.is("Cookie")) continue;
     const auto [place, is_first] = headers.emplace(canonical_header_name(header.name), json::string());
     json::string& joined = place->value().get_string().append(is_first ? "" : ", ");
-    const bool is_ascii =
-        std::ranges::all_of(header.value, [](char c) { return static_cast<uint8_t>(c) < 0x80; });
-    joined.append(is_ascii ? header.value : std::string_view(config::as_utf8(header.value)));
+    joined.append(is_all_ascii(header.value) ? header.value
+                                             : std::string_view(config::as_utf8(header.value)));
   }
   json::object input(4);
   input["method"] = request.method;
