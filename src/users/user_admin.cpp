@@ -144,6 +144,19 @@ void UserAdmin::add_linked_elsewhere(const std::string& connector, const std::st
     });
     found.push_back(std::move(user));
   }
+  // Nor is it in the region of the logins, where the bar has no name.
+  const std::vector<UserRecord> all = found;
+  const auto is_scims_abroad = [](const DisabledUsers::Entry& bar) {
+    return bar.cause == DisableCause::provisioning && bar.status.is_by_name && bar.status.subject.empty();
+  };
+  std::erase_if(found, [&](const UserRecord& one) {
+    const auto is_known = [&](const UserRecord& other) {
+      return other.connector == one.connector && has_record(other);
+    };
+    const std::vector<DisabledUsers::Entry> bars = parts_.disabled.of(user_key(one.connector, one.subject));
+    return !has_record(one) && bars.size() == 1 && is_scims_abroad(bars.front()) &&
+           std::ranges::any_of(all, is_known);
+  });
 }
 
 // A record has the names of the last login. SCIM may have renamed its user since, and given the name to
