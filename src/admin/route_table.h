@@ -28,6 +28,7 @@ struct Person {
   std::string provider;  // identity::provider_of, under which the user has a record
   std::string subject;
   std::vector<std::string> role_values;  // of admin.roleClaim
+  json::object tenancy{};                // identity::tenancy_of
 };
 
 struct Caller {

@@ -4,6 +4,7 @@ import json
 import subprocess
 
 from harness import ldap, oidc, websocket
+from harness.admin import API, MASTER_KEY
 from harness.cluster import PASSWORD, local_users
 from harness.factors import SECURITY, FactorBrowser, heading
 from harness.mock_provider import MockProvider
@@ -121,6 +122,8 @@ class Tenants(ReloadTest):
         def customize(config, _node):
             config["oidcProvider"] = {"discovery": {"issuer": ORIGIN}}
             config["apps"].append(oidc.client_app("wiki", authentication={"idps": ["corp"]}))
+            config["admin"] = {"connector": "corp", "roleClaim": "groups", "roles": {"admin": ["admins"]}}
+            config["server"] = {"master_key": MASTER_KEY}
 
         connectors = [self.realm.connector("corp", ORIGIN, **keys)]
         self.start(customize, connectors=connectors, secrets={"client-secret": oidc.SECRET})
@@ -130,23 +133,32 @@ class Tenants(ReloadTest):
         return self.browser(self.made).request("POST", "/oauth2/token", form)
 
     def enter(self, user, **claims):
-        """A browser, its WebSocket, and a refresh token for offline access."""
-        self.realm.user, self.realm.claims = user, claims
+        """A browser, its WebSocket, a refresh token for offline access, and an admin token."""
+        self.realm.user, self.realm.claims = user, {**claims, "groups": ["admins"]}
         browser = self.browser(self.made)
         self.assertEqual(browser.open("/echo").status, 200)
         query = {"client_id": "wiki", "response_type": "code", "scope": "openid offline_access"}
         result = oidc.result_of(browser.get("/oauth2/auth?" + oidc.form({**query, "redirect_uri": oidc.CALLBACK})))
         response = self.post(grant_type="authorization_code", code=result["code"], redirect_uri=oidc.CALLBACK)
-        return browser, self.talk(browser), oidc.succeeded(response)["refresh_token"]
+        headers = {"X-Requested-With": "tests", "Content-Type": "application/json"}
+        made = browser.request("POST", API + "/tokens", json.dumps({"name": user, "role": "viewer"}).encode(), headers)
+        script = {"Authorization": "Bearer " + made.json()["value"]}
+        self.assertEqual(self.ask_admin_api(script), 200)
+        return browser, self.talk(browser), oidc.succeeded(response)["refresh_token"], script
+
+    def ask_admin_api(self, headers):
+        return self.browser(self.made).get(API + "/auth/me", headers=headers).status
 
     def assert_only_the_first_stays(self, tenants, stayer, *leavers):
         self.made.connectors[0]["tenants"] = tenants
         self.reload()
-        for browser, talk, token in leavers:
+        for browser, talk, token, script in leavers:
+            self.assertEqual(self.ask_admin_api(script), 401)
             self.assertEqual(browser.get("/echo").status, 302)
             self.assertEqual(self.post(grant_type="refresh_token", refresh_token=token).status, 400)
             self.assert_cut(talk)
-        browser, talk, token = stayer
+        browser, talk, token, script = stayer
+        self.assertEqual(self.ask_admin_api(script), 200)
         self.assertEqual(browser.get("/echo").status, 200)
         self.assertEqual(self.post(grant_type="refresh_token", refresh_token=token).status, 200)
         self.assert_open(talk)

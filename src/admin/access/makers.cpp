@@ -8,6 +8,7 @@
 #include "gateway/config.h"
 #include "gateway/policy/claim_paths.h"
 #include "gateway/recheck/user_checks.h"
+#include "identity/connectors/oidc/tenants.h"
 
 namespace kith::admin {
 namespace {
@@ -28,6 +29,7 @@ KnownUsers::Maker maker_of(const ControlPlane& plane, const Person& person, cons
   who.connector = person.connector;
   who.subject = person.subject;
   who.authenticated = from_unix_ms(token.created_ms);
+  identity::add_tenancy(person.tenancy, who);
   if (person.provider != person.connector)
     who.claims[std::string(identity::kProviderClaim)].values.assign(1, person.provider);
   if (const std::string& name = plane.config().admin.role_claim;
@@ -70,10 +72,13 @@ std::optional<Person> person_of_token(const json::object& fields) {
   const json::value* stored = find(fields, "person");
   if (stored == nullptr || !stored->is_object()) return std::nullopt;
   const json::object& person = stored->get_object();
-  return Person{.connector = std::string(find_string(person, "connector")),
-                .provider = std::string(find_string(person, "provider")),
-                .subject = std::string(find_string(person, "subject")),
-                .role_values = find_strings(person, "role_values")};
+  const json::value* tenancy = find(person, "tenancy");
+  return Person{
+      .connector = std::string(find_string(person, "connector")),
+      .provider = std::string(find_string(person, "provider")),
+      .subject = std::string(find_string(person, "subject")),
+      .role_values = find_strings(person, "role_values"),
+      .tenancy = tenancy != nullptr && tenancy->is_object() ? tenancy->get_object() : json::object()};
 }
 
 std::vector<rows::RowPtr> tokens_of_user(const ControlPlane& plane, std::string_view provider,

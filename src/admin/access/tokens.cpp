@@ -136,6 +136,7 @@ json::object stored_person(const Draft& draft, const Person& person) {
   stored["provider"] = person.provider;
   stored["subject"] = person.subject;
   stored["role_values"] = std::move(values);
+  if (!person.tenancy.empty()) stored["tenancy"] = person.tenancy;
   return stored;
 }
 

@@ -10,6 +10,7 @@
 #include "gateway/config.h"
 #include "gateway/context.h"
 #include "gateway/login_notes.h"
+#include "identity/connectors/oidc/tenants.h"
 #include "identity/factors/proof.h"
 
 namespace kith::admin {
@@ -161,7 +162,8 @@ Result<Caller> Front::authenticate(const gateway::RequestContext& context) const
   const AdminAccess& access = plane_.config().admin;
   const identity::Identity* user = context.claims().find_identity(access.connector);
   if (access.connector.empty() || user == nullptr) return no_credentials();
-  Person person{access.connector, identity::provider_of(*user), user->subject, {}};
+  Person person{
+      access.connector, identity::provider_of(*user), user->subject, {}, identity::tenancy_of(*user)};
   if (const auto claim = context.claims().find(access.connector + "." + access.role_claim))
     person.role_values.assign(claim->values.begin(), claim->values.end());
   Result<std::string> team = http::decode_component(headers.get(kTeamHeader));

@@ -20,11 +20,25 @@ bool is_outside_tenants(const ConnectorSettings& connector, const Identity& user
   const auto claim = user.claims.find(oidc::habits_of(*config).tenant_claim);
   const bool is_claimed = claim != user.claims.end() && !claim->second.values.empty();
   // An issuer with a placeholder has the tenant in its name, so its tokens need not have the claim.
-  const std::string issuer = lower(user.issuer);
+  const std::string issuer = lower(user.issuer.empty() ? find_string(tenancy_of(user), "iss") : user.issuer);
   return std::ranges::none_of(config->tenants, [&](const std::string& tenant) {
     return is_claimed ? iequals(claim->second.values.front(), tenant)
                       : issuer.find(lower(tenant)) != std::string::npos;
   });
+}
+
+json::object tenancy_of(const Identity& user) {
+  json::object tenancy;
+  for (const std::string_view name : {"iss", "tid", "hd"})
+    if (const auto claim = user.claims.find(name);
+        claim != user.claims.end() && !claim->second.values.empty())
+      tenancy[name] = claim->second.values.front();
+  return tenancy;
+}
+
+void add_tenancy(const json::object& tenancy, Identity& user) {
+  for (const auto& [name, value] : tenancy)
+    if (value.is_string()) user.claims[std::string(name)].values.assign(1, std::string(value.get_string()));
 }
 
 }  // namespace kith::identity
