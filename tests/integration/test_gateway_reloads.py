@@ -93,14 +93,14 @@ class ForwardAuth(ReloadTest):
         self.assertEqual(self.ask("/oauth2/auth", self.PRIVATE), 401)
         apps.clear()
         self.reload()
-        self.assertEqual(self.ask("/.kith/auth", {"X-Forwarded-Uri": "/private"}), 403)
-        self.assertEqual(self.ask("/.kith/ext-authz/private"), 403)
 
     def ask(self, path, headers=None):
         return self.browser(self.made).get(path, headers=headers).status
 
     def test_a_proxy_whose_app_is_removed_gets_no_yes_from_another_application(self):
         self.remove_app_at("0.4")
+        self.assertEqual(self.ask("/.kith/auth", {"X-Forwarded-Uri": "/private"}), 403)
+        self.assertEqual(self.ask("/.kith/ext-authz/private"), 403)
         for path in ("/oauth2/auth", "/api/authz/auth-request", "/api/authz/forward-auth"):
             self.assertEqual(self.ask(path, self.PRIVATE), 403, path)
         self.assertEqual(self.ask("/api/authz/ext-authz/private"), 403)
@@ -110,6 +110,7 @@ class ForwardAuth(ReloadTest):
 
     def test_a_lower_level_leaves_other_products_their_paths(self):
         self.remove_app_at("0.3")
+        self.assertEqual(self.ask("/.kith/auth", {"X-Forwarded-Uri": "/private"}), 200)
         self.assertEqual(self.ask("/oauth2/auth", self.PRIVATE), 200)
 
 

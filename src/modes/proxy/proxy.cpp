@@ -28,13 +28,14 @@ bool names_another_path(const http::RequestHead& request) {
 
 // A proxy in front goes on asking when its forwardAuth app is gone, and takes every 2xx for a yes.
 bool is_forward_auth_question(const gateway::RequestContext& context) {
+  // The application may be the product whose paths these are, or another Kith.
+  if (context.routes.config.compatibility < Compatibility::v0_4) return false;
   const std::string& path = context.request().target.path;
   const auto is_under = [&path](std::string_view prefix) {
     return gateway::path_under(path, prefix, gateway::Case::counts);
   };
   if (path == "/.kith/auth" || is_under("/.kith/ext-authz")) return true;
-  // The application may be the product whose paths these are.
-  if (!context.client.peer_trusted || context.routes.config.compatibility < Compatibility::v0_4) return false;
+  if (!context.client.peer_trusted) return false;
   return is_under("/api/authz/ext-authz") ||
          ((path == "/oauth2/auth" || is_under("/api/authz")) && names_another_path(context.request()));
 }
