@@ -4,7 +4,7 @@ import types
 
 from agent_scene import AgentTest
 from harness import mcp, oidc
-from harness.mcp_server import LEGACY, MODERN, text_result
+from harness.mcp_server import LEGACY, MODERN, McpServer, text_result
 from harness.mock_provider import WELL_KNOWN
 from harness.process import wait_until
 from mcp_account_server import AccountServer
@@ -28,7 +28,8 @@ class Changes(AgentTest):
     @classmethod
     def prepare(cls):
         cls.upstream.resource(REPORT, text="figures")
-        cls.upstream.tool("token", lambda call: text_result(call.headers["Authorization"]))
+        cls.ledger = cls.serve(McpServer)
+        cls.ledger.tool("token", lambda call: text_result(call.headers["Authorization"]))
         cls.notes, first_accounts = cls.serve(AccountServer), {}
         cls.notes.eras = (LEGACY,)
         cls.notes.tool("owner", lambda call: text_result(first_accounts.setdefault(call.session, call.account)))
@@ -45,7 +46,7 @@ class Changes(AgentTest):
         config["apps"] += [
             {**gateway, "name": "gateway"},
             mcp.proxy_app("files", cls.upstream.url, {"policies": [staff]}),
-            mcp.proxy_app("ledger", cls.upstream.url, outbound=exchange),
+            mcp.proxy_app("ledger", cls.ledger.url, outbound=exchange),
             mcp.proxy_app("notes", cls.notes.url, outbound={"type": "oauth"}),
         ]
         if cls.change:
