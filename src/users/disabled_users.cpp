@@ -13,6 +13,16 @@ constexpr auto kMarkedAhead = std::chrono::hours(24);
 
 state::SessionDecorator::Written refuse_disabled() { co_return identity::disabled_user(); }
 
+// A status that follows another region's bar on a name (docs/formats/regions.md) holds only as long as that.
+UserStatus status_in_force(const rows::Table& table, const rows::Row& row) {
+  UserStatus status = decode_status(row.body).value_or(UserStatus{.is_disabled = true});
+  if (!status.is_disabled || status.actor != kAnotherRegion || status.reason.empty()) return status;
+  const std::string id = status_id(user_key(status.connector, status.reason), DisableCause::administrator);
+  const rows::RowPtr bar = table.find(kUserStatuses, id).row;
+  status.is_disabled = !bar || !is_enabling(bar->body);
+  return status;
+}
+
 }  // namespace
 
 size_t DisabledUsers::bit_of(std::string_view key) {
@@ -27,7 +37,7 @@ std::vector<DisabledUsers::Entry> DisabledUsers::of(std::string_view key) const 
   for (const DisableCause cause : kDisableCauses) {
     const rows::RowPtr row = store_.table().find(kUserStatuses, status_id(key, cause)).row;
     if (!row) continue;
-    UserStatus status = decode_status(row->body).value_or(UserStatus{.is_disabled = true});
+    UserStatus status = status_in_force(store_.table(), *row);
     if (status.is_disabled) entries.push_back({cause, row->updated(), std::move(status)});
   }
   return entries;
@@ -38,7 +48,7 @@ void DisabledUsers::add_bars(std::string_view key, bool only_by_name, WallTime l
        {DisableCause::administrator, DisableCause::provisioning, DisableCause::password_change}) {
     const rows::RowPtr row = store_.table().find(kUserStatuses, status_id(key, cause)).row;
     if (!row) continue;
-    const UserStatus status = decode_status(row->body).value_or(UserStatus{.is_disabled = true});
+    const UserStatus status = status_in_force(store_.table(), *row);
     if (only_by_name && !status.is_by_name) continue;
     const bool is_of_password = cause == DisableCause::password_change;
     bars.is_disabled = bars.is_disabled || (status.is_disabled && !is_of_password);

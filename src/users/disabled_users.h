@@ -14,6 +14,8 @@
 
 namespace kith::users {
 
+inline constexpr const char* kAnotherRegion = "another region";  // as the actor of a status
+
 // From any thread, but for refresh().
 class DisabledUsers {
  public:

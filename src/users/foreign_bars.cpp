@@ -9,6 +9,57 @@
 namespace kith::users {
 namespace {
 
+rows::RowPtr administrators_status(const UserStore& store, const std::string& connector,
+                                   const std::string& name) {
+  const std::string id = status_id(user_key(connector, name), DisableCause::administrator);
+  return store.table().find(kUserStatuses, id).row;
+}
+
+// A disable or an enable in another region.
+bool is_administrators_on_a_name(const rows::RowPtr& row) {
+  if (!row->id.ends_with(static_cast<char>(DisableCause::administrator))) return false;
+  const std::optional<UserStatus> status = decode_status(row->body);
+  return status && status->is_by_name && status->subject.empty();
+}
+
+// Gives the user's own status the word and the time of the one on their name. So each node writes the same
+// row, and a later word of an administrator wins over it.
+void copy_status(UserStore& store, const UserRecord& user, const std::string& name) {
+  const rows::RowPtr bar = administrators_status(store, user.connector, name);
+  const std::optional<UserStatus> named = bar ? decode_status(bar->body) : std::nullopt;
+  if (!named) return;
+  const rows::RowPtr former = administrators_status(store, user.connector, user.subject);
+  const std::optional<UserStatus> before = former ? decode_status(former->body) : std::nullopt;
+  UserStatus status{user.connector, user.subject, named->is_disabled, false, kAnotherRegion};
+  if (status.is_disabled) status.reason = name;
+  status.ended = std::max(named->ended, before ? before->ended : std::nullopt);
+  std::string id = status_id(user_key(user.connector, user.subject), DisableCause::administrator);
+  store.write_soon(rows::next_version(former.get(), kUserStatuses, std::move(id), rows::State::live,
+                                      encode_status(status), bar->updated()));
+}
+
+// Another region can bar only a name or an address. Its holder is disabled by their subject for as long, so
+// that a new name frees nobody. new_bars: the keys of names. True if one of them is this user's.
+bool follow_names(const UserAdmin& admin, const UserRecord& user, const std::set<std::string>& new_bars) {
+  UserStore& store = admin.parts().store;
+  const auto is_disabled = [&] {
+    return admin.parts().disabled.has(user_key(user.connector, user.subject), DisableCause::administrator);
+  };
+  const rows::RowPtr row = administrators_status(store, user.connector, user.subject);
+  const std::optional<UserStatus> own = row ? decode_status(row->body) : std::nullopt;
+  const bool is_lifted = own && own->is_disabled && !is_disabled();
+  if (is_lifted) copy_status(store, user, own->reason);
+  bool is_barred = false;
+  for (const std::string* text : {&user.username, &user.email}) {
+    const std::string name = identity::ldap::fold_case(*text);
+    const bool counts = is_lifted || new_bars.contains(user_key(user.connector, name));
+    if (!counts || name == user.subject || !admin.is_name_barred(user.connector, name)) continue;
+    if (!is_disabled()) copy_status(store, user, name);
+    is_barred = true;
+  }
+  return is_barred;
+}
+
 // Those whom the status is about, and who have a session or a grant here. A new node reads the statuses of
 // all former users, and must not keep a mark for each. `sessions` outlives the task.
 runtime::Task<Result<admin::UserSessions::Holders>> holders_under(const admin::UserSessions& sessions,
@@ -66,6 +117,7 @@ std::vector<UserRecord> UserAdmin::find_nameless(const std::string& connector,
 runtime::Task<bool> UserAdmin::end_under_foreign_bars(std::vector<rows::RowPtr> statuses) {
   std::vector<std::pair<std::string, UserStatus>> barred;  // by the key of the bar
   std::set<std::string> hashed_names;
+  const bool has_names = std::ranges::any_of(statuses, is_administrators_on_a_name);
   for (const rows::RowPtr& row : statuses) {
     std::optional<UserStatus> status = decode_status(row->body);
     if (!status || !status->is_disabled) continue;
@@ -78,12 +130,17 @@ runtime::Task<bool> UserAdmin::end_under_foreign_bars(std::vector<rows::RowPtr> 
       barred.emplace_back(std::move(key), UserStatus{user->connector, user->subject});
     }
   }
-  if (!hashed_names.empty()) {
+  if (has_names || !hashed_names.empty()) {
+    const std::set<std::string> new_bars = hashed_names;
     Visitor recognize = [&](const UserRecord& user) {
+      // The user's older sessions may have other names.
+      if (has_names && has_record(user) && follow_names(*this, user, new_bars))
+        barred.emplace_back(user_key(user.connector, user.subject),
+                            UserStatus{user.connector, user.subject, true, false, kAnotherRegion});
       for (const std::string* text : {&user.subject, &user.username, &user.email}) {
         const std::string name = identity::ldap::fold_case(*text), key = user_key(user.connector, name);
         if (hashed_names.erase(key) > 0)
-          barred.emplace_back(key, UserStatus{user.connector, name, true, true, "another region"});
+          barred.emplace_back(key, UserStatus{user.connector, name, true, true, kAnotherRegion});
       }
     };
     runtime::Task<void> visiting = visit("", "", std::move(recognize));
@@ -91,10 +148,11 @@ runtime::Task<bool> UserAdmin::end_under_foreign_bars(std::vector<rows::RowPtr> 
   }
   for (const auto& bar : barred) {
     if (parts_.disabled.of(bar.first).empty()) continue;
-    // All else of a subject ends by a mark or by the time of its status. A name needs a search.
+    // All else of a subject ends by a mark or by the time of its status. For a name nobody has set a mark.
+    const bool is_of_name = bar.second.is_by_name || bar.second.actor == kAnotherRegion;
     admin::Confirmation unheeded;
     runtime::Task<Result<void>> ending =
-        bar.second.is_by_name ? end_holdings(bar.second, unheeded) : end_accounts(bar.second);
+        is_of_name ? end_holdings(bar.second, unheeded) : end_accounts(bar.second);
     const Result<void> ended = co_await std::move(ending);
     if (ended) continue;
     parts_.log.warn("sessions of a disabled user not ended", {{"error", ended.error().message()}});

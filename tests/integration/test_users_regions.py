@@ -11,7 +11,7 @@ import time
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from drill.features import scim
 from drill.features.auth_keys import chat
-from drill.node import ORIGIN
+from drill.node import ORIGIN, accepted
 from drill.operations.cache_keys import rotate_cache_key
 from drill.parts import Part
 from harness import resp
@@ -132,6 +132,33 @@ class AcrossClusters(TakingAway):
         self.assertIn("name or address is disabled too", self.there.command("users", "enable", "olga").stderr)
         self.confirmed(self.here, "enable", "olga@corp.test")
         self.assertEqual(self.there.api("GET", "/users/olga")["status"], "active")
+
+    def test_the_other_sides_disable_of_an_address_outlasts_a_new_address(self):
+        cookie = self.scene.log_in(self.there, "pia")
+        self.confirmed(self.here, "disable", "pia@corp.test", "--connector", "corp")
+        eventually(lambda: sees(self.there, cookie) == 401, "the session goes on")
+        self.assertIsNone(self.scene.log_in(self.there, "pia", email="pia.lee@corp.test"))
+        self.confirmed(self.here, "enable", "pia@corp.test")
+        self.assertEqual(self.there.api("GET", "/users/pia")["status"], "active")
+        for node in (self.there, self.here):
+            eventually(lambda: self.scene.log_in(node, "pia", email="pia.lee@corp.test"), f"she stays out at {node}")
+        self.assertEqual(sees(self.there, cookie), 401)
+
+    def test_the_other_sides_disable_of_an_address_ends_a_session_under_a_former_one(self):
+        cookie = self.scene.log_in(self.there, "rita")
+        self.scene.log_in(self.there, "rita", email="rita.lee@corp.test")
+        accepted(self.there.send("DELETE", "/.kith/account/api/sessions", Cookie=cookie, X_Requested_With="test"))
+        self.assertEqual(sees(self.there, cookie), 200)
+        self.confirmed(self.here, "disable", "rita.lee@corp.test", "--connector", "corp")
+        eventually(lambda: sees(self.there, cookie) == 401, "the session goes on")
+
+    def test_the_other_sides_enable_of_an_address_leaves_a_disable_of_its_user(self):
+        cookie = self.scene.log_in(self.there, "sue")
+        self.confirmed(self.here, "disable", "sue@corp.test", "--connector", "corp")
+        eventually(lambda: sees(self.there, cookie) == 401, "the session goes on")
+        self.confirmed(self.there, "disable", "sue")
+        self.confirmed(self.here, "enable", "sue@corp.test")
+        self.assertIsNone(self.scene.log_in(self.there, "sue"))
 
     def test_a_backup_is_restored_only_on_its_own_side(self):
         self.scene.log_in(self.there, "rosalind")
