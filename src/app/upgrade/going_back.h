@@ -27,9 +27,9 @@ struct RestartWish {
 };
 
 struct RestartVerdict {
-  std::vector<std::string> warnings;  // a sentence for each loss
-  std::string refusal;                // with the warnings in it; "": the node restarts
-  bool needs_force = false;           // otherwise a refused wish only has to be repeated
+  std::vector<std::string> warnings;     // a sentence for each loss
+  std::string refusal;                   // with the warnings in it; "": the node restarts
+  bool needs_force = false;              // otherwise a refused wish only has to be repeated
   Compatibility release = kNewestLevel;  // of the program that is to run
 };
 
