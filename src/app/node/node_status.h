@@ -31,7 +31,7 @@ class NodeReports {
     const IdentityPart& identity;
     IncidentsPart& incidents;
   };
-  explicit NodeReports(Needs needs) : node_(std::move(needs)) {}
+  explicit NodeReports(const Needs& needs) : node_(needs) {}
 
   Result<std::unique_ptr<telemetry::Exporter>> make_exporter(Log log);  // null: nothing is exported
   void serve(admin::RouteTable& table);
