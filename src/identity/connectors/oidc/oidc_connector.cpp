@@ -190,7 +190,7 @@ runtime::Task<std::optional<Navigation>> OidcConnector::start_logout(const Ident
     co_return std::nullopt;
   }
   // The connector may name another provider than at the login, and that one must not get the token.
-  if (!is_issuer((*metadata)->issuer, issuer)) request.id_token.clear();
+  if (!issuer.empty() && !is_issuer((*metadata)->issuer, issuer)) request.id_token.clear();
   if (request.id_token.empty() && provider_.habits().needs_logout_hint) co_return std::nullopt;
   std::optional<Navigation> navigation = logout_navigation(**metadata, request);
   if (navigation && request.redirect_uri.empty() && request.extra.empty() &&
