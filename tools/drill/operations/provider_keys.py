@@ -14,8 +14,9 @@ part = Part(needs=["grants", "revocations"], excludes=["versions"])  # the keys 
 @part.hook
 def prepare(world: World) -> None:
     world.settings["oidcProvider"]["jwks"] = [{"privateKey": new_signing_key(world)}]
-    client = next(app for app in world.settings["apps"] if app["name"] == "client")
-    client["idToken"]["signingAlgorithm"] = "RS256"
+    for app in world.settings["apps"]:
+        if "idToken" in app:
+            app["idToken"]["signingAlgorithm"] = "RS256"
 
 
 @part.act(weight=4)
