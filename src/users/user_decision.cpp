@@ -134,7 +134,9 @@ identity::Decision UserRecords::decide(const identity::Identity& user,
 
   const identity::ConnectorConfig settings = settings_of(identity::provider_of(user));
   const identity::Proof proof = proof_of(user, holding.credential);
-  if (settings && identity::is_outside_tenants(*settings, user, proof == identity::Proof::token))
+  // The maker of an admin token had logged in.
+  const bool is_of_token = proof == identity::Proof::token && holding.credential != Credential::admin_token;
+  if (settings && identity::is_outside_tenants(*settings, user, is_of_token))
     return refuse(Refusal::deprovisioned);
   gateway::Provisioning* provisioning = provisioning_.load();
   if (provisioning != nullptr && settings && settings->scim) {
