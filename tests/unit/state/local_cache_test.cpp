@@ -83,6 +83,23 @@ TEST_F(LocalCacheTest, EvictsFromItsLargestHolderAndNamesIt) {
   EXPECT_FALSE(fair.dominant_writer(loop_.now() + 1h));
 }
 
+TEST_F(LocalCacheTest, ValuesWithoutAHolderAreNoLargeHolderBesideManySmallOnes) {
+  const auto cache = make_local_cache(400 << 10);
+  const auto respond = [&](uint32_t holder) {
+    Bytes value(4);
+    Writer(value).u64(store::holder_tag(holder, 0));
+    value.resize(1000);
+    return set(*cache, "/llm/response:" + std::to_string(holder), std::move(value));
+  };
+  for (uint32_t holder = 1; holder <= 500; ++holder) ASSERT_TRUE(respond(holder));
+  for (int i = 0; i < 50; ++i) ASSERT_TRUE(set(*cache, "/oidc:device:" + std::to_string(i), Bytes(1000)));
+  for (uint32_t holder = 501; holder <= 550; ++holder) ASSERT_TRUE(respond(holder));
+  for (int i = 0; i < 50; ++i) EXPECT_TRUE(has(*cache, "/oidc:device:" + std::to_string(i))) << i;
+
+  for (int i = 0; i < 1000; ++i) ASSERT_TRUE(set(*cache, "/flood:" + std::to_string(i), Bytes(1000)));
+  EXPECT_TRUE(has(*cache, "/llm/response:550"));
+}
+
 using FairSeenIdsTest = LocalCacheTest;
 
 TEST_F(FairSeenIdsTest, OneIssuerLeavesRoomForTheOthers) {
