@@ -20,7 +20,7 @@ class FairSeenIds final : public SeenIds {
 
   runtime::Task<Claim> claim(runtime::Loop& here, std::string kind, std::string issuer, std::string id,
                              WallTime until, MonoTime deadline) override {
-    const size_t holder = std::hash<std::string>()(kind + " " + issuer);
+    const Holder holder{std::hash<std::string>()(kind), std::hash<std::string>()(kind + " " + issuer)};
     if (!admits(holder, here.wall_now())) co_return Claim::unavailable;
     auto claiming = inner_.claim(here, std::move(kind), std::move(issuer), std::move(id), until, deadline);
     const Claim outcome = co_await std::move(claiming);
@@ -29,32 +29,51 @@ class FairSeenIds final : public SeenIds {
   }
 
  private:
-  bool admits(size_t holder, WallTime now) {
+  struct Holder {
+    size_t kind = 0, issuer = 0;  // hashes
+    auto operator<=>(const Holder&) const = default;
+  };
+
+  // Some issuers cost nothing to make, such as the key of a DPoP proof. So all those of one kind get only the
+  // first half of the reserve, as a client does in a table of sessions.
+  bool admits(Holder holder, WallTime now) {
     const std::lock_guard lock(mutex_);
+    forget_expired(now);
+    const size_t left = capacity_ - std::min(capacity_, total_);
+    const size_t reserve = capacity_ / store::kLimitPerReserve;
+    if (left > reserve) return true;
+    return held_by(holder.issuer) < left && (left > reserve / 2 || held_by(holder.kind) < left);
+  }
+
+  size_t held_by(size_t hash) const {
+    const auto found = held_.find(hash);
+    return found == held_.end() ? 0 : found->second;
+  }
+
+  void forget_expired(WallTime now) {
     while (!by_expiry_.empty() && by_expiry_.begin()->first.first < unix_ms(now) / 1000) {
       const auto expired = by_expiry_.extract(by_expiry_.begin());
       total_ -= expired.mapped();
-      size_t& held = held_[expired.key().second];
-      held -= expired.mapped();
-      if (held == 0) held_.erase(expired.key().second);
+      for (const size_t hash : {expired.key().second.kind, expired.key().second.issuer}) {
+        held_[hash] -= expired.mapped();
+        if (held_[hash] == 0) held_.erase(hash);
+      }
     }
-    const size_t left = capacity_ - std::min(capacity_, total_);
-    const auto held = held_.find(holder);
-    return left > capacity_ / store::kLimitPerReserve || (held == held_.end() ? 0 : held->second) < left;
   }
 
-  void count(size_t holder, WallTime until) {
+  void count(Holder holder, WallTime until) {
     const std::lock_guard lock(mutex_);
     ++by_expiry_[{unix_ms(until) / 1000, holder}];
-    ++held_[holder];
+    ++held_[holder.kind];
+    ++held_[holder.issuer];
     ++total_;
   }
 
   SeenIds& inner_;
   const size_t capacity_;
   std::mutex mutex_;
-  std::map<std::pair<int64_t, size_t>, size_t> by_expiry_;  // counts, by second and holder
-  std::unordered_map<size_t, size_t> held_;
+  std::map<std::pair<int64_t, Holder>, size_t> by_expiry_;  // counts, by second and holder
+  std::unordered_map<size_t, size_t> held_;                 // by kind, and by issuer
   size_t total_ = 0;
 };
 

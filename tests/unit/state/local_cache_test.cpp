@@ -74,7 +74,8 @@ TEST_F(LocalCacheTest, EvictsFromItsLargestHolderAndNamesIt) {
     return head;
   };
   ASSERT_TRUE(set(*cache, "/llm/response:first", held_by("person")));
-  for (int i = 0; i < 500; ++i) ASSERT_TRUE(set(*cache, "/llm/response:" + std::to_string(i), held_by("script")));
+  for (int i = 0; i < 500; ++i)
+    ASSERT_TRUE(set(*cache, "/llm/response:" + std::to_string(i), held_by("script")));
   EXPECT_TRUE(has(*cache, "/llm/response:first"));
   EXPECT_FALSE(has(*cache, "/llm/response:0"));
   auto& fair = dynamic_cast<FairCache&>(*cache);
@@ -100,15 +101,28 @@ TEST_F(LocalCacheTest, ValuesWithoutAHolderAreNoLargeHolderBesideManySmallOnes) 
   EXPECT_TRUE(has(*cache, "/llm/response:550"));
 }
 
-using FairSeenIdsTest = LocalCacheTest;
-
-TEST_F(FairSeenIdsTest, OneIssuerLeavesRoomForTheOthers) {
+class FairSeenIdsTest : public LocalCacheTest {
+ protected:
   struct Boundless final : SeenIds {
-    runtime::Task<Claim> claim(runtime::Loop&, std::string, std::string, std::string, WallTime, MonoTime) override {
+    runtime::Task<Claim> claim(runtime::Loop&, std::string, std::string, std::string, WallTime,
+                               MonoTime) override {
       co_return Claim::first;
     }
-  } boundless;
-  const auto ids = make_fair_seen_ids(boundless, 100);
+  } boundless_;
+};
+
+TEST_F(FairSeenIdsTest, ANewIssuerForEachIdLeavesRoomForOtherKinds) {
+  const auto ids = make_fair_seen_ids(boundless_, 100);
+  const auto claim = [&](const char* kind, int issuer) {
+    return run(ids->claim(loop_, kind, std::to_string(issuer), "id", loop_.wall_now() + 1h, kNever));
+  };
+  for (int key = 0; key < 95; ++key) ASSERT_EQ(claim("oidc/dpop", key), Claim::first);
+  EXPECT_EQ(claim("oidc/dpop", 95), Claim::unavailable);
+  EXPECT_EQ(claim("factor", 0), Claim::first);
+}
+
+TEST_F(FairSeenIdsTest, OneIssuerLeavesRoomForTheOthers) {
+  const auto ids = make_fair_seen_ids(boundless_, 100);
   const auto claim = [&](const char* issuer, WallTime until) {
     return run(ids->claim(loop_, "assertion", issuer, "id", until, kNever));
   };
