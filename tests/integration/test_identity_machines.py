@@ -62,6 +62,22 @@ class InCluster(AgentTest):
             self.assertEqual(statuses, [200, 401, 401], door)
 
 
+class SmallStore(InCluster):
+    @classmethod
+    def configure(cls, config):
+        super().configure(config)
+        config["session"]["store"].setdefault("cluster", {})["capacity"] = 600
+
+    def test_one_busy_key_leaves_room_for_the_proofs_of_another(self):
+        door, busy = DOORS[0], oidc.RsaKey(self.run_, "busy")
+        token = self.corp.token(aud=mcp.AUDIENCE, cnf={"jkt": busy.thumbprint})
+        statuses = [self.send(door, token, self.proof(door, token, busy), 1).status for _ in range(33)]
+        self.assertEqual(statuses[:30] + statuses[-2:], [200] * 30 + [503] * 2)
+        token = self.bound_token()
+        proof = self.proof(door, token)
+        self.assertEqual([self.send(door, token, proof, 1).status for _ in range(2)], [200, 401])
+
+
 class AtOneNode(InCluster):
     layout = "node"
 

@@ -1,5 +1,8 @@
 #include "gateway/tokens/possession.h"
 
+#include <algorithm>
+#include <ranges>
+
 #include "base/text.h"
 #include "gateway/config.h"
 #include "state/stores.h"
@@ -11,6 +14,21 @@ constexpr Duration kProofClaimTimeout = 3s;
 constexpr size_t kMaxProofsPerTurn = 2'000'000;  // 16,000 a second, in about 80 MB
 // The store keeps proofs beside sessions and the ids of logins, which must still find room.
 constexpr size_t kCapacityPerSharedProof = 20;
+// Beyond a turn's limit lies a reserve, so that one busy client does not stop the others.
+constexpr size_t kProofsPerReserved = 10, kKeysPerReserve = 20;
+
+// A key has numbered places in the reserve. Those that it has taken are noted among the turn's proofs.
+bool take_reserved_place(std::unordered_set<size_t>& seen, const std::string& key, size_t most) {
+  const size_t reserve = most / kProofsPerReserved;
+  if (seen.size() >= most + 2 * reserve) return false;
+  const auto place = [&key](size_t number) {
+    return std::hash<std::string>()(std::to_string(number) + " " + key);
+  };
+  const auto numbers = std::views::iota(size_t{0}, reserve / kKeysPerReserve + 1);
+  const auto next =
+      std::ranges::partition_point(numbers, [&](size_t number) { return seen.contains(place(number)); });
+  return next != numbers.end() && seen.insert(place(*next)).second;
+}
 
 }  // namespace
 
@@ -75,8 +93,12 @@ state::Claim SeenProofs::claim(const DpopProof& proof, MonoTime now, size_t most
     dropped = std::exchange(older_, std::exchange(younger_, {}));
     next_turn_ = now + 2 * identity::oidc::kProofWindow;
   }
-  if (younger_.size() >= most) return state::Claim::unavailable;
-  return !older_.contains(hash) && younger_.insert(hash).second ? state::Claim::first : state::Claim::seen;
+  // Before the reserve, so that whoever repeats a stolen proof takes none of its key's places.
+  if (older_.contains(hash) || younger_.contains(hash)) return state::Claim::seen;
+  if (younger_.size() >= most && !take_reserved_place(younger_, proof.thumbprint, most))
+    return state::Claim::unavailable;
+  younger_.insert(hash);
+  return state::Claim::first;
 }
 
 }  // namespace kith::gateway
