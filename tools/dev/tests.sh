@@ -187,6 +187,7 @@ need_slow_peers() {
   need_peers
   need_packages "for the slow tests" "${e2e_packages[@]}" "${lint_packages[@]}" "${docs_packages[@]}"
   need_unpacked "${e2e_unpacked[@]}"
+  need_drill_packages # its fixed stories are skipped without them
 }
 
 # ---- One room
@@ -280,7 +281,8 @@ part_worlds() {
 }
 
 part_integration() {
-  need_packages "for the integration tests" "${integration_packages[@]}" "${lint_packages[@]}"
+  need_packages "for the integration tests" "${integration_packages[@]}" "${lint_packages[@]}" "${docs_packages[@]}"
+  need_drill_packages
   build_tuned "${process_programs[@]}" || return
   run_all_processes tests/integration
 }
