@@ -49,3 +49,18 @@ class Passes(ProcessTest):
         self.assertEqual(self.to_run(GTEST_FILTER="A.*"), BOTH)
         self.run_.path("tests/some", "another program")
         self.assertEqual(self.to_run(), BOTH)
+
+    def test_a_pass_of_the_first_tier_holds_for_the_options_that_it_gives_the_sanitizers(self):
+        self.run_.path("tools").symlink_to(ROOT / "tools")
+        self.run_.path("build").mkdir()
+        self.run_.path("build/debug").symlink_to(self.run_.dir)
+
+        def is_cached(change=""):
+            script = f"""cd {self.run_.dir} && root=$PWD results=$PWD part=scenarios && say() {{ :; }}
+                source tools/dev/tests.sh; {change}
+                part_scenarios"""
+            run_tool(["bash", "-c", script], env={"XDG_CACHE_HOME": str(self.run_.dir)})
+            return bool(json.loads(self.run_.path("scenarios.first.cached.json").read_text()))
+
+        stricter = "sanitizer_options+=(ASAN_OPTIONS=strict_string_checks=1)"
+        self.assertEqual([is_cached(), is_cached(), is_cached(stricter)], [False, True, False])

@@ -5,7 +5,7 @@
     passes.py keep FILE                      remembers the programs that passed in FILE.json
 
 A result holds for the bytes of the program and its libraries, its share of the cases, and the variables that choose
-seeds and cases. It is kept in the user's cache, for all clones.
+seeds, cases and the sanitizers' options. It is kept in the user's cache, for all clones.
 """
 
 import functools

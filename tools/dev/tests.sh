@@ -14,6 +14,9 @@ declare -A released_commits=([KITH_OLD_BIN]=4699c553 [KITH_0_2_0_BIN]=65ed2af8 [
 priority=()
 # The first tier runs each scenario with 3 seeds. The second adds the next 7, and 2 that it draws.
 first_seeds=3 further_seeds=7 new_seeds=2
+# For the C++ tests. A remembered pass holds only for the options that it ran with.
+sanitizer_options=(UBSAN_OPTIONS=print_stacktrace=1 TSAN_OPTIONS=halt_on_error=1
+  "ASAN_OPTIONS=detect_stack_use_after_return=1:handle_sigill=1:malloc_context_size=3${ASAN_OPTIONS:+:$ASAN_OPTIONS}")
 # What the first tier runs: an expression for `ctest -R`, and folders or files. `changed` narrows both.
 chosen_ctests=.
 chosen_processes=("${process_folders[@]}")
@@ -136,9 +139,7 @@ run_ctest() {
   mkdir -p "$out.gtest"
   say "running the tests of build/$preset"
   local -x KITH_SIM_SEEDS="${KITH_SIM_SEEDS:-10}" # sanitizers make them slow: part_worlds runs more
-  local -x UBSAN_OPTIONS=print_stacktrace=1 TSAN_OPTIONS=halt_on_error=1
-  local -x ASAN_OPTIONS=detect_stack_use_after_return=1:handle_sigill=1:malloc_context_size=3${ASAN_OPTIONS:+:$ASAN_OPTIONS}
-  GTEST_OUTPUT="xml:$out.gtest/" PYTHONPATH=tools "${priority[@]}" python3 -m harness.loopback \
+  env "${sanitizer_options[@]}" GTEST_OUTPUT="xml:$out.gtest/" PYTHONPATH=tools "${priority[@]}" python3 -m harness.loopback \
     ctest --test-dir "build/$preset" --output-on-failure --output-junit "$out.xml" \
     --parallel "$(nproc)" "$@" >"$out.txt" 2>&1 || true
   grep -m 1 '^    note: ' "$out.txt" || true
@@ -151,7 +152,8 @@ run_ctest() {
 # run_scenarios NAME: the chosen scenarios, apart from those that have passed with the same program and seeds.
 run_scenarios() {
   local out="$results/$part.$1" pending status=0
-  pending="$(PYTHONPATH=tools python3 tools/dev/passes.py recall build/debug "$chosen_ctests" "$out")" || return
+  pending="$(env "${sanitizer_options[@]}" PYTHONPATH=tools \
+    python3 tools/dev/passes.py recall build/debug "$chosen_ctests" "$out")" || return
   [[ -n "$pending" ]] || return 0
   run_ctest "$1" debug -R "$pending" || status=1
   PYTHONPATH=tools python3 tools/dev/passes.py keep "$out" || status=1
