@@ -35,6 +35,9 @@ class Changed(ProcessTest):
         self.tree = self.run_.dir / "tree"
         for name, text in TREE.items():
             self.write(name, text)
+        self.record()
+
+    def record(self):
         self.changed("files", "../files")
         self.run_.path("record", self.changed("record", "../files", "build/debug"))
 
@@ -69,6 +72,21 @@ class Changed(ProcessTest):
                 self.write(name, TREE[name] + "\n")
                 self.assertEqual(self.chosen(), expected)
                 self.write(name, TREE[name])
+
+    def test_only_files_of_tests_that_still_exist_count_as_edited(self):
+        self.assertEqual(self.changed("edited", "../record"), "")
+        for name in "tests/e2e/test_other.py", "tests/integration/test_new.py", "tests/integration/scene.py":
+            self.write(name, "# edited")
+        (self.tree / "tests/integration/test_docs.py").unlink()
+        edited = self.changed("edited", "../record").split()
+        self.assertEqual(edited, ["tests/e2e/test_other.py", "tests/integration/test_new.py"])
+
+    def test_a_module_of_the_harness_reaches_the_tests_of_a_tool_that_imports_it(self):
+        self.write("tools/player/acts/log_in.py", "from harness.fronts import APP")
+        self.write("tests/integration/test_stories.py", "from player.play import play")
+        self.record()
+        self.write("tools/harness/fronts.py", "APP = {}")
+        self.assertEqual(self.chosen()[1], ["test_by_import", "test_stories"])
 
     def test_a_change_of_the_build_reaches_everything(self):
         self.write("cmake/Options.cmake", "")

@@ -4,6 +4,7 @@
     changed.py record TREE BUILD     prints a record of those, and of the hashes of BUILD's test programs
     changed.py ctest RECORD BUILD    prints an expression for `ctest -R`; nothing if no C++ test is reached
     changed.py processes RECORD      prints the files of process tests that are reached
+    changed.py edited RECORD         prints those among them that have changed themselves
 
 A C++ test is reached when its program or its data differ. For a process test that is judged by names, and a change that
 no rule explains reaches all of them.
@@ -84,6 +85,13 @@ def sources_of(test: str) -> set[str]:
     return found
 
 
+def tools_importing(name: str) -> list[str]:
+    """The words by which a test names each folder of tools/ that imports this module, as the drill does."""
+    files = [pathlib.PurePath(one) for one in all_files() if re.fullmatch(r"tools/(?!harness/)\w+/.*\.py", one)]
+    tools = {file.parts[1] for file in files if name in sources_of(str(file))}
+    return [word for tool in tools for word in (f"from {tool}", f"import {tool}", f"tools/{tool}")]
+
+
 def tests_reached(name: str, texts: dict[str, str]) -> set[str]:
     """`texts` has the text of each test file, with all that it imports."""
 
@@ -105,15 +113,19 @@ def tests_reached(name: str, texts: dict[str, str]) -> set[str]:
     if path.suffix == ".md":
         return naming(".md")
     if path.suffix == ".py" and str(path.parent) in (*PROCESS_FOLDERS, "tools/harness"):
-        return ({test for test in texts if name in sources_of(test)} | naming(path.name)) or naming(path.stem)
+        importing = {test for test in texts if name in sources_of(test)}
+        return (importing | naming(path.name, *tools_importing(name))) or naming(path.stem)
     if name.startswith(PROCESS_FOLDERS):
         return naming(path.parts[2]) or set(texts)
     return naming(path.parts[1] if name.startswith(("tools/", "tests/")) else path.parts[0]) or set(texts)
 
 
+def test_files() -> set[str]:
+    return {str(path) for folder in PROCESS_FOLDERS for path in pathlib.Path(folder).glob("test_*.py")}
+
+
 def process_files(changed_files: list[str]) -> list[str]:
-    tests = [str(path) for folder in PROCESS_FOLDERS for path in pathlib.Path(folder).glob("test_*.py")]
-    texts = {test: test + "".join(pathlib.Path(name).read_text() for name in sources_of(test)) for test in tests}
+    texts = {test: test + "".join(pathlib.Path(name).read_text() for name in sources_of(test)) for test in test_files()}
     return sorted(
         {test for name in changed_files for test in tests_reached(name, texts) | ({ANY_CHANGE} & texts.keys())}
     )
@@ -130,6 +142,8 @@ def main(command: str, name: str, build: str = "") -> None:
         changed = differing(passed["files"], hashes(all_files()))
         if command == "ctest":
             print(ctest_expression(changed, differing(passed["programs"], hashes(programs(build)))))
+        elif command == "edited":
+            print(*sorted(test_files().intersection(changed)), sep="\n")
         else:
             print(*process_files(changed), sep="\n")
 

@@ -20,6 +20,8 @@ sanitizer_options=(UBSAN_OPTIONS=print_stacktrace=1 TSAN_OPTIONS=halt_on_error=1
 # What the first tier runs: an expression for `ctest -R`, and folders or files. `changed` narrows both.
 chosen_ctests=.
 chosen_processes=("${process_folders[@]}")
+# The same for the second tier.
+chosen_slow=("${process_folders[@]}")
 
 cmd_test() {
   local chosen="${1:-}" part room="" budget_minutes=0 started=$SECONDS
@@ -88,8 +90,17 @@ tier_changed() {
   if has_ctests -LE scenario; then first+=(unit); fi
   if has_ctests -L scenario; then beside=(scenarios); fi
   if ((${#chosen_processes[@]})); then first+=(processes); fi
+  # Whoever edits a test expects it to run, also if it is of the second tier.
+  files="$(changes edited "$last_pass")"
+  mapfile -t chosen_slow < <(printf %s "$files")
+  if has_slow_tests "${chosen_slow[@]}"; then
+    need_slow_peers
+    first+=(slow)
+  fi
   run_beside "${first[*]}" "${beside[*]}" || true
 }
+
+has_slow_tests() { (($#)) && "$python" -m pytest --collect-only -m slow "$@" >/dev/null; }
 
 has_ctests() {
   [[ -n "$chosen_ctests" && "$(ctest --test-dir build/debug -N -R "$chosen_ctests" "$@")" != *"Total Tests: 0"* ]]
@@ -228,7 +239,7 @@ part_processes() {
 
 part_slow() {
   unset "${!released_commits[@]}"
-  run_processes debug slow
+  run_processes debug slow "${chosen_slow[@]}"
 }
 
 part_seeds() {
