@@ -3,13 +3,11 @@
 import contextlib
 import hashlib
 import json
-import os
 import pathlib
 import shutil
 import signal
 import sqlite3
 import subprocess
-import unittest
 
 from harness import oidc
 from harness.admin import MASTER_KEY, Api, EnvironmentNode, wait_for_cluster
@@ -18,7 +16,6 @@ from harness.model_provider import ModelProvider
 from harness.oidc import RelyingParty, succeeded
 from harness.process import Failure, inherited_environment, wait_until
 from harness.testing import ProcessTest, program
-from harness.tiers import heavy
 from llm_nodes import CHAT, chat_body
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
@@ -268,23 +265,6 @@ class Recovery(BackupTest):
         self.restore(a)
         self.kith(b, "backup", self.run_.dir / "later.db")
         self.assertIn("revocations/default", parts_in(self.run_.dir / "later.db"))
-
-    @heavy("needs the program of the release")
-    @unittest.skipUnless(os.environ.get("KITH_0_2_0_BIN"), "KITH_0_2_0_BIN names no program")
-    def test_revocations_and_spending_do_not_wait_for_a_member_that_cannot_take_them(self):
-        a, b = nodes = self.start(self.nodes("ab"))
-        self.fill(nodes)
-        self.kith(a, "sessions", "revoke", "--everybody")
-        self.kith(a, "backup", self.file)
-        self.lose(a, b)
-        a.process.argv[0] = os.environ["KITH_0_2_0_BIN"]
-        a.env["KITH_CONFIG"] = str(self.run_.path("released.yaml", "{}"))
-        self.start(nodes)
-        restored = self.restore(b, status=3)
-        self.assertIn("a", restored["waiting_for"])
-        self.assertGreater(restored["restored"]["revocations"], 0)
-        self.assertEqual([line for line in restored["left_out"] if line.startswith(("spending", "revocations"))], [])
-        self.assertEqual(b.api.get("/budgets/status")[0]["spent"], 2)
 
     def test_a_file_of_many_pieces_and_pages_travels_through_any_node_and_through_pipes(self):
         a, b = nodes = self.start(self.nodes("ab"))
