@@ -220,3 +220,12 @@ class LongClasses(unittest.TestCase):
             self.assertRegex(file.read_text(), rf"(?m)^class {name}\(", f"tests/long.txt: {file.name} has no {name}")
             self.assertEqual(tiers.tier_of(file, type(name, (), {"test": None}), "test"), "slow")
             self.assertEqual(tiers.tier_of(file, type("Unlisted", (), {"test": None}), "test"), "")
+
+
+class Rooms(unittest.TestCase):
+    def test_each_listed_room_and_file_exists(self):
+        rows = [line.split() for line in (ROOT / "tests/rooms.txt").read_text().splitlines() if line[0] != "#"]
+        rooms = {path.name for folder in ("src", "src/modes") for path in (ROOT / folder).iterdir()}
+        files = {path.stem.removeprefix("test_") for path in ROOT.glob("tests/*/test_*.py")}
+        self.assertEqual({row[0] for row in rows} - rooms, set())
+        self.assertEqual({name for row in rows for name in row[1:]} - files, set())
