@@ -34,16 +34,21 @@ Worth worth_of(const replication::StateEntry& state) {
   return is_updated && !entry->record->scopes.empty() ? Worth::revokes : Worth::grants;
 }
 
-// A record that belongs to somebody, and so can be revoked.
+// A record that belongs to somebody, and so can be revoked. The link from a session to its login gives no
+// access, and a logout needs it (docs/formats/oidc-provider.md).
+bool is_grant(const store::SessionRecord& record) {
+  constexpr uint8_t kLoginLink = state::kFirstModeRecord + 2;
+  return state::is_mode_record(record) && !record.scopes.empty() && record.body.front() != kLoginLink;
+}
+
 bool is_grant(const store::SessionView& found) {
-  return found.state == store::SessionState::live && state::is_mode_record(*found.record) &&
-         !found.record->scopes.empty();
+  return found.state == store::SessionState::live && is_grant(*found.record);
 }
 
 bool is_grant(const replication::StateEntry& state) {
   if (state.store != StoreId::session) return false;
   const auto entry = store::SessionEntry::decode(state.state);
-  return entry && entry->record && state::is_mode_record(*entry->record) && !entry->record->scopes.empty();
+  return entry && entry->record && is_grant(*entry->record);
 }
 
 bool is_journal_file(const std::string& name) {

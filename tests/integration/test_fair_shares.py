@@ -66,6 +66,21 @@ class InCluster(Scene):
         self.assertIn(script["id"], self.warnings())
 
 
+class RepeatedLogins(Scene):
+    @classmethod
+    def configure(cls, config):
+        config["compatibility"] = "0.3"
+        config["session"]["store"]["cluster"]["capacity"] = 40
+
+    def test_a_script_that_logs_in_again_with_its_cookie_is_named_and_a_revocation_frees_the_room(self):
+        party, script = self.party(), self.browser("lead1")
+        for _ in range(30):
+            self.assertIn("code", party.authorize(script, script.name, prompt="login"))
+        self.assertRegex(self.warnings(), r"sessions \(main\) is at \d+% .*the user lead1 holds [78]\d%")
+        self.provider.command("sessions", "revoke", "--user", "lead1")
+        wait_until(lambda: "store of sessions" not in self.warnings(), 30, "room")
+
+
 class BelowLevel04(Scene):
     @classmethod
     def configure(cls, config):

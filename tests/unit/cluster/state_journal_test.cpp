@@ -200,6 +200,17 @@ TEST_F(StateJournalTest, OnlyGrantsThatWereReadAreWithheld) {
   });
 }
 
+TEST_F(StateJournalTest, TheLinkToALoginIsNotWithheldAlthoughItHasAnOwner) {
+  live([](KeptLife& life) -> runtime::Task<void> {
+    co_await life.create(key_numbered(9), state::kFirstModeRecord + 2, kAlice);
+  });
+  live([](KeptLife& life) -> runtime::Task<void> {
+    life.journal.withhold_while([] { return true; });
+    EXPECT_EQ(life.state_of(key_numbered(9)), SessionState::live);
+    co_return;
+  });
+}
+
 TEST_F(StateJournalTest, ALogoutIsKeptSinceItEndsTheGrantsOfItsSession) {
   live([](KeptLife& life) -> runtime::Task<void> {
     const WallTime now = life.loop.wall_now();

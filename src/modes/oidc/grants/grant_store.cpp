@@ -221,7 +221,12 @@ Task<Result<void>> GrantStore::continue_login(SessionKey former, SessionKey succ
   KITH_CO_TRY(const bool has_ended, co_await has_login_ended(login));
   if (has_ended) co_return Result<void>();
   std::vector<SessionKey> keys = {link_key(successor)};
+  std::vector<store::Key> user;
   if (const Result<gateway::SessionBody> body = gateway::decode_session_body(record.body)) {
+    // So the links count in the user's share, and a revocation frees them. With several identities they
+    // must outlast the revocation of one, since a logout still has to reach the grants of the others.
+    if (const gateway::Identities& all = body->identities; all.size() == 1)
+      user.push_back(gateway::scope_of(all.front().connector, all.front().subject));
     for (const identity::Identity& who : body->identities) {
       for (const store::Key& scope : gateway::sid_scopes(who))
         if (contains(record.scopes, scope)) keys.push_back(scope_link_key(scope));
@@ -231,8 +236,8 @@ Task<Result<void>> GrantStore::continue_login(SessionKey former, SessionKey succ
   const WallTime expires = later_by(record.expires, provider_.longest_grant);
   for (const SessionKey& key : keys) {
     Bytes body = encode(login);
-    std::vector<store::Key> no_owners;
-    const auto written = co_await insert(key, std::move(body), record.created, expires, std::move(no_owners),
+    std::vector<store::Key> owners = user;
+    const auto written = co_await insert(key, std::move(body), record.created, expires, std::move(owners),
                                          AckLevel::one, kSpreadPatience);
     if (!written && written.error().code() != Code::conflict) co_return written.error();
   }
