@@ -15,6 +15,16 @@ using replication::SnapshotCursor;
 using replication::StateEntry;
 using replication::StoreId;
 
+namespace {
+
+// The limits of a node's own table have no key.
+Error no_room_in(const SessionTable& table) {
+  const std::string keys = table.is_of_cluster() ? " (session.store.cluster.capacity or maxMemoryMiB)" : "";
+  return Error(Code::limit, "the session store is full" + keys);
+}
+
+}  // namespace
+
 SessionTable::SessionTable(const SessionLimits& limits, NodeId self)
     : limits_(limits),
       self_(self),
@@ -81,8 +91,7 @@ Result<Op> SessionTable::create(const Key& key, SessionRecord record, WallTime n
   std::sort(record.scopes.begin(), record.scopes.end());
   record.scopes.erase(std::unique(record.scopes.begin(), record.scopes.end()), record.scopes.end());
   if (record.scopes.size() > kMaxScopes) return Error(Code::invalid, "the session has too many scopes");
-  if (full(1, kEntryBytes + record.body.size() + record.scopes.size() * Key::kSize))
-    return Error(Code::limit, "the session store is full");
+  if (full(1, kEntryBytes + record.body.size() + record.scopes.size() * Key::kSize)) return no_room_in(*this);
   Shard& home = shard(key);
   std::lock_guard lock(home.mutex);
   const SessionEntry* known = home.entries.find(key);
@@ -103,8 +112,7 @@ Result<Op> SessionTable::update(const Key& key, Bytes body, WallTime now) {
   if (entry == nullptr || view_of(*entry, now).state != SessionState::live)
     return Error(Code::not_found, "the session is not live");
   const size_t old_size = entry->record->body.size();
-  if (body.size() > old_size && full(0, body.size() - old_size))
-    return Error(Code::limit, "the session store is full");
+  if (body.size() > old_size && full(0, body.size() - old_size)) return no_room_in(*this);
   // Whoever wrote what we replace: our write comes after it, also when its clock is ahead of ours.
   Op op = originate(SessionOp::update, key, stamp(now, entry->body_by.hlc), unix_ms(entry->record->expires),
                     update_payload(body));

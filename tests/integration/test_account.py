@@ -146,7 +146,8 @@ class AtADirectory(WithKeys, recheck.Directory):
     def test_a_rotated_key_lasts_a_while_and_takes_no_room(self):
         user = self.user("rotator")
         old, _ = self.make_key(user), self.make_key(user)
-        self.ask(user, "POST", "/keys", {"name": "third"}, 409)
+        refusal = self.ask(user, "POST", "/keys", {"name": "third"}, 409)
+        self.assertIn("2 (llm.selfService.maxKeys)", str(refusal))
         new = self.ask(user, "POST", f"/keys/{old['id']}/rotate", status=201)
         self.ask(user, "POST", f"/keys/{old['id']}/rotate", status=409)
         self.expect_everywhere(new, 200)

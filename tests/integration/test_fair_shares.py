@@ -95,6 +95,20 @@ class BelowLevel04(Scene):
         wait_until(lambda: self.grant("lead2") == 200, 30, "room")
 
 
+class Memory(Scene):
+    @classmethod
+    def configure(cls, config):
+        config["compatibility"] = "0.3"
+        config["session"]["store"]["cluster"]["maxMemoryMiB"] = 1
+        config["connectors"][0]["users"][-2]["claims"]["groups"] = [oidc.sha256(str(n)) for n in range(300)]
+        config["apps"].append(oidc.client_app("job", grantTypes=["password"]))
+
+    def test_a_grant_that_does_not_fit_is_refused_with_the_key_of_the_limit(self):
+        party, login = self.party("job"), {"username": "lead1", "password": PASSWORD, "scope": "openid groups"}
+        self.assertIn(503, (party.token("password", **login).status for _ in range(100)))
+        self.nodes[0].wait_log("the session store is full", "maxMemoryMiB")
+
+
 class AtOneNode(Scene):
     layout = "node"
 

@@ -204,7 +204,8 @@ class Metering(AgentTest):
         person = self.person()
         person.agent.at(self.nodes[0])
         self.assertIn("Invalid arguments", person.agent.text("shop_orders", count="many"))
-        self.assertIn("too large", person.agent.send("tools/call", name="paid_huge").last()["error"]["message"])
+        refusal = person.agent.send("tools/call", name="paid_huge").last()["error"]["message"]
+        self.assertIn("too large to pass on (maxResponseBytes)", refusal)
         person.agent.text("paid_dear")
 
         def costs():

@@ -247,7 +247,7 @@ void Upstream::let_rest(const RequestContext& context, Servers::Use& use, Server
 runtime::Task<void> Upstream::answer_failure(RequestContext& context, const Error& failure) {
   if (failure.side() == Side::client && failure.code() == Code::limit) {
     context.reason = "body too large";
-    co_await answer_error(context, 413, "The body of the request is too large.");
+    co_await answer_error(context, 413, "The body of the request is too large (http.limits.bodyBytes).");
     co_return;
   }
   if (failure.side() == Side::client && failure.code() == Code::protocol) {

@@ -162,6 +162,12 @@ bool take_key_quota(const gateway::AccountUser& user) {
   return user.node.limits.take(std::span(&limit, 1), now) == 1;
 }
 
+Error too_many_new_keys() {
+  return Error(Code::limit,
+               "You have made as many keys today as you may: " + std::to_string(kMaxNewKeysPerDay) + ".",
+               Side::client);
+}
+
 // The key that is to be rotated, or null when there is room for one more.
 Result<const PersonalKey*> find_room(const std::vector<PersonalKey>& own,
                                      const std::optional<std::string>& rotated, uint32_t max_keys) {
@@ -176,7 +182,8 @@ Result<const PersonalKey*> find_room(const std::vector<PersonalKey>& own,
     return Error(Code::conflict, "This key was rotated already.", Side::client);
   if (former == nullptr && count >= max_keys)
     return Error(Code::conflict,
-                 "You have as many keys as you may: " + std::to_string(max_keys) + ". Delete one first.",
+                 "You have as many keys as you may: " + std::to_string(max_keys) +
+                     " (llm.selfService.maxKeys). Delete one first.",
                  Side::client);
   return former;
 }
@@ -277,7 +284,7 @@ KeyService::Json KeyService::issue(gateway::AccountUser user, std::string name,
   for (const PersonalKey& one : foreign.found)
     if (now < one.ends(person.lifetime)) own.push_back(one);
   KITH_CO_TRY(const PersonalKey* const former, find_room(own, rotated, llm.self_service.max_keys));
-  if (!take_key_quota(user)) co_return Error(Code::limit, "You have made too many keys today.", Side::client);
+  if (!take_key_quota(user)) co_return too_many_new_keys();
 
   json::object fields;
   const NewAuthKey made = make_auth_key(user.node.ports.entropy, fields);

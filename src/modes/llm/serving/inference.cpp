@@ -51,8 +51,8 @@ void add_stream_headers(http::Headers& headers) {
 
 ApiError previous_response_error(const Error& error) {
   if (error.code() == Code::limit)
-    return {413, "The conversation is larger than the limit on a request body.", "request_too_large",
-            "previous_response_id"};
+    return {413, "The conversation is larger than llm.bodySizeLimit, or has more than 2,000 turns.",
+            "request_too_large", "previous_response_id"};
   if (error.code() != Code::not_found && error.code() != Code::denied)
     return {503, "The stored responses cannot be read right now.", "store_unavailable", ""};
   return {400, "The previous response was not found. It may have expired, or was not stored.",

@@ -310,7 +310,8 @@ Refusal refusal_for(const Call& call, const App& app, const ExchangeTerms& terms
             account_link(call.services, owner_of(*call.principal).value_or(AccountOwner()), app, {}));
   if (error.is(kTooLarge))
     return refusal(200, kInternalError,
-                   "The server " + app.name + " has responded, but its response is too large to pass on.");
+                   "The server " + app.name +
+                       " has responded, but its response is too large to pass on (maxResponseBytes).");
   if (error.is(kNoLogin))
     return refusal(
         200, kAccessDenied,
