@@ -24,3 +24,17 @@ class MemoryLimit(GatewayTest):
         self.assertEqual(response.status, 413)
         self.assertIn(b"http.limits.memoryMiB", response.read())
         self.assertEqual(self.chat("west/gpt-4o-mini", "word " * 20_000).status, 200)
+        self.assertNotIn("memory_over_limit", str(self.admin.get("/status")["warning_details"]))
+
+
+class OverTheLimit(GatewayTest):
+    names = "a"
+
+    @classmethod
+    def config(cls):
+        config = super().config()
+        config["http"]["limits"] = {"memoryMiB": 1}
+        return config
+
+    def test_the_status_says_so(self):
+        self.assertIn("memory_over_limit", str(self.admin.get("/status")["warning_details"]))

@@ -82,6 +82,9 @@ constexpr metrics::WarningKind kSessionsFull{
     "Raise session.store.cluster.maxMemoryMiB, or shorten the sessions."};
 constexpr metrics::WarningKind kFilesFull{"files_nearly_exhausted", metrics::Severity::warning,
                                           "Raise the limit of open files, and start the node anew."};
+constexpr metrics::WarningKind kMemoryOverLimit{
+    "memory_over_limit", metrics::Severity::warning,
+    "Raise http.limits.memoryMiB, or lower the limits of the stores and of the connections."};
 
 using AllSeries = std::map<metrics::Labels, metrics::Samples::Series>;
 
@@ -105,6 +108,14 @@ bool is_nearly_full(const metrics::Samples& samples, const char* used, const cha
     const auto use = uses.find(most.first);
     return use != uses.end() && most.second.value > 0 && use->second.value > kNearlyFull * most.second.value;
   });
+}
+
+void warn_of_memory(const metrics::Samples& samples, uint64_t max_mib, metrics::Warnings& warnings) {
+  for (const auto& [labels, series] : series_named(samples, "process_resident_memory_bytes")) {
+    if (max_mib > 0 && series.value > static_cast<double>(max_mib << 20))
+      add_warning(warnings, kMemoryOverLimit,
+                  {"the node uses more memory than http.limits.memoryMiB, and may refuse large requests"});
+  }
 }
 
 // A node without a lasting key comes back under another id: at its address, or later under its name.
@@ -219,6 +230,7 @@ void warn_of_metrics(const metrics::Samples& samples, const Config& config, Wall
   if (is_nearly_full(samples, "kith_store_bytes", "kith_store_limit_bytes"))
     add_warning(warnings, kSessionsFull,
                 {"the sessions take over 90% of their memory: raise session.store.cluster.maxMemoryMiB"});
+  warn_of_memory(samples, config.gateway.http.server.max_memory_mib, warnings);
   if (is_nearly_full(samples, "process_open_fds", "process_max_fds"))
     add_warning(warnings, kFilesFull, {"over 90% of the file descriptors are in use: raise LimitNOFILE"});
 }
