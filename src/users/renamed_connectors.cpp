@@ -26,17 +26,24 @@ bool has_factors(const rows::Table& users, std::string_view connector) {
 
 }  // namespace
 
-Result<void> check_renames(const rows::Table& users, const std::vector<identity::ConnectorConfig>& running,
+ConnectorTypes types_of(const std::vector<identity::ConnectorConfig>& connectors) {
+  ConnectorTypes types;
+  for (const identity::ConnectorConfig& each : connectors) types.emplace(each->name, each->type);
+  return types;
+}
+
+Result<void> check_renames(const rows::Table& users, const ConnectorTypes& running,
                            const std::vector<identity::ConnectorConfig>& next) {
-  for (const identity::ConnectorConfig& former : running) {
-    if (identity::find_settings(next, former->name) != nullptr) continue;
+  for (const auto& former : running) {
+    const std::string& name = former.first;
+    if (identity::find_settings(next, name) != nullptr) continue;
     const auto successor = std::ranges::find_if(next, [&](const identity::ConnectorConfig& each) {
-      return each->type == former->type && identity::find_settings(running, each->name) == nullptr;
+      return each->type == former.second && !running.contains(each->name);
     });
     if (successor == next.end()) continue;
-    if (!has_disabled_users(users, former->name) && !has_factors(users, former->name)) continue;
+    if (!has_disabled_users(users, name) && !has_factors(users, name)) continue;
     return Error(Code::invalid,
-                 "the connector " + (*successor)->name + " takes the place of " + former->name +
+                 "the connector " + (*successor)->name + " takes the place of " + name +
                      ", whose disabled users would get in there, and whose second factors would not be asked "
                      "for: keep the name, or add the new connector first and remove the former afterwards",
                  Side::config);

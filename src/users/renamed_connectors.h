@@ -2,6 +2,8 @@
 // disable keeps out, and who have no second factor.
 #pragma once
 
+#include <map>
+#include <string>
 #include <vector>
 
 #include "identity/config.h"
@@ -9,8 +11,11 @@
 
 namespace kith::users {
 
+using ConnectorTypes = std::map<std::string, std::string>;  // by name
+ConnectorTypes types_of(const std::vector<identity::ConnectorConfig>& connectors);
+
 // Fails if a connector with disabled users or second factors goes while a new one of its type comes.
-Result<void> check_renames(const rows::Table& users, const std::vector<identity::ConnectorConfig>& running,
+Result<void> check_renames(const rows::Table& users, const ConnectorTypes& running,
                            const std::vector<identity::ConnectorConfig>& next);
 
 }  // namespace kith::users

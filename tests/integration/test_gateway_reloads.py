@@ -262,3 +262,43 @@ class RenamedConnector(ReloadTest):
         self.rename()
         self.reload()
         self.made.a.wait_log("the connector people takes the place of staff")
+
+    def test_a_start_is_refused_too(self):
+        self.start_at("0.4")
+        self.disable_bob()
+        node = self.made.a
+        node.kill()
+        self.rename()
+        for _ in range(2):
+            node.start(ready=False)
+            self.assertEqual(node.process.wait_exit(30), 1)
+        self.assertEqual(len(node.find_log("cannot start", "the connector people takes the place of staff")), 2)
+        self.made.connectors[0]["name"] = "staff"
+        node.start()
+        self.assertEqual(self.browser(self.made).login("/echo", "bob", PASSWORD).status, 403)
+
+    def test_a_restart_is_refused_while_the_node_still_serves(self):
+        self.start_at("0.4")
+        self.disable_bob()
+        self.rename()
+        self.made.a.write_config()
+        self.assert_refused(self.kith("restart"))
+        self.assertEqual(self.browser(self.made).login("/echo", "bob", PASSWORD).status, 403)
+
+    def test_a_start_may_take_the_second_of_two_steps(self):
+        self.start_at("0.4")
+        self.disable_bob()
+        self.made.connectors.append({**self.made.connectors[0], "name": "people", "loginPath": "/people"})
+        self.reload()
+        self.made.a.stop()
+        del self.made.connectors[0]
+        self.made.a.start()
+        self.assertEqual(self.made.a.find_log("takes the place"), [])
+
+    def test_a_start_at_a_lower_level_warns(self):
+        self.start_at("0.3")
+        self.disable_bob()
+        self.made.a.stop()
+        self.rename()
+        self.made.a.start()
+        self.assertEqual(len(self.made.a.find_log("the connector people takes the place of staff")), 1)

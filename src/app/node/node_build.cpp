@@ -9,6 +9,7 @@
 #include "admin/session_control.h"
 #include "admin/traffic_control.h"
 #include "app/configuration/keys.h"
+#include "app/node/last_connectors.h"
 #include "app/node/node_parts.h"
 #include "app/node/node_regions.h"
 #include "app/node/node_users.h"
@@ -22,6 +23,19 @@
 #include "versions/stream_gate.h"
 
 namespace kith::app {
+namespace {
+
+Result<void> check_renames_since_last_run(const std::string& note, const rows::Table& user_rows,
+                                          const Config& config, const Log& log) {
+  Result<void> kept = users::check_renames(user_rows, read_last_connectors(note), config.gateway.connectors);
+  // A version was checked when it was made.
+  if (kept || (config.overlay_digest.empty() && config.gateway.compatibility >= Compatibility::v0_4))
+    return kept;
+  log.warn(kept.error().message());
+  return {};
+}
+
+}  // namespace
 
 Result<void> Node::build_clusters() {
   if (!config_.clusters_enabled) return {};
@@ -253,6 +267,8 @@ Result<void> Node::build() {
     });
   }
   observed_sessions_ = std::make_unique<gateway::ObservedSessions>(build_users(sessions_.with_revocations()));
+  const std::string connectors_note = folder_.is_held() ? folder_.path(kConnectorsNote) : "";
+  KITH_TRY_VOID(check_renames_since_last_run(connectors_note, users_->store.table(), config_, log_));
   const std::shared_ptr<state::Stores> stores =
       build_stores(config_, clusters_.all, sessions_.redis, plane_.get(), *sessions_.local_records,
                    runtime_.control_ports().entropy);
@@ -281,7 +297,8 @@ Result<void> Node::build() {
   list_parts();
   reloads_.emplace(NodeReloads{config_, routes_, tls_, workers_, *observed_sessions_, parts_, clusters_,
                                *roots_, versions_.get(), *control_, vitals_, *sink_, users_->store.table(),
-                               runtime_.control(), reloader_.pool(), log_});
+                               connectors_note, runtime_.control(), reloader_.pool(), log_});
+  note_connectors(connectors_note, config_);
 
   std::vector<cluster::Worker> handlers;
   handlers.reserve(workers_.all.size());

@@ -1,4 +1,5 @@
 // Wires the compatibility level, the cluster's identity and its incidents.
+#include "app/node/last_connectors.h"
 #include "app/node/node_parts.h"
 #include "app/upgrade/earlier_run.h"
 
@@ -21,8 +22,10 @@ void Node::build_level() {
           "--everybody",
           {{"error", noted.error().message()}});
   }
-  // That release may have changed the store, and does not keep the note.
-  if (has_release_0_3_run(config_.state_path)) (void)runtime_.disk().remove(folder_.path(kStoresNote));
+  // That release may have changed the store or the connectors, and does not keep the notes.
+  if (has_release_0_3_run(config_.state_path))
+    for (const std::string_view note : {kStoresNote, kConnectorsNote})
+      (void)runtime_.disk().remove(folder_.path(note));
   forget_orderly_stop(config_.state_path);
 }
 

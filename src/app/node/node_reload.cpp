@@ -1,11 +1,11 @@
 #include "app/node/node_reload.h"
 
 #include "app/configuration/changes.h"
+#include "app/node/last_connectors.h"
 #include "app/versions/shared_part.h"
 #include "gateway/mode_config.h"
 #include "gateway/routes.h"
 #include "runtime/sync.h"
-#include "users/renamed_connectors.h"
 #include "versions/difference.h"
 
 namespace kith::app {
@@ -75,6 +75,7 @@ runtime::Task<Result<Reloader::Taken>> NodeReloads::apply(Config fresh) const {
     log.warn("the file has edits that are not in force: use `kith config apply`", {{"keys", in_words(idle)}});
   }
   const Config former = std::exchange(running, std::move(changes.next));
+  note_connectors(connectors_note, running);
   if (plan.file_part) versions->set_file_part(std::move(*plan.file_part));
   roots.configure(roots::configured_keys(running.control_plane, running.clusters, fresh.clusters));
   if (running.gateway.master_key != former.gateway.master_key) {
@@ -95,8 +96,8 @@ runtime::Task<Result<Reloader::Taken>> NodeReloads::apply(Config fresh) const {
 // Everything is made before anything is used: what cannot be made leaves all as it was.
 runtime::Task<Result<void>> NodeReloads::serve_anew(const Config& next, bool is_rehearsal) const {
   using Made = Result<std::shared_ptr<const gateway::Routes>>;
-  if (Result<void> kept =
-          users::check_renames(user_rows, running.gateway.connectors, next.gateway.connectors);
+  if (Result<void> kept = users::check_renames(user_rows, users::types_of(running.gateway.connectors),
+                                               next.gateway.connectors);
       !kept) {
     // A node that has missed a version takes two changes at once, which were each checked.
     const bool is_checked = !is_rehearsal && next.overlay_digest != running.overlay_digest;

@@ -34,6 +34,7 @@ struct NodeReloads {
   platform::LineLog& sink;
 
   const rows::Table& user_rows;
+  std::string connectors_note;  // last_connectors.h
   runtime::Loop& loop;
   runtime::Pool& pool;
   Log log;

@@ -9,6 +9,7 @@
 #include "gateway/routes.h"
 #include "platform/handover.h"
 #include "users/factor_kinds.h"
+#include "users/renamed_connectors.h"
 #include "users/user_kinds.h"
 #include "versions/pieces.h"
 
@@ -88,6 +89,18 @@ bool is_replacement(const json::value& root) {
   return find_string(root.as_object(), "origin") == "replacement";
 }
 
+// The next program would refuse to start, and `validate` does not see the users. A file that only a later
+// release can read is left to that.
+runtime::Task<Result<void>> check_renames_in_file(const RestartCheck& node) {
+  if (!node.running.overlay_digest.empty()) co_return Result<void>();
+  const std::function<Loaded()> read = [load = node.reloader.source().load] { return load(nullptr, {}); };
+  const auto loaded = co_await runtime::run_in_pool<Loaded>(node.loop, node.reloader.pool(), read);
+  if (!loaded) co_return Error(Code::limit, "too much work at hand");
+  if (!loaded->ok() || loaded->config.gateway.compatibility < Compatibility::v0_4) co_return Result<void>();
+  co_return users::check_renames(node.users.table(), users::types_of(node.running.gateway.connectors),
+                                 loaded->config.gateway.connectors);
+}
+
 }  // namespace
 
 runtime::Task<Result<RestartVerdict>> RestartCheck::judge(RestartWish wish) {
@@ -105,6 +118,7 @@ runtime::Task<Result<RestartVerdict>> RestartCheck::judge(RestartWish wish) {
   auto checked = co_await runtime::run_in_pool<Result<Compatibility>>(loop, reloader.pool(), check);
   if (!checked) co_return Error(Code::limit, "too much work at hand");
   KITH_CO_TRY(const Compatibility release, std::move(*checked));
+  KITH_CO_TRY_VOID(co_await check_renames_in_file(*this));
   const json::array known_roots = roots.describe();
   const NewerState state{.config = running,
                          .rows = rows,
