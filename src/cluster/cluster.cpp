@@ -8,6 +8,7 @@
 #include "cluster/services/replicated_sessions.h"
 #include "crypto/hash.h"
 #include "runtime/random.h"
+#include "store/sweep_guard.h"
 
 namespace kith::cluster {
 namespace {
@@ -43,14 +44,18 @@ Result<std::unique_ptr<Journal>> open_journal(const ClusterConfig& config, const
                                               Log& log) {
   if (config.journal.directory.empty()) return std::unique_ptr<Journal>();
   const WallTime now = ports.loop.wall_now();
-  return Journal::open(config.journal, *options.disk, ports.loop, ports.entropy,
-                       {[&tables, &gaps, now](const replication::Op& op) {
-                          gaps.note(op);
-                          tables.apply(op, now);
-                        },
-                        [&tables, now](const replication::StateEntry& entry) { tables.apply(entry, now); },
-                        [&gaps] { gaps.note_gap(); }},
-                       log.named("journal"));
+  const auto take = [&tables, now](const auto& write) {
+    if (tables.apply(write, now) == store::Merged::nothing)
+      store::keep_expired(tables.sessions(), write, now);
+  };
+  const auto take_op = [&gaps, take](const replication::Op& op) {
+    gaps.note(op);
+    take(op);
+  };
+  auto journal = Journal::open(config.journal, *options.disk, ports.loop, ports.entropy,
+                               {take_op, take, [&gaps] { gaps.note_gap(); }}, log.named("journal"));
+  store::sweep_after_reading(tables.sessions(), now);
+  return journal;
 }
 
 // Null: there is a configured journal, or no state folder.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "store/displaced_marks.h"
+#include "store/sweep_guard.h"
 
 namespace kith::cluster {
 namespace {
@@ -75,13 +76,16 @@ std::unique_ptr<StateJournal> StateJournal::open(StateJournalOptions options, ru
                                                  runtime::Ports& ports, store::SessionTable& table, Log log) {
   std::unique_ptr<StateJournal> out(new StateJournal(std::move(options), disk, ports, table, std::move(log)));
   out->load();
+  store::sweep_after_reading(table, out->opened_);
   out->note_read_grants();
   return out;
 }
 
 void StateJournal::note_read_grants() {
+  // What has expired by a clock that is ahead lives again once that is set.
+  const WallTime then = std::min(opened_, store::last_write_in(table_).value_or(opened_));
   for (size_t shard = 0; shard < store::SessionTable::kShards; ++shard) {
-    for (const auto& [key, view] : table_.list(shard, opened_)) {
+    for (const auto& [key, view] : table_.list(shard, then)) {
       if (!is_grant(view)) continue;
       has_read_grants_ = true;
       if (view.record->created >= opened_) read_from_the_future_.insert(key);
@@ -130,7 +134,7 @@ void StateJournal::take(const replication::StateEntry& state) {
     has_dropped_grants_ = true;
     return;
   }
-  table_.apply(state, opened_);
+  if (table_.apply(state, opened_) == store::Merged::nothing) store::keep_expired(table_, state, opened_);
   if (is_outdated_) early_.emplace_back(state.store, state.key);
 }
 

@@ -3,6 +3,8 @@
 
 #include <atomic>
 
+#include "store/sweep_guard.h"
+
 namespace kith::state {
 namespace {
 
@@ -24,7 +26,7 @@ class LocalRecords final : public SessionStore {
   }
 
   Written create(runtime::Loop& here, SessionKey key, SessionRecord record, AckLevel, MonoTime) override {
-    sweep(here.wall_now());
+    sweep(here);
     KITH_CO_TRY_VOID(table_.create(key, std::move(record), here.wall_now()));
     (void)co_await keep(here, StoreId::session, key, false);
     co_return SessionWrite{};
@@ -38,20 +40,20 @@ class LocalRecords final : public SessionStore {
   // Without its reason, which is for sessions: that is how the disk tells the end of a record.
   Written revoke(runtime::Loop& here, SessionKey key, EndReason reason, WallTime expires_hint, AckLevel level,
                  MonoTime) override {
-    sweep(here.wall_now());
+    sweep(here);
     table_.revoke(key, keeper_ != nullptr ? EndReason::unknown : reason, expires_hint, here.wall_now());
     const bool is_kept = co_await keep(here, StoreId::session, key, level != AckLevel::local);
     co_return SessionWrite{Dot{}, is_kept};
   }
   Written mark(runtime::Loop& here, store::Key scope, WallTime keep_until, AckLevel, MonoTime) override {
-    sweep(here.wall_now());
+    sweep(here);
     table_.mark(scope, keep_until, here.wall_now());
     const bool is_kept = co_await keep(here, StoreId::mark, scope, true);
     co_return SessionWrite{Dot{}, is_kept};
   }
   Written mark_before(runtime::Loop& here, store::Key scope, WallTime before, WallTime keep_until, AckLevel,
                       MonoTime) override {
-    sweep(here.wall_now());
+    sweep(here);
     const store::Key key = table_.mark_before(scope, before, keep_until, here.wall_now()).key;
     const bool is_kept = co_await keep(here, StoreId::mark, key, true);
     co_return SessionWrite{Dot{}, is_kept};
@@ -64,7 +66,10 @@ class LocalRecords final : public SessionStore {
   size_t size() const override { return table_.size(); }
   std::vector<SessionListing> list(size_t part, WallTime now) override { return table_.list(part, now); }
   store::SessionTable* table() override { return &table_; }
-  void set_keeper(RecordsKeeper& keeper) { keeper_ = &keeper; }
+  void set_keeper(RecordsKeeper& keeper) {
+    keeper_ = &keeper;
+    guard_ = std::make_unique<store::SweepGuard>(table_);  // for what the keeper has read
+  }
   void merge(const replication::StateEntry& state, WallTime now) {
     const bool is_new = table_.apply(state, now) != store::Merged::nothing;
     // A mark that is only kept for longer ends nothing new, and has changed all the same.
@@ -79,12 +84,14 @@ class LocalRecords final : public SessionStore {
   }
 
   // Writes pay for the sweeping, so the store needs no timer: a round takes 4,096 of them.
-  void sweep(WallTime now) {
+  void sweep(runtime::Loop& here) {
     static constexpr size_t kWritesPerShard = 16;
-    if (++writes_ % kWritesPerShard == 0) table_.sweep(now);
+    const WallTime now = here.wall_now();
+    if (guard_->allows(now, here.now()) && ++writes_ % kWritesPerShard == 0) table_.sweep(now);
   }
 
   store::SessionTable table_;
+  std::unique_ptr<store::SweepGuard> guard_ = std::make_unique<store::SweepGuard>(table_);
   RecordsKeeper* keeper_ = nullptr;
   std::atomic<size_t> writes_{0};
 };

@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "cluster/cluster.h"
+#include "cluster/services/replicated_sessions.h"
 
 namespace kith::cluster {
 namespace {
@@ -30,7 +31,7 @@ void Cluster::housekeeping() {
     replication_.fetch_again(ports_.loop.now());
     pump();
   }
-  table_.sweep(wall);
+  dynamic_cast<ReplicatedSessions&>(*sessions_).sweep(wall);
   tables_.caches().sweep(wall);
   tables_.unread().sweep(wall);
   cache_.tend();

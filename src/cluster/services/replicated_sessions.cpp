@@ -12,6 +12,15 @@ constexpr Duration kLinkLook = 20ms;  // between looks at who has come back
 
 }  // namespace
 
+ReplicatedSessions::ReplicatedSessions(Cluster& cluster)
+    : cluster_(cluster), guard_(cluster.tables().sessions()) {}
+
+// Members check the clock, and give back what was freed too early.
+void ReplicatedSessions::sweep(WallTime now) {
+  if (guard_.allows(now, cluster_.loop().now()) || cluster_.replication().peers() > 0)
+    cluster_.tables().sessions().sweep(now);
+}
+
 state::SessionLookup ReplicatedSessions::get(const state::SessionKey& key, WallTime now) {
   const StateJournal* kept = cluster_.state_journal();
   return kept != nullptr ? kept->get(key, now) : cluster_.tables().sessions().get(key, now);

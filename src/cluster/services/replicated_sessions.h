@@ -3,6 +3,7 @@
 #pragma once
 
 #include "state/session_store.h"
+#include "store/sweep_guard.h"
 
 namespace kith::cluster {
 
@@ -10,7 +11,9 @@ class Cluster;
 
 class ReplicatedSessions final : public state::SessionStore {
  public:
-  explicit ReplicatedSessions(Cluster& cluster) : cluster_(cluster) {}
+  explicit ReplicatedSessions(Cluster& cluster);  // whose journal has been read
+
+  void sweep(WallTime now);  // a part of the table, on the control loop
 
   state::SessionLookup get(const state::SessionKey& key, WallTime now) override;
   runtime::Task<Result<state::SessionLookup>> look(runtime::Loop& here, state::SessionKey key, WallTime now,
@@ -59,6 +62,7 @@ class ReplicatedSessions final : public state::SessionStore {
   std::vector<NodeId> sources(const Dot& position);
 
   Cluster& cluster_;
+  store::SweepGuard guard_;
 };
 
 }  // namespace kith::cluster

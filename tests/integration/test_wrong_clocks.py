@@ -1,0 +1,123 @@
+"""A revocation holds although a clock was far ahead, at a login or at a start."""
+
+import json
+import subprocess
+
+from harness.clock import ShiftedClock
+from harness.cluster import new_psk
+from harness.mock_provider import MockProvider
+from harness.oidc import Provider, RelyingParty, client_app, succeeded
+from harness.process import wait_until
+from harness.testing import ProcessTest, program
+
+DAY = 86400
+WEB = client_app("web", idToken={"signingAlgorithm": "ES256"})
+
+
+def in_one_cluster(config, _node):
+    pass
+
+
+def with_journal(config, node):
+    config["clusters"][0]["journal"] = {"directory": f"journal-{node.name}", "keys": {"current": "<journal-key>"}}
+
+
+def with_local_sessions(config, _node):
+    del config["http"]["routing"], config["session"]["store"]
+
+
+def alone(config, node):
+    with_local_sessions(config, node)
+    del config["features"], config["clusters"]
+
+
+class ClockTest(ProcessTest):
+    def start(self, shape, count=1):
+        def customize(config, node):
+            shape(config, node)
+            config["connectors"] = config["connectors"] + self.more_connectors()
+
+        self.provider = Provider(self.run_, program(), "cluster", [WEB], customize, False, {"journal-key": new_psk()})
+        del self.provider.nodes[count:]
+        self.provider.cluster.upstream = self.make_upstream().url
+        self.node = self.provider.nodes[0]
+        self.clock = ShiftedClock(self.run_, "a")
+        self.node.process.env.update(self.clock.environment)
+        for node in self.provider.nodes:
+            node.regional_ports = [self.run_.ports.next(), self.run_.ports.next()]
+        self.provider.start()
+        self.client = RelyingParty(self.provider, "web", node=self.node)
+        self.addCleanup(self.client.http.close)
+        wait_until(lambda: len(self.provider.nodes) == 1 or len(self.node.members()["members"]) == count, 20, "all")
+
+    def start_again(self, seconds_ahead):
+        self.client.http.close()
+        self.node.stop()
+        self.clock.set(seconds_ahead)
+        self.node.start()
+
+    def more_connectors(self):
+        return []
+
+    def browser_at_node(self):
+        browser = self.provider.browser(self.node)
+        self.addCleanup(browser.close)
+        return browser
+
+    def log_in(self, user):
+        browser = self.browser_at_node()
+        return browser, self.client.login(browser, user, scope="openid offline_access")["refresh_token"]
+
+    def holds(self, login):
+        """Whether its session and its grant are live."""
+        browser, token = login
+        browser.close()  # the node may have started again
+        return [browser.get("/echo").status == 200, self.client.introspect(token)["active"]]
+
+    def revoke(self, user, node=None):
+        node = node or self.node
+        command = [program(), "sessions", "revoke", "--user", user, "-o", "json", "-c", node.config_file]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=60)
+        self.assertTrue(json.loads(done.stdout)["confirmed"], done)
+
+
+class StartAhead(ClockTest):
+    def setUp(self):
+        super().setUp()
+        upstream = MockProvider(self.run_.ports.next())
+        self.addCleanup(upstream.close)
+        self.realm = upstream.realm("corp")
+
+    def more_connectors(self):
+        return [self.realm.connector("corp", self.provider.issuer, bearerTokens={"enabled": True})]
+
+    def status_of(self, token):
+        return self.browser_at_node().get("/bearer", headers={"Authorization": f"Bearer {token}"}).status
+
+    def loses_nothing(self, shape):
+        def with_app(config, node):
+            shape(config, node)
+            policy = {"location": "/bearer", "authentication": {"idps": ["corp"]}, "authorization": {"allowAll": True}}
+            config["apps"][0]["policies"].insert(0, policy)
+
+        self.start(with_app)
+        revoked, other = self.realm.token(sub="robot"), self.realm.token(sub="other")
+        _, grant = self.log_in("alice")
+        self.revoke("robot")
+        self.assertEqual([self.status_of(revoked), self.status_of(other)], [401, 200])
+        self.start_again(400 * DAY)
+        for _ in range(20):  # a node without a cluster sweeps as it writes
+            self.revoke("nobody")
+        self.assertEqual(self.holds(self.log_in("bob")), [True, True])
+        self.clock.set(0)
+        self.assertEqual([self.status_of(revoked), self.status_of(other)], [401, 200])
+        succeeded(self.client.refresh(grant))
+
+    def test_a_node_without_a_cluster_keeps_revocations_and_grants(self):
+        self.loses_nothing(alone)
+
+    def test_so_does_a_cluster_of_one(self):
+        self.loses_nothing(in_one_cluster)
+
+    def test_and_one_with_a_journal(self):
+        self.loses_nothing(with_journal)
