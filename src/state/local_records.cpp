@@ -3,6 +3,7 @@
 
 #include <atomic>
 
+#include "state/misdated.h"
 #include "store/sweep_guard.h"
 
 namespace kith::state {
@@ -47,7 +48,9 @@ class LocalRecords final : public SessionStore {
   }
   Written mark(runtime::Loop& here, store::Key scope, WallTime keep_until, AckLevel, MonoTime) override {
     sweep(here);
-    table_.mark(scope, keep_until, here.wall_now());
+    const WallTime now = here.wall_now();
+    const bool may_escape = MisdatedRecords::may_escape(table_.mark(scope, keep_until, now), now);
+    if (may_escape) (void)co_await misdated_.end(here, *this, scope);
     const bool is_kept = co_await keep(here, StoreId::mark, scope, true);
     co_return SessionWrite{Dot{}, is_kept};
   }
@@ -92,6 +95,7 @@ class LocalRecords final : public SessionStore {
 
   store::SessionTable table_;
   std::unique_ptr<store::SweepGuard> guard_ = std::make_unique<store::SweepGuard>(table_);
+  MisdatedRecords misdated_;
   RecordsKeeper* keeper_ = nullptr;
   std::atomic<size_t> writes_{0};
 };

@@ -31,6 +31,22 @@ def alone(config, node):
     del config["features"], config["clusters"]
 
 
+def as_regions(config, node):
+    """Each node is a region, and the cluster of all carries the revocations."""
+    (everybody,) = config["clusters"]
+    membership, data = (f"/ip4/127.0.0.1/tcp/{port}" for port in node.regional_ports)
+    region = {
+        "name": node.name,
+        "addresses": {"membership": membership, "data": data},
+        "discovery": {"method": "static", "static": {"nodes": [{"endpoints": {"membership": membership}}]}},
+        "encryption": everybody["encryption"],
+    }
+    config["clusters"].append(region)
+    config["events"] = {"cluster": {"name": everybody["name"]}}
+    config["session"]["store"]["cluster"]["name"] = node.name
+    del config["http"]["routing"]
+
+
 class ClockTest(ProcessTest):
     def start(self, shape, count=1):
         def customize(config, node):
@@ -79,6 +95,58 @@ class ClockTest(ProcessTest):
         command = [program(), "sessions", "revoke", "--user", user, "-o", "json", "-c", node.config_file]
         done = subprocess.run(command, capture_output=True, text=True, timeout=60)
         self.assertTrue(json.loads(done.stdout)["confirmed"], done)
+
+
+class LoginWhileAhead(ClockTest):
+    def log_in_ahead(self, seconds):
+        self.clock.set(seconds)
+        self.revoked, self.other = self.log_in("bob"), self.log_in("alice")
+        self.clock.set(0)
+        self.assertEqual(self.holds(self.revoked), [True, True])
+
+    def assert_only_the_revoked_is_over(self, seconds):
+        self.assertEqual(self.holds(self.revoked), [False, False])
+        self.assertEqual(self.holds(self.other), [True, True])
+        self.assertEqual(self.holds(self.log_in("bob")), [True, True])
+        self.clock.set(seconds)  # its date has come
+        self.assertEqual(self.holds(self.revoked), [False, False])
+
+    def ends_at_once(self, shape, count):
+        self.start(shape, count)
+        self.log_in_ahead(40 * DAY)
+        self.revoke("bob", self.provider.nodes[-1])
+        self.assert_only_the_revoked_is_over(40 * DAY)
+
+    def ends_from_afar(self, shape, seconds):
+        self.start(shape, 2)
+        self.log_in_ahead(seconds)
+        self.revoke("bob", self.provider.nodes[1])
+        wait_until(lambda: self.holds(self.revoked) == [False, False], 10, "the end of the login")
+        self.assert_only_the_revoked_is_over(seconds)
+
+    def test_a_single_node_ends_it(self):
+        self.ends_at_once(alone, 1)
+        self.start_again(0)
+        self.assertEqual([self.holds(self.revoked)[1], self.holds(self.other)[1]], [False, True])
+
+    def test_another_member_ends_it(self):
+        self.ends_at_once(in_one_cluster, 2)
+
+    def test_a_member_with_other_sessions_ends_it(self):
+        self.ends_from_afar(with_local_sessions, 40 * DAY)
+
+    def test_another_region_ends_it(self):
+        self.ends_from_afar(as_regions, 3600)
+
+    def test_a_start_with_a_stale_clock_ends_no_login_that_followed_a_revocation(self):
+        self.start(as_regions)
+        self.revoke("bob")
+        self.clock.set(3 * 3600)
+        login = self.log_in("bob")
+        self.start_again(3600)
+        self.revoke("alice")
+        self.clock.set(3 * 3600)
+        self.assertTrue(self.holds(login)[1])
 
 
 class StartAhead(ClockTest):

@@ -3,6 +3,7 @@
 #include "admin/session_control.h"
 #include "app/serving/left_sessions.h"
 #include "app/serving/node_stores.h"
+#include "state/misdated.h"
 
 namespace kith::app {
 
@@ -73,7 +74,18 @@ void NodeSessions::keep_revocations() {
   global_revocations = std::make_unique<state::GlobalRevocations>(
       store(), clusters_.events != nullptr ? clusters_.events->sessions() : *local_records);
   if (clusters_.events == nullptr) return;
-  clusters_.events->on_marks([this] {
+  std::vector<state::SessionStore*> stores{local_records.get()};
+  if (local) stores.push_back(local.get());
+  for (const auto& cluster : clusters_.all)
+    if (cluster.get() != clusters_.events) stores.push_back(&cluster->sessions());
+  const auto misdated = std::make_shared<state::MisdatedFollower>(
+      state::MisdatedFollower::Parts{.loop = loop_,
+                                     .scope = clusters_.events->scope(),
+                                     .marks = clusters_.events->sessions(),
+                                     .stores = std::move(stores),
+                                     .agreed_now = [this] { return clusters_.events->agreed_now(); }});
+  clusters_.events->on_marks([this, misdated] {
+    misdated->note_marks();
     runtime::Scope& scope = clusters_.events->scope();
     if (!scope.stopping()) scope.spawn(global_revocations->end_watched(loop_));
   });

@@ -140,7 +140,8 @@ runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::mark(runtime::Loo
                                                                     WallTime keep_until,
                                                                     state::AckLevel level,
                                                                     MonoTime deadline) {
-  auto make = [this, scope, keep_until, level, deadline] {
+  bool may_escape = false;
+  auto make = [this, scope, keep_until, level, deadline, &may_escape] {
     // Its stamp would end too little, or outrank the marks that hold without holding itself. Of two nodes
     // neither is outvoted, but the one whose clock has jumped can tell.
     const bool has_jumped = std::chrono::abs(cluster_.loop().wall_now() - cluster_.agreed_now()) >
@@ -149,10 +150,17 @@ runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::mark(runtime::Loo
       return acknowledged(
           Error(Code::unavailable, "the clock of this node is wrong: set it, or ask another node"), level,
           deadline, Keep::no);
-    auto op = cluster_.tables().sessions().mark(scope, keep_until, cluster_.loop().wall_now());
+    const WallTime now = cluster_.loop().wall_now();
+    auto op = cluster_.tables().sessions().mark(scope, keep_until, now);
+    may_escape = state::MisdatedRecords::may_escape(op, now);
     cluster_.note_merge(scope, store::Merged::marked);
     return acknowledged(append_end(std::move(op)), level, deadline, keep_of_mark(level));
   };
+  auto written = co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.loop(), make);
+  if (!written || !may_escape) co_return written;
+  const size_t ended = co_await misdated_.end(here, *this, scope);
+  if (ended == 0) co_return written;
+  // The caller waits for a mark, so one follows those revocations to the disk and to the members.
   co_return co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.loop(), make);
 }
 

@@ -2,6 +2,7 @@
 // the control loop, with acknowledgement by other members.
 #pragma once
 
+#include "state/misdated.h"
 #include "state/session_store.h"
 #include "store/sweep_guard.h"
 
@@ -63,6 +64,7 @@ class ReplicatedSessions final : public state::SessionStore {
 
   Cluster& cluster_;
   store::SweepGuard guard_;
+  state::MisdatedRecords misdated_;
 };
 
 }  // namespace kith::cluster
