@@ -6,6 +6,7 @@
 #include "gateway/config.h"
 #include "gateway/gateway.h"
 #include "gateway/hooks/phases.h"
+#include "gateway/hooks/runner.h"
 #include "gateway/login/login.h"
 #include "gateway/logout/logout.h"
 #include "gateway/recheck/user_checks.h"
@@ -41,8 +42,15 @@ runtime::Task<void> Gateway::serve_management(RequestContext& context, bool is_t
   if (!is_taken) route_phase(context);
   const std::string_view after_logout = is_taken ? services_.management->after_logout(context) : "";
   if (after_logout.empty() && needs_expiry_hooks(context)) {
-    Answer refusal = co_await run_expiry_hooks(context);
-    if (refusal) co_return co_await *std::move(refusal);
+    const bool has_verdict = co_await expire_by_hooks(context);
+    // Release 0.3.0 serves an administrator whatever fails, who may have come to take that hook back.
+    if (!has_verdict && routes_->config.compatibility >= Compatibility::v0_4) {
+      // A key, the dashboard's files and the health need no session. A login would only begin again.
+      context.session.live = false;
+      context.session.holds = nullptr;
+      if (!is_taken || !services_.management->login_connector(context).empty())
+        co_return co_await answer_hook_failure(context);
+    }
   }
   // A role comes from claims, which the provider may have changed.
   if (is_taken && refresh_phase_->is_due(context)) co_await refresh_phase_->run(context);

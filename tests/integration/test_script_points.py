@@ -95,7 +95,7 @@ ALL = {"allowAll": True}
 
 
 class Scene(HookTest):
-    store = "cluster"
+    store, level = "cluster", "0.3"
 
     @classmethod
     def setUpClass(cls):
@@ -123,7 +123,7 @@ class Scene(HookTest):
     def customize(cls, config, node):
         config["admin"] = {"address": f"127.0.0.1:{cls.admin_ports[node.name]}"}
         config["admin"].update(connector="corp", roleClaim="groups", roles={"admin": ["admins"]})
-        config["server"] = {"master_key": MASTER_KEY}
+        config.update(server={"master_key": MASTER_KEY}, compatibility=cls.level)
         config["session"]["lifetime"] = {
             "evalMaxLifetimeSE": cls.hook("too_old", "expiry.lua", seconds=3600),
             "evalIdleTimeoutSE": cls.hook("idle_too_long", "expiry.lua", seconds=600),
@@ -136,6 +136,10 @@ class Scene(HookTest):
             server, keys = {"addresses": ["%s:%d" % cls.redis.address]}, {"keys": {"current": "<key>"}}
             config["caches"] = [{"name": "shared", "type": "redis", "redis": server, "encryption": keys}]
             config["session"]["store"] = {"type": "redis", "redis": {"cache": "shared"}}
+
+    def at_admin_api(self, browser, headers, method="GET", path=API + "/auth/me"):
+        browser.route(("127.0.0.1", self.admin_ports["a"]))
+        return browser.request(method, path, None, {"X-Requested-With": "tests", **headers}).status
 
     def anybody(self, node=None):
         return self.browser(self.cluster, node)
@@ -173,20 +177,12 @@ class WithEveryStore:
             self.assertEqual(admin.get("/echo", headers=old).status, 302)
             wait_until(lambda: {one.status for one in self.at_each_node(thief, "/echo")} == {302}, 20, "the end")
 
-    def test_the_expiry_hooks_hold_at_the_admin_api_and_spare_its_logout(self):
-        def ask(browser, headers, method="GET", path="/auth/me"):
-            browser.route(("127.0.0.1", self.admin_ports["a"]))
-            return browser.request(method, API + path, None, {"X-Requested-With": "tests", **headers}).status
-
+    def test_the_expiry_hooks_hold_at_the_admin_api_where_a_failure_locks_nobody_out(self):
         for function in ("too_old", "idle_too_long"):
             admin = self.user(groups=["admins"])
             requests = (breaking(function), {}, {f"X-Age-{function}": "3601"}, {})
-            self.assertEqual([ask(admin, headers) for headers in requests], [500, 200, 401, 401], function)
-        admin = self.user(groups=["admins"])
-        thief = admin.copy()
-        self.addCleanup(thief.close)
-        self.assertLess(ask(admin, breaking("too_old"), "POST", "/auth/logout"), 400)
-        self.assertEqual(ask(thief, {}), 401)
+            statuses = [self.at_admin_api(admin, headers) for headers in requests]
+            self.assertEqual(statuses, [200, 200, 401, 401], function)
 
     def test_the_hooks_get_the_time_of_the_login_and_of_the_last_use_at_any_node(self):
         began = int(time.time())
@@ -221,6 +217,25 @@ class WithEveryStore:
 
 class InRedis(WithEveryStore, Scene):
     store = "redis"
+
+
+class AtLevel04(Scene):
+    store, level = "local", "0.4"
+
+    def test_while_an_expiry_hook_fails_the_admin_api_takes_a_key_and_no_session(self):
+        admin = self.user(groups=["admins"])
+        for broken in (breaking("too_old"), breaking("idle_too_long")):
+            requests = (broken, {**broken, "Authorization": f"Bearer {MASTER_KEY}"}, {})
+            self.assertEqual([self.at_admin_api(admin, headers) for headers in requests], [401, 200, 200])
+            self.assertEqual(self.at_admin_api(admin, broken, path="/health"), 200)
+            self.assertEqual(self.at_admin_api(admin, broken, path=API + "/auth/login"), 500)
+
+    def test_the_logout_of_the_admin_api_goes_on_while_an_expiry_hook_fails(self):
+        admin = self.user(groups=["admins"])
+        thief = admin.copy()
+        self.addCleanup(thief.close)
+        self.assertLess(self.at_admin_api(admin, breaking("too_old"), "POST", API + "/auth/logout"), 400)
+        self.assertEqual(self.at_admin_api(thief, {}), 401)
 
 
 class OnOneNode(WithEveryStore, Scene):

@@ -173,6 +173,11 @@ void check_admin_connector(const Config& config, config::Reader& reader) {
                         "An operator cannot disable a user who has the role admin.",
                         "Set it to true, or give the role admin to whoever offboards administrators."});
   }
+  if (config.gateway.session.eval_max_lifetime || config.gateway.session.eval_idle_timeout) {
+    reader.note_change({Compatibility::v0_4, true, "session.lifetime",
+                        "While an expiry hook fails, the admin API and the dashboard take no session.",
+                        "Use the master key, an admin token or the control socket until it is mended."});
+  }
   const auto known = config::names_of(config.gateway.connectors,
                                       [](const auto& one) -> std::string_view { return one->name; });
   if (std::find(known.begin(), known.end(), plane.admin.connector) == known.end())

@@ -59,7 +59,7 @@ bool needs_expiry_hooks(const RequestContext& context) {
          context.own_place != OwnPlace::logout && context.own_place != OwnPlace::logout_callback;
 }
 
-HookPhase run_expiry_hooks(RequestContext& context) {
+runtime::Task<bool> expire_by_hooks(RequestContext& context) {
   const SessionConfig& config = context.routes.config.session;
   Result<bool> has_expired = false;
   std::string_view by = "evalMaxLifetimeSE";
@@ -72,8 +72,8 @@ HookPhase run_expiry_hooks(RequestContext& context) {
     by = "evalIdleTimeoutSE";
     has_expired = co_await has_idled(context, config.eval_idle_timeout);
   }
-  if (!has_expired) co_return answer_hook_failure(context);
-  if (!*has_expired || !context.session.live) co_return std::nullopt;
+  if (!has_expired) co_return false;
+  if (!*has_expired || !context.session.live) co_return true;
 
   HookRunner& runner = context.hooks->runner();
   const Result<void> revoked =
@@ -86,6 +86,12 @@ HookPhase run_expiry_hooks(RequestContext& context) {
   context.session.live = false;
   context.session.holds = nullptr;
   context.reason = "session expired by a hook";
+  co_return true;
+}
+
+HookPhase run_expiry_hooks(RequestContext& context) {
+  const bool has_verdict = co_await expire_by_hooks(context);
+  if (!has_verdict) co_return answer_hook_failure(context);
   co_return std::nullopt;
 }
 

@@ -17,7 +17,9 @@ runtime::Task<void> already_responded();
 // Not for a logout, which a broken hook must not prevent.
 bool needs_expiry_hooks(const RequestContext& context);
 // evalMaxLifetimeSE and evalIdleTimeoutSE. A session that has expired is revoked, and the request goes on
-// without it.
+// without it. False if a hook has failed.
+runtime::Task<bool> expire_by_hooks(RequestContext& context);
+// The same, and a failure refuses the request.
 HookPhase run_expiry_hooks(RequestContext& context);
 // createHeaderSE and modifyRequestSE, for a request that is allowed.
 HookPhase run_request_hooks(RequestContext& context);
