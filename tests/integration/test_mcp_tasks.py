@@ -2,8 +2,10 @@
 
 import secrets
 
-from harness import mcp
+from harness import mcp, redis
+from harness.cluster import new_psk
 from harness.mcp_server import MODERN, text_result
+from harness.process import wait_until
 from mcp_scene import GatewayTest
 
 SHARED = {"type": "credential", "credential": {"bearerToken": "one-for-all"}}
@@ -46,8 +48,13 @@ class Scene(GatewayTest):
             {"path": "/mcp", "apps": ["jobs"], "audiences": audiences},
             {"path": "/mcp/all", "audiences": audiences},
         ]
+        agents = {"rules": [{"and": [{"equals": ["{{ token.client_id }}", "agent"]}]}]}
+        policies = [
+            {"methods": ["tasks/list"], "allowAll": True},
+            {"methods": ["tasks/*"], "tools": ["*"], **agents},
+        ]
         config["apps"] += [
-            mcp.proxy_app("jobs", cls.jobs.url, outbound=SHARED),
+            mcp.proxy_app("jobs", cls.jobs.url, {"policies": policies}, SHARED),
             mcp.proxy_app("more", cls.server().url),
         ]
 
@@ -84,6 +91,13 @@ class Lists(Scene):
         self.resumed(ann, "tools/call", name="jobs_begin", arguments={"id": "late", "is_late": True})
         self.assertEqual(self.listed(ann), ["late"])
         self.assertEqual(self.resumed(bob, "tasks/list", is_late=True), {"tasks": []})
+
+    def test_a_monitor_that_may_only_list_gets_the_tasks_of_all(self):
+        for path in ("/mcp", "/mcp/all"):
+            self.tasks.clear()
+            anns, monitor = self.task_of(self.user(path)), self.user(path, self.token(client_id="monitor"))
+            self.assertEqual(self.listed(monitor), [anns])
+            self.assertIn("error", monitor.send("tasks/result", taskId=anns).last())
 
     def test_a_task_can_be_handed_over_and_one_from_elsewhere_is_listed(self):
         ann, bob = self.user(), self.user()
@@ -126,3 +140,55 @@ class Owners(Scene):
         client = self.user()
         self.assertEqual(self.listed(client), [])
         self.assertEqual(client.result("tasks/get", taskId="earlier"), text_result("of earlier"))
+
+    def test_a_monitor_gets_no_task_of_another(self):
+        self.task_of(self.user())
+        self.assertEqual(self.listed(self.user(token=self.token(client_id="monitor"))), [])
+
+
+class WithoutTheCache(Scene):
+    """Redis stops while the server makes its list, since no token is accepted without it."""
+
+    names = ("a",)
+    secrets = {"key": new_psk()}
+
+    @classmethod
+    def configure(cls, config):
+        super().configure(config)
+        cls.redis = redis.Server(cls.run_)
+        del config["features"], config["clusters"], config["http"]["routing"]
+        server, keys = {"addresses": ["%s:%d" % cls.redis.address]}, {"keys": {"current": "<key>"}}
+        config["caches"] = [{"name": "shared", "type": "redis", "redis": server, "encryption": keys}]
+        config["session"]["store"] = {"type": "redis", "redis": {"cache": "shared"}}
+
+    def list_in_an_outage(self, path):
+        """The id of the caller's task, and the response."""
+
+        def stop_and_list(call):
+            self.redis.process.kill()
+            return self.list_tasks(call)
+
+        self.tasks.clear()
+        client = self.user(path)
+        task = self.task_of(client)
+        self.jobs.handlers["tasks/list", ""] = stop_and_list
+        message = client.send("tasks/list").last()
+        self.redis.start()
+        wait_until(lambda: all(client.send("ping").status == 200 for _ in range(20)), 20, "Redis stays lost")
+        return task, message
+
+
+class ListsInAnOutage(WithoutTheCache):
+    def test_a_list_has_the_callers_task(self):
+        for path in ("/mcp", "/mcp/all"):
+            task, message = self.list_in_an_outage(path)
+            self.assertEqual([one["taskId"] for one in message["result"]["tasks"]], [task])
+
+
+class OwnersInAnOutage(WithoutTheCache):
+    level = "0.4"
+
+    def test_a_list_fails_and_is_not_empty(self):
+        for path in ("/mcp", "/mcp/all"):
+            _, message = self.list_in_an_outage(path)
+            self.assertEqual(message.get("error", {}).get("code"), -32603, message)

@@ -18,6 +18,23 @@ bool needs_notes(const Call& call, const App& app) {
 // Earlier releases let one caller hand a task to another, and list tasks that began elsewhere.
 bool is_strict(const Call& call) { return call.services.routes.config.compatibility >= Compatibility::v0_4; }
 
+// Such as a monitor. Its policies can only mean the tasks of others, and an id gets it no result.
+bool only_lists(const Call& call, const App& app) {
+  const json::object no_arguments;
+  const auto verdict_on = [&](std::string_view method) {
+    Target target;
+    target.kind = Target::Kind::method;
+    target.name = method;
+    const OtherNames others = app.other_names(target);
+    const Policies::Input input{target, call.principal->claims, call.principal->granted, no_arguments,
+                                &others};
+    return app.policies.judge(input).verdict;
+  };
+  using Verdict = Decision::Verdict;
+  return !app.policies.empty() && verdict_on("tasks/list") == Verdict::allow &&
+         verdict_on("tasks/get") == Verdict::deny && verdict_on("tasks/result") == Verdict::deny;
+}
+
 // The caller's note, and the one that says that it is somebody's. A server may count ids for each session, so
 // several callers can have one id.
 std::array<std::string, 2> note_names(const Call& call, const App& app, std::string_view id) {
@@ -55,22 +72,34 @@ bool may_name_tasks(const Call& call, const App& app, std::string_view result) {
   return needs_notes(call, app) && result.find("kId") != std::string_view::npos;
 }
 
-Task<bool> may_list_task(Call& call, const App& app, std::string_view id) {
-  if (!needs_notes(call, app)) co_return true;
-  const Beginner beginner = (co_await find_beginner(call, app, id)).value_or(Beginner::another);
-  co_return beginner == Beginner::caller || (beginner == Beginner::unknown && !is_strict(call));
+Task<Result<std::vector<bool>>> listable_tasks(Call& call, const App& app, const Strings& ids) {
+  std::vector<bool> is_listed(ids.size(), true);
+  if (!needs_notes(call, app) || (!is_strict(call) && only_lists(call, app))) co_return is_listed;
+  for (size_t i = 0; i < ids.size(); ++i) {
+    const Result<Beginner> beginner = co_await find_beginner(call, app, ids[i]);
+    if (!beginner) {
+      call.services.log.warn("the owners of mcp tasks are not known now",
+                             {{"app", app.name}, {"error", beginner.error().message()}});
+      if (is_strict(call)) co_return beginner.error();
+      break;  // the rest count as tasks without a note, and nobody waits for the cache once for each
+    }
+    is_listed[i] = *beginner == Beginner::caller || (*beginner == Beginner::unknown && !is_strict(call));
+  }
+  co_return is_listed;
 }
 
-Task<std::string> review_tasks(Call& call, const App& app, std::string_view result) {
+Task<Result<std::string>> review_tasks(Call& call, const App& app, std::string_view result) {
   const std::string_view task = member(result, "resultType") == R"("task")" ? result : member(result, "task");
   if (const std::string_view id = member(task, "taskId"); !id.empty()) co_await note_task(call, app, id);
   const std::string_view all = member(result, "tasks");
   if (!is_array(all)) co_return std::string(result);
+  Strings ids;
+  for (Elements each(all); each.next();) ids.emplace_back(member(each.value(), "taskId"));
+  KITH_CO_TRY(const std::vector<bool> is_listed, co_await listable_tasks(call, app, ids));
   std::string kept;
-  for (Elements each(all); each.next();) {
-    const bool is_listed = co_await may_list_task(call, app, member(each.value(), "taskId"));
-    if (is_listed) kept.append(kept.empty() ? "" : ",").append(each.value());
-  }
+  size_t index = 0;
+  for (Elements each(all); each.next();)
+    if (is_listed[index++]) kept.append(kept.empty() ? "" : ",").append(each.value());
   co_return spliced(result, all, "[" + kept + "]");
 }
 

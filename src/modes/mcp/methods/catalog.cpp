@@ -403,12 +403,19 @@ Task<void> serve_task_list(Call& call, Reply& reply) {
   const std::vector<Listing> listings = co_await fetch_allowed_lists(call, kTaskList);
   std::string tasks;
   for (const App* app : call.services.provider.proxies) {
-    for (const Listing::Entry& task : listings[app->index].entries) {
-      const std::string id = quote(task.name);
-      const bool is_listed = co_await may_list_task(call, *app, id);
-      if (is_listed)
+    const std::vector<Listing::Entry>& entries = listings[app->index].entries;
+    Strings ids;
+    ids.reserve(entries.size());
+    for (const Listing::Entry& task : entries) ids.push_back(quote(task.name));
+    const Result<std::vector<bool>> is_listed = co_await listable_tasks(call, *app, ids);
+    if (!is_listed) {
+      std::string failure = format_error(call.message.id, kTasksUnchecked);
+      co_return co_await reply.finish(std::move(failure));
+    }
+    for (size_t i = 0; i < ids.size(); ++i) {
+      if ((*is_listed)[i])
         tasks.append(tasks.empty() ? "" : ",")
-            .append(with_member(task.text, kTaskList.key, mark_task(id, app->tag)));
+            .append(with_member(entries[i].text, kTaskList.key, mark_task(ids[i], app->tag)));
     }
   }
   std::string response = format_result(call.message.id, R"({"tasks":[)" + tasks + "]}");

@@ -216,15 +216,18 @@ class Relay {
     std::string_view result = member(message.result, "isError") == "true" ? "tool_error" : "ok";
     if (call_.approval != nullptr && member(message.result, "resultType") == R"("input_required")")
       co_await call_.approval->allow_next_round(message.result);
-    std::string reviewed;
+    Result<std::string> reviewed = std::string();
     if (may_name_tasks(call_, app_, message.result))
       reviewed = co_await review_tasks(call_, app_, message.result);
-    const std::string_view own = reviewed.empty() ? message.result : reviewed;
+    const std::string_view own = reviewed && !reviewed->empty() ? *reviewed : message.result;
     const Edit marked = mark_result(call_, app_, own, was_marked_);
     const std::string_view value = marked ? std::string_view(*marked) : own;
     std::string response;
     int status = 200;
-    if (!message.error.empty()) {
+    if (!reviewed) {
+      result = "error";
+      response = format_error(id, kTasksUnchecked);
+    } else if (!message.error.empty()) {
       result = "error";
       const int code = code_of(message.error);
       status = status_of_error(call_, code, is_from_modern ? incoming_->status() : 200);

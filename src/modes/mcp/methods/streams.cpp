@@ -181,8 +181,9 @@ class Follower {
     Message shown = *message;
     std::string reviewed;
     if (may_name_tasks(call_, app_, shown.result)) {
-      reviewed = co_await review_tasks(call_, app_, shown.result);
+      reviewed = (co_await review_tasks(call_, app_, shown.result)).value_or("");
       shown.result = reviewed;
+      if (reviewed.empty()) shown.error = kTasksUnchecked;
     }
     std::string frame = frame_of(incoming, std::move(shown));
     if (frame.empty()) co_return true;
@@ -256,6 +257,7 @@ class Follower {
     // A replay could hold a list as it was before the policy filtered it.
     if (Services::is_own_request_id(message.id)) return "";
     if (app_.settings.is_guarded()) return "";  // likewise a result before the guardrails
+    if (!message.error.empty()) return event_frame(format_error(message.id, message.error), id);
     if (message.result.empty()) return event_frame(incoming.text(), id);
     const Edit marked = mark_result(call_, app_, message.result, false);
     return event_frame(format_result(message.id, marked ? *marked : message.result), id);
