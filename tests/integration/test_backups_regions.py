@@ -81,5 +81,24 @@ class Strangers(SceneTest):
         self.assertFalse(self.is_active(here, token))
         self.assertEqual((self.roots(here), sees(here, cookie)), (roots, 200))
         self.assertIn("The root secrets and grants of c are left out", report)
-        self.scene.stop(there)
-        self.assertIn("grants of b are left out", here.command("restore", backup, "--dry-run").stdout)
+
+    def restore_after_a_loss(self, level):
+        """With common rows, and nobody has run `kith forget`. The survivor, the backup, a token and the report."""
+        here, there = self.open(level, storage={"cluster": {"name": "world"}}, users={"cluster": {"name": "world"}})
+        token = grants.tokens_of(self.scene, "bob", there)["refresh_token"]
+        backup = self.back_up(here)
+        self.scene.stop(there, in_order=False)
+        eventually(lambda: here.clusters()[1]["roster"]["reached"] == 1, "b is not missed")
+        return here, backup, token, here.command("restore", backup).stdout
+
+    def test_below_level_0_4_a_region_with_common_rows_takes_a_lost_ones_place_without_a_flag(self):
+        here, _, token, report = self.restore_after_a_loss("0.3")
+        self.assertTrue(self.is_active(here, token))
+        self.assertIn("never had b, and takes their root secrets and grants", report)
+
+    def test_from_level_0_4_it_needs_the_flag(self):
+        here, backup, token, report = self.restore_after_a_loss("0.4")
+        self.assertIn("grants of b are left out", report)
+        self.assertFalse(self.is_active(here, token))
+        here.command("restore", backup, "--any-region")
+        self.assertTrue(self.is_active(here, token))

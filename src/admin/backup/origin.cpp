@@ -78,14 +78,13 @@ BackupOrigin::BackupOrigin(const Backups& backups, const json::object& manifest,
               Side::client);
     return;
   }
-  // Below level 0.4 a region can take the place of a lost one without a flag, as in release 0.3.0.
+  // Below level 0.4 a region can take the place of a lost one without a flag, as in release 0.3.0. Nothing
+  // tells a lost region from one of which no node responds.
   const bool is_allowed = options.takes_any_region || backups.level() < Compatibility::v0_4;
   if (!has_own) judge_foreign(strangers, is_allowed);
   std::set<std::string> unwanted;
-  for (const std::string& name : strangers) {
-    const bool may_return = std::ranges::count(members.absent, name) > 0 && !options.takes_any_region;
-    if (claimed.contains(name) || (has_own && (may_return || !is_allowed))) unwanted.insert(name);
-  }
+  for (const std::string& name : strangers)
+    if (claimed.contains(name) || (has_own && !is_allowed)) unwanted.insert(name);
   sort_pages(backups, holders.front(), heads, has_own ? strangers : unwanted, unwanted);
 }
 
