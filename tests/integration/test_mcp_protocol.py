@@ -1,5 +1,6 @@
 """The MCP gateway's protocol in both eras, with each request at another node than the one before."""
 
+import concurrent.futures
 import json
 import signal
 
@@ -422,3 +423,48 @@ class OneServerTest(GatewayTest):
         uris = ["file:///a", "file:///b", "file:///c"]
         reply = self.client(MODERN).send("subscriptions/listen", notifications={"resourceSubscriptions": uris})
         self.assertEqual(self.opened(reply).next()["params"]["notifications"], {"resourceSubscriptions": uris[:2]})
+
+
+class UnlistedTools(GatewayTest):
+    """A server that takes only modern requests, so the gateway needs its list for a legacy client's call."""
+
+    @classmethod
+    def prepare(cls):
+        cls.new = cls.server(eras=(MODERN,))
+        cls.new.handlers["tools/call", ""] = lambda call: text_result(call.headers.get("Mcp-Param-Region", "none"))
+
+    @classmethod
+    def configure(cls, config):
+        config["workers"] = 1
+        config["apps"].append(mcp.proxy_app("new", cls.new.url))
+
+    def lists_during(self, work):
+        before = len(self.new.seen("tools/list"))
+        work()
+        return len(self.new.seen("tools/list")) - before
+
+    def show_only(self, tool):
+        self.new.lists["tools"] = [{"name": tool, "inputSchema": {"type": "object", "properties": REGION}}]
+
+    def test_made_up_names_cost_the_server_one_list_and_no_other_caller_a_header(self):
+        token = self.token()
+        clients = [mcp.Client(self.nodes, token).initialize() for _ in range(4)]
+        clients[0].tools()
+
+        def call_some(client):
+            self.assertEqual({client.text(f"new_{id(client)}-{number}") for number in range(3)}, {"none"})
+
+        with concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
+            self.assertEqual(self.lists_during(lambda: list(pool.map(call_some, clients))), 1)
+        self.show_only("late")
+        self.assertEqual(self.client().text("new_late", region="north"), "north")
+
+    def test_callers_who_are_shown_other_tools_cost_it_one_list_each(self):
+        clients = {"anns": self.client(), "bobs": self.client()}
+
+        def take_turns():
+            for tool in [*clients] * 3:
+                self.show_only(tool)
+                self.assertEqual(clients[tool].text(f"new_{tool}", region="north"), "north")
+
+        self.assertEqual(self.lists_during(take_turns), 2)

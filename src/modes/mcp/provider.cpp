@@ -210,12 +210,15 @@ std::shared_ptr<const ServerState::Mirrored> ServerState::mirrored(MonoTime now)
 }
 
 void ServerState::note_tools(size_t count, Mirrored mirrored, MonoTime now) {
-  mirrors_arguments = std::ranges::any_of(mirrored, [](const auto& tool) { return !tool.second.empty(); });
-  auto shared = std::make_shared<const Mirrored>(std::move(mirrored));
+  const size_t listed = mirrored.size();
   const std::lock_guard lock(mutex_);
+  // A server may show each user other tools. Those of earlier lists stay, but for no longer than they would
+  // have.
+  if (mirrored_ && now < mirrored_expires_) mirrored.insert(mirrored_->begin(), mirrored_->end());
+  if (mirrored.size() == listed) mirrored_expires_ = now + kMirroredLifetime;
+  mirrors_arguments = std::ranges::any_of(mirrored, [](const auto& tool) { return !tool.second.empty(); });
   tool_count_ = count;
-  mirrored_ = std::move(shared);
-  mirrored_expires_ = now + kMirroredLifetime;
+  mirrored_ = std::make_shared<const Mirrored>(std::move(mirrored));
 }
 
 void ServerState::describe(json::object& out) const {

@@ -28,6 +28,7 @@ constexpr size_t kMaxListPages = 1000;
 constexpr uint64_t kMaxListTtlMs = 60'000;  // a reload may change what a user sees
 constexpr Duration kOwnerLifetime = 30s, kDocumentPoll = 50ms;
 constexpr Duration kApprovedToolLifetime = 2s;  // so that a burst of calls costs the server one list
+constexpr Duration kOwnListLifetime = 10s, kOwnListRetry = 1s;  // likewise for tools that no list has
 
 struct Listing {
   enum class State : uint8_t { failed, refused, unsupported, barred, listed };
@@ -114,6 +115,55 @@ Task<void> fetch_list(Call& call, const App& app, const ListKind& kind, Listing&
     remember_tools(app, listing, call.services.loop.now());
   }
 }
+
+// What a loop knows of the list that it fetched for a caller's call of a tool that it did not know. Each fact
+// is a deadline, and lies beside those of approved tools.
+class OwnList {
+ public:
+  OwnList(Call& call, const App& app) : call_(call), app_(app) {}
+
+  // For the one that is on its way now, and for no later one.
+  Task<void> await() const {
+    runtime::Loop& loop = call_.services.loop;
+    const HashKey key = key_of("fetching");
+    const MonoTime deadline = until(key);
+    while (loop.now() < deadline && until(key) == deadline && !call_.is_stopped())
+      co_await runtime::sleep(loop, kDocumentPoll);
+  }
+
+  // Made-up names must not cost the server one list each.
+  bool may_mirror(std::string_view tool) const {
+    const MonoTime now = call_.services.loop.now();
+    return now >= until(key_of("fetched")) || now < until(key_of("mirrors", tool));
+  }
+
+  Task<void> fetch() {
+    Services& services = call_.services;
+    services.approved_tools.put(key_of("fetching"), services.loop.now() + services.config.list_timeout);
+    Listing listing;
+    co_await fetch_list(call_, app_, kToolList, listing);
+    services.approved_tools.erase(key_of("fetching"));
+    if (call_.is_stopped()) co_return;
+    const bool has_failed = listing.state <= Listing::State::refused;
+    const MonoTime end = services.loop.now() + (has_failed ? kOwnListRetry : kOwnListLifetime);
+    for (const Listing::Entry& tool : listing.entries)
+      if (!find_mirrored_arguments(member(tool.text, "inputSchema")).empty())
+        services.approved_tools.put(key_of("mirrors", tool.name), end);
+    services.approved_tools.put(key_of("fetched"), end);
+  }
+
+ private:
+  HashKey key_of(std::string_view fact, std::string_view tool = "") const {
+    return hash_of({fact, as_text(call_.principal->user.view()), app_.tag, tool});
+  }
+  MonoTime until(const HashKey& key) const {
+    const MonoTime* end = call_.services.approved_tools.find(key);
+    return end != nullptr ? *end : MonoTime::min();
+  }
+
+  Call& call_;
+  const App& app_;
+};
 
 Task<void> review_tools(Call& call, const App& app, Listing& listing) {
   ToolReview review(call.services, app);
@@ -476,12 +526,17 @@ Task<std::vector<const App*>> find_resource_apps(Call& call, const Strings& uris
 
 Task<std::shared_ptr<const std::vector<MirroredArgument>>> mirrored_arguments(Call& call, const App& app,
                                                                               std::string_view tool) {
-  std::shared_ptr<const ServerState::Mirrored> all = app.state->mirrored(call.services.loop.now());
-  // The last list may be that of a user to whom the server shows fewer tools.
+  runtime::Loop& loop = call.services.loop;
+  std::shared_ptr<const ServerState::Mirrored> all = app.state->mirrored(loop.now());
+  OwnList own(call, app);
   if (!all || !all->contains(tool)) {
-    Listing listing;
-    co_await fetch_list(call, app, kToolList, listing);
-    all = app.state->mirrored(call.services.loop.now());
+    co_await own.await();
+    all = app.state->mirrored(loop.now());
+  }
+  // The known lists may be those of users to whom the server shows fewer tools.
+  if (!all || (!all->contains(tool) && own.may_mirror(tool))) {
+    co_await own.fetch();
+    all = app.state->mirrored(loop.now());
   }
   if (!all || !all->contains(tool)) co_return nullptr;
   co_return std::shared_ptr<const std::vector<MirroredArgument>>(all, &all->find(tool)->second);
