@@ -160,6 +160,18 @@ class AcrossClusters(TakingAway):
         self.confirmed(self.here, "enable", "sue@corp.test")
         self.assertIsNone(self.scene.log_in(self.there, "sue"))
 
+    def test_an_erasure_removes_the_address_that_the_other_side_has_disabled_and_frees_nobody(self):
+        cookie = self.scene.log_in(self.there, "tove", email="t.jansson@corp.test")
+        self.confirmed(self.here, "disable", "t.jansson@corp.test", "--connector", "corp")
+        eventually(lambda: sees(self.there, cookie) == 401, "the session goes on")
+        self.assertIsNone(self.scene.log_in(self.there, "tove", email="tove@corp.test"))
+        self.assertIn('"reason": "t.jansson@corp.test"', json.dumps(self.there.api("GET", "/users/tove")))
+        self.there.api("DELETE", "/users/tove")
+        for node in (self.there, self.here):
+            eventually(lambda: "jansson" not in stored_text(node), f"{node} keeps the address")
+            self.assertNotIn("jansson", json.dumps([node.api("GET", "/users"), node.api("GET", "/audit/log")]))
+            self.assertIsNone(self.scene.log_in(node, "tove", email="tove@corp.test"))
+
     def test_a_backup_is_restored_only_on_its_own_side(self):
         self.scene.log_in(self.there, "rosalind")
         backup = self.there.folder / "of-this-side.db"

@@ -69,6 +69,9 @@ runtime::Task<Result<Marker>> Erasure::make_marker(const UserRecord& user, std::
     });
     KITH_CO_TRY_VOID(co_await std::move(completing));
   }
+  // The name that another region has barred, and stores, may be a former one by now.
+  for (const DisabledUsers::Entry& bar : parts_.disabled.of(marker.key))
+    if (bar.status.actor == kAnotherRegion) names.insert(bar.status.reason);
   names.erase("");
   for (const std::string& name : names) {
     auto finding = users_.find_named(has_only_claimed(user, name) ? "" : user.connector, name);
