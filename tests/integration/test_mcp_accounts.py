@@ -158,6 +158,28 @@ class InRedis(AtAnyStore, Scene):
     layout = "redis"
 
 
+class AfterANewPassword(Scene):
+    layout = "node"
+
+    @classmethod
+    def configure(cls, config, node):
+        super().configure(config, node)
+        config["connectors"][0]["ownUsers"] = {"origin": cls.provider.issuer}
+
+    def test_an_account_that_a_thief_has_connected_ends_and_a_later_one_stays(self):
+        self.provider.command("users", "invite", "robbed", "--password-hash", self.hash)
+        thief, other = self.person("robbed"), self.person()
+        for person in (thief, other):
+            self.connect(person)
+        link = self.provider.command("users", "reset-password", "robbed").split()[-1]
+        thief.request("POST", link, {"password": PASSWORD, "again": PASSWORD})
+        owner = self.person("robbed")
+        self.assert_unconnected(owner)
+        self.assertEqual(self.shown_accounts(owner), [])
+        self.connect(owner)
+        self.assertEqual([self.whoami(owner), self.whoami(other)], [{"robbed"}, {other.name}])
+
+
 class InCluster(AtAnyStore, Scene):
     def test_a_server_without_an_account_lists_one_tool_until_it_is_connected(self):
         person = self.person()

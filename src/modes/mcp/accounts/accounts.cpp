@@ -34,12 +34,17 @@ bool is_due(const Account& account, WallTime now) {
   return now >= account.issued + kAccountMargin.renew_after(account.expires - account.issued);
 }
 
-// A disable deletes the accounts at those apps alone that the configuration has at that moment.
-bool is_from_before_disable(const gateway::Services& node, const Principal& who, const Account& account) {
+// "" while the account counts. A disable deletes the accounts at those apps alone that the configuration has
+// at that moment. Whoever had the former password may have connected an account of their own.
+std::string_view why_ended(const gateway::Services& node, const Principal& who, const Account& account) {
+  if (who.person() == nullptr) return "";
   const identity::Holding holding{identity::Credential::bearer_token, account.connected};
-  return who.person() != nullptr &&
-         identity::decide_user(identity::users_of(&node.stores), *who.person(), holding).refusal ==
-             identity::Refusal::revoked;
+  const identity::Decision decision =
+      identity::decide_user(identity::users_of(&node.stores), *who.person(), holding);
+  if (decision.refusal == identity::Refusal::revoked) return "the user has been disabled since the consent";
+  if (account.connected < decision.password_changed)
+    return "the user's password has changed since the consent";
+  return "";
 }
 
 CredentialPtr credential_of(const Account& account, const App& app) {
@@ -134,9 +139,9 @@ runtime::Task<Result<CredentialPtr>> Accounts::credential(const Principal& princ
   KITH_CO_TRY(AccountRecord record, co_await store.find(*owner, app));
   std::optional<Account> account = open_account(record, sealer);
   if (!account) co_return account_error(AccountProblem::missing);
-  if (is_from_before_disable(node_, principal, *account)) {
+  if (const std::string_view cause = why_ended(node_, principal, *account); !cause.empty()) {
     KITH_CO_TRY_VOID(co_await store.disconnect(record));
-    note(*owner, app, "lost", "the user has been disabled since the consent");
+    note(*owner, app, "lost", cause);
     if (!account->is_personal()) (void)co_await revoke_tokens(node_, app, *account);
     co_return account_error(AccountProblem::missing);
   }
