@@ -94,6 +94,28 @@ class ThreeNodes(OwnTest, SharedClusterTest):
                 self.assertEqual(self.post(link, node=1)[1].status, 404, act)
         self.assertEqual(self.post(self.invite("gone")["link"])[1].status, 200)
 
+    def test_the_link_of_a_reset_outlasts_the_reset_of_the_factors(self):
+        user = self.invite("phished", password_hash=BCRYPT)
+        link = self.kith("users", "reset-password", "phished").split()[-1]
+        self.kith("users", "reset-factors", "phished", node=1)
+        self.assertIn("Your account is ready", self.post(link, NEW, node=2)[1].text)
+        self.assertEqual(self.subject_of("phished", NEW), user["subject"])
+
+    def test_a_link_that_a_disable_has_ended_is_not_shown_as_open(self):
+        self.invite("paused", password_hash=BCRYPT)
+        self.kith("users", "disable", "paused")
+        self.kith("users", "disable", "early@example.test", "--connector", "local")
+        for said in self.api().call("POST", "/own-users/paused/reset"), self.invite(
+            "early", email="early@example.test"
+        ):
+            self.assertIn("the link will never work", " ".join(said.get("warnings", [])))
+        self.kith("users", "enable", "paused")
+        statuses = {one["username"]: one["status"] for one in self.api().get("/own-users")["users"]}
+        self.assertEqual((statuses["paused"], statuses["early"]), ("link_expired", "disabled"))
+        again = self.api().call("POST", "/own-users/paused/reset")
+        self.assertEqual((again["status"], again.get("warnings")), ("invited", None))
+        self.assertEqual(self.post(again["link"])[1].status, 200)
+
     def test_a_user_changes_the_password_and_only_that_browser_stays(self):
         self.invite("careful", password_hash=BCRYPT)
         own, other = self.browser(self.cluster), self.browser(self.cluster)

@@ -160,6 +160,13 @@ std::vector<const identity::LocalConnectorConfig*> own_connectors(const gateway:
 
 std::string hash_of_token(std::string_view token) { return hex(crypto::sha256(as_bytes(token))); }
 
+// A reset of the factors follows that of a stolen password, and nobody has shown a factor for the new link.
+identity::Refusal link_refusal(const identity::Users* users, const OwnUser& user, const OwnLink& link) {
+  const identity::Holding holding{identity::Credential::bearer_token, link.made};
+  const identity::Refusal refusal = identity::decide_user(users, user.to_identity(), holding).refusal;
+  return refusal == identity::Refusal::second_factor ? identity::Refusal::none : refusal;
+}
+
 void OwnService::serve(admin::RouteTable& table) {
   using Request = const admin::ControlRequest&;
   const admin::RouteOptions changes{.max_body_bytes = kMaxOwnBody, .audits_itself = true};
@@ -187,8 +194,11 @@ json::object OwnService::view_of(const OwnUser& user) const {
   json::object view = user.fields();
   view["id"] = hex(as_bytes(key));
   view["status"] = link ? "invited" : "active";
-  if (link && link->expires <= parts_.loop.wall_now()) view["status"] = "link_expired";
-  if (!parts_.disabled.of(key).empty()) view["status"] = "disabled";
+  const identity::Refusal refusal =
+      link ? link_refusal(&parts_.records, user, *link) : identity::Refusal::none;
+  if (link && (link->expires <= parts_.loop.wall_now() || refusal == identity::Refusal::revoked))
+    view["status"] = "link_expired";
+  if (refusal == identity::Refusal::disabled || !parts_.disabled.of(key).empty()) view["status"] = "disabled";
   view["has_password"] = !directory_.password_hash(key).empty();
   view["link_expires_at"] = link ? json::value(format_rfc3339(link->expires)) : json::value();
   return view;
@@ -327,10 +337,13 @@ runtime::Task<admin::ControlReply> OwnService::apply(Result<Change> change, int 
   reply.status = status;
   reply.body = view_of(change->user);
   if (!change->link.empty()) reply.body["link"] = change->link;
-  if (change->action == "own_user.reset") {
-    if (json::array warnings = what_outlasts_a_reset(parts_, change->user); !warnings.empty())
-      reply.body["warnings"] = std::move(warnings);
-  }
+  json::array warnings;
+  if (change->action == "own_user.reset") warnings = what_outlasts_a_reset(parts_, change->user);
+  if (!change->link.empty() && find_string(reply.body, "status") == "disabled")
+    warnings.emplace_back(
+        "this user is disabled, so the link will never work: enable the user, and then reset the password "
+        "for a new link");
+  if (!warnings.empty()) reply.body["warnings"] = std::move(warnings);
   confirmation.add_to(reply.body);
   co_return reply;
 }

@@ -14,6 +14,8 @@ namespace kith::users {
 std::vector<const identity::LocalConnectorConfig*> own_connectors(const gateway::Routes& routes,
                                                                   std::string_view name);
 std::string hash_of_token(std::string_view token);
+// Why a link that has not been used opens nothing, apart from its expiry.
+identity::Refusal link_refusal(const identity::Users* users, const OwnUser& user, const OwnLink& link);
 
 class OwnService final : public part::Part, public gateway::PasswordPages, public gateway::AccountSection {
  public:

@@ -81,7 +81,7 @@ class PasswordVisit {
             node_.ports.entropy};
   }
 
-  bool admits_link(const OwnUser& user, WallTime made) const {
+  bool admits_retry(const OwnUser& user, WallTime made) const {
     const identity::Holding holding{identity::Credential::bearer_token, made};
     return identity::decide_user(identity::users_of(&node_.stores), user.to_identity(), holding).lets_in();
   }
@@ -95,7 +95,7 @@ class PasswordVisit {
     const WallTime made =
         from_unix_ms(static_cast<int64_t>(parse_u64(text.substr(kUserKeyBytes)).value_or(0)));
     std::optional<OwnUser> user = service_.directory().by_key(std::string(text.substr(0, kUserKeyBytes)));
-    if (!user || context_.now >= made + kWelcomeLasts || !admits_link(*user, made) ||
+    if (!user || context_.now >= made + kWelcomeLasts || !admits_retry(*user, made) ||
         !service_.directory().password_hash(user->key()).empty() ||
         factors().is_enrolled(user->to_identity()))
       return std::nullopt;
@@ -113,7 +113,9 @@ class PasswordVisit {
       const std::optional<OwnLink> link = directory.link(key);
       link_hash_ = hash_of_token(token->second);
       if (link && link->hash == link_hash_ && context_.now < link->expires) user = directory.by_key(key);
-      if (!link || !user || !admits_link(*user, link->made)) return dead_link();
+      if (!link || !user ||
+          link_refusal(identity::users_of(&node_.stores), *user, *link) != identity::Refusal::none)
+        return dead_link();
     } else if (fields_.contains("retry")) {
       user = find_retrying_user();
     }

@@ -48,3 +48,9 @@ def end_invitation(world: World, command: str, via: Node) -> None:
     """The operator runs `kith users {command}` for an invited user at {via}."""
     held = world.held(of("own link", "own password"), via)
     world.take(held, world.write(Store.USERS, via, via.command("users", command, held.data).returncode == 0))
+
+
+@part.act(weight=0.3)
+def reset_invited_factors(world: World, via: Node) -> None:
+    """The operator resets the factors of an invited user at {via}, which leaves the link and the password."""
+    via.command("users", "reset-factors", world.held(of("own link", "own password"), via).data)

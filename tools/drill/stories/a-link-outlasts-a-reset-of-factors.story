@@ -1,0 +1,3 @@
+topology one-node
+invite link a
+reset-invited-factors a
