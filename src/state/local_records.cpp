@@ -48,9 +48,8 @@ class LocalRecords final : public SessionStore {
   }
   Written mark(runtime::Loop& here, store::Key scope, WallTime keep_until, AckLevel, MonoTime) override {
     sweep(here);
-    const WallTime now = here.wall_now();
-    const bool may_escape = MisdatedRecords::may_escape(table_.mark(scope, keep_until, now), now);
-    if (may_escape) (void)co_await misdated_.end(here, *this, scope);
+    table_.mark(scope, keep_until, here.wall_now());
+    if (table_.may_escape_marks()) (void)co_await misdated_.end(here, *this, scope);
     const bool is_kept = co_await keep(here, StoreId::mark, scope, true);
     co_return SessionWrite{Dot{}, is_kept};
   }

@@ -36,10 +36,6 @@ Duration rest_after(Duration search) { return std::min(kRest * search, kLongestR
 
 }  // namespace
 
-bool MisdatedRecords::may_escape(const replication::Op& mark, WallTime now) {
-  return mark.hlc >= replication::hlc_from(now + replication::kMaxClockError);
-}
-
 runtime::Task<size_t> MisdatedRecords::end(runtime::Loop& here, SessionStore& store, store::Key scope) {
   const MonoTime began = here.now();
   std::shared_ptr<const std::vector<SessionListing>> found;

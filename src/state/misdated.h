@@ -8,7 +8,6 @@
 
 #include <mutex>
 
-#include "replication/op.h"
 #include "runtime/scope.h"
 #include "state/session_store.h"
 
@@ -17,8 +16,6 @@ namespace kith::state {
 // For the store in which a mark is set. Thread-safe.
 class MisdatedRecords {
  public:
-  // Whether the mark's table knows of a creation that is dated later than a mark may be.
-  static bool may_escape(const replication::Op& mark, WallTime now);
   // Returns how many it has ended.
   runtime::Task<size_t> end(runtime::Loop& here, SessionStore& store, store::Key scope);
 

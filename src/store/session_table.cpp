@@ -139,8 +139,8 @@ Op SessionTable::mark(const Key& scope, WallTime keep_until, WallTime now) {
   // After all that is known here, and after what clocks that are fast make meanwhile. What is known from a
   // clock further ahead than a mark may be is not followed.
   const uint64_t most = replication::hlc_from(now + replication::kMaxClockError) - 1;
-  op.hlc = std::max(stamp(now, std::min(newest_creation_.load(), most)),
-                    replication::hlc_from(now + replication::kMaxAhead));
+  op.hlc =
+      std::max(stamp(now, newest_creation_up_to(most)), replication::hlc_from(now + replication::kMaxAhead));
   op.expires_ms = std::clamp<int64_t>(unix_ms(keep_until), 0, kMaxTimeMs);
   move_horizon(now);
   merge_keeping_displaced(marks_, scope, *mark_of(op), now);
@@ -164,6 +164,28 @@ void SessionTable::note_creation(uint64_t hlc) {
   uint64_t newest = newest_creation_.load();
   while (hlc > newest && !newest_creation_.compare_exchange_weak(newest, hlc)) {
   }
+}
+
+// The table is read only if a creation has come from beyond `most`, or `most` has reached such a one.
+uint64_t SessionTable::newest_creation_up_to(uint64_t most) {
+  std::lock_guard searching(search_mutex_);
+  const uint64_t newest = newest_creation_.load();
+  if (newest <= most && most < first_unfollowed_) return newest;
+  newest_creation_ = 0;  // what is merged from here on notes itself
+  uint64_t followed = 0, unfollowed = UINT64_MAX;
+  for (Shard& home : shards_) {
+    std::lock_guard lock(home.mutex);
+    // A sweep copies no bodies.
+    home.entries.sweep([&](const Key&, const SessionEntry& entry) {
+      const uint64_t hlc = entry.ended ? 0 : entry.created_by.hlc;
+      if (hlc <= most) followed = std::max(followed, hlc);
+      if (hlc > most) unfollowed = std::min(unfollowed, hlc);
+      return SessionMap::Fate::stays;
+    });
+  }
+  note_creation(followed);
+  first_unfollowed_ = unfollowed;
+  return followed;
 }
 
 std::optional<Op> SessionTable::touch(const Key& key, WallTime now) {

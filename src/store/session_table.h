@@ -48,7 +48,7 @@ struct SessionLimits {
   size_t max_bytes = size_t{1} << 30;  // as bytes() counts
   Duration idle_timeout{0};            // 0 = sessions do not expire by idleness
   bool indexes_scopes = false;         // for candidates_of(); about 80 bytes for each scope of each session
-  bool has_reserve = false;  // beyond both limits, for those whom shares() admits
+  bool has_reserve = false;            // beyond both limits, for those whom shares() admits
 };
 
 // What a merge did.
@@ -71,6 +71,8 @@ class SessionTable final : public replication::Source {
   bool is_revoked(const Key& key, WallTime now) const;
   // When the last mark on one of the scopes or on everybody was set, by its writer's clock; zero: never.
   WallTime marked_at(std::span<const Key> scopes, WallTime now) const;
+  // Whether a session may be too far ahead for the last mark that was set here (kMaxClockError).
+  bool may_escape_marks() const { return first_unfollowed_ != UINT64_MAX; }
 
   // The writes of this node: applied here, and returned as the op for replication::Core::append, to be
   // called before anything else is asked of the core; so call these on the core's thread. (A touch
@@ -157,6 +159,7 @@ class SessionTable final : public replication::Source {
   uint64_t move_horizon(WallTime now);
   Merged refuse();
   void note_creation(uint64_t hlc);
+  uint64_t newest_creation_up_to(uint64_t most);
   bool walk_sessions(replication::SnapshotCursor& cursor, size_t& bytes, size_t max_bytes,
                      std::vector<replication::StateEntry>& out, const Choose& choose);
   replication::Op originate(SessionOp kind, const Key& key, uint64_t hlc, int64_t expires_ms,
@@ -168,12 +171,14 @@ class SessionTable final : public replication::Source {
   Marks marks_;
   ScopeIndex by_scope_;
   const std::shared_ptr<Shares> shares_;  // shared, so that its type need not be known here
-  SortedKeys sorted_;                 // for walk()
-  std::atomic<uint64_t> horizon_{0};  // of the marks' sum; shards follow when they are swept
+  SortedKeys sorted_;                     // for walk()
+  std::atomic<uint64_t> horizon_{0};      // of the marks' sum; shards follow when they are swept
   std::atomic<size_t> entries_{0};
   std::atomic<size_t> tombstones_{0};  // of entries_
   std::atomic<size_t> bytes_{0};
-  std::atomic<uint64_t> newest_creation_{0};  // the greatest stamp of any that was merged
+  std::atomic<uint64_t> newest_creation_{0};            // the greatest stamp, but for the unfollowed
+  std::atomic<uint64_t> first_unfollowed_{UINT64_MAX};  // the least that was too far ahead for a mark
+  std::mutex search_mutex_;
   std::atomic<uint64_t> over_limit_{0}, refused_{0}, far_ahead_{0}, expired_{0};
   std::atomic<size_t> next_sweep_{0};
   mutable std::mutex clock_mutex_;

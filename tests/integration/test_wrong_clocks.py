@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+import time
 
 from harness.clock import ShiftedClock
 from harness.cluster import new_psk
@@ -149,7 +150,7 @@ class LoginWhileAhead(ClockTest):
         self.assertTrue(self.holds(login)[1])
 
 
-class StartAhead(ClockTest):
+class BearerTest(ClockTest):
     def setUp(self):
         super().setUp()
         upstream = MockProvider(self.run_.ports.next())
@@ -162,13 +163,39 @@ class StartAhead(ClockTest):
     def status_of(self, token):
         return self.browser_at_node().get("/bearer", headers={"Authorization": f"Bearer {token}"}).status
 
-    def loses_nothing(self, shape):
+    def start_with_app(self, shape):
         def with_app(config, node):
             shape(config, node)
             policy = {"location": "/bearer", "authentication": {"idps": ["corp"]}, "authorization": {"allowAll": True}}
             config["apps"][0]["policies"].insert(0, policy)
 
         self.start(with_app)
+
+
+class RevocationAfterALoginAhead(BearerTest):
+    def refuses_only_earlier_tokens(self, shape):
+        self.start_with_app(shape)
+        self.clock.set(40 * DAY)
+        login = self.log_in("bob")
+        self.clock.set(0)
+        earlier = self.realm.token(sub="robot")
+        self.revoke("robot")
+        self.revoke("bob")
+        self.assertEqual(self.holds(login), [False, False])
+        self.clock.set(120)
+        later = self.realm.token(sub="robot", iat=int(time.time()) + 120)
+        self.assertEqual([self.status_of(earlier), self.status_of(later)], [401, 200])
+
+    def test_it_refuses_only_earlier_tokens_without_a_cluster(self):
+        self.refuses_only_earlier_tokens(alone)
+
+    def test_and_in_a_cluster(self):
+        self.refuses_only_earlier_tokens(in_one_cluster)
+
+
+class StartAhead(BearerTest):
+    def loses_nothing(self, shape):
+        self.start_with_app(shape)
         revoked, other = self.realm.token(sub="robot"), self.realm.token(sub="other")
         _, grant = self.log_in("alice")
         self.revoke("robot")

@@ -30,7 +30,8 @@ runtime::Task<Result<state::SessionLookup>> ReplicatedSessions::look(runtime::Lo
                                                                      state::SessionKey key, WallTime now,
                                                                      MonoTime deadline) {
   const StateJournal* kept = cluster_.state_journal();
-  return kept != nullptr ? kept->look(here, key, now, deadline) : SessionStore::look(here, key, now, deadline);
+  return kept != nullptr ? kept->look(here, key, now, deadline)
+                         : SessionStore::look(here, key, now, deadline);
 }
 
 WallTime ReplicatedSessions::marked_at(std::span<const store::Key> scopes, WallTime now) {
@@ -150,9 +151,8 @@ runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::mark(runtime::Loo
       return acknowledged(
           Error(Code::unavailable, "the clock of this node is wrong: set it, or ask another node"), level,
           deadline, Keep::no);
-    const WallTime now = cluster_.loop().wall_now();
-    auto op = cluster_.tables().sessions().mark(scope, keep_until, now);
-    may_escape = state::MisdatedRecords::may_escape(op, now);
+    auto op = cluster_.tables().sessions().mark(scope, keep_until, cluster_.loop().wall_now());
+    may_escape = cluster_.tables().sessions().may_escape_marks();
     cluster_.note_merge(scope, store::Merged::marked);
     return acknowledged(append_end(std::move(op)), level, deadline, keep_of_mark(level));
   };

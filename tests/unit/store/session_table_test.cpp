@@ -271,6 +271,23 @@ TEST(Marks, EndWhatWasKnownAndNotALoginThatCameAfterWhateverTheClocksSay) {
       << "though its stamp is far ahead by the mark before";
 }
 
+TEST(Marks, FollowALoginOfTheFarFutureOnlyOnceItIsNear) {
+  SessionTable table(idle_hour(), node(1)), fast(idle_hour(), node(2));
+  const Key user = key(100);
+  const WallTime later = kNow + 3 * kHour, far = kNow + 72 * kHour;
+  table.apply(*fast.create(key(1), record_of({user}, later), later), kNow);
+  table.apply(*fast.create(key(2), record_of({user}, far), far), kNow);
+  for (int again = 0; again < 2; ++again) {
+    EXPECT_EQ(table.mark(user, far + 9 * kHour, kNow).hlc, replication::hlc_from(later) + 1);
+    EXPECT_TRUE(table.may_escape_marks());
+  }
+  EXPECT_TRUE(table.is_revoked(key(1), kNow));
+
+  table.mark(user, far + 9 * kHour, far - kHour);
+  EXPECT_FALSE(table.may_escape_marks());
+  EXPECT_TRUE(table.is_revoked(key(2), far - kHour));
+}
+
 TEST(Marks, EndWhatAFastClockMakesMeanwhileElsewhere) {
   SessionTable fast(idle_hour(), node(1)), admin(idle_hour(), node(2));
   const Op create = *fast.create(key(1), record_of({key(100)}, kNow + 50s), kNow + 50s);
