@@ -8,6 +8,7 @@ from harness.admin import API, MASTER_KEY
 from harness.cluster import PASSWORD, local_users
 from harness.factors import SECURITY, FactorBrowser, heading
 from harness.mock_provider import MockProvider
+from harness.process import wait_until
 from harness.testing import ProcessTest, program
 from identity_scene import ORIGIN, guarded
 
@@ -171,6 +172,27 @@ class Tenants(ReloadTest):
         self.assert_only_the_first_stays(
             ["ONE"], self.enter("ann", iss=one), self.enter("bob", iss=two, tid="two"), self.enter("cy", iss=two)
         )
+
+    def test_a_listed_tenant_is_not_found_in_another_part_of_the_issuer(self):
+        offline = {"enabled": True, "refreshInterval": "1s"}
+        self.start_with(tenants=["one", "none", "one-2", "corp"], offlineAccess=offline)
+        self.realm.issuer = self.realm.url + "/t{tenantid}"
+
+        def issue(request):
+            """A refresh brings no ID token, which would be checked as at a login."""
+            status, tokens, headers = self.realm.on_token(request)
+            left_out = "id_token" if request["grant_type"] == "refresh_token" else None
+            return status, {name: value for name, value in tokens.items() if name != left_out}, headers
+
+        self.realm.replies["token"] = issue
+        users = [self.enter(tenant, iss=f"{self.realm.url}/t{tenant}") for tenant in ("one", "one-2", "none")]
+        refreshed = users[-1][0]
+        wait_until(lambda: refreshed.get("/echo").status == 200 and self.realm.refreshes(), 30, "a refresh")
+        self.assert_only_the_first_stays(["one", "corp"], *users)
+
+    def test_an_issuer_without_a_placeholder_names_no_tenant(self):
+        self.start_with()
+        self.assert_only_the_first_stays(["corp"], self.enter("ann", tid="corp"), self.enter("bob"))
 
     def test_a_first_list_shuts_out_those_who_came_in_without_one(self):
         self.start_with(type="google")

@@ -28,10 +28,10 @@ Result<void> check_purpose(const jose::Token& token, TokenUse use) {
   return {};
 }
 
-Result<std::string> check_issuers(const json::object& claims, const AccessExpectation& expected) {
+Result<std::string_view> find_issuer(const json::object& claims, const AccessExpectation& expected) {
   const std::string_view named = find_string(claims, "iss");
   for (const std::string& issuer : expected.issuers) {
-    if (is_issuer(issuer, named)) return check_issuer(claims, issuer, expected.tenants);
+    if (is_issuer(issuer, named)) return std::string_view(issuer);
   }
   return bad_access("the issuer is another");
 }
@@ -76,7 +76,8 @@ Result<void> check_lifetime(const json::object& claims, const AccessExpectation&
 Result<AccessSubject> check_access(const jose::Token& token, const AccessExpectation& expected) {
   AccessSubject out;
   KITH_TRY_VOID(check_purpose(token, expected.use));
-  KITH_TRY(std::string issuer, check_issuers(token.claims, expected));
+  KITH_TRY(const std::string_view listed, find_issuer(token.claims, expected));
+  KITH_TRY(std::string issuer, check_issuer(token.claims, listed, expected.tenants));
   KITH_TRY_VOID(check_audiences(token.claims, expected));
   KITH_TRY_VOID(check_lifetime(token.claims, expected, out));
   // Some providers leave the subject out where the client acts for itself.
@@ -87,6 +88,7 @@ Result<AccessSubject> check_access(const jose::Token& token, const AccessExpecta
   KITH_TRY(out.subject, read_subject(token.claims, expected.now, subject_claim));
   if (!expected.subjects.empty() && !matches_any(expected.subjects, out.subject.subject))
     return bad_access("the subject '" + printable(out.subject.subject) + "' is not in `subjects`");
+  out.subject.tenant = tenant_of_issuer(listed, issuer);
   out.subject.issuer = std::move(issuer);
   out.bound_key = find_string(object_at(token.claims, "cnf"), "jkt");
   return out;

@@ -63,6 +63,7 @@ Result<Subject> check_all(const jose::Token& token, const Expectation& expected)
   KITH_TRY_VOID(check_times(token.claims, expected.now));
   KITH_TRY_VOID(check_binding(token, expected));
   KITH_TRY(Subject subject, read_subject(token.claims, expected.now));
+  subject.tenant = tenant_of_issuer(expected.issuer, issuer);
   subject.issuer = std::move(issuer);
   return subject;
 }
@@ -159,6 +160,7 @@ Identity to_identity(std::string connector, Subject subject, ClaimMap claims) {
   identity.sid = std::move(subject.sid);
   identity.authenticated = subject.authenticated;
   identity.claims = std::move(claims);
+  identity.claims[std::string(kIssuerTenantClaim)].values.assign(1, subject.tenant);
   identity.acr = std::move(subject.acr);
   return identity;
 }

@@ -30,6 +30,7 @@ struct Subject {
   std::string acr;
   WallTime authenticated;
   std::string issuer{};  // with its tenant
+  std::string tenant{};  // see tenant_of_issuer()
 };
 
 // token has a verified signature. unauthenticated when any check fails, and the message names it; denied for

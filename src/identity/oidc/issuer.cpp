@@ -33,6 +33,10 @@ bool is_issuer(std::string_view issuer, std::string_view named) {
   return tenant_in(issuer, named).has_value();
 }
 
+std::string_view tenant_of_issuer(std::string_view issuer, std::string_view named) {
+  return tenant_in(issuer, named).value_or(std::string_view());
+}
+
 Result<std::string> check_issuer(const json::object& claims, std::string_view issuer,
                                  const Tenants& tenants) {
   const std::string_view named = find_string(claims, "iss");

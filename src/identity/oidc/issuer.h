@@ -13,6 +13,10 @@ namespace kith::identity::oidc {
 
 inline constexpr std::string_view kTenantPlaceholder = "{tenantid}";
 
+// Kith's note of tenant_of_issuer() at the login. Only the provider's metadata may have the placeholder, so
+// nothing else tells later which part of a user's issuer is the tenant.
+inline constexpr std::string_view kIssuerTenantClaim = "kith.tenant";
+
 struct Tenants {
   std::vector<std::string> allowed{};  // empty: an issuer of one tenant, which needs no list
   std::string claim = "tid";           // that names a token's tenant
@@ -21,6 +25,9 @@ struct Tenants {
 
 // Whether `named` is the issuer, for any tenant. The issuer without its scheme counts: Google sends both.
 bool is_issuer(std::string_view issuer, std::string_view named);
+
+// What `named` has in the place of the issuer's placeholder. Empty without one, and for another issuer.
+std::string_view tenant_of_issuer(std::string_view issuer, std::string_view named);
 
 // The issuer of a token with these claims, its tenant filled in. unauthenticated when it is another issuer,
 // denied for a tenant that is not allowed.

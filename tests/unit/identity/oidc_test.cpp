@@ -69,6 +69,8 @@ TEST(Issuer, APlaceholderStandsForOneSegment) {
   const json::object claims{{"iss", "https://idp.example/t/v2.0"}};
   EXPECT_EQ(*check_issuer(claims, kShared, {.allowed = {"s", "T"}}), "https://idp.example/t/v2.0");
   EXPECT_EQ(check_issuer(claims, kShared, {}).error().code(), Code::denied);
+  EXPECT_EQ(tenant_of_issuer(kShared, "https://idp.example/t/v2.0"), "t");
+  EXPECT_EQ(tenant_of_issuer("https://idp.example/t/v2.0", "https://idp.example/t/v2.0"), "");
 }
 
 TEST(Metadata, NamesHttpsEndpointsOnly) {

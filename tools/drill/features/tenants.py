@@ -16,8 +16,10 @@ def prepare(world: World) -> None:
     provider = MockProvider(world.run.ports.next(), key=world.realm.key)
     world.cleanups.callback(provider.close)
     realm = provider.realm("partners")
-    realm.user, realm.claims = USER, {"tid": "partner"}
-    world.notes["tenants"] = ["ours", "partner"]
+    # Only the issuer names the tenant, and the name of the tenant that stays is a part of the partner's.
+    realm.issuer = realm.url + "/{tenantid}"
+    realm.user, realm.claims = USER, {"iss": realm.url + "/partner"}
+    world.notes["tenants"] = ["art", "partner"]
     connector = realm.connector("partners", ORIGIN, oauthClientSecret="<app-key>", tenants=world.notes["tenants"])
     world.settings["connectors"].append(connector)
     world.settings["apps"].append(world.app("shop", {**LOGGED_IN, "authentication": {"idps": ["partners"]}}))

@@ -36,8 +36,8 @@ void keep_authentication(const ClaimMap& before, ClaimMap& claims) {
 
 // Nor does it make the user somebody else.
 void keep_user(const ClaimMap& before, Identity& identity) {
-  for (const std::string_view name :
-       {kIdClaim, kProviderSubjectClaim, kOriginClaim, kStatedClaim, kNonceClaim, kFactorClaim}) {
+  for (const std::string_view name : {kIdClaim, kProviderSubjectClaim, kOriginClaim, kStatedClaim,
+                                      kNonceClaim, kFactorClaim, kIssuerTenantClaim}) {
     identity.claims.erase(std::string(name));
     if (const auto found = before.find(name); found != before.end()) identity.claims.insert(*found);
   }

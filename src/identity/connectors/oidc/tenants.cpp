@@ -1,11 +1,21 @@
 #include "identity/connectors/oidc/tenants.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "base/text.h"
 #include "identity/connectors/oidc/provider.h"
 
 namespace kith::identity {
+namespace {
+
+std::optional<std::string_view> first_value(const Identity& user, std::string_view name) {
+  const auto claim = user.claims.find(name);
+  if (claim == user.claims.end() || claim->second.values.empty()) return std::nullopt;
+  return claim->second.values.front();
+}
+
+}  // namespace
 
 bool has_tenants(const ConnectorSettings& connector) {
   const auto* config = dynamic_cast<const OidcConnectorConfig*>(&connector);
@@ -17,22 +27,25 @@ bool is_outside_tenants(const ConnectorSettings& connector, const Identity& user
   if (config == nullptr || config->tenants.empty() || !user.claims.contains("iss")) return false;
   // The tenants of a connector for browsers alone take no token of the MCP gateway away.
   if (is_of_token && !config->bearer_tokens.enabled) return false;
-  const auto claim = user.claims.find(oidc::habits_of(*config).tenant_claim);
-  const bool is_claimed = claim != user.claims.end() && !claim->second.values.empty();
-  // An issuer with a placeholder has the tenant in its name, so its tokens need not have the claim.
-  const std::string issuer = lower(user.issuer.empty() ? find_string(tenancy_of(user), "iss") : user.issuer);
-  return std::ranges::none_of(config->tenants, [&](const std::string& tenant) {
-    return is_claimed ? iequals(claim->second.values.front(), tenant)
-                      : issuer.find(lower(tenant)) != std::string::npos;
-  });
+  // As in oidc::check_issuer(), the tenant is the one that the issuer names, or else that of the claim.
+  const std::optional<std::string_view> in_issuer = first_value(user, oidc::kIssuerTenantClaim);
+  std::string_view tenant = in_issuer.value_or("");
+  if (tenant.empty()) tenant = first_value(user, oidc::habits_of(*config).tenant_claim).value_or("");
+  if (in_issuer || !tenant.empty())
+    return std::ranges::none_of(config->tenants,
+                                [&](const std::string& one) { return iequals(one, tenant); });
+  // A login at release 0.3.0 has no such note. Any part of its issuer may be the tenant.
+  const std::string issuer =
+      lower(user.issuer.empty() ? first_value(user, "iss").value_or("") : std::string_view(user.issuer));
+  return std::ranges::none_of(
+      config->tenants, [&](const std::string& one) { return issuer.find(lower(one)) != std::string::npos; });
 }
 
 json::object tenancy_of(const Identity& user) {
+  constexpr std::string_view kNames[] = {"iss", "tid", "hd", oidc::kIssuerTenantClaim};
   json::object tenancy;
-  for (const std::string_view name : {"iss", "tid", "hd"})
-    if (const auto claim = user.claims.find(name);
-        claim != user.claims.end() && !claim->second.values.empty())
-      tenancy[name] = claim->second.values.front();
+  for (const std::string_view name : kNames)
+    if (const std::optional<std::string_view> value = first_value(user, name)) tenancy[name] = *value;
   return tenancy;
 }
 
