@@ -3,7 +3,9 @@
 import threading
 import uuid
 
+from factors_scene import ENROLLS
 from harness.config_keys import run_changed
+from harness.factors import heading
 from harness.mock_provider import MockProvider
 from harness.process import wait_until
 from harness.testing import seen_headers
@@ -39,12 +41,15 @@ class Directories(SamlTest):
     @classmethod
     def configure(cls, config):
         azure = {"type": "azure", "graphURL": cls.provider.url, "bearerTokens": {"enabled": True}}
+        factor = {"secondFactor": {"requiredForGroups": ["Sales, EMEA"]}}
         more = {
             "entra": azure,
             "busy": azure,
             "fresh": {**azure, "offlineAccess": {"enabled": True, "refreshInterval": "1s"}},
             "named": {**azure, "graphGroups": {"names": True}, "groupMapping": {"include": ["TEAM-.*", "barred"]}},
             "okta": {"type": "okta", "apiToken": "00token"},
+            "guarded": {**azure, **factor, "offlineAccess": {"enabled": True, "refreshInterval": "1s"}},
+            "unlinked": factor,
             "plain": {},
         }
         config["connectors"] = [cls.realm.connector(name, ORIGIN, **keys) for name, keys in more.items()]
@@ -104,6 +109,23 @@ class Directories(SamlTest):
         self.assertEqual({one["authorization"] for one in self.asked(oid)}, {"Bearer app"})
         self.assertIn(self.provider.url + "/.default", [one.get("scope") for one in self.realm.seen("token")])
         self.assertEqual(self.stranger.requests, [])
+
+    def assert_enrolls(self, name, **claims):
+        self.realm.user, self.realm.claims, browser = "bob", claims, self.visitor(self.nodes[:1])
+        self.assertEqual(heading(browser.open(f"/echo/{name}")), ENROLLS, claims)
+
+    def test_a_user_who_may_be_in_a_group_that_needs_a_factor_needs_one(self):
+        self.assertEqual(self.standing(self.enter("unlinked", groups=["Sales"]), "unlinked"), ("Sales", 200))
+        for claims in (self.overage, {"hasgroups": True}, {"groups": ["CN=Sales\\, EMEA,OU=Lab"]}):
+            self.assert_enrolls("unlinked", **claims)
+
+    def test_unread_groups_ask_new_logins_for_a_factor_and_end_no_session(self):
+        oid = self.member_of(groups("staff"))
+        browser = self.enter("guarded", oid=oid, **self.overage)
+        self.member_of(lambda: (500, {}, {}), oid=oid)
+        wait_until(lambda: self.standing(browser, "guarded") == (None, 403), 30, "a refresh without the groups")
+        self.assert_enrolls("guarded", oid=oid, **self.overage)
+        self.assertEqual(self.standing(browser, "guarded"), (None, 403))
 
     def test_a_token_with_its_groups_asks_nobody(self):
         oid = self.member_of(groups("other"))

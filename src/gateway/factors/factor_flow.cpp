@@ -157,8 +157,10 @@ runtime::Task<void> FactorFlow::offer_passkey(RequestContext& context, const Tic
 }
 
 bool FactorFlow::is_due(const identity::Identity& user, const LoginRequest& request) const {
-  return settings_of(provider_of(user)) != nullptr &&
+  const auto* provider = identity::find_settings(routes_.config.connectors, provider_of(user));
+  return provider != nullptr && provider->second_factor &&
          (demand_of(request.options) || users_.factors()->is_enrolled(user) ||
+          may_require_factor(*provider, user.claims) ||
           users_.decide(user, {}).refusal == identity::Refusal::second_factor);
 }
 

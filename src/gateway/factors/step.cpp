@@ -59,7 +59,8 @@ CeremonyStep::Done CeremonyStep::load_user() {
   if (decision.refusal == identity::Refusal::disabled || decision.refusal == identity::Refusal::deprovisioned)
     co_return identity::disabled_user();
   if (!decision.lets_in()) co_return ended_ceremony();
-  page_.is_required = requires_factor(*provider, decision.claims ? *decision.claims : user.claims);
+  const identity::ClaimMap& claims = decision.claims ? *decision.claims : user.claims;
+  page_.is_required = requires_factor(*provider, claims) || may_require_factor(*provider, claims);
   find_link();
   co_return co_await check_revocations();
 }

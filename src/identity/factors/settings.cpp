@@ -9,6 +9,7 @@
 #include "identity/group_mapping.h"
 #include "identity/ldap/names.h"
 #include "identity/scim_settings.h"
+#include "identity/unread_groups.h"
 
 namespace kith::identity {
 namespace {
@@ -20,8 +21,13 @@ constexpr std::string_view kMultiFactorClasses[] = {
 
 // A directory's group may come as its DN. To match too much only asks for a factor.
 bool is_group_named(std::string_view value, std::string_view name) {
-  const std::string folded = ldap::fold_case(value), wanted = ldap::fold_case(name);
-  return folded == wanted || folded.starts_with("cn=" + wanted + ",");
+  const std::string wanted = ldap::fold_case(name);
+  const std::optional<std::string> own = ldap::first_rdn_value(value);
+  return ldap::fold_case(value) == wanted || (own && ldap::fold_case(*own) == wanted);
+}
+
+std::string groups_claim(const ConnectorSettings& connector) {
+  return connector.group_mapping ? connector.group_mapping->claim : "groups";
 }
 
 bool is_in_any(const ClaimMap& claims, const std::string& claim, const std::vector<std::string>& groups) {
@@ -37,9 +43,17 @@ bool requires_factor(const ConnectorSettings& connector, const ClaimMap& claims)
   if (!connector.second_factor) return false;
   const std::vector<std::string>& groups = connector.second_factor->required_for_groups;
   if (connector.second_factor->required || groups.empty()) return connector.second_factor->required;
+  if (may_require_factor(connector, claims) && !has_unread_groups(&connector, claims)) return true;
   const GroupMapping* mapping = connector.group_mapping.get();
-  return is_in_any(claims, mapping != nullptr ? mapping->claim : "groups", groups) ||
+  return is_in_any(claims, groups_claim(connector), groups) ||
          (connector.scim && is_in_any(claims, groups_claim_of(*connector.scim, mapping), groups));
+}
+
+bool may_require_factor(const ConnectorSettings& connector, const ClaimMap& claims) {
+  if (!connector.second_factor || connector.second_factor->required_for_groups.empty()) return false;
+  return is_incomplete(claims, groups_claim(connector)) ||
+         (connector.scim &&
+          is_incomplete(claims, groups_claim_of(*connector.scim, connector.group_mapping.get())));
 }
 
 std::optional<std::string> demanded_class(std::string_view requested, std::string_view comparison) {

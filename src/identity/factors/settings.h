@@ -20,6 +20,10 @@ struct SecondFactor {
 
 // Whether a user with these claims may not log in without a factor.
 bool requires_factor(const ConnectorSettings& connector, const ClaimMap& claims);
+// Whether the user may be in one of `requiredForGroups`, since their list is not whole. Such a user counts as
+// a member. While the groups are only unread (unread_groups.h), that binds new logins and ends no earlier
+// one.
+bool may_require_factor(const ConnectorSettings& connector, const ClaimMap& claims);
 
 // The class to state for a login with a factor, if an application that asks for `requested` wants one: it
 // names such a class, and does not prefer a password. comparison: as in LoginOptions.
