@@ -8,6 +8,7 @@
   /upload         JSON: number of body bytes and their SHA-256
   /download?n=N   N known bytes, streamed in chunks; &trailers=LINES come behind them
   /code/NNN       that status
+  /reply?N=V      an empty response with those headers
 """
 import collections
 import hashlib
@@ -133,6 +134,13 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 
     def on_code(self, path):
         self._json({"code": path}, int(path.rsplit("/", 1)[1]))
+
+    def on_reply(self, _):
+        self.send_response(200)
+        for name, value in urllib.parse.parse_qsl(self.path.partition("?")[2]):
+            self.send_header(name, value)
+        self.send_header("Content-Length", "0")
+        self.end_headers()
 
     def on_upload(self, _):
         digest, size = hashlib.sha256(), 0

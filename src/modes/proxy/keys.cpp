@@ -117,6 +117,14 @@ void ProxyConfig::check(const gateway::Checks& checks, const std::string& path,
                         const gateway::AppConfig& app) const {
   gateway::check_upstream(checks, path, upstream);
   if (upstream_login) check_upstream_login(checks, path + ".upstreamLogin", app, *upstream_login);
+  const auto first = std::ranges::find_if(checks.gateway.apps, [](const gateway::AppConfig& other) {
+    return dynamic_cast<const ProxyConfig*>(other.mode.get()) != nullptr;
+  });
+  if (first != checks.gateway.apps.end() && &*first == &app) {
+    checks.reader.note_change({Compatibility::v0_4, true, "apps",
+                               "the proxy marks responses to users as private, so a CDN does not store them",
+                               "have the application send public or s-maxage for what everybody may see"});
+  }
 }
 
 }  // namespace kith::modes::proxy
