@@ -101,7 +101,7 @@ apps:
       inbound:
         policies:
           - tools: [findPeople]
-            rules: [ { and: [ { contains: ["{{ token.groups }}", staff] } ] } ]
+            rules: [ { and: [ { equals: ["{{ token.groups }}", staff] } ] } ]
           - tools: [setStatus]
             rules: [ { and: [ { equals: ["{{ arguments.email }}", "{{ token.email }}"] } ] } ]
             message: You can set your own status only.

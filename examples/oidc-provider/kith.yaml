@@ -52,7 +52,7 @@ apps:
     backchannelLogoutURL: https://wiki.example.com/oauth2/backchannel-logout
     authentication: { idps: [corp] }
     authorization:
-      rules: [ { and: [ { contains: ["{{ corp.groups }}", staff] } ] } ]
+      rules: [ { and: [ { equals: ["{{ corp.groups }}", staff] } ] } ]
     claimsMapping: { email: corp.email, groups: corp.groups }
 
   - name: Command line                     # a native app, and its form for machines without a browser

@@ -46,6 +46,6 @@ apps:
     idpInitiatedLogin: { loginURL: https://id.example.com/go/expenses }
     authentication: { idps: [corp] }
     authorization:
-      rules: [{ and: [{ contains: ["{{ corp.groups }}", staff] }] }]
+      rules: [{ and: [{ equals: ["{{ corp.groups }}", staff] }] }]
     nameID: { format: emailAddress, attrMapping: corp.email }
     claimsMapping: { displayName: corp.name, groups: corp.groups }
