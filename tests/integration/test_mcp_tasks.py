@@ -4,11 +4,12 @@ import secrets
 
 from harness import mcp, redis
 from harness.cluster import new_psk
-from harness.mcp_server import MODERN, text_result
+from harness.mcp_server import META, MODERN, text_result
 from harness.process import wait_until
 from mcp_scene import GatewayTest
 
 SHARED = {"type": "credential", "credential": {"bearerToken": "one-for-all"}}
+RELATED = META + "related-task"
 
 
 class Scene(GatewayTest):
@@ -123,10 +124,39 @@ class Owners(Scene):
 
     def test_so_is_that_of_a_modern_client_at_any_node(self):
         ann, bob = self.client(MODERN), self.client(MODERN)
-        named = {"Mcp-Name": ann.call("jobs_begin", id="modern")["taskId"]}
+        anns = ann.call("jobs_begin", id="modern")["taskId"]
         for _ in self.nodes:
-            self.assert_error(bob.send("tasks/get", named, taskId="modern"), 200, -32602)
-            self.assertIn("content", ann.send("tasks/get", named, taskId="modern").last()["result"])
+            self.assert_error(bob.send("tasks/get", {"Mcp-Name": anns}, taskId=anns), 200, -32602)
+            self.assertIn("content", ann.send("tasks/get", {"Mcp-Name": anns}, taskId=anns).last()["result"])
+        self.assertEqual(self.jobs.seen("tasks/get")[-1].headers["Mcp-Name"], "modern")
+
+    def test_a_task_has_one_id_wherever_its_caller_meets_it(self):
+        def ask(call):
+            meta = {RELATED: {"taskId": call.params["taskId"]}}
+            answer = call.ask("elicitation/create", message="Sure?", _meta=meta)
+            return {"taskId": call.params["taskId"], "answer": answer["result"], "_meta": meta}
+
+        self.jobs.handlers["tasks/ask", ""] = ask
+        for path in ("/mcp", "/mcp/all"):
+            self.tasks.clear()
+            ann = self.user(path)
+            anns = self.task_of(ann, "one")
+            meta = {RELATED: {"taskId": anns}}
+            self.assertEqual(self.listed(ann), [anns])
+            reply = self.opened(ann.send("tasks/ask", taskId=anns))
+            question = reply.next()
+            self.assertEqual(question["params"]["_meta"], meta)
+            ann.tell(id=question["id"], result={"_meta": meta})
+            answer = {"_meta": {RELATED: {"taskId": "one"}}}
+            self.assertEqual(mcp.result_of(reply), {"taskId": anns, "answer": answer, "_meta": meta})
+
+    def test_a_status_that_the_server_tells_everybody_opens_the_task_to_nobody(self):
+        ann, bob = self.user(), self.user()
+        anns, streams = self.task_of(ann, "told"), [self.opened(one.http("GET")) for one in (ann, bob)]
+        wait_until(lambda: len(self.jobs.streams) == 2, 20, "both streams")
+        self.jobs.broadcast("tasks/status", taskId="told", status="completed")
+        self.assertEqual([one.next()["params"]["taskId"] for one in streams], [anns, "told"])
+        self.assert_error(bob.send("tasks/result", taskId="told"), 200, -32602)
 
     def test_callers_keep_an_id_that_the_server_has_given_to_both(self):
         both = self.user(), self.user()
@@ -135,15 +165,37 @@ class Owners(Scene):
         for client in both:
             self.assertEqual(client.result("tasks/get", taskId="task-1"), text_result("of task-1"))
 
-    def test_a_task_without_a_note_is_not_listed_and_can_be_fetched_by_its_id(self):
+    def test_a_task_without_a_note_is_neither_listed_nor_found(self):
         self.tasks.append({"taskId": "earlier", "status": "working"})
         client = self.user()
         self.assertEqual(self.listed(client), [])
-        self.assertEqual(client.result("tasks/get", taskId="earlier"), text_result("of earlier"))
+        self.assert_error(client.send("tasks/get", taskId="earlier"), 200, -32602)
 
     def test_a_monitor_gets_no_task_of_another(self):
         self.task_of(self.user())
         self.assertEqual(self.listed(self.user(token=self.token(client_id="monitor"))), [])
+
+
+class AfterAFullStop(Scene):
+    level = "0.4"
+
+    def test_a_task_stays_its_callers_also_with_new_roots_and_at_a_lower_level(self):
+        ann, bob = self.user(), self.user()
+        anns = self.task_of(ann, "long")
+        self.cluster.kill()
+        self.cluster.start()
+        ann, bob = self.user(token=ann.token), self.user(token=bob.token)
+        self.assertEqual(self.listed(ann), [])
+        for known in (anns, "long"):
+            self.assert_error(bob.send("tasks/result", taskId=known), 200, -32602)
+        self.command("roots", "replace", "--publish", "0s")
+        wait_until(lambda: self.task_of(ann, "long") != anns, 20, "the new root")
+        self.assertEqual(ann.result("tasks/result", taskId=anns), text_result("of long"))
+        type(self).level = "0.3"
+        self.nodes[0].stop()
+        self.nodes[0].start()
+        lower = mcp.Client(self.nodes[:1], ann.token).initialize()
+        self.assertEqual(lower.result("tasks/result", taskId=anns), text_result("of long"))
 
 
 class WithoutTheCache(Scene):

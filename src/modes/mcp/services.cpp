@@ -122,6 +122,7 @@ Services::Services(const gateway::ModeServices& services, const Provider& provid
       routes(services.routes),
       user_checks(services.user_checks),
       credentials(node, services.user_checks, state.exchanged, provider.generation),
+      task_keys(account_keys(node.stores, node.cookie_keys), "kith mcp tasks 1"),
       auditor(node, provider, state.recent),
       meter(make_meter(services, provider)),
       session_gauge(node.metrics->gauge("mcp_sessions", "MCP sessions that this node owns.")),

@@ -149,6 +149,7 @@ struct Services {
   const gateway::Routes& routes;
   gateway::UserChecks& user_checks;
   Credentials credentials;
+  gateway::PurposeKeys task_keys;  // access/task_owners.h
   Auditor auditor;
   std::unique_ptr<gateway::ToolMeter> meter;  // null: no app is metered, or the node serves no models
   metrics::Gauge& session_gauge;

@@ -1,6 +1,7 @@
 #include "modes/mcp/access/task_owners.h"
 
 #include "gateway/config.h"
+#include "modes/mcp/protocol/marks.h"
 #include "modes/mcp/sealed_cache.h"
 
 namespace kith::modes::mcp {
@@ -8,6 +9,7 @@ namespace {
 
 // Not the task's own ttl, which its server may prolong.
 constexpr auto kTaskNoteLifetime = 24h * 7;
+constexpr size_t kProofDigits = 32;
 
 enum class Beginner : uint8_t { unknown, caller, another };
 
@@ -65,11 +67,66 @@ Task<void> note_task(Call& call, const App& app, std::string_view id) {
   }
 }
 
+// What follows the server's id in a bound one.
+std::string proof_of(const crypto::Secret& key, const Call& call, const App& app, std::string_view own) {
+  const HashKey subject = hash_of({app.tag, as_text(call.principal->user.view()), own});
+  return "~" + HashKey{crypto::hmac_sha256(key.reveal(), subject.view())}.hex().substr(0, kProofDigits);
+}
+
+// A server may tell any session of any task, so only a task that is known to be the caller's is bound.
+Task<std::string> shown_id(Call& call, const App& app, std::string id, std::string_view begun) {
+  // As it was asked for, also after a change of the keys or of the level.
+  std::string asked(member(call.message.params, "taskId"));
+  if (std::optional<Untagged> marked = unmark_task(asked); marked && marked->app_tag == app.tag)
+    asked = std::move(marked->value);
+  if (is_string(asked) && text_of(unbind_task(call, app, asked).value_or(asked)) == text_of(id))
+    co_return asked;
+  if (!is_strict(call)) co_return id;
+  if (id != begun) {
+    const Result<Beginner> beginner = co_await find_beginner(call, app, id);
+    if (!beginner || *beginner != Beginner::caller) co_return id;
+  }
+  co_return bind_task(call, app, id);
+}
+
+std::string_view plain_task_id(std::string_view object) { return member(object, "taskId"); }
+std::string_view inner_task_id(std::string_view object) { return plain_task_id(member(object, "task")); }
+constexpr std::array kTaskIdPlaces = {plain_task_id, inner_task_id, related_task_id};
+
+Task<std::string> with_shown_ids(Call& call, const App& app, std::string object, std::string_view begun) {
+  for (const auto find_id : kTaskIdPlaces) {
+    const std::string_view id = find_id(object);
+    if (!is_string(id)) continue;
+    std::string own(id);
+    const std::string shown = co_await shown_id(call, app, std::move(own), begun);
+    if (shown != id) object = spliced(object, id, shown);
+  }
+  co_return object;
+}
+
 }  // namespace
 
 // A search is quick when its first character is rare.
-bool may_name_tasks(const Call& call, const App& app, std::string_view result) {
-  return needs_notes(call, app) && result.find("kId") != std::string_view::npos;
+bool may_name_tasks(const Call& call, const App& app, std::string_view object) {
+  return needs_notes(call, app) && object.find("kId") != std::string_view::npos;
+}
+
+std::string bind_task(const Call& call, const App& app, std::string_view id) {
+  if (!needs_notes(call, app) || !is_strict(call) || !is_string(id)) return std::string(id);
+  const std::string own = text_of(id);
+  return quote(own + proof_of(call.services.task_keys.get().front(), call, app, own));
+}
+
+Edit unbind_task(const Call& call, const App& app, std::string_view id) {
+  const std::string text = text_of(id);
+  const size_t at = text.rfind('~');
+  if (at == std::string::npos) return std::nullopt;
+  const std::string own = text.substr(0, at), given = text.substr(at);
+  for (const crypto::Secret& key : call.services.task_keys.get()) {
+    const std::string proof = proof_of(key, call, app, own);
+    if (crypto::equal_constant_time(as_bytes(proof), as_bytes(given))) return quote(own);
+  }
+  return std::nullopt;
 }
 
 Task<Result<std::vector<bool>>> listable_tasks(Call& call, const App& app, const Strings& ids) {
@@ -89,29 +146,45 @@ Task<Result<std::vector<bool>>> listable_tasks(Call& call, const App& app, const
 }
 
 Task<Result<std::string>> review_tasks(Call& call, const App& app, std::string_view result) {
-  const std::string_view task = member(result, "resultType") == R"("task")" ? result : member(result, "task");
-  if (const std::string_view id = member(task, "taskId"); !id.empty()) co_await note_task(call, app, id);
+  const std::string_view begun =
+      member(result, "resultType") == R"("task")" ? plain_task_id(result) : inner_task_id(result);
+  if (!begun.empty()) co_await note_task(call, app, begun);
   const std::string_view all = member(result, "tasks");
-  if (!is_array(all)) co_return std::string(result);
+  if (!is_array(all)) {
+    std::string whole(result);
+    co_return co_await with_shown_ids(call, app, std::move(whole), begun);
+  }
   Strings ids;
   for (Elements each(all); each.next();) ids.emplace_back(member(each.value(), "taskId"));
   KITH_CO_TRY(const std::vector<bool> is_listed, co_await listable_tasks(call, app, ids));
   std::string kept;
   size_t index = 0;
-  for (Elements each(all); each.next();)
-    if (is_listed[index++]) kept.append(kept.empty() ? "" : ",").append(each.value());
+  for (Elements each(all); each.next();) {
+    if (!is_listed[index++]) continue;
+    const Edit bound = edit_member(each.value(), "taskId",
+                                   [&](std::string_view id) { return Edit(bind_task(call, app, id)); });
+    kept.append(kept.empty() ? "" : ",").append(bound ? std::string_view(*bound) : each.value());
+  }
   co_return spliced(result, all, "[" + kept + "]");
+}
+
+Task<std::string> review_task_params(Call& call, const App& app, const Message& message) {
+  std::string params(message.params);
+  // A server's request about a task is about one of the client's.
+  if (message.method.starts_with("tasks/")) co_return params;
+  co_return co_await with_shown_ids(call, app, std::move(params), "");
 }
 
 Task<std::optional<Refusal>> check_task_owner(Call& call, const App& app, std::string_view id) {
   if (!needs_notes(call, app) || !is_strict(call)) co_return std::nullopt;
   if (is_ambiguous(call.message.params, "taskId"))
     co_return refusal(200, kInvalidParams, "The taskId occurs twice, or is spelt in another case.");
-  if (id.empty()) co_return std::nullopt;
+  if (id.empty() || unbind_task(call, app, id)) co_return std::nullopt;
+  // The task may have begun below this level.
   const Result<Beginner> beginner = co_await find_beginner(call, app, id);
   if (!beginner)
     co_return refusal(200, kInternalError, "The task cannot be checked now. Try again in a moment.");
-  if (*beginner == Beginner::another) co_return refusal(200, kInvalidParams, "Task not found");
+  if (*beginner != Beginner::caller) co_return refusal(200, kInvalidParams, "Task not found");
   co_return std::nullopt;
 }
 

@@ -9,6 +9,7 @@
 #include "modes/mcp/methods/catalog.h"
 #include "modes/mcp/methods/gate.h"
 #include "modes/mcp/methods/prompt.h"
+#include "modes/mcp/methods/references.h"
 #include "modes/mcp/methods/relay.h"
 #include "modes/mcp/protocol/marks.h"
 #include "modes/mcp/resource.h"
@@ -167,6 +168,7 @@ Task<std::string_view> pass_to_server(Call& call, Reply& reply, const App& app, 
     params = with_member(params, "arguments", named.target.arguments);
   if (call.metering != nullptr && !call.metering->input_responses().empty())
     params = with_member(params, "inputResponses", call.metering->input_responses());
+  if (Edit own = unmark_related_task(call, app, params)) params = *std::move(own);
   Outgoing request;
   request.method = message.method;
   request.params = params;
@@ -273,13 +275,20 @@ Task<bool> check_pinned(Call& call, Reply& reply, const App& app, const Target& 
 }
 
 // False when it has responded.
-Task<bool> check_task(Call& call, Reply& reply, const App& app, const Named& named) {
-  const std::string_view id = named.task.empty() ? member(call.message.params, "taskId") : named.task;
+Task<bool> check_task(Call& call, Reply& reply, const App& app, Named& named) {
+  const std::string_view given = member(call.message.params, "taskId");
+  const std::string_view id = named.task.empty() ? given : named.task;
   const std::optional<Refusal> refused = co_await check_task_owner(call, app, id);
-  if (!refused) co_return true;
-  note_refusal(call, app, named.target, "deny", "not the caller's task");
-  co_await reply.refuse(call.message.id, *refused);
-  co_return false;
+  if (refused) {
+    note_refusal(call, app, named.target, "deny", "not the caller's task");
+    co_await reply.refuse(call.message.id, *refused);
+    co_return false;
+  }
+  if (Edit own = unbind_task(call, app, id)) {
+    named.literal = given;
+    named.task = *std::move(own);
+  }
+  co_return true;
 }
 
 Task<void> refuse_over_limit(Call& call, Reply& reply, const App& app, const Target& target, int64_t wait) {

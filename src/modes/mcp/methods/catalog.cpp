@@ -465,7 +465,8 @@ Task<void> serve_task_list(Call& call, Reply& reply) {
     for (size_t i = 0; i < ids.size(); ++i) {
       if ((*is_listed)[i])
         tasks.append(tasks.empty() ? "" : ",")
-            .append(with_member(entries[i].text, kTaskList.key, mark_task(ids[i], app->tag)));
+            .append(with_member(entries[i].text, kTaskList.key,
+                                mark_task(bind_task(call, *app, ids[i]), app->tag)));
     }
   }
   std::string response = format_result(call.message.id, R"({"tasks":[)" + tasks + "]}");

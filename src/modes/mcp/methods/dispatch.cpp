@@ -268,7 +268,8 @@ std::optional<Untagged> address_message(Call& call) {
   if (message.kind == Message::Kind::response) {
     std::optional<Untagged> to = untag_id(message.id);
     if (to) {
-      const Edit result = unmark_related_task(message.result, to->app_tag);
+      const App* app = call.services.provider.find_by_tag(to->app_tag);
+      const Edit result = app != nullptr ? unmark_related_task(call, *app, message.result) : Edit();
       to->value = message.error.empty() ? format_result(to->value, result ? *result : message.result)
                                         : format_error(to->value, message.error);
     }

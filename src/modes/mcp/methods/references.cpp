@@ -2,12 +2,11 @@
 
 #include <algorithm>
 
+#include "modes/mcp/access/task_owners.h"
 #include "modes/mcp/protocol/marks.h"
 
 namespace kith::modes::mcp {
 namespace {
-
-constexpr std::string_view kRelatedTask = "io.modelcontextprotocol/related-task";
 
 bool needs_marked_links(const Provider& provider, const App& app) {
   return std::ranges::any_of(provider.proxies, [&app](const App* other) {
@@ -87,11 +86,13 @@ Edit mark_view(const Provider& provider, const App& app, std::string_view tool) 
   return edit_member(tool, "_meta", [&mark](std::string_view meta) { return edit_each(meta, mark); });
 }
 
-Edit unmark_related_task(std::string_view object, std::string_view app_tag) {
-  const std::string_view id = member(member(member(object, "_meta"), kRelatedTask), "taskId");
-  const std::optional<Untagged> own = unmark_task(id);
-  if (!own || own->app_tag != app_tag) return std::nullopt;
-  return spliced(object, id, own->value);
+Edit unmark_related_task(const Call& call, const App& app, std::string_view object) {
+  if (object.find("kId") == std::string_view::npos) return std::nullopt;
+  const std::string_view id = related_task_id(object);
+  const std::optional<Untagged> marked = unmark_task(id);
+  const std::string plain = marked && marked->app_tag == app.tag ? marked->value : std::string(id);
+  const std::string own = unbind_task(call, app, plain).value_or(plain);
+  return own == id ? Edit() : spliced(object, id, own);
 }
 
 }  // namespace kith::modes::mcp

@@ -14,6 +14,6 @@ Edit mark_params(const Call& call, const App& app, const Message& message);
 // An entry of tools/list, which may name the view of an MCP App.
 Edit mark_view(const Provider& provider, const App& app, std::string_view tool);
 // The params or the result of a client's message, where it says that it belongs to a task of this app.
-Edit unmark_related_task(std::string_view object, std::string_view app_tag);
+Edit unmark_related_task(const Call& call, const App& app, std::string_view object);
 
 }  // namespace kith::modes::mcp

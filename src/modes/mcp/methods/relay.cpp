@@ -108,7 +108,7 @@ class Relay {
         message = co_await guarded.check(call_, app_, request_.link, *message);
         if (message == nullptr) continue;
       }
-      std::string frame = next_frame(message);
+      std::string frame = co_await next_frame(message);
       if (frame.empty()) continue;
       const bool is_there = co_await reply_.send(std::move(frame));
       if (!is_there) call_.halt(Call::Halt::client_gone);
@@ -183,31 +183,35 @@ class Relay {
     co_return std::string_view();
   }
 
-  std::string text_for_client(const Message& message) const {
+  // reviewed: its params, or empty for those that it has.
+  std::string text_for_client(Message message, std::string_view reviewed) const {
+    if (!reviewed.empty()) message.params = reviewed;
     const Edit params = mark_params(call_, app_, message);
     if (!params && !is_in_session_) {
-      if (!app_.settings.is_guarded()) return std::string(incoming_->text());
+      if (!app_.settings.is_guarded() && reviewed.empty()) return std::string(incoming_->text());
       return format_request(message.id, message.method, message.params);
     }
-    Message marked = message;
-    if (params) marked.params = *params;
-    return tag_message(app_.tag, marked);
+    if (params) message.params = *params;
+    return tag_message(app_.tag, message);
   }
 
-  std::string next_frame(const Message* message) {
+  Task<std::string> next_frame(const Message* message) {
+    std::string reviewed;
+    if (message != nullptr && may_name_tasks(call_, app_, message->params))
+      reviewed = co_await review_task_params(call_, app_, *message);
     const std::string id = event_id();
     has_event_id_ = has_event_id_ || !id.empty();
     std::string frame;
     if (incoming_->retry_ms() && has_event_id_)
       frame = "retry: " + std::to_string(*incoming_->retry_ms()) + "\n";
     if (message != nullptr && !is_unwanted(*message)) {
-      frame += event_frame(text_for_client(*message), id);
+      frame += event_frame(text_for_client(*message, reviewed), id);
     } else if (!id.empty()) {
       http::append_event(frame, "", "", id);
     } else if (message == nullptr && incoming_->event_id().empty()) {
       http::append_comment(frame, "keep-alive");
     }
-    return frame;
+    co_return frame;
   }
 
   Task<std::string_view> respond(const Message& message) {

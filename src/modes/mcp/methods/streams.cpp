@@ -184,6 +184,9 @@ class Follower {
       reviewed = (co_await review_tasks(call_, app_, shown.result)).value_or("");
       shown.result = reviewed;
       if (reviewed.empty()) shown.error = kTasksUnchecked;
+    } else if (may_name_tasks(call_, app_, shown.params)) {
+      reviewed = co_await review_task_params(call_, app_, shown);
+      shown.params = reviewed;
     }
     std::string frame = frame_of(incoming, std::move(shown));
     if (frame.empty()) co_return true;

@@ -47,4 +47,8 @@ std::optional<Untagged> unmark_task(std::string_view id) {
   return Untagged{text.substr(0, colon), quote(text.substr(colon + 1))};
 }
 
+std::string_view related_task_id(std::string_view object) {
+  return member(member(member(object, "_meta"), kRelatedTask), "taskId");
+}
+
 }  // namespace kith::modes::mcp

@@ -27,4 +27,8 @@ bool may_have_marks(std::string_view json);
 std::string mark_task(std::string_view id, std::string_view app_tag);
 std::optional<Untagged> unmark_task(std::string_view id);
 
+inline constexpr std::string_view kRelatedTask = "io.modelcontextprotocol/related-task";
+// Of the task to which a message's params or result say that it belongs. A view into them.
+std::string_view related_task_id(std::string_view object);
+
 }  // namespace kith::modes::mcp
