@@ -173,6 +173,23 @@ class SeveralServersTest(GatewayTest):
         self.live.broadcast("resources/updated", uri=uris[0])
         self.assertEqual(stream.next()["params"], {"uri": uris[1]})
 
+    def test_templates_that_begin_alike_are_read_each_at_its_server(self):
+        for name, ends in (("staging", ("profile", "mail")), ("live", ("orders",))):
+            server = getattr(self, name)
+            for end in ends:
+                server.lists["resourceTemplates"].append({"uriTemplate": "users://{id}/" + end, "name": end})
+                server.handlers["resources/read", f"users://7/{end}"] = lambda _, name=name: {
+                    "contents": [],
+                    "at": name,
+                }
+        client = self.client()
+        uris = [
+            one["uriTemplate"].format(id=7) for one in client.result("resources/templates/list")["resourceTemplates"]
+        ]
+        self.assertEqual(uris[:2], ["users://7/profile", "users://7/mail"])
+        places = [client.result("resources/read", uri=uri)["at"] for uri in uris]
+        self.assertEqual(places, ["staging", "staging", "live"])
+
     def test_a_task_is_found_at_its_server(self):
         client = self.client()
         ids = [client.call(f"{name}_research")["task"]["taskId"] for name in ("staging", "live")]

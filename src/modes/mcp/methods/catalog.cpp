@@ -1,5 +1,6 @@
 #include "modes/mcp/methods/catalog.h"
 
+#include <map>
 #include <set>
 
 #include "base/text.h"
@@ -212,9 +213,15 @@ Task<std::vector<Listing>> fetch_lists(Call& call, const std::vector<const App*>
   co_return listings;
 }
 
+// What a call is sent by. Of a template that is its text before the first variable (fit_of).
+std::string routing_name(const App& app, const ListKind& kind, const std::string& name) {
+  if (kind.has_prefix()) return app.shown_name(kind.target, name);
+  return &kind == &kTemplateList ? name.substr(0, name.find('{')) : name;
+}
+
 // A name that two apps have belongs to the one that a call would reach, even where its policy then hides it.
 void find_shadowed(const Provider& provider, const ListKind& kind, std::vector<Listing>& listings) {
-  std::set<std::string> taken;
+  std::map<std::string, const App*> taken;
   for (const App* app : kind.has_prefix() ? provider.by_precedence : provider.proxies) {
     std::vector<Listing::Entry>& entries = listings[app->index].entries;
     std::set<std::string> own;
@@ -225,9 +232,10 @@ void find_shadowed(const Provider& provider, const ListKind& kind, std::vector<L
           app->own_name(kind.target, app->shown_name(kind.target, entry.name)) != entry.name;
       return is_displaced || !own.insert(entry.name).second;
     });
-    for (Listing::Entry& entry : entries)
-      entry.is_shadowed =
-          !taken.insert(kind.has_prefix() ? app->shown_name(kind.target, entry.name) : entry.name).second;
+    for (Listing::Entry& entry : entries) {
+      const auto [first, is_new] = taken.emplace(routing_name(*app, kind, entry.name), app);
+      entry.is_shadowed = !is_new && (kind.has_prefix() || first->second != app);
+    }
   }
 }
 
