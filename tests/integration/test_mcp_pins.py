@@ -1,14 +1,17 @@
 """Tools that change, and apps that offer only the definitions which an administrator has approved."""
 
+import concurrent.futures
+
 from agent_scene import AgentTest
-from harness import mcp
+from harness import mcp, oidc
 from harness.admin import quoted
-from harness.mcp_server import McpServer
+from harness.mcp_server import META, McpServer
 from harness.process import wait_until
 from harness.settle import settle
 from mcp_scene import echo
 
 WITHHELD = "until an administrator has approved it"
+POLICIES = [{"tools": "pay", "approval": "user"}, {"tools": "*", "allowAll": True}]
 
 
 class Pins(AgentTest):
@@ -20,7 +23,7 @@ class Pins(AgentTest):
     @classmethod
     def configure(cls, config):
         config["apps"] += [
-            mcp.proxy_app("pinned", cls.upstream.url, pinTools=True),
+            mcp.proxy_app("pinned", cls.upstream.url, {"policies": POLICIES}, pinTools=True),
             mcp.proxy_app("free", cls.free.url),
         ]
 
@@ -84,6 +87,22 @@ class Pins(AgentTest):
         )
         self.approve(row)
         self.assertEqual(self.offered("search"), {True})
+
+    def test_a_call_that_waits_for_a_person_does_not_outlast_its_pin(self):
+        self.upstream.tool("pay", echo)
+        row, person = self.waiting("pay"), self.person()
+        self.approve(row)
+        call = {"name": "pinned_pay", "_meta": {META + "clientCapabilities": {"elicitation": {"url": {}}}}}
+        asked = person.agent.at(self.nodes[0]).result("tools/call", **call)
+        ((name, request),) = asked["inputRequests"].items()
+        call.update(requestState=asked["requestState"], inputResponses={name: {"action": "accept"}})
+        lists = len(self.upstream.seen("tools/list"))
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            waiting = pool.submit(person.agent.at(self.nodes[1]).result, "tools/call", **call)
+            wait_until(lambda: len(self.upstream.seen("tools/list")) > lists, 20, "the check of the pin")
+            self.approve(row, False)
+            oidc.submit(person, person.get(request["params"]["url"]), decision="allow")
+            self.assertIn(WITHHELD, waiting.result()["content"][0]["text"])
 
     def test_the_order_of_members_is_no_change_and_an_annotation_is_one(self):
         tool = self.add_approved("fetch")

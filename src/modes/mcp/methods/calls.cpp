@@ -380,7 +380,8 @@ Task<void> serve_call(Call& call, Reply& reply) {
   }
   const Allowed allowed{app, target, decision.approval};
   const OpenToJudgement open(call, std::span(&allowed, 1));
-  if (app->settings.pins_tools && target.kind == Target::Kind::tool) {
+  const bool needs_pin = app->settings.pins_tools && target.kind == Target::Kind::tool;
+  if (needs_pin) {
     const bool is_pinned = co_await check_pinned(call, reply, *app, target);
     if (!is_pinned) co_return;
   }
@@ -397,6 +398,11 @@ Task<void> serve_call(Call& call, Reply& reply) {
     gate = std::make_unique<ApprovalGate>(call, reply, *app, target, *decision.approval);
     const std::string_view why_not = co_await gate->check();
     if (!why_not.empty()) co_return note_refusal(call, *app, target, "deny", why_not);
+  }
+  // The tool may have changed, or lost its pin, while the call waited for the person.
+  if (needs_pin && gate && call.has_accepted_prompt) {
+    const bool is_still_pinned = co_await check_pinned(call, reply, *app, target);
+    if (!is_still_pinned) co_return;
   }
   call.approval = gate.get();
   const std::string_view reason = gate ? "approved" : std::string_view(decision.reason);
