@@ -21,6 +21,11 @@ class LocalCasStore final : public CasStore {
                                    Duration ttl, MonoTime /*deadline*/) override {
     co_return swap_now(key, version, std::move(value), here.now(), ttl);
   }
+  double fill(MonoTime now) override {
+    const std::lock_guard lock(mutex_);
+    expire(now);
+    return static_cast<double>(bytes_) / static_cast<double>(max_bytes_);
+  }
 
  private:
   static constexpr size_t kOverhead = 256;  // nodes of the map and the set, and their allocations

@@ -30,6 +30,8 @@ class CasStore {
   // there is no room.
   virtual runtime::Task<Result<bool>> swap(runtime::Loop& here, std::string key, std::string version,
                                            Bytes value, Duration ttl, MonoTime deadline) = 0;
+  // The fraction of its limit that is in use. Zero where another program sets the limit.
+  virtual double fill(MonoTime /*now*/) { return 0; }
 };
 
 // In memory. Nothing is evicted before its time is over; a new key that does not fit max_bytes is refused.

@@ -1,8 +1,6 @@
 #include "state/fair_shares.h"
 
 #include <algorithm>
-#include <map>
-#include <unordered_map>
 
 #include "base/text.h"
 #include "store/held_values.h"
@@ -14,13 +12,14 @@ namespace {
 constexpr double kDominantShare = 0.5;
 constexpr Duration kWriterNamedFor = 30min;
 
-class FairSeenIds final : public SeenIds {
+class CountedSeenIds final : public FairSeenIds {
  public:
-  FairSeenIds(SeenIds& inner, size_t capacity) : inner_(inner), capacity_(capacity) {}
+  CountedSeenIds(SeenIds& inner, size_t capacity)
+      : inner_(inner), capacity_(capacity), reserve_(capacity / store::kLimitPerReserve) {}
 
   runtime::Task<Claim> claim(runtime::Loop& here, std::string kind, std::string issuer, std::string id,
                              WallTime until, MonoTime deadline) override {
-    const Holder holder{std::hash<std::string>()(kind), std::hash<std::string>()(kind + " " + issuer)};
+    const Holder holder{"kind " + kind, "issuer " + issuer + " (" + kind + ")"};
     if (!admits(holder, here.wall_now())) co_return Claim::unavailable;
     auto claiming = inner_.claim(here, std::move(kind), std::move(issuer), std::move(id), until, deadline);
     const Claim outcome = co_await std::move(claiming);
@@ -28,53 +27,52 @@ class FairSeenIds final : public SeenIds {
     co_return outcome;
   }
 
+  StoreUse use(WallTime now) override {
+    const std::lock_guard lock(mutex_);
+    forget_expired(now);
+    const double fill = static_cast<double>(kinds_.total()) / static_cast<double>(capacity_ - reserve_);
+    StoreUse use{"ids", "", fill, false, issuers_.large_holders()};
+    if (use.holders.empty()) use.holders = kinds_.large_holders();
+    for (store::Holding& each : use.holders) each.holder = printable(each.holder);
+    return use;
+  }
+
+  void forget_names() override {
+    const std::lock_guard lock(mutex_);
+    issuers_.forget_names();
+  }
+
  private:
   struct Holder {
-    size_t kind = 0, issuer = 0;  // hashes
-    auto operator<=>(const Holder&) const = default;
+    std::string kind, issuer;
   };
 
   // Some issuers cost nothing to make, such as the key of a DPoP proof. So all those of one kind get only the
   // first half of the reserve, as a client does in a table of sessions.
-  bool admits(Holder holder, WallTime now) {
+  bool admits(const Holder& holder, WallTime now) {
     const std::lock_guard lock(mutex_);
     forget_expired(now);
-    const size_t left = capacity_ - std::min(capacity_, total_);
-    const size_t reserve = capacity_ / store::kLimitPerReserve;
-    if (left > reserve) return true;
-    return held_by(holder.issuer) < left && (left > reserve / 2 || held_by(holder.kind) < left);
-  }
-
-  size_t held_by(size_t hash) const {
-    const auto found = held_.find(hash);
-    return found == held_.end() ? 0 : found->second;
+    const size_t left = capacity_ - std::min(capacity_, kinds_.total());
+    if (left > reserve_) return true;
+    return issuers_.held_by(holder.issuer) < left &&
+           (left > reserve_ / 2 || kinds_.held_by(holder.kind) < left);
   }
 
   void forget_expired(WallTime now) {
-    while (!by_expiry_.empty() && by_expiry_.begin()->first.first < unix_ms(now) / 1000) {
-      const auto expired = by_expiry_.extract(by_expiry_.begin());
-      total_ -= expired.mapped();
-      for (const size_t hash : {expired.key().second.kind, expired.key().second.issuer}) {
-        held_[hash] -= expired.mapped();
-        if (held_[hash] == 0) held_.erase(hash);
-      }
-    }
+    kinds_.forget_expired(now);
+    issuers_.forget_expired(now);
   }
 
-  void count(Holder holder, WallTime until) {
+  void count(const Holder& holder, WallTime until) {
     const std::lock_guard lock(mutex_);
-    ++by_expiry_[{unix_ms(until) / 1000, holder}];
-    ++held_[holder.kind];
-    ++held_[holder.issuer];
-    ++total_;
+    kinds_.add(holder.kind, 1, until);
+    issuers_.add(holder.issuer, 1, until);
   }
 
   SeenIds& inner_;
-  const size_t capacity_;
+  const size_t capacity_, reserve_;
   std::mutex mutex_;
-  std::map<std::pair<int64_t, Holder>, size_t> by_expiry_;  // counts, by second and holder
-  std::unordered_map<size_t, size_t> held_;                 // by kind, and by issuer
-  size_t total_ = 0;
+  store::ExpiringHoldings kinds_{capacity_ - reserve_}, issuers_{capacity_ - reserve_};
 };
 
 // Null for a store without shares.
@@ -120,8 +118,8 @@ void FairCache::forget_writer() {
   writer_.clear();
 }
 
-std::unique_ptr<SeenIds> make_fair_seen_ids(SeenIds& inner, size_t capacity) {
-  return std::make_unique<FairSeenIds>(inner, capacity);
+std::unique_ptr<FairSeenIds> make_fair_seen_ids(SeenIds& inner, size_t capacity) {
+  return std::make_unique<CountedSeenIds>(inner, capacity);
 }
 
 }  // namespace kith::state

@@ -9,6 +9,7 @@
 #include "state/cache.h"
 #include "state/seen_ids.h"
 #include "state/session_store.h"
+#include "state/store_use.h"
 #include "store/shares.h"
 
 namespace kith::state {
@@ -39,8 +40,15 @@ class FairCache : public Cache {
   MonoTime written_{};
 };
 
+// From any thread.
+class FairSeenIds : public SeenIds {
+ public:
+  virtual StoreUse use(WallTime now) = 0;
+  virtual void forget_names() = 0;
+};
+
 // Refuses an issuer that has claimed more ids through this node than are left of `capacity`, once nine tenths
 // of that are in use. `inner` outlives the result.
-std::unique_ptr<SeenIds> make_fair_seen_ids(SeenIds& inner, size_t capacity);
+std::unique_ptr<FairSeenIds> make_fair_seen_ids(SeenIds& inner, size_t capacity);
 
 }  // namespace kith::state

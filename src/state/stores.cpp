@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "state/cas_store.h"
-#include "state/fair_shares.h"
+#include "state/crowding.h"
 #include "state/global_revocations.h"
 #include "state/local_cache.h"
 #include "state/local_records.h"
@@ -16,6 +16,7 @@ namespace {
 constexpr size_t kLocalCacheBytes = 64 << 20, kLocalCasBytes = 64 << 20;
 // Seen ids are bounded by their number, which is reached before these bytes are.
 constexpr size_t kLocalSeenIds = 250'000, kLocalSeenIdBytes = 128 << 20;
+constexpr size_t kLocalCodeOverhead = 380;  // its key, its other fields and its nodes
 
 class DeviceEntropy final : public runtime::Entropy {
  public:
@@ -37,10 +38,17 @@ Result<const Store*> Stores::find(std::string_view name) const {
 
 void Stores::add_local(std::string name, runtime::Entropy& entropy, SessionStore* records) {
   const auto values = [this]() -> CasStore& { return own(make_local_cas_store(kLocalCasBytes)); };
+  auto* crowding = service<Crowding>();
+  if (crowding == nullptr) crowding = &own(std::make_unique<Crowding>());
   SeenIds& seen_ids = own(make_seen_ids(own(make_local_cas_store(kLocalSeenIdBytes)), entropy));
+  SeenIds& fair_ids = crowding->share_ids(name, seen_ids, kLocalSeenIds);
+  CasStore& code_values = values();
+  SingleUse& codes = own(make_single_use(code_values, entropy));
+  crowding->watch_codes(name, codes,
+                        {kLocalCasBytes, [](size_t bytes) { return bytes + kLocalCodeOverhead; },
+                         [&code_values](MonoTime now) { return code_values.fill(now); }});
   add(std::move(name),
-      {own(make_local_cache(kLocalCacheBytes)), own(make_single_use(values(), entropy)),
-       own(make_fair_seen_ids(seen_ids, kLocalSeenIds)), own(make_single_flight(values(), entropy)),
+      {own(make_local_cache(kLocalCacheBytes)), codes, fair_ids, own(make_single_flight(values(), entropy)),
        records != nullptr ? *records : own(make_local_records({}))});
 }
 

@@ -16,14 +16,13 @@
 #include <vector>
 
 #include "base/result.h"
+#include "store/expiring_holdings.h"
 #include "store/session_state.h"
 
 namespace kith::store {
 
 inline constexpr size_t kLimitPerReserve = 10;
 inline constexpr size_t kTombstonesPerEntry = 8;  // about the ratio of their memory
-inline constexpr double kCrowdedFill = 0.8;       // from here on the status warns
-inline constexpr double kLargeShare = 0.1;        // from here on a holder is named
 
 struct Holder {
   // A client's records are also its users', so a client that holds much may still be innocent.
@@ -31,12 +30,6 @@ struct Holder {
   Kind kind = Kind::user;
   Key scope;
   std::string_view name;
-};
-
-// Shares and fills are fractions of a store's limit.
-struct Holding {
-  std::string holder;  // "user ann"
-  double share = 0;
 };
 
 class Shares {

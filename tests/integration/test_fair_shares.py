@@ -95,6 +95,23 @@ class BelowLevel04(Scene):
         wait_until(lambda: self.grant("lead2") == 200, 30, "room")
 
 
+class SeenIds(Scene):
+    @classmethod
+    def configure(cls, config):
+        config["session"]["store"]["cluster"]["capacity"] = 18
+        config["apps"].append(oidc.client_app("job", grantTypes=["client_credentials"]))
+
+    def test_a_key_that_uses_up_the_ids_is_named_before_it_is_refused(self):
+        party, key = self.party("job", node=self.nodes[0]), oidc.RsaKey(self.run_, "busy")
+        for _ in range(15):
+            self.assertNotIn("store of ids", self.warnings())
+            proof = {"DPoP": key.dpop("POST", self.provider.issuer + "/oauth2/token")}
+            self.assertEqual(party.token("client_credentials", headers=proof).status, 200)
+        named = f"the store of ids (main) is at 83% of its limit: the issuer {key.thumbprint} (oidc/dpop) holds 83%"
+        self.assertIn(named, self.warnings())
+        self.assertIn('kith_store_fill_ratio{store="codes",name="main"} 0', self.api.get("/metrics")["text"])
+
+
 class Memory(Scene):
     @classmethod
     def configure(cls, config):
@@ -140,6 +157,7 @@ class Codes(Scene):
             return ("code" not in party.authorize(browser, browser.name, scope="openid groups") for _ in range(count))
 
         self.assertTrue(any(refusals(script, 20_000)))
+        self.assertRegex(self.warnings(), r"the store of codes is at 100% .*the user lead1 holds (9\d|100)%")
         self.assertTrue(all(refusals(script, 130)))
         self.assertFalse(node.find_log("more than its share"))
         node.config_file.write_text(node.config_file.read_text().replace('"0.3"', '"0.4"'))

@@ -4,6 +4,7 @@ import json
 
 from agent_scene import AgentTest
 from harness import mcp, oidc, upstream
+from harness.admin import Api
 from harness.mcp_server import MODERN
 from harness.mock_provider import WELL_KNOWN, MockProvider, RsaKey
 from harness.model_provider import ModelProvider
@@ -73,6 +74,8 @@ class SmallStore(InCluster):
         token = self.corp.token(aud=mcp.AUDIENCE, cnf={"jkt": busy.thumbprint})
         statuses = [self.send(door, token, self.proof(door, token, busy), 1).status for _ in range(33)]
         self.assertEqual(statuses[:30] + statuses[-2:], [200] * 30 + [503] * 2)
+        warnings = "\n".join(Api(self.nodes[1].http_port).get("/status")["warnings"])
+        self.assertRegex(warnings, r"the store of proofs is at 1\d\d% of its limit: the user \S+ holds 1\d\d%")
         token = self.bound_token()
         proof = self.proof(door, token)
         self.assertEqual([self.send(door, token, proof, 1).status for _ in range(2)], [200, 401])

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "gateway/agent_servers.h"
 #include "identity/connectors/continuity/config.h"
+#include "state/crowding.h"
 #include "users/factor_kinds.h"
 #include "users/user_backup.h"
 
@@ -187,6 +188,7 @@ void Node::offer_services(state::Stores& stores) {
   services[typeid(identity::PasswordPool)] = &password_pool_;
   services[typeid(gateway::OtherRegions)] = &regions_->others;
   services[typeid(http::BodyBudget)] = &body_budget_;
+  services[typeid(state::Crowding)] = stores.service<state::Crowding>();
   auto& choices = stores.own(std::make_unique<gateway::ChoiceSupport>());
   choices.is_on_all_nodes = [this] {
     return std::ranges::all_of(clusters_.all, [](const auto& one) { return one->is_upgraded(); });

@@ -5,7 +5,7 @@
 #include "app/configuration/reach.h"
 #include "cluster/cluster.h"
 #include "cluster/services/cluster_cache.h"
-#include "state/fair_shares.h"
+#include "state/crowding.h"
 #include "state/login_keys.h"
 #include "state/stores.h"
 
@@ -14,14 +14,26 @@ namespace {
 
 constexpr std::string_view kMainCacheSpace("\0main", 5);  // no cache that is configured has such a name
 
+state::Crowding::CodeRoom code_room(const once::Core& core) {
+  const once::Config limits;
+  return {limits.max_bytes,
+          [limits](size_t bytes) { return std::max(bytes, limits.max_bytes / limits.max_records); },
+          [limits, &core](MonoTime /*now*/) {
+            return std::max(static_cast<double>(core.records()) / static_cast<double>(limits.max_records),
+                            static_cast<double>(core.bytes()) / static_cast<double>(limits.max_bytes));
+          }};
+}
+
 state::Store cluster_store(cluster::Cluster& cluster, std::string space, state::AckLevel ack,
                            state::Stores& owner) {
   // One issuer may claim as many ids as the table has entries, and a reserve lies beyond that.
   const size_t capacity = cluster.tables().sessions().limits().max_entries;
   const size_t max_ids = capacity + capacity / (store::kLimitPerReserve - 1);
+  state::Crowding& crowding = *owner.service<state::Crowding>();
+  crowding.watch_codes(cluster.name(), cluster.single_use(), code_room(cluster.single_use().core()));
   return {owner.own(cluster::make_cluster_cache(cluster.cache(), std::move(space), ack)),
           cluster.single_use(),
-          owner.own(state::make_fair_seen_ids(cluster.seen_ids(), max_ids)),
+          crowding.share_ids(cluster.name(), cluster.seen_ids(), max_ids),
           cluster.single_flight(),
           cluster.sessions(),
           cluster.cookie_keys()};
@@ -42,7 +54,9 @@ std::shared_ptr<state::Stores> build_stores(const Config& config,
   using Sessions = gateway::SessionConfig::Store;
   const gateway::SessionConfig& session = config.gateway.session;
   auto stores = std::make_shared<state::Stores>();
-  if (plane != nullptr) stores->set_rows(&plane->store(), plane->services());
+  state::ServicesByType services = plane != nullptr ? plane->services() : state::ServicesByType();
+  services[typeid(state::Crowding)] = &stores->own(std::make_unique<state::Crowding>());
+  stores->set_rows(plane != nullptr ? &plane->store() : nullptr, std::move(services));
   for (const auto& [name, cache] : redis.caches) {
     state::CasStore& values = *redis.values.at(name);
     const NodeRedis::Records& records = redis.records.at(name);

@@ -7,7 +7,9 @@
 #include "cluster/cluster.h"
 #include "gateway/routes.h"
 #include "gateway/session/session_body.h"
+#include "gateway/tokens/possession.h"
 #include "runtime/sync.h"
+#include "state/crowding.h"
 #include "state/fair_shares.h"
 #include "state/local_records.h"
 #include "state/stores.h"
@@ -25,15 +27,10 @@ constexpr metrics::WarningKind kStoreCrowded{
     "Revoke a user, client or key that should not hold so much. Otherwise raise the store's limits."};
 constexpr metrics::WarningKind kStoreFull{
     "store_full", metrics::Severity::critical,
-    "Revoke the holder, for example with kith sessions revoke --user, or raise "
-    "session.store.cluster.capacity and maxMemoryMiB."};
+    "Revoke the holder, for example with kith sessions revoke --user, or raise the store's limit. "
+    "For sessions that is session.store.cluster.capacity and maxMemoryMiB."};
 
-struct StoreUse {
-  std::string store, name;  // name: of its cluster or cache; "" for the node's own
-  double fill = 0;
-  bool evicts = false;
-  std::vector<store::Holding> holders;
-};
+using state::StoreUse;
 
 std::string as_percent(double fraction) { return std::to_string(std::lround(100 * fraction)) + "%"; }
 
@@ -81,6 +78,7 @@ class StoreWatch final : public part::Part {
   void reload(const gateway::Routes& routes) override {
     const bool has_reserve = routes.config.compatibility >= Compatibility::v0_4;
     for (const Watched& each : tables_) each.table->shares()->set_reserve(has_reserve);
+    proofs_ = routes.seen_proofs;
   }
   void start() override { scope_.spawn(sweep_crowded()); }
   runtime::Task<void> stop() override { co_await scope_.close(); }
@@ -117,6 +115,8 @@ class StoreWatch final : public part::Part {
   runtime::Task<Result<void>> erase(part::PersonsPtr /*erased*/) override {
     for (const Watched& each : tables_) each.table->shares()->forget_names();
     for (const auto& cache : caches_) cache.second->forget_writer();
+    crowding_.forget_names();
+    if (proofs_) proofs_->forget_names();
     co_return Result<void>();
   }
 
@@ -148,6 +148,11 @@ class StoreWatch final : public part::Part {
     for (const auto& [name, cache] : caches_)
       if (const std::optional<store::Holding> writer = cache->dominant_writer(watched_.loop.now()))
         all.push_back({"caches", name, cache->fill(), true, {*writer}});
+    for (StoreUse& use : crowding_.uses(watched_.loop.now(), watched_.loop.wall_now()))
+      all.push_back(std::move(use));
+    if (proofs_) all.push_back(proofs_->use(watched_.loop.now()));
+    for (StoreUse& use : all)
+      if (use.fill < store::kCrowdedFill) use.holders.clear();
     return all;
   }
 
@@ -170,6 +175,8 @@ class StoreWatch final : public part::Part {
   const size_t local_capacity_ = watched_.config.gateway.session.local_capacity;
   std::vector<Watched> tables_;
   std::vector<std::pair<std::string, state::FairCache*>> caches_;
+  state::Crowding& crowding_ = *watched_.stores.service<state::Crowding>();
+  std::shared_ptr<gateway::SeenProofs> proofs_;
   runtime::Scope scope_;
 };
 

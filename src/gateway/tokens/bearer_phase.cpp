@@ -143,7 +143,9 @@ runtime::Task<void> BearerPhase::verify(RequestContext& context) {
   }
   const Result<DpopProof> proof = read_proof(context);
   Result<void> held = proof ? check_possession(*proof, token->bound_key) : proof.error();
-  if (held) held = co_await spend_proof(loop_, routes_, *proof);
+  const auto& users = token->body.identities;
+  const std::string_view user = users.empty() ? std::string_view() : users.front().subject;
+  if (held) held = co_await spend_proof(loop_, routes_, *proof, user);
   if (!held) co_return reject(context, held.error());
   std::vector<store::Key> scopes = token->scopes;
   const Result<WallTime> marked =

@@ -16,6 +16,8 @@ constexpr size_t kMaxProofsPerTurn = 2'000'000;  // 16,000 a second, in about 80
 constexpr size_t kCapacityPerSharedProof = 20;
 // Beyond a turn's limit lies a reserve, so that one busy client does not stop the others.
 constexpr size_t kProofsPerReserved = 10, kKeysPerReserve = 20;
+constexpr Duration kProofTurn = 2 * identity::oidc::kProofWindow;
+constexpr size_t kSampledProofs = 4000;  // of a full turn, which tells a share to about a percent
 
 // A key has numbered places in the reserve. Those that it has taken are noted among the turn's proofs.
 bool take_reserved_place(std::unordered_set<size_t>& seen, const std::string& key, size_t most) {
@@ -61,12 +63,14 @@ Result<void> check_possession(const DpopProof& proof, std::string_view bound_key
                Side::client);
 }
 
-runtime::Task<Result<void>> spend_proof(runtime::Loop& loop, const Routes& routes, const DpopProof& proof) {
+runtime::Task<Result<void>> spend_proof(runtime::Loop& loop, const Routes& routes, const DpopProof& proof,
+                                        std::string_view user) {
   if (proof.thumbprint.empty()) co_return Result<void>();
   const SessionConfig& session = routes.config.session;
   const bool is_shared = session.shares_dpop_proofs && session.store != SessionConfig::Store::local;
   state::Claim claim = routes.seen_proofs->claim(
-      proof, loop.now(), is_shared ? session.cluster_capacity / kCapacityPerSharedProof : kMaxProofsPerTurn);
+      proof, user, loop.now(),
+      is_shared ? session.cluster_capacity / kCapacityPerSharedProof : kMaxProofsPerTurn);
   if (is_shared && claim == state::Claim::first) {
     auto claiming = routes.stores->main().seen_ids.claim(loop, "dpop", proof.thumbprint, proof.id,
                                                          proof.issued + identity::oidc::kProofWindow,
@@ -85,20 +89,48 @@ std::string dpop_challenge(const RequestContext& context) {
 }
 
 // A proof is valid for two windows, and is remembered for at least one turn of that length.
-state::Claim SeenProofs::claim(const DpopProof& proof, MonoTime now, size_t most) {
+state::Claim SeenProofs::claim(const DpopProof& proof, std::string_view user, MonoTime now, size_t most) {
   const size_t hash = std::hash<std::string>()(proof.thumbprint + proof.id);
-  std::unordered_set<size_t> dropped;  // freed outside the lock
+  Turn dropped;  // freed outside the lock
   const std::lock_guard lock(mutex_);
-  if (now >= next_turn_) {
-    dropped = std::exchange(older_, std::exchange(younger_, {}));
-    next_turn_ = now + 2 * identity::oidc::kProofWindow;
+  if (now >= younger_.end) {
+    dropped = std::exchange(older_, std::exchange(younger_, Turn()));
+    younger_.end = now + kProofTurn;
   }
   // Before the reserve, so that whoever repeats a stolen proof takes none of its key's places.
-  if (older_.contains(hash) || younger_.contains(hash)) return state::Claim::seen;
-  if (younger_.size() >= most && !take_reserved_place(younger_, proof.thumbprint, most))
+  if (older_.seen.contains(hash) || younger_.seen.contains(hash)) return state::Claim::seen;
+  if (younger_.seen.size() >= most && !take_reserved_place(younger_.seen, proof.thumbprint, most))
     return state::Claim::unavailable;
-  younger_.insert(hash);
+  younger_.seen.insert(hash);
+  ++younger_.taken;
+  younger_.most = std::max<size_t>(most, 1);
+  const size_t stride = most / kSampledProofs + 1;
+  if (hash % stride == 0) younger_.taken_by[std::string(user)] += stride;
   return state::Claim::first;
+}
+
+state::StoreUse SeenProofs::use(MonoTime now) {
+  state::StoreUse use{"proofs", "", 0, false, {}};
+  const std::lock_guard lock(mutex_);
+  for (const Turn* turn : {&older_, &younger_}) {
+    const auto share = [turn](size_t count) {
+      return static_cast<double>(count) / static_cast<double>(turn->most);
+    };
+    if (now >= turn->end + kProofTurn || share(turn->taken) < use.fill) continue;
+    use.fill = share(turn->taken);
+    use.holders.clear();
+    for (const auto& [user, count] : turn->taken_by)
+      if (share(count) >= store::kLargeShare)
+        use.holders.push_back({"user " + printable(user), share(count)});
+  }
+  std::ranges::sort(use.holders, std::greater<>(), &store::Holding::share);
+  return use;
+}
+
+void SeenProofs::forget_names() {
+  const std::lock_guard lock(mutex_);
+  older_.taken_by.clear();
+  younger_.taken_by.clear();
 }
 
 }  // namespace kith::gateway

@@ -3,12 +3,14 @@
 // write.
 #pragma once
 
+#include <map>
 #include <mutex>
 #include <unordered_set>
 
 #include "gateway/context.h"
 #include "identity/oidc/dpop.h"
 #include "state/seen_ids.h"
+#include "state/store_use.h"
 
 namespace kith::gateway {
 
@@ -23,8 +25,10 @@ inline std::string_view dpop_token_of(const http::Headers& all) { return token_o
 Result<DpopProof> read_proof(const RequestContext& context, std::vector<std::string> origins = {});
 // bound_key: the token's cnf.jkt, or "". unauthenticated unless that is the proof's key.
 Result<void> check_possession(const DpopProof& proof, std::string_view bound_key);
-// Fails with invalid_proof() at its second use, and with unavailable. The references outlive the task.
-runtime::Task<Result<void>> spend_proof(runtime::Loop& loop, const Routes& routes, const DpopProof& proof);
+// Fails with invalid_proof() at its second use, and with unavailable. user: the token's, for the status.
+// The arguments outlive the task.
+runtime::Task<Result<void>> spend_proof(runtime::Loop& loop, const Routes& routes, const DpopProof& proof,
+                                        std::string_view user);
 
 // For WWW-Authenticate, after a request with such a token was refused.
 std::string dpop_challenge(const RequestContext& context);
@@ -33,12 +37,21 @@ std::string dpop_challenge(const RequestContext& context);
 class SeenProofs {
  public:
   // unavailable beyond `most` proofs in one turn.
-  state::Claim claim(const DpopProof& proof, MonoTime now, size_t most);
+  state::Claim claim(const DpopProof& proof, std::string_view user, MonoTime now, size_t most);
+  // Of the fuller of this turn and the one before it.
+  state::StoreUse use(MonoTime now);
+  void forget_names();
 
  private:
+  struct Turn {
+    std::unordered_set<size_t> seen;
+    MonoTime end = MonoTime::min();
+    size_t taken = 0, most = 1;
+    std::map<std::string, size_t, std::less<>> taken_by;  // by user, estimated from a sample
+  };
+
   std::mutex mutex_;
-  std::unordered_set<size_t> younger_, older_;
-  MonoTime next_turn_ = MonoTime::min();
+  Turn younger_, older_;
 };
 
 }  // namespace kith::gateway

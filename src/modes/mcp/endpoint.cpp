@@ -75,7 +75,8 @@ class Visit {
     if (!rejected) rejected = co_await find_session();
     // The session's node checks the proof again, so it alone may spend it.
     if (!rejected && !is_forwarded_ && !proof_.thumbprint.empty()) {
-      const Result<void> spent = co_await gateway::spend_proof(services_.loop, context_.routes, proof_);
+      const Result<void> spent =
+          co_await gateway::spend_proof(services_.loop, context_.routes, proof_, principal_->user_id);
       if (!spent) rejected = refuse_token(spent.error());
     }
     if (!rejected && !is_forwarded_) {

@@ -119,6 +119,7 @@ TEST_F(FairSeenIdsTest, ANewIssuerForEachIdLeavesRoomForOtherKinds) {
   for (int key = 0; key < 95; ++key) ASSERT_EQ(claim("oidc/dpop", key), Claim::first);
   EXPECT_EQ(claim("oidc/dpop", 95), Claim::unavailable);
   EXPECT_EQ(claim("factor", 0), Claim::first);
+  EXPECT_EQ(ids->use(loop_.wall_now()).holders.at(0).holder, "kind oidc/dpop");
 }
 
 TEST_F(FairSeenIdsTest, OneIssuerLeavesRoomForTheOthers) {
@@ -129,7 +130,13 @@ TEST_F(FairSeenIdsTest, OneIssuerLeavesRoomForTheOthers) {
   for (int i = 0; i < 200; ++i) ASSERT_EQ(claim("script", loop_.wall_now() - 1h), Claim::first);
   for (int i = 0; i < 90; ++i) ASSERT_EQ(claim("script", loop_.wall_now() + 1h), Claim::first);
   EXPECT_EQ(claim("script", loop_.wall_now() + 1h), Claim::unavailable);
+  const StoreUse use = ids->use(loop_.wall_now());
+  EXPECT_DOUBLE_EQ(use.fill, 1);
+  ASSERT_EQ(use.holders.size(), 1u);
+  EXPECT_EQ(use.holders[0].holder, "issuer script (assertion)");
   EXPECT_EQ(claim("other", loop_.wall_now() + 1h), Claim::first);
+  EXPECT_DOUBLE_EQ(ids->use(loop_.wall_now() + 2h).fill, 0);
+  EXPECT_TRUE(ids->use(loop_.wall_now() + 2h).holders.empty());
 }
 
 TEST_F(LocalCacheTest, CountsKeysAndBookKeeping) {

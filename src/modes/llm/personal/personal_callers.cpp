@@ -126,7 +126,7 @@ runtime::Task<PersonalCallers::Found> PersonalCallers::find_token(const gateway:
     if (!issued || !issued->user) continue;
     identity::Identity who = std::move(*issued->user);
     if (is_bound) {
-      const Result<void> spent = co_await gateway::spend_proof(loop_, context.routes, proof);
+      const Result<void> spent = co_await gateway::spend_proof(loop_, context.routes, proof, who.subject);
       if (!spent && spent.error().code() == Code::unavailable) co_return spent.error();
       if (!spent) continue;
     }

@@ -1,7 +1,9 @@
 #include "modes/oidc/tokens/codes.h"
 
+#include "base/text.h"
 #include "crypto/aead.h"
 #include "modes/oidc/grants/present_user.h"
+#include "state/crowding.h"
 
 namespace kith::modes::oidc {
 namespace {
@@ -83,6 +85,13 @@ Result<void> take_code_ration(Services& services, const Authorization& authoriza
                "the store of codes was full, and the user " + holder + " has more than its share");
 }
 
+void note_code(Services& services, const Authorization& authorization, size_t bytes, Duration lifetime) {
+  auto* crowding = services.node.stores.service<state::Crowding>();
+  if (crowding == nullptr || !authorization.user) return;
+  const std::string holder = "user " + printable(authorization.user->connector_subject);
+  crowding->note_code(services.provider.store->single_use, holder, bytes, services.loop.wall_now(), lifetime);
+}
+
 }  // namespace
 
 Task<Result<std::string>> mint_code(Services& services, std::string_view kind, const Approval& approval,
@@ -100,7 +109,10 @@ Task<Result<std::string>> mint_code(Services& services, std::string_view kind, c
   auto minting =
       services.provider.store->single_use.mint(services.loop, std::move(code), services.deadline());
   Result<state::SingleUse::Minted> minted = co_await std::move(minting);
-  if (minted) co_return std::move(minted->code);
+  if (minted) {
+    note_code(services, approval.authorization, kSeedBytes + packed.size(), lifetime);
+    co_return std::move(minted->code);
+  }
   if (minted.error().code() == Code::limit && services.may_ration_codes)
     services.rations_codes_until = services.loop.now() + kCodesRationedFor;
   co_return std::move(minted).error();
