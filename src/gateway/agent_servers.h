@@ -8,6 +8,7 @@
 
 #include "base/json.h"
 #include "runtime/ports.h"
+#include "state/store_use.h"
 
 namespace kith::gateway {
 
@@ -33,6 +34,8 @@ class AgentServers {
   // Those that a token of the grant could use. On any loop; the grant outlives the task.
   virtual runtime::Task<Result<std::vector<OfferedServer>>> offer_servers(runtime::Loop& here,
                                                                           const AgentGrant& grant) = 0;
+  // Of the sessions that agents have with them on this node. From any thread.
+  virtual state::StoreUse session_use() const = 0;
 };
 
 }  // namespace kith::gateway

@@ -1,7 +1,7 @@
 """One user or key fills a store, and the others are still served."""
 
 from agent_scene import AgentTest
-from harness import oidc
+from harness import mcp, oidc
 from harness.admin import Api
 from harness.cluster import PASSWORD
 from harness.model_provider import ModelProvider
@@ -110,6 +110,33 @@ class SeenIds(Scene):
         named = f"the store of ids (main) is at 83% of its limit: the issuer {key.thumbprint} (oidc/dpop) holds 83%"
         self.assertIn(named, self.warnings())
         self.assertIn('kith_store_fill_ratio{store="codes",name="main"} 0', self.api.get("/metrics")["text"])
+
+
+class McpSessions(Scene):
+    layout = "node"
+
+    @classmethod
+    def configure(cls, config):
+        config["compatibility"] = "0.3"
+        config["mcpProvider"]["transports"]["stream"] = {"session": {"capacity": 200}}
+        config["apps"].append(mcp.proxy_app("tools", cls.upstream.url))
+
+    def test_level_0_4_gives_one_user_all_of_them_and_keeps_a_reserve(self):
+        node, script, other = self.nodes[0], self.person("lead1"), self.person("lead2")
+
+        def begin(person, count):
+            client = mcp.Client([node], person.token)
+            return [client.send("initialize", protocolVersion=mcp.LEGACY).status for _ in range(count)]
+
+        self.assertEqual(begin(script, 101), [200] * 100 + [429])
+        self.assertIn("mcp_sessions is at 100% of its limit: the user lead1 holds 100%", self.warnings())
+        node.config_file.write_text(node.config_file.read_text().replace('"0.3"', '"0.4"'))
+        self.api.call("POST", "/reload")
+        self.assertNotIn("mcp_sessions", self.warnings())
+        self.assertEqual(begin(script, 60), [200] * 60)
+        self.assertIn("mcp_sessions is at 80% of its limit: the user lead1 holds 80%", self.warnings())
+        self.assertEqual(begin(script, 41), [200] * 40 + [429])
+        self.assertEqual(begin(other, 11), [200] * 10 + [429])
 
 
 class Memory(Scene):

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "cluster/cluster.h"
+#include "gateway/agent_servers.h"
 #include "gateway/routes.h"
 #include "gateway/session/session_body.h"
 #include "gateway/tokens/possession.h"
@@ -79,6 +80,9 @@ class StoreWatch final : public part::Part {
     const bool has_reserve = routes.config.compatibility >= Compatibility::v0_4;
     for (const Watched& each : tables_) each.table->shares()->set_reserve(has_reserve);
     proofs_ = routes.seen_proofs;
+    agent_servers_.reset();
+    for (const gateway::App& app : routes.apps)
+      if (app.mode->agent_servers() != nullptr) agent_servers_ = app.mode;
   }
   void start() override { scope_.spawn(sweep_crowded()); }
   runtime::Task<void> stop() override { co_await scope_.close(); }
@@ -151,6 +155,7 @@ class StoreWatch final : public part::Part {
     for (StoreUse& use : crowding_.uses(watched_.loop.now(), watched_.loop.wall_now()))
       all.push_back(std::move(use));
     if (proofs_) all.push_back(proofs_->use(watched_.loop.now()));
+    if (const auto mode = agent_servers_.lock()) all.push_back(mode->agent_servers()->session_use());
     for (StoreUse& use : all)
       if (use.fill < store::kCrowdedFill) use.holders.clear();
     return all;
@@ -177,6 +182,7 @@ class StoreWatch final : public part::Part {
   std::vector<std::pair<std::string, state::FairCache*>> caches_;
   state::Crowding& crowding_ = *watched_.stores.service<state::Crowding>();
   std::shared_ptr<gateway::SeenProofs> proofs_;
+  std::weak_ptr<gateway::ModeFactory> agent_servers_;
   runtime::Scope scope_;
 };
 

@@ -67,6 +67,7 @@ struct ProviderConfig final : gateway::ModeConfig {
   bool allow_client_termination = true;
   Duration session_timeout = 1h;
   size_t max_sessions = 100'000;
+  bool has_session_reserve = false;  // no key: the level decides
 
   bool sse_enabled = false;
   std::string sse_base_url, sse_base_path;
@@ -97,6 +98,7 @@ struct ProviderConfig final : gateway::ModeConfig {
   void take_defaults(Compatibility level) override {
     always_offers_modern = level == Compatibility::v0_2;
     shows_policy_scopes = level > Compatibility::v0_2;
+    has_session_reserve = level >= Compatibility::v0_4;
   }
   void check(const gateway::Checks& checks, const std::string& path,
              const gateway::AppConfig& app) const override;

@@ -107,6 +107,10 @@ class McpFactory final : public gateway::ModeFactory, public gateway::AgentServe
     return servers;
   }
 
+  state::StoreUse session_use() const override {
+    return state_->sessions.use({provider_->config.max_sessions, provider_->config.has_session_reserve});
+  }
+
   json::object status() const override {
     json::object status;
     status["sessions"] = state_->sessions.size();

@@ -41,8 +41,9 @@ Keys<ProviderConfig> stream_keys() {
            key("timeout", &P::session_timeout, duration(1s),
                "How long a session lasts without a request or an open stream."),
            key("capacity", &P::max_sessions, number<size_t>(1, 10'000'000),
-               "The most sessions of one node, on both transports. When half of them are taken, a user who "
-               "has 100 gets no more.")}),
+               "The most sessions of one node, on both transports. A tenth more is for users who have few. "
+               "Below the compatibility level 0.4 there is no such reserve, and when half of them are taken, "
+               "a user who has 100 gets no more.")}),
   };
 }
 

@@ -157,7 +157,7 @@ SessionPtr Services::make_session(const HashKey& key, Session::Kind kind,
 
 SessionPtr Services::add_session(const HashKey& key, Session::Kind kind, const PrincipalPtr& principal) {
   const SessionPtr made = make_session(key, kind, principal);
-  SessionPtr session = state.sessions.add(made, config.max_sessions);
+  SessionPtr session = state.sessions.add(made, {config.max_sessions, config.has_session_reserve});
   if (session == made) session_gauge.add(1);
   return session;
 }

@@ -508,7 +508,7 @@ Task<void> serve_listen(Call& call, Reply& reply) {
   std::vector<Strings> uris = co_await subscribed_resources(feed, all);
   session->attach(feed.outbox);
   session->note_listed(kToolsBit | kPromptsBit | kResourcesBit, call.principal);
-  services.state.listeners.add(session, SIZE_MAX);
+  services.state.listeners.add(session, {.capacity = SIZE_MAX});
   Strings unconnected = co_await unconnected_tags(call);
   session->set_missing(std::move(unconnected));
   for (const App* app : services.provider.proxies) {

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "base/text.h"
+#include "store/shares.h"
+
 namespace kith::modes::mcp {
 namespace {
 
@@ -17,6 +20,14 @@ bool has_same_rights(const Principal& a, const Principal& b) {
            return std::ranges::count(kOfOneToken, std::string_view(claim.key())) > 0 ||
                   (other != nullptr && *other == claim.value());
          });
+}
+
+// From which size on the table refuses a user who has this many. The reserve is for those who hold less than
+// is left of it.
+size_t limit_for(size_t own_count, SessionTable::Room room) {
+  if (!room.has_reserve) return own_count >= kFairShareOfSessions ? room.capacity / 2 : room.capacity;
+  const size_t reserve = room.capacity / store::kLimitPerReserve;
+  return room.capacity + reserve - std::min(reserve, own_count);
 }
 
 void post_stop(const Session::InFlight& entry) {
@@ -250,15 +261,36 @@ PrincipalPtr Session::principal() const {
   return principal_;
 }
 
-SessionPtr SessionTable::add(const SessionPtr& session, size_t capacity) {
+SessionPtr SessionTable::add(const SessionPtr& session, Room room) {
   const std::lock_guard lock(mutex_);
   if (const auto present = sessions_.find(session->key); present != sessions_.end()) return present->second;
   const auto own = counts_.find(session->user);
-  const bool has_many = own != counts_.end() && own->second >= kFairShareOfSessions;
-  if (sessions_.size() >= (has_many ? capacity / 2 : capacity)) return nullptr;
+  if (sessions_.size() >= limit_for(own != counts_.end() ? own->second : 0, room)) return nullptr;
   ++counts_[session->user];
   sessions_.emplace(session->key, session);
   return session;
+}
+
+// The fill is that of the limit which the largest holder meets.
+state::StoreUse SessionTable::use(Room room) const {
+  std::unique_lock lock(mutex_);
+  size_t most = 0;
+  for (const auto& each : counts_) most = std::max(most, each.second);
+  const auto limit = static_cast<double>(std::clamp<size_t>(limit_for(most, room), 1, room.capacity));
+  state::StoreUse use{"mcp_sessions", "", static_cast<double>(sessions_.size()) / limit, false, {}};
+  if (use.fill < store::kCrowdedFill) return use;
+  std::unordered_map<HashKey, std::pair<SessionPtr, double>, IdHash> large;  // with any of their sessions
+  for (const auto& [key, session] : sessions_) {
+    const double share = static_cast<double>(counts_.at(session->user)) / limit;
+    if (share >= store::kLargeShare) large.try_emplace(session->user, session, share);
+  }
+  lock.unlock();
+  for (const auto& [user, held] : large) {
+    const std::string name = held.first->principal()->user_id;
+    use.holders.push_back({name.empty() ? "anonymous user" : "user " + printable(name), held.second});
+  }
+  std::ranges::sort(use.holders, std::greater<>(), &store::Holding::share);
+  return use;
 }
 
 SessionPtr SessionTable::find(const HashKey& key) const {

@@ -10,6 +10,7 @@
 #include "base/node.h"
 #include "modes/mcp/access/principal.h"
 #include "modes/mcp/session/outbox.h"
+#include "state/store_use.h"
 
 namespace kith::modes::mcp {
 
@@ -157,9 +158,15 @@ using SessionPtr = std::shared_ptr<Session>;
 // One for the node. It outlives reloads.
 class SessionTable {
  public:
-  // Returns the session that has its key now. Null when there is no room, or none for this user: once half of
-  // the capacity is taken, the rest is kept for those who have few.
-  SessionPtr add(const SessionPtr& session, size_t capacity);
+  // What is kept for users who have few sessions: a tenth beyond the capacity, or else its second half.
+  struct Room {
+    size_t capacity = 0;
+    bool has_reserve = false;
+  };
+
+  // Returns the session that has its key now. Null when there is no room, or none for this user.
+  SessionPtr add(const SessionPtr& session, Room room);
+  state::StoreUse use(Room room) const;
   SessionPtr find(const HashKey& key) const;
   // False when it was not there.
   bool remove(const SessionPtr& session);
