@@ -5,6 +5,7 @@
 
 #include "gateway/config.h"
 #include "gateway/user_apps.h"
+#include "identity/health.h"
 
 namespace kith::gateway {
 namespace {
@@ -124,6 +125,11 @@ void collect(const Routes& routes, MonoTime now, metrics::Samples& out) {
         add(pool->name, server.origin + server.prefix, pool->servers.is_healthy(i, now));
       }
     }
+  }
+  for (const auto& connector : routes.config.connectors) {
+    if (const auto state = routes.connector_health->state_of(connector->name))
+      out.gauge("connector_healthy", "1 while the connector's health check passes, else 0.",
+                {{"connector", connector->name}}, state->healthy.load());
   }
 }
 

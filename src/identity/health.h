@@ -13,10 +13,6 @@
 #include "identity/connector.h"
 #include "identity/connectors.h"
 
-namespace kith::metrics {
-class Gauge;
-}
-
 namespace kith::identity {
 
 // One for each node and reload. Any thread may use it.
@@ -25,9 +21,8 @@ class ConnectorHealth {
   // What is known of a connector outlives a reload.
   struct State {
     std::atomic<bool> healthy{true};
-    std::atomic<bool> is_known{false};  // until then a single probe decides
-    std::atomic<uint64_t> watcher{0};   // the number of the latest; earlier ones stop
-    std::atomic<metrics::Gauge*> gauge{nullptr};
+    std::atomic<bool> is_known{false};             // until then a single probe decides
+    std::atomic<uint64_t> watcher{0};              // the number of the latest; earlier ones stop
     std::atomic<size_t> failures{0};               // logins and searches, in a row
     std::atomic<bool> back_channel_failed{false};  // it is then probed until the connector is healthy
   };

@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "metrics/samples.h"
+#include "metrics/cell_pool.h"
 
 namespace kith::metrics {
 
@@ -20,16 +20,19 @@ class Registry {
     add_collector([cells](Samples& out) { cells->collect(out); });
     return cells;
   }
+  // For those who end before the node does. From any thread.
+  CellPool& pool() { return pool_; }
   // Called for each scrape, on the control loop.
   void add_collector(Collector collector) { collectors_.push_back(std::move(collector)); }
 
   Samples scrape() const {
-    Samples out;
+    Samples out = pool_.scrape();
     for (const Collector& collector : collectors_) collector(out);
     return out;
   }
 
  private:
+  CellPool pool_;
   std::vector<Collector> collectors_;
 };
 

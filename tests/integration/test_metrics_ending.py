@@ -1,6 +1,7 @@
 """A metric series ends with what it counts."""
 
 import json
+import re
 
 from harness.settle import settle
 from llm_nodes import GatewayTest
@@ -8,6 +9,10 @@ from llm_nodes import GatewayTest
 
 class EndingSeries(GatewayTest):
     names = "a"
+
+    @classmethod
+    def config(cls):
+        return super().config() | {"workers": 1}
 
     def metrics(self):
         settle(*self.nodes)
@@ -33,6 +38,11 @@ class EndingSeries(GatewayTest):
         self.serve("kept")
         self.assertNotIn('route="removed"', self.metrics())
         self.assertIn('kith_http_request_duration_seconds_count{route="kept"} 1', self.metrics())
+        self.serve("kept", "removed")
+        for name in ("kept", "removed"):
+            self.send("GET", f"//{name}")
+        for name, count in (("kept", 2), ("removed", 1)):
+            self.assertIn(f'kith_http_request_duration_seconds_count{{route="{name}"}} {count}', self.metrics())
 
     def test_with_its_provider(self):
         name = self.provider(self.east)
@@ -42,3 +52,16 @@ class EndingSeries(GatewayTest):
         self.remove(f"/providers/{name}")
         self.assertNotIn(f'provider="{name}"', self.metrics())
         self.assertIn('"gpt-4o-mini",provider="west"', self.metrics())
+
+    def test_the_next_new_model_frees_an_ended_one(self):
+        def calls(provider):
+            self.assertEqual(self.chat(f"{provider}/gpt-4o-mini").status, 200)
+            return re.search(rf'duration_seconds_count{{.*provider="{provider}"}} (\d+)', self.metrics())[1]
+
+        kept, ended = self.provider(self.east), self.provider(self.east)
+        self.assertEqual([calls(kept), calls(ended)], ["1", "1"])
+        self.remove(f"/providers/{ended}")
+        self.assertNotIn(f'provider="{ended}"', self.metrics())
+        calls(self.provider(self.east))
+        self.put("providers", ended, self.east.config("openai"))
+        self.assertEqual([calls(kept), calls(ended)], ["2", "1"])

@@ -102,6 +102,7 @@ void Node::list_parts() {
   parts_.add(&vitals_);
   parts_.keep(make_store_watch({config_, runtime_.control(), clusters_.all, *stores_,
                                 *sessions_.local_records, sessions_.local.get()}));
+  step([this] { life_.scope().spawn(reports_->free_ended_series(life_.scope().stop_token())); });
   parts_.add(telemetry_.get());
   step([this] { reloader_.watch(life_.scope(), config_); });
   parts_.add(versions_part_.get());

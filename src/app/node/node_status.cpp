@@ -144,11 +144,26 @@ void NodeReports::collect_metrics(metrics::Samples& out) {
               node_.sessions.size());
 }
 
-runtime::Task<metrics::Samples> NodeReports::sample() {
-  co_await node_.workers.update_gauges();
+metrics::Samples NodeReports::present_series() {
   metrics::Samples samples = node_.metrics.scrape();
   gateway::end_removed_series(*node_.routes, samples);
   collect_metrics(samples);
+  node_.metrics.pool().forget_all_but(samples);
+  return samples;
+}
+
+runtime::Task<void> NodeReports::free_ended_series(std::stop_token stop) {
+  constexpr Duration kInterval = 10min;
+  for (;;) {
+    const bool has_slept = co_await runtime::sleep(node_.ports.loop, kInterval, stop);
+    if (!has_slept) co_return;
+    (void)present_series();
+  }
+}
+
+runtime::Task<metrics::Samples> NodeReports::sample() {
+  co_await node_.workers.update_gauges();
+  metrics::Samples samples = present_series();
   const metrics::Warnings found = warnings(samples);
   samples.gauge("warnings", "What needs attention: the warnings of kith status.", {}, found.size());
   for (const metrics::Warning& each : found)

@@ -36,8 +36,11 @@ class NodeReports {
   Result<std::unique_ptr<telemetry::Exporter>> make_exporter(Log log);  // null: nothing is exported
   void serve(admin::RouteTable& table);
   runtime::Task<std::string> scrape();
+  // Ended series are freed by a sample, and a node may never be asked for one.
+  runtime::Task<void> free_ended_series(std::stop_token stop);
 
  private:
+  metrics::Samples present_series();
   void collect_metrics(metrics::Samples& out);
   runtime::Task<metrics::Samples> sample();
   metrics::Warnings warnings(const metrics::Samples& samples);

@@ -188,6 +188,7 @@ void Node::offer_services(state::Stores& stores) {
   services[typeid(identity::PasswordPool)] = &password_pool_;
   services[typeid(gateway::OtherRegions)] = &regions_->others;
   services[typeid(http::BodyBudget)] = &body_budget_;
+  services[typeid(metrics::CellPool)] = &metrics_.pool();
   services[typeid(state::Crowding)] = stores.service<state::Crowding>();
   auto& choices = stores.own(std::make_unique<gateway::ChoiceSupport>());
   choices.is_on_all_nodes = [this] {

@@ -51,6 +51,8 @@ Result<std::unique_ptr<Worker>> Worker::make(runtime::Ports& ports, std::shared_
 
 Result<std::unique_ptr<gateway::Gateway>> Worker::make_gateway(const Serving& serving) {
   const WorkerSetup& setup = *setup_;
+  return_unused_cells();
+  const std::shared_ptr<metrics::Cells> cells = borrowed_cells_.emplace_back(setup.metrics.pool().lend());
   std::vector<std::unique_ptr<identity::Connector>> connectors;
   const identity::ConnectorServices services{.ports = ports_,
                                              .client = *client_,
@@ -59,7 +61,7 @@ Result<std::unique_ptr<gateway::Gateway>> Worker::make_gateway(const Serving& se
                                              .stores = &setup.stores,
                                              .log = setup.log.named("identity"),
                                              .health = serving.routes->connector_health,
-                                             .metrics = metrics_.get()};
+                                             .metrics = cells.get()};
   for (const identity::ConnectorConfig& entry : serving.routes->config.connectors) {
     KITH_TRY(auto connector, identity::make_connector(*entry, services));
     connectors.push_back(std::move(connector));
@@ -97,12 +99,16 @@ Result<std::unique_ptr<gateway::Gateway>> Worker::make_gateway(const Serving& se
           .tls = serving.tls,
           .management = setup.management,
           .under_way = &under_way_,
-          .metrics = metrics_,
+          .metrics = cells,
           .tracer = setup.tracer,
           .tell = std::move(tell),
           .log = setup.log.named("gateway"),
       },
       serving.routes);
+}
+
+void Worker::return_unused_cells() {
+  std::erase_if(borrowed_cells_, [](const auto& cells) { return cells.use_count() == 1; });
 }
 
 http::ServerOptions Worker::server_options(const Serving& serving) const {
@@ -168,6 +174,7 @@ runtime::Task<bool> Worker::renew_checks(Serving serving) {
 runtime::Task<MonoTime> Worker::oldest_request() { co_return under_way_.oldest(); }
 
 runtime::Task<bool> Worker::update_gauges() {
+  return_unused_cells();
   const size_t open = server_ ? server_->connections() : 0;
   metrics_->gauge("connections_open", "Open connections of HTTP clients.").set(static_cast<int64_t>(open));
   co_return true;

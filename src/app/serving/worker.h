@@ -103,6 +103,7 @@ class Worker {
 
   Worker(runtime::Ports& ports, std::shared_ptr<const WorkerSetup> setup);
   Result<std::unique_ptr<gateway::Gateway>> make_gateway(const Serving& serving);
+  void return_unused_cells();
   http::ServerOptions server_options(const Serving& serving) const;
   std::unique_ptr<gateway::HealthChecks> make_checks(const Serving& serving);
 
@@ -111,6 +112,8 @@ class Worker {
   gateway::UnderWay under_way_;
   gateway::Counters counters_;
   const std::shared_ptr<metrics::Cells> metrics_ = setup_->metrics.add_cells();
+  // Those of each gateway. Its connectors still use them while it is destroyed, so they are returned later.
+  std::vector<std::shared_ptr<metrics::Cells>> borrowed_cells_;
   std::unique_ptr<http::Client> client_;
   gateway::CurrentGateway gateway_;
   ManagementHandler management_{gateway_};

@@ -4,7 +4,6 @@
 
 #include "gateway/config.h"
 #include "identity/health.h"
-#include "metrics/cells.h"
 
 namespace kith::gateway {
 namespace {
@@ -22,15 +21,7 @@ class ConnectorWatch {
         check_(check),
         state_(std::move(state)),
         number_(++state_->watcher),
-        log_(services.log.named("identity")) {
-    // A gauge is the sum of the loops' cells, so every watcher writes the cell that the first one took.
-    if (state_->gauge == nullptr) {
-      state_->gauge = &services.metrics->gauge("connector_healthy",
-                                               "1 while the connector's health check passes, else 0.",
-                                               {{"connector", connector.name()}});
-    }
-    state_->gauge.load()->set(state_->healthy ? 1 : 0);
-  }
+        log_(services.log.named("identity")) {}
 
   runtime::Task<void> run(std::stop_token stop) {
     const MonoTime outage = check_.simulates ? loop_.now() + check_.simulation_start : kNever;
@@ -109,7 +100,6 @@ class ConnectorWatch {
     in_a_row_ = 0;
     state_->is_known = true;
     if (state_->healthy.exchange(healthy) == healthy) return;
-    state_->gauge.load()->set(healthy ? 1 : 0);
     const std::string& name = connector_.name();
     if (healthy) {
       state_->back_channel_failed = false;

@@ -49,12 +49,12 @@ Connection::Connection(const Port& port, runtime::Loop& loop, std::shared_ptr<ne
 
 runtime::Task<void> Connection::run() {
   if (slot_.service == nullptr) co_return;
-  metrics::Gauge& open = slot_.service->open_connections();
-  open.add(1);
+  const std::shared_ptr<metrics::Gauge> open = slot_.service->open_connections();
+  open->add(1);
   co_await serve_requests();
   co_await flush();
   if (!is_broken_) (void)co_await stream_->shutdown();
-  open.add(-1);
+  open->add(-1);
 }
 
 runtime::Task<void> Connection::serve_requests() {

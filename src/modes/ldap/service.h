@@ -55,7 +55,8 @@ class Service final : public gateway::Mode {
   const Layout& layout() const { return *provider_.layout; }
   const Log& log() const { return log_; }
   bool has_current_policies() const { return node_.health.has_current_policies(); }
-  metrics::Gauge& open_connections() { return open_connections_; }
+  // A connection outlives a reload, and so this service.
+  std::shared_ptr<metrics::Gauge> open_connections() { return {node_.metrics, &open_connections_}; }
   void count(protocol::Operation operation, protocol::ResultCode code);
 
   // In all of these, the arguments outlive the call.

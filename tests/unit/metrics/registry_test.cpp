@@ -21,6 +21,23 @@ TEST(Registry, TheCellsOfAllLoopsAddUpToOneSeries) {
             "kith_logins_total{result=\"failed\"} 1\nkith_logins_total{result=\"ok\"} 7\n");
 }
 
+TEST(Registry, ReturnedCellsCountOnUntilTheirSeriesIsNoLongerShown) {
+  Registry registry;
+  const auto count = [&registry](const char* app) {
+    registry.pool().lend()->counter("calls_total", "Calls.", {{"app", app}}).add();
+  };
+  for (const char* app : {"kept", "kept", "removed"}) count(app);
+  Samples shown = registry.scrape();
+  EXPECT_THAT(shown.text(), HasSubstr("{app=\"removed\"} 1\n"));
+  shown.erase_if([](const Labels& labels) { return labels.at(0).second == "removed"; });
+  registry.pool().forget_all_but(shown);
+  EXPECT_EQ(registry.scrape().text(), shown.text());
+
+  count("new");
+  registry.pool().forget_all_but(shown);
+  EXPECT_THAT(registry.scrape().text(), HasSubstr("{app=\"kept\"} 2\nkith_calls_total{app=\"new\"} 1\n"));
+}
+
 TEST(Registry, BucketsAreCumulativeAndIncludeTheirBound) {
   Registry registry;
   const double bounds[] = {1, 2};

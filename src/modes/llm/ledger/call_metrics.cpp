@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "gateway/routes.h"
+#include "metrics/cell_pool.h"
 #include "modes/llm/ledger/model_series.h"
 #include "state/stores.h"
 
@@ -30,6 +31,20 @@ std::string_view conventional_provider(std::string_view type) {
   return type == "xai" ? "x_ai" : type;
 }
 
+void CallMetrics::drop_ended(ModelSeries& of_node) {
+  const uint64_t revision = of_node.revision();
+  if (std::exchange(ended_revision_, revision) == revision) return;
+  std::erase_if(series_, [&of_node](const auto& each) {
+    return of_node.has_ended(each.second.provider, each.second.model);
+  });
+}
+
+// Without a node there is no pool, and the loop's cells serve.
+std::shared_ptr<metrics::Cells> CallMetrics::new_cells(const Call& call) {
+  auto* pool = call.context->routes.stores->service<metrics::CellPool>();
+  return pool != nullptr ? pool->lend() : std::shared_ptr<metrics::Cells>(std::shared_ptr<void>(), &cells_);
+}
+
 // The client chooses the model's name, so it becomes a label only once a provider has answered for it.
 CallMetrics::Series& CallMetrics::series(const Call& call, const Model& model, bool is_proven) {
   const std::string_view operation = call.operation;
@@ -37,6 +52,7 @@ CallMetrics::Series& CallMetrics::series(const Call& call, const Model& model, b
   if (const auto found = series_.find(key_); found != series_.end()) return found->second;
   const auto is_plain = [](char c) { return c > ' ' && c < 0x7f; };
   auto* of_node = call.context->routes.stores->service<ModelSeries>();  // null: the node keeps no rows
+  if (of_node != nullptr) drop_ended(*of_node);
   const bool may_add = is_proven && series_.size() < kMaxModelSeries && model.id.size() <= 128 &&
                        std::ranges::all_of(model.id, is_plain) &&
                        (of_node == nullptr || of_node->admit(model.provider_name, model.id));
@@ -47,17 +63,21 @@ CallMetrics::Series& CallMetrics::series(const Call& call, const Model& model, b
       {"gen_ai_provider_name", std::string(conventional_provider(model.provider_type))},
       {"gen_ai_request_model", std::string(model.id)},
       {"provider", std::string(model.provider_name)}};
+  const std::shared_ptr<metrics::Cells> own = new_cells(call);
   const auto tokens = [&](std::string_view type) {
-    return &cells_.histogram("gen_ai_client_token_usage", "Tokens of each model call.",
-                             with_label(labels, "gen_ai_token_type", type), kTokenBounds);
+    return &own->histogram("gen_ai_client_token_usage", "Tokens of each model call.",
+                           with_label(labels, "gen_ai_token_type", type), kTokenBounds);
   };
-  Series made{labels,
-              &cells_.histogram(kDurationName, kDurationHelp, labels, kCallBounds),
+  Series made{std::string(model.provider_name),
+              std::string(model.id),
+              own,
+              labels,
+              &own->histogram(kDurationName, kDurationHelp, labels, kCallBounds),
               tokens("input"),
               tokens("output"),
-              &cells_.counter("llm_cost_nanodollars_total",
-                              "What model calls cost, in billionths of a dollar.", labels),
-              &cells_.counter("llm_unpriced_calls_total", "Calls whose model has no price.", labels)};
+              &own->counter("llm_cost_nanodollars_total", "What model calls cost, in billionths of a dollar.",
+                            labels),
+              &own->counter("llm_unpriced_calls_total", "Calls whose model has no price.", labels)};
   return series_.emplace(key_, std::move(made)).first->second;
 }
 
@@ -70,16 +90,16 @@ void CallMetrics::observe(const Call& call, const Outcome& outcome, const Usage*
   if (outcome.error_type.empty()) {
     cells.duration->observe(duration);
   } else {
-    cells_
-        .histogram(kDurationName, kDurationHelp, with_label(cells.labels, "error_type", outcome.error_type),
-                   kCallBounds)
+    cells.cells
+        ->histogram(kDurationName, kDurationHelp, with_label(cells.labels, "error_type", outcome.error_type),
+                    kCallBounds)
         .observe(duration);
   }
   if (outcome.first_chunk) {
     if (cells.first_chunk == nullptr)
-      cells.first_chunk = &cells_.histogram("gen_ai_client_operation_time_to_first_chunk_seconds",
-                                            "Time from a request to the first chunk of its stream.",
-                                            cells.labels, kCallBounds);
+      cells.first_chunk = &cells.cells->histogram("gen_ai_client_operation_time_to_first_chunk_seconds",
+                                                  "Time from a request to the first chunk of its stream.",
+                                                  cells.labels, kCallBounds);
     cells.first_chunk->observe(*outcome.first_chunk - call.context->started);
   }
   if (usage == nullptr) return;

@@ -2,11 +2,16 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <string>
 
 #include "metrics/cells.h"
 #include "modes/llm/ledger/ledger.h"
 #include "modes/llm/prices/price.h"
+
+namespace kith::modes::llm {
+class ModelSeries;
+}
 
 namespace kith::modes::llm::ledger {
 
@@ -25,16 +30,21 @@ class CallMetrics {
 
  private:
   struct Series {
+    std::string provider, model;
+    std::shared_ptr<metrics::Cells> cells;  // its own, so that it can be freed alone
     metrics::Labels labels;
     metrics::Histogram *duration, *input_tokens, *output_tokens;
     metrics::Counter *cost, *unpriced;
     metrics::Histogram* first_chunk = nullptr;
   };
   Series& series(const Call& call, const Model& model, bool is_proven);
+  void drop_ended(ModelSeries& of_node);
+  std::shared_ptr<metrics::Cells> new_cells(const Call& call);
 
   metrics::Cells& cells_;
   std::map<std::string, Series, std::less<>> series_;
   std::string key_;
+  uint64_t ended_revision_ = 0;
 };
 
 }  // namespace kith::modes::llm::ledger

@@ -23,8 +23,14 @@ bool ModelSeries::admit(std::string_view provider, std::string_view model) {
   return admitted_.contains(key);
 }
 
+bool ModelSeries::has_ended(const std::string& provider, const std::string& model) {
+  const std::lock_guard lock(mutex_);
+  return ended_.contains({provider, model});
+}
+
 void ModelSeries::end_unused(metrics::Samples& samples, const FindStanding& standing, WallTime now) {
   decltype(by_model_) present;
+  decltype(ended_) ended;
   for (const auto& family : samples.families()) {
     for (const auto& [labels, series] : family.second.series) {
       const auto key = provider_and_model_in(labels);
@@ -38,8 +44,13 @@ void ModelSeries::end_unused(metrics::Samples& samples, const FindStanding& stan
     const Standing found = standing(key.first, key.second);
     activity.has_ended = found == Standing::removed ||
                          (found == Standing::unlisted && now - activity.changed_at >= kIdleLifetime);
+    if (activity.has_ended) ended.insert(key);
+  }
+  {
     const std::lock_guard lock(mutex_);
-    if (activity.has_ended) admitted_.erase(key);
+    for (const auto& key : ended) admitted_.erase(key);
+    if (ended != ended_) ++revision_;
+    ended_ = std::move(ended);
   }
   by_model_ = std::move(present);
   samples.erase_if([this](const metrics::Labels& labels) {

@@ -1,6 +1,7 @@
 // Ends the metric series of a model that is no longer in use. No IO.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <mutex>
 #include <set>
@@ -21,6 +22,9 @@ class ModelSeries {
   bool admit(std::string_view provider, std::string_view model);
   // For each scrape. A model that ends gives its place back.
   void end_unused(metrics::Samples& samples, const FindStanding& standing, WallTime now);
+  // As of the last scrape. The revision changes whenever a result does. From any thread.
+  bool has_ended(const std::string& provider, const std::string& model);
+  uint64_t revision() const { return revision_.load(); }
 
  private:
   struct Activity {
@@ -30,7 +34,8 @@ class ModelSeries {
   };
   std::map<std::pair<std::string, std::string>, Activity> by_model_;
   std::mutex mutex_;
-  std::set<std::pair<std::string, std::string>> admitted_;  // under the mutex
+  std::set<std::pair<std::string, std::string>> admitted_, ended_;  // under the mutex
+  std::atomic<uint64_t> revision_{0};
 };
 
 }  // namespace kith::modes::llm
