@@ -81,14 +81,28 @@ store::SessionTable* table_with_shares(SessionStore& records) {
   return table != nullptr && table->shares() != nullptr ? table : nullptr;
 }
 
+Result<void> with_limit_keys(const store::SessionTable& table, Result<void> admitted) {
+  if (admitted || !table.is_of_cluster()) return admitted;  // the limits of a local one have no key
+  return Error(Code::limit, admitted.error().message() + " (session.store.cluster.capacity or maxMemoryMiB)");
+}
+
 }  // namespace
 
 Result<void> admit_holder(SessionStore& records, const store::Holder& holder) {
   const store::SessionTable* table = table_with_shares(records);
   if (table == nullptr) return {};
-  Result<void> admitted = table->shares()->admit(holder, table->fill());
-  if (admitted || !table->is_of_cluster()) return admitted;  // the limits of a local one have no key
-  return Error(Code::limit, admitted.error().message() + " (session.store.cluster.capacity or maxMemoryMiB)");
+  return with_limit_keys(*table, table->shares()->admit(holder, table->fill()));
+}
+
+void note_revoked_token(SessionStore& records, std::string_view holder, WallTime now, WallTime expires) {
+  if (const store::SessionTable* table = table_with_shares(records))
+    table->shares()->note_revoked_token(holder, now, expires);
+}
+
+Result<void> admit_token(SessionStore& records, std::string_view holder, WallTime now) {
+  const store::SessionTable* table = table_with_shares(records);
+  if (table == nullptr) return {};
+  return with_limit_keys(*table, table->shares()->admit_token(holder, table->fill(), now));
 }
 
 bool has_shared_room(SessionStore& records) {

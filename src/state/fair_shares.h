@@ -16,6 +16,9 @@ namespace kith::state {
 
 // Before a record is created in the holder's scope. Fails with limit.
 Result<void> admit_holder(SessionStore& records, const store::Holder& holder);
+// As those of store::Shares, for a store that has shares.
+void note_revoked_token(SessionStore& records, std::string_view holder, WallTime now, WallTime expires);
+Result<void> admit_token(SessionStore& records, std::string_view holder, WallTime now);
 // Whether the store has shares, and room within its limits and its reserve.
 bool has_shared_room(SessionStore& records);
 

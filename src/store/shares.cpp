@@ -40,7 +40,8 @@ void Shares::Sketch::clear() {
 
 Shares::Shares(size_t max_entries, size_t max_bytes)
     : max_bytes_(static_cast<double>(max_bytes)),
-      least_weight_(static_cast<int64_t>(std::max(max_bytes / max_entries, kEntryBytes))) {}
+      least_weight_(static_cast<int64_t>(std::max(max_bytes / max_entries, kEntryBytes))),
+      revoked_tokens_(max_bytes) {}
 
 size_t Shares::with_reserve(size_t limit) const {
   return has_reserve_ ? limit + limit / kLimitPerReserve : limit;
@@ -98,6 +99,29 @@ Result<void> Shares::admit(const Holder& holder, double fill) {
   return {};
 }
 
+void Shares::note_revoked_token(std::string_view holder, WallTime now, WallTime expires) {
+  const size_t weight = std::max(static_cast<size_t>(least_weight_) / kTombstonesPerEntry, kEntryBytes);
+  const std::lock_guard lock(mutex_);
+  revoked_tokens_.forget_expired(now);
+  revoked_tokens_.add(holder, weight, expires + kTombstoneGrace);
+}
+
+// A token takes no room, so those who revoke few get theirs also when the reserve is used up.
+Result<void> Shares::admit_token(std::string_view holder, double fill, WallTime now) {
+  if (fill < 1 || !has_reserve_) return {};
+  const std::lock_guard lock(mutex_);
+  revoked_tokens_.forget_expired(now);
+  const double share = static_cast<double>(revoked_tokens_.held_by(holder)) / max_bytes_;
+  if (share < std::max(max_fill() - fill, kLargeShare * kReserveShare)) return {};
+  return Error(Code::limit, "the session store is full, and the " + printable(holder) +
+                                " has more than its share in revoked tokens");
+}
+
+void Shares::forget_expired(WallTime now) {
+  const std::lock_guard lock(mutex_);
+  revoked_tokens_.forget_expired(now);
+}
+
 void Shares::note_name(const Holder& holder, bool is_refused) {
   Named& named = names_[holder.scope];
   if (named.name.empty()) named.name = describe_holder(holder);
@@ -113,6 +137,8 @@ std::vector<Holding> Shares::large_holders() const {
   for (const auto& [scope, named] : names_)
     if (const double share = share_of(scope); share >= kLargeShare || named.is_refused)
       large.push_back({named.name, share});
+  for (const Holding& each : revoked_tokens_.large_holders())
+    large.push_back({printable(each.holder) + " (revoked tokens)", each.share});
   std::ranges::sort(large, std::greater<>(), &Holding::share);
   return large;
 }
@@ -120,6 +146,7 @@ std::vector<Holding> Shares::large_holders() const {
 void Shares::forget_names() {
   const std::lock_guard lock(mutex_);
   names_.clear();
+  revoked_tokens_.forget_names();
 }
 
 }  // namespace kith::store

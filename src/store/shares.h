@@ -45,6 +45,11 @@ class Shares {
   void replace(const SessionRecord* before, const SessionRecord* after);
   // Whether the holder may add a record. Fails with limit.
   Result<void> admit(const Holder& holder, double fill);
+  // The tombstone of a revoked token has no scope and is never refused. So this node counts those that it has
+  // written, and in a full table their large holders get no further tokens. holder: "client job".
+  void note_revoked_token(std::string_view holder, WallTime now, WallTime expires);
+  Result<void> admit_token(std::string_view holder, double fill, WallTime now);
+  void forget_expired(WallTime now);
   // Among those who have asked this node for room, the largest first.
   std::vector<Holding> large_holders() const;
   void forget_names();
@@ -82,6 +87,7 @@ class Shares {
   int64_t taken_total_ = 0;
   bool is_full_ = false;
   std::map<Key, Named> names_;
+  ExpiringHoldings revoked_tokens_;
 };
 
 }  // namespace kith::store

@@ -139,6 +139,27 @@ class McpSessions(Scene):
         self.assertEqual(begin(other, 11), [200] * 10 + [429])
 
 
+class RevokedTokens(Scene):
+    @classmethod
+    def configure(cls, config):
+        config["compatibility"] = "0.4"
+        config["session"]["store"]["cluster"]["capacity"] = 20
+        config["apps"].append(oidc.client_app("job", grantTypes=["password"]))
+        config["apps"] += [oidc.client_app(name, grantTypes=["client_credentials"]) for name in ("script", "other")]
+
+    def test_a_client_that_revokes_each_token_is_named_and_stopped_and_others_still_log_in(self):
+        script, other = (self.party(name, node=self.nodes[0]) for name in ("script", "other"))
+        tokens = []
+        while (reply := script.token("client_credentials")).status == 200 and len(tokens) < 200:
+            tokens.append(reply.json()["access_token"])
+            self.assertEqual(script.post("/oauth2/revoke", token=tokens[-1]).status, 200)
+        self.assertEqual([self.grant("lead2"), reply.status], [200, 503])
+        self.assertGreater(len(tokens), 140)
+        self.assertEqual(other.token("client_credentials").status, 200)
+        self.assertRegex(self.warnings(), r"the client script \(revoked tokens\) holds 9\d%")
+        self.assertEqual([script.introspect(tokens[at])["active"] for at in (0, -1)], [False, False])
+
+
 class Memory(Scene):
     @classmethod
     def configure(cls, config):

@@ -169,6 +169,7 @@ class StoreWatch final : public part::Part {
           co_await runtime::sleep(watched_.loop, kCrowdedSweepInterval, std::move(stopping));
       if (!has_slept) co_return;
       for (const Watched& each : tables_) {
+        each.table->shares()->forget_expired(watched_.loop.wall_now());
         if (each.table->fill() < store::kCrowdedFill) continue;
         const WallTime now = each.owner != nullptr ? each.owner->agreed_now() : watched_.loop.wall_now();
         each.table->sweep(now, shards_per_look(each.table->size()));

@@ -75,6 +75,20 @@ TEST_F(SharedTable, AScriptThatEndsWhatItCreatesIsFoundToo) {
   EXPECT_TRUE(grant("eve"));
 }
 
+TEST_F(SharedTable, RevokedTokensStopTheirHolderOnlyInAFullTableWithAReserveAndUntilTheyExpire) {
+  Shares& shares = *table.shares();
+  for (int i = 0; i < 3200; ++i) shares.note_revoked_token("client job", now, now + 1h);
+  EXPECT_EQ(shares.large_holders().at(0).holder, "client job (revoked tokens)");
+  EXPECT_TRUE(shares.admit_token("client job", 0.99, now));
+  EXPECT_FALSE(shares.admit_token("client job", 1, now));
+  EXPECT_TRUE(shares.admit_token("client other", 1.2, now));
+  shares.set_reserve(false);
+  EXPECT_TRUE(shares.admit_token("client job", 1, now));
+  shares.set_reserve(true);
+  EXPECT_TRUE(shares.admit_token("client job", 1, now + 2h));
+  EXPECT_TRUE(shares.large_holders().empty());
+}
+
 TEST_F(SharedTable, ARevocationAndTheExpiryFreeTheRoom) {
   flood("ann");
   table.mark(scope_named("ann"), now + 1h, now);

@@ -171,8 +171,7 @@ Task<Result<std::string>> serve_revocation(Services& services, const ClientReque
               co_await find_access_token(services, text, WithheldGrants::count));
   if (!token) co_return std::string();
   if (token->client_id() != request.client.id()) co_return of_another_client();
-  KITH_CO_TRY_VOID(co_await services.grants.revoke_token(find_string(token->claims, "jti"),
-                                                         find_time(token->claims, "exp")));
+  KITH_CO_TRY_VOID(co_await revoke_access_token(services, *token));
   services.audit(request.context, "access token revoked by its client", token->stored.grant.authorization);
   co_return std::string();
 }

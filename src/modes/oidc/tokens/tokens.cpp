@@ -3,6 +3,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "modes/oidc/grants/user_claims.h"
+#include "state/fair_shares.h"
 
 namespace kith::modes::oidc {
 namespace {
@@ -57,12 +58,23 @@ Task<Result<std::optional<json::object>>> open_access_token(Services& services, 
   co_return claims;
 }
 
+// A user at one client, so that neither can use up the share of the other's remaining tokens. Clients that
+// have registered themselves count as the app whose terms they have.
+std::string token_holder(const Services& services, std::string_view client_id, const StoredGrant& stored) {
+  const Client* terms = services.provider.find_terms(client_id);
+  const std::string client = "client " + std::string(terms != nullptr ? terms->id() : client_id);
+  const std::optional<User>& user = stored.grant.authorization.user;
+  return user ? "user " + user->connector_subject + " of " + user->connector + " at the " + client : client;
+}
+
 }  // namespace
 
 Task<Result<json::object>> issue_access_token(Services& services, const Issuance& issuance,
                                               const StoredGrant& stored, const AccessTokenTerms& terms) {
   const WallTime now = services.loop.wall_now();
   const Client& client = issuance.client;
+  const std::string holder = token_holder(services, client.id(), stored);
+  KITH_CO_TRY_VOID(state::admit_token(services.provider.store->records, holder, now));
   json::object claims = access_claims(services, client, stored, terms, now);
   const User* user = stored.grant.authorization.user ? &*stored.grant.authorization.user : nullptr;
   // An opaque token has no room for them, and gets the present ones when it is introspected.
@@ -117,6 +129,15 @@ Task<Result<std::string>> issue_id_token(Services& services, const Issuance& iss
     for (const auto& claim : more) claims[claim.key()] = claim.value();
   }
   co_return co_await services.signer.sign(client.id_token_algorithm, claims, "JWT");
+}
+
+Task<Result<void>> revoke_access_token(Services& services, const AccessToken& token) {
+  const WallTime expires = find_time(token.claims, "exp");
+  KITH_CO_TRY_VOID(co_await services.grants.revoke_token(find_string(token.claims, "jti"), expires));
+  state::note_revoked_token(services.provider.store->records,
+                            token_holder(services, token.client_id(), token.stored), services.loop.wall_now(),
+                            expires);
+  co_return Result<void>();
 }
 
 std::string_view AccessToken::dpop_thumbprint() const { return find_string(object_at(claims, "cnf"), "jkt"); }

@@ -52,6 +52,9 @@ Task<Result<std::optional<AccessToken>>> find_usable_token(Services& services, s
                                                            gateway::Patience patience,
                                                            Expiry expiry = Expiry::counts);
 
+// Ends this token alone. Its tombstone counts in the share of the token's holder.
+Task<Result<void>> revoke_access_token(Services& services, const AccessToken& token);
+
 // Whether the rules of a client that exchanges tokens allow this user.
 bool may_act_for(const ClientConfig& client, const std::optional<User>& user);
 
