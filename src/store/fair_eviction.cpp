@@ -5,8 +5,6 @@ namespace {
 
 // Among holders of less than a hundredth, age says more than size: three devices are no abuse.
 constexpr size_t kTotalPerSmallHolder = 100;
-// Entries that name no holder. They are everybody's, so they make room first only while they are the most.
-constexpr uint64_t kNoHolder = 0;
 
 }  // namespace
 
@@ -33,7 +31,8 @@ void FairEviction::note_use(Link& entry) {
 
 FairEviction::Link& FairEviction::choose(Link& oldest) {
   auto largest = by_weight_.rbegin();
-  if (largest->second == kNoHolder && 2 * largest->first < total_) ++largest;
+  while ((largest->second == kNoHolder || largest->second == kHooksHolder) && 2 * largest->first < total_)
+    ++largest;
   const auto [weight, holder] = *largest;
   const bool stands_out = weight > 2 * held_by(oldest.holder) && weight > total_ / kTotalPerSmallHolder;
   return stands_out ? accounts_.at(holder).by_use.front() : oldest;

@@ -13,6 +13,9 @@
 
 namespace kith::store {
 
+// Holders whose entries are everybody's, so that they make room first only while they fill half of the store.
+inline constexpr uint32_t kNoHolder = 0, kHooksHolder = 1;
+
 class FairEviction {
  public:
   // The base of a store's entry, which stays at its address between add() and remove().

@@ -10,6 +10,9 @@ namespace {
 constexpr uint64_t kHolderMark = 0x48;
 constexpr int kMarkShift = 56, kHolderShift = 24;
 
+// All hooks share their values, so no user is the holder of one.
+bool is_of_hook(std::string_view key) { return key.starts_with("/hooks:"); }
+
 // A first piece has it after the size, and the others have the key "NAME/TAG/NUMBER".
 uint64_t tag_of_piece(std::string_view key, ByteView data) {
   const size_t slash = key.find('/', key.find(':'));
@@ -35,10 +38,11 @@ uint64_t holder_tag(uint32_t holder, uint64_t content_hash) {
 
 bool is_held_key(std::string_view key) {
   return key.starts_with("/llm/response:") || key.starts_with("/llm/item:") ||
-         key.starts_with("/llm/exact:") || key.starts_with("/llm/summary:");
+         key.starts_with("/llm/exact:") || key.starts_with("/llm/summary:") || is_of_hook(key);
 }
 
 uint32_t holder_of_value(std::string_view key, ByteView data) {
+  if (is_of_hook(key)) return kHooksHolder;
   const uint64_t tag = is_held_key(key) ? tag_of_piece(key, data) : 0;
   return tag >> kMarkShift == kHolderMark ? static_cast<uint32_t>(tag >> kHolderShift) : 0;
 }

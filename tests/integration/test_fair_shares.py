@@ -10,6 +10,14 @@ from harness.settle import settle
 from harness.tiers import heavy
 
 CAPACITY = 80
+KEEP_EACH_QUERY = """
+function serve(api)
+  api.route("/api/keep", function(api, req)
+    assert(api.cache.set(req.query, ("x"):rep(50000), 600))
+    api.respond(204)
+  end)
+end
+"""
 
 
 class Scene(AgentTest):
@@ -158,6 +166,23 @@ class RevokedTokens(Scene):
         self.assertEqual(other.token("client_credentials").status, 200)
         self.assertRegex(self.warnings(), r"the client script \(revoked tokens\) holds 9\d%")
         self.assertEqual([script.introspect(tokens[at])["active"] for at in (0, -1)], [False, False])
+
+
+class ValuesOfHooks(Scene):
+    @classmethod
+    def configure(cls, config):
+        config["caches"] = [{"name": "small", "type": "cluster", "cluster": {"name": "main", "maxMemoryMiB": 1}}]
+        hook = {"funcName": "serve", "file": str(cls.run_.path("keep.lua", KEEP_EACH_QUERY))}
+        config["apis"] = [{"name": "keep", "serveSE": hook}]
+        config["apps"].append(oidc.client_app("tv", grantTypes=["device_code"]))
+
+    def test_a_flood_of_them_ends_no_device_login(self):
+        party, script, person = self.party("tv", node=self.nodes[0]), self.browser(), self.person()
+        device = oidc.succeeded(party.post("/oauth2/device/auth", scope="openid"))
+        oidc.submit(person, person.get(device["verification_uri_complete"]), decision="allow")
+        self.assertEqual({script.get(f"/api/keep?{number}").status for number in range(200)}, {204})
+        polled = party.token("urn:ietf:params:oauth:grant-type:device_code", device_code=device["device_code"])
+        self.assertIn("access_token", polled.json())
 
 
 class Memory(Scene):

@@ -101,6 +101,15 @@ TEST_F(LocalCacheTest, ValuesWithoutAHolderAreNoLargeHolderBesideManySmallOnes) 
   EXPECT_TRUE(has(*cache, "/llm/response:550"));
 }
 
+TEST_F(LocalCacheTest, AFloodOfTheValuesOfHooksEvictsOnlyTheirOwn) {
+  const auto cache = make_local_cache(400 << 10);
+  for (int i = 0; i < 50; ++i) ASSERT_TRUE(set(*cache, "/oidc:device:" + std::to_string(i), Bytes(1000)));
+  for (int i = 0; i < 1000; ++i) ASSERT_TRUE(set(*cache, "/hooks:" + std::to_string(i), Bytes(1000)));
+  for (int i = 0; i < 50; ++i) EXPECT_TRUE(has(*cache, "/oidc:device:" + std::to_string(i))) << i;
+  EXPECT_FALSE(has(*cache, "/hooks:0"));
+  EXPECT_TRUE(has(*cache, "/hooks:750"));
+}
+
 class FairSeenIdsTest : public LocalCacheTest {
  protected:
   struct Boundless final : SeenIds {

@@ -111,10 +111,12 @@ TEST(HeldValues, OutlastAnotherHoldersFloodAndOneOfOtherValuesOnEveryNode) {
   };
   const Key of_person = write_piece("/llm/response:p", "person"),
             of_script = write_piece("/llm/response:s", "script");
-  const Key of_nobody = write_piece("/hooks:h", "");
+  const Key of_nobody = write_piece("/oidc:device:d", "");
   for (int i = 0; i < 300; ++i) write_piece("/llm/response:" + std::to_string(i), "script");
   EXPECT_TRUE(member->get(of_nobody, moment));
   for (int i = 0; i < 300; ++i) write_piece("/hooks:" + std::to_string(i), "");
+  EXPECT_TRUE(member->get(of_nobody, moment));
+  for (int i = 0; i < 300; ++i) write_piece("/flood:" + std::to_string(i), "");
   for (const CacheTable* one : {writer.get(), member.get()}) {
     EXPECT_TRUE(one->get(of_person, moment));
     EXPECT_FALSE(one->get(of_script, moment));
