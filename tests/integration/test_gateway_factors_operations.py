@@ -36,7 +36,8 @@ class WithScim(AtAProvider):
 
     @classmethod
     def connector(cls):
-        return {**super().connector(), "scim": {"token": SCIM_TOKEN}, "passwordChangeEndsLogins": True}
+        more = {"scim": {"token": SCIM_TOKEN}, "passwordChangeEndsLogins": True, "frontchannelLogoutPath": "/frame"}
+        return {**super().connector(), **more}
 
     @classmethod
     def customize(cls, config, node):
@@ -116,9 +117,12 @@ class WithScim(AtAProvider):
             "reset": lambda name: self.users("reset-factors", name),
             "enabled": lambda name: [self.users(verb, name) for verb in ("disable", "enable")],
             "activated": deactivate_and_activate,
+            "signaled": lambda name: self.signal("risc/event-type/account-disabled", email=f"{name}@corp.test"),
+            "left": lambda name: self.browser().get(f"/frame?sid=sid-{name}"),
         }
         for name, act in acts.items():
             with self.subTest(name):
+                self.realm.claims.update(email=f"{name}@corp.test", sid=f"sid-{name}")
                 thief, page = self.begin(name, "/echo/admin")
                 act(name)
                 self.assertEqual(heading(thief.present(page, Passkey(self.run_))), "This sign-in has expired")

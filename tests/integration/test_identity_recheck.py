@@ -493,8 +493,12 @@ class OpenId(Scene):
 
     def signal_new_password(self, name):
         change = {"credential_type": "password", "change_type": "update", "event_timestamp": int(time.time() * 1000)}
-        events = {"https://schemas.openid.net/secevent/caep/event-type/credential-change": change}
-        user = {"format": "iss_sub", "iss": self.realm.issuer, "sub": name}
+        self.signal("caep/event-type/credential-change", change, sub=name)
+
+    def signal(self, event, fields=None, /, **names):
+        """names: the user's `sub` or `email`."""
+        events = {f"https://schemas.openid.net/secevent/{event}": fields or {}}
+        user = names | ({"format": "iss_sub", "iss": self.realm.issuer} if "sub" in names else {"format": "email"})
         token = self.realm.token({"typ": "secevent+jwt"}, sub=None, exp=None, sub_id=user, events=events)
         reply = Api(self.provider.nodes[0].http_port, None).send(
             "POST", "//.kith/signals/corp", token.encode(), {"Content-Type": "application/secevent+jwt"}

@@ -4,6 +4,7 @@
 #include "gateway/login_notes.h"
 #include "gateway/recheck/passkey_login.h"
 #include "gateway/session/session_body.h"
+#include "gateway/session/signal_scopes.h"
 #include "identity/authentication.h"
 #include "identity/connectors/continuity/config.h"
 #include "identity/factors/proof.h"
@@ -45,7 +46,7 @@ std::string CeremonyStep::random_text(size_t bytes) const {
   return base64url(runtime::random_bytes(node_.ports.entropy, bytes));
 }
 
-// A disable, also one that is over, a changed password, a reset and a revocation each end a ceremony too.
+// A disable, also one that is over, a changed password, a reset, a revocation and a signal each end it too.
 CeremonyStep::Done CeremonyStep::load_user() {
   const identity::Identity& user = ceremony_.user;
   if (user.subject.empty()) co_return Result<void>();
@@ -70,6 +71,7 @@ CeremonyStep::Done CeremonyStep::check_revocations() {
     const identity::Identity& user = ceremony_.user;
     std::vector<store::Key> scopes = {scope_of(user.connector, user.subject), scope_of(user.connector),
                                       scope_of(provider_of(user), user.subject), scope_of(provider_of(user))};
+    if (context_.routes.receives_signals) add_signal_scopes(scopes, Identities(1, user), store::kMaxScopes);
     auto looking = node_.store.look_marked(codes_.loop, std::move(scopes), context_.endpoint_deadline);
     KITH_CO_TRY(const WallTime marked, co_await std::move(looking));
     // A mark of a clock that is ahead must not bar every login until then.
