@@ -269,6 +269,21 @@ void UserRecords::write_record(const UserRecord& user, bool is_in_directory) {
     write(kUserSubjects, subject_row_id(SubjectLink::present_name, user.connector, name), user.subject);
 }
 
+// Sessions, grants and tokens are also in the scope of the provider's name. Without the link, a disable of
+// the name's former holder would bar whoever was renamed to it, or comes with a token alone.
+void UserRecords::note_taken_name(const Identity& user) {
+  const std::string& name = identity::provider_subject(user);
+  if (name == user.subject || is_of_directory(user) || !may_write()) return;
+  Identity named = user;
+  named.subject = name;
+  const std::optional<UserRecord> holder = holder_of_name(named);
+  const std::string key = user_key(user.connector, name);
+  if (!holder && !markers_.has_key(key)) return;
+  const std::string former = holder ? holder->subject : stand_in_for(key);
+  if (former != user.subject)
+    write(kUserSubjects, subject_row_id(SubjectLink::reused_name, user.connector, former), former);
+}
+
 void UserRecords::keep_choice(const Identity& identity, const std::string& id, const Choice& choice) {
   const std::string& connector = identity.connector;
   write(kUserSubjects, subject_row_id(SubjectLink::immutable_id, connector, id), choice.subject);
@@ -347,6 +362,7 @@ Result<void> UserRecords::admit(Identity& identity, Proof proof) {
       write_record(continued(record_of(identity, id), identity), is_of_directory(identity));
     return identity::disabled_user();
   }
+  if (proof != Proof::none && !is_own_user(identity)) note_taken_name(identity);
   // Whoever is listed has been given an entryUUID. A listing has less than a login, so it changes no record.
   const bool is_new_id = !id.empty() && !choice.is_linked;
   const bool is_recorded = proof == Proof::login ? !id.empty() || !has_transient_name(identity)

@@ -81,6 +81,7 @@ class UserRecords final : public admin::KnownUsers, private identity::DirectoryI
   static std::string later_subject(const identity::Identity& identity, const std::string& id);
   // erasure/subjects.cpp. For an erased person who is not readmitted, the subject is the stand-in.
   Result<Choice> choose_unerased(const identity::Identity& identity, const std::string& id) const;
+  void note_taken_name(const identity::Identity& user);
   void keep_choice(const identity::Identity& identity, const std::string& id, const Choice& choice);
   void write(rows::Kind kind, std::string id, std::string body);
   void write_record(const UserRecord& user, bool is_in_directory);

@@ -205,7 +205,7 @@ def admin_token(test, person):
 
 
 def provider_token(test, person, header=None, **claims):
-    return test.realm.token(header, sub=person.name, groups=["staff"], **claims)
+    return test.realm.token(header, sub=person.name, groups=["staff"], **test.token_claims, **claims)
 
 
 def bound_bearer_token(test, person):
@@ -317,7 +317,7 @@ class Table(unittest.TestCase):
 class Holding:
     """For a scene of test_identity_recheck, in which a person can hold the credentials of `kinds`."""
 
-    layout, implied_groups = "node", []
+    layout, implied_groups, token_claims = "node", [], {}
 
     @classmethod
     def setUpClass(cls):
@@ -356,6 +356,19 @@ class Holding:
         person = recheck.Person(self, name)
         return {use.__name__: use(self, person) for kind in self.kinds for use in KINDS[kind]}
 
+    def cross(self, name, lose, spared=()):
+        held = self.hold(name)
+
+        def working():
+            return {use for use, works in held.items() if works()}
+
+        self.assertEqual(working(), set(held))
+        lose()
+        for use in sorted(set(held) - set(spared), reverse=True):
+            self.until(lambda: not held[use](), f"{use} ends")
+        self.assertEqual(working(), set(spared) & set(held))
+        return working
+
 
 class Crossing(Holding):
     """Each test is one way to lose something, with a user of that name."""
@@ -375,19 +388,6 @@ class Crossing(Holding):
         """A group of SCIM's with the name of the one that the login brings."""
         member = self.provision(name).removeprefix("/Users/")
         return "/Groups/" + self.scim("POST", "/Groups", {"displayName": "staff", "members": [{"value": member}]})["id"]
-
-    def cross(self, name, lose, spared=()):
-        held = self.hold(name)
-
-        def working():
-            return {use for use, works in held.items() if works()}
-
-        self.assertEqual(working(), set(held))
-        lose()
-        for use in sorted(set(held) - set(spared), reverse=True):
-            self.until(lambda: not held[use](), f"{use} ends")
-        self.assertEqual(working(), set(spared) & set(held))
-        return working
 
     def test_an_administrator_disables_the_user_and_enables_them_again(self):
         working = self.cross("disabled", lambda: self.admin.call("POST", "/users/disabled/disable"))
@@ -545,6 +545,21 @@ class AtAProvider(Crossing, recheck.OpenId):
     def test_the_provider_signals_a_new_password(self):
         self.cross("robbed", lambda: self.signal_new_password("robbed"))
 
+    def test_a_disabled_leaver_bars_nobody_who_gets_their_name(self):
+        for name in ("vacant", "reissued", "mover"):
+            self.realm.claims["oid"] = name
+            recheck.Person(self, name)
+        for name in ("vacant", "reissued"):
+            self.admin.call("POST", f"/users/{name}/disable")
+
+        def status(name, oid):
+            token = self.realm.token(sub=name, oid=oid, groups=["staff"])
+            return Api(self.node.http_port, token).send("GET", "//echo/staff").status
+
+        self.assertEqual([status("reissued", "without-a-login"), status("reissued", "reissued")], [200, 401])
+        self.assertEqual([status("vacant", "mover"), status("vacant", "vacant")], [200, 401])
+        recheck.Person(self, "vacant")  # the mover logs in, also at a client
+
     def test_a_signal_of_a_new_password_reaches_the_present_holder_of_a_reused_name(self):
         for oid in ("leaver", "newcomer"):
             self.realm.claims["oid"] = oid
@@ -554,6 +569,39 @@ class AtAProvider(Crossing, recheck.OpenId):
         self.assertEqual([works() for works in uses], [True, True])
         self.signal_new_password("reused")
         self.until(lambda: not any(works() for works in uses), "the key and the token end")
+
+
+class AfterARename(Holding, recheck.OpenId):
+    kinds = AtAProvider.kinds
+
+    @classmethod
+    def connector(cls):
+        return cls.realm.connector("corp", cls.provider.issuer, idClaim="oid", bearerTokens={"enabled": True})
+
+    @classmethod
+    def customize(cls, config, node):
+        super().customize(config, node)
+        cls.receive_signals(config)
+        config["compatibility"] = "0.4"
+
+    def test_the_provider_signals_under_the_name_that_it_has_for_the_user_now(self):
+        self.token_claims = {"oid": "maiden"}
+        self.realm.lifetime, self.realm.claims = 600, {"groups": ["staff"], **self.token_claims}
+        recheck.Person(self, "maiden")
+        keys = {"personal_key", "model_stream", "admin_token"}
+        self.cross("married", lambda: self.signal("risc/event-type/account-disabled", sub="married"), keys)
+
+    def test_a_disabled_leaver_bars_no_later_token_of_the_next_holder_of_the_name(self):
+        self.realm.claims["oid"] = "leaver"
+        recheck.Person(self, "vacant")
+        self.admin.call("POST", "/users/vacant/disable")
+
+        def status(oid):
+            token = self.realm.token(sub="vacant", oid=oid, groups=["staff"])
+            return Api(self.node.http_port, token).send("GET", "//echo/staff").status
+
+        self.until(lambda: status("without-a-login") == 200, "a token of the next second works")
+        self.assertEqual(status("leaver"), 401)
 
 
 class WithLocalUsers(Crossing, recheck.Scene):

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "gateway/answers.h"
+#include "gateway/config.h"
 #include "gateway/session/provisioned.h"
 #include "gateway/tokens/possession.h"
 #include "identity/connector.h"
@@ -183,7 +184,13 @@ runtime::Task<Result<std::shared_ptr<const VerifiedToken>>> BearerPhase::ask_con
     token->issued = std::min(found->issued, loop_.wall_now());
     token->verify_again = std::min(token->verify_again, found->verify_again);
     token->bound_key = found->bound_key;
-    add_bearer_scopes(token->scopes, found->identity);
+    const identity::Identity& user = found->identity;
+    add_bearer_scopes(token->scopes, user);
+    // A signal has the provider's name for the user, which a rename or a reuse makes differ from the subject.
+    // A disable of the name's former holder then ends earlier tokens too, which release 0.3.0 spares.
+    if (routes_.receives_signals && routes_.config.compatibility >= Compatibility::v0_4 &&
+        provider_subject(user) != user.subject)
+      token->scopes.push_back(scope_of(provider_of(user), provider_subject(user)));
     token->body.identities.push_back(std::move(found->identity));
   }
   if (token->body.identities.empty()) co_return *failure;
