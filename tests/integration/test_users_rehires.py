@@ -249,6 +249,28 @@ class OneProvisionedRegion(RehireTest):
         eventually(lambda: self.access(there, "s-newcomer", "ida") == 403, "the newcomer stays out")
         eventually(lambda: self.access(here, "s-newcomer", "ida") == 200, "the newcomer lacks the groups")
 
+    def test_an_erasure_outranks_an_earlier_enable_that_its_region_has_missed(self):
+        here, there, scene = self.here, self.there, self.scene
+        self.join("ida")
+        lou = self.join("lou")
+        here.command("users", "disable", "ida@corp.test")
+        set_active(here, lou, False)
+        self.cross()
+        scene.stop(there, in_order=False)
+        here.api("POST", "/users/ida@corp.test/enable")
+        set_active(here, lou, True)
+        scene.stop(here, in_order=False)
+        scene.start(there)
+        eventually(lambda: there.is_ready, "the region does not serve alone")
+        for name in ("ida", "lou"):
+            there.api("DELETE", f"/users/s-{name}")
+        scene.start(here)
+        scene.settle()
+        self.cross()
+        eventually(lambda: scim.send(here, "GET", "/Users")["totalResults"] == 0, "the erasures do not arrive")
+        for node in (here, there):
+            self.assertEqual([self.access(node, f"s-{name}", name) for name in ("ida", "lou")], [None, None])
+
     def test_only_the_subject_crosses_and_an_erasure_in_either_region_leaves_nothing(self):
         here, there = self.here, self.there
         user = self.offer("ingeborg", displayName="Lindqvist")

@@ -40,6 +40,20 @@ rows::RowPtr bar_on_stand_in(const Marker& marker) {
                                        encode_status(status), marker.time));
 }
 
+// The latest status wins, so a bar that kept its date would yield to an `enable` that is older than the
+// erasure, and has not arrived yet.
+std::vector<rows::RowPtr> renewed_bars(const rows::Table& table, const DisabledUsers& disabled,
+                                       const Marker& marker) {
+  std::vector<rows::RowPtr> versions;
+  for (const DisabledUsers::Entry& bar : disabled.of(marker.key)) {
+    const rows::RowPtr row = table.find(kUserStatuses, status_id(marker.key, bar.cause)).row;
+    if (!row) continue;
+    versions.push_back(
+        shared_row(rows::next_version(row.get(), row->kind, row->id, row->state, row->body, marker.time)));
+  }
+  return versions;
+}
+
 admin::ControlReply readmitted(std::string_view key, const admin::Confirmation& confirmation) {
   admin::ControlReply reply;
   reply.body["id"] = hex(as_bytes(key));
@@ -119,6 +133,8 @@ runtime::Task<Result<void>> Erasure::mark(const UserAdmin::Target& target, const
   if (parts_.records.markers().has_key(key)) co_return Result<void>();  // a member was quicker
   versions.push_back(shared_row(first_version(kErasures, key, encode_marker(marker), marker.time)));
   if (!user.immutable_id.empty()) versions.push_back(bar_on_stand_in(marker));
+  std::ranges::move(renewed_bars(parts_.store.table(), parts_.disabled, marker),
+                    std::back_inserter(versions));
   // It holds in memory and at the members if the disk refuses, and the sweep reports that.
   auto writing = write(std::move(versions), caller.name, "user.erased", id, unheeded);
   (void)co_await std::move(writing);
