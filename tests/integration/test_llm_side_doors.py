@@ -76,6 +76,18 @@ class OtherApis(SideDoorTest):
         self.call("deepseek", "/anthropic/v1/messages")
         self.assertAlmostEqual(self.spent(), 0.042)
 
+    def test_the_counts_of_a_response_of_any_size_are_charged(self):
+        counts = {"prompt_tokens": 1000, "completion_tokens": 2000}
+        choice = {"text": "x" * (15 << 20), "logprobs": {"tokens": ['"usage":{[\\'] * 150_000}}
+        self.answer = {"id": "c", "choices": [choice], "usage": counts}
+        self.assertEqual(json.loads(self.call("openai", "/completions").body), self.answer)
+        self.assertAlmostEqual(self.spent(), 0.021)
+
+    def test_a_stream_with_an_event_too_large_to_read_is_charged_its_limit(self):
+        self.answer = [{"id": "c", "choices": [{"text": "x" * (33 << 20)}]}]
+        self.call("openai", "/completions", stream=True)
+        self.assertEqual(self.records(1)[0]["output_tokens"], 3000)
+
     def test_an_interaction_is_charged_whole_as_a_stream_and_as_a_job(self):
         usage = {"total_input_tokens": 1000, "total_output_tokens": 500, "total_thought_tokens": 1500}
         self.answer = {"id": "i", "status": "completed", "usage": usage}

@@ -9,6 +9,7 @@
 #include "base/text_search.h"
 #include "http/read_body.h"
 #include "http/relay_buffer.h"
+#include "modes/llm/dialects/abridged_json.h"
 #include "modes/llm/dialects/patch.h"
 #include "modes/llm/dialects/stream.h"
 #include "modes/llm/serving/admit_plan.h"
@@ -28,8 +29,6 @@ namespace {
 
 using dialects::ApiError;
 using Refusal = std::optional<ApiError>;
-
-constexpr size_t kMaxMeteredBytes = 16 << 20;  // of a JSON response that is searched for its usage
 
 // Google's SDKs may put the client's key into the query.
 std::string query_for_provider(std::string_view query) {
@@ -429,13 +428,12 @@ class Passthrough {
     bridge_.estimated_input_tokens = is_json_request() ? dialects::estimate_tokens(visit_.body.size()) : 0;
     const std::string_view type = response_->head().headers.get("Content-Type");
     if (type.starts_with("text/event-stream")) events_.emplace(bridge_, provider_->credential());
-    keeps_json_ = type.starts_with(kJsonType);
+    if (type.starts_with(kJsonType)) json_.emplace();
   }
 
   void meter(std::string_view piece) {
     if (events_) events_->feed(piece, metered_);
-    keeps_json_ = keeps_json_ && metered_.size() + piece.size() <= kMaxMeteredBytes;
-    if (keeps_json_) metered_ += piece;
+    if (json_) json_->feed(piece);
   }
 
   // Whether a whole stream has the last event of its dialect. Those of other APIs end as they like.
@@ -452,14 +450,22 @@ class Passthrough {
     estimate_usage();
     if (events_) {
       meter_end_of_stream(*events_);
-    } else if (keeps_json_) {
+    } else if (json_) {
+      metered_ = json_->take();
       meter_json();
+      if (json_->is_abridged()) note_unread_output();
     }
+  }
+
+  // Unless the provider's counts were read, what the meter has passed over must not be free.
+  void note_unread_output() {
+    if (call_.generates_text) visit_.ticket.note_closing();
   }
 
   void meter_end_of_stream(dialects::StreamRelay& events) {
     // An event that is too large for the meter ends it too, and the client gets the stream all the same.
     const bool lacks_its_end = !events.ended() && is_api_of_dialect();
+    if (events.ended() && !events.has_error_event() && !events.outcome().error.empty()) note_unread_output();
     std::string unsent;
     events.finish(unsent);
     dialects::Outcome outcome = events.outcome();
@@ -513,9 +519,9 @@ class Passthrough {
   std::unique_ptr<http::ClientResponse> response_;
   dialects::Bridge bridge_;
   std::optional<dialects::StreamRelay> events_;
-  bool keeps_json_ = false;
+  std::optional<dialects::AbridgedJson> json_;
   std::string counted_body_;  // the request as it is sent, if Kith has asked for the usage
-  std::string metered_;       // the JSON so far, or the events of the last piece
+  std::string metered_;       // the JSON at its end, or the events of the last piece
   std::string failure_;       // what went wrong in a response with a status of success
 };
 
