@@ -135,8 +135,9 @@ void check_config(const Config& config, config::Reader& reader) {
   if (gateway.http.server.max_memory_mib > 0)
     reader.note_change(
         {Compatibility::v0_4, true, "http.limits.memoryMiB",
-         "A prompt, an MCP message or a federation's metadata that cannot fit below the limit is refused.",
-         "Leave room for four times the largest prompt, and for twice the metadata."});
+         "A prompt, an answer, an MCP message or a federation's metadata that cannot fit below the limit is "
+         "refused.",
+         "Leave room for four times the largest prompt or answer, and for twice the metadata."});
   if (config.clusters_enabled) {
     cluster::check(reader, config.clusters);
     checker.check_cluster_users();

@@ -152,20 +152,20 @@ runtime::Task<Result<void>> StoredResponses::remove(std::string id) {
   co_return co_await std::move(removing);
 }
 
-runtime::Task<Result<std::string>> StoredResponses::conversation(StoredResponse last, const Caller& caller,
+runtime::Task<Result<std::string>> StoredResponses::conversation(std::string last_id, const Caller& caller,
                                                                  size_t max_bytes) {
   Strings turns;  // the last one first
   size_t bytes = 0;
-  for (;;) {
+  do {
+    auto finding = find(last_id, caller);
+    KITH_CO_TRY(const StoredResponse last, co_await std::move(finding));
     if (last.request.empty()) co_return Error(Code::not_found, "a request was too large to be stored");
     turns.push_back(dialects::conversation_items(last.request, last.response));
     bytes += turns.back().size();
     if (bytes > max_bytes || turns.size() > kMaxTurns)
       co_return Error(Code::limit, "the conversation is too long");
-    if (last.previous_id.empty()) break;
-    auto finding = find(last.previous_id, caller);
-    KITH_CO_TRY(last, co_await std::move(finding));
-  }
+    last_id = last.previous_id;
+  } while (!last_id.empty());
   std::string items = "[";
   for (auto turn = turns.rbegin(); turn != turns.rend(); ++turn) {
     if (turn->size() <= 2) continue;

@@ -46,9 +46,9 @@ class StoredResponses {
   // without the request, and with only the usage of the response.
   runtime::Task<Result<StoredResponse>> find_to_continue(std::string id, const Caller& caller);
   runtime::Task<Result<void>> remove(std::string id);
-  // The input and output of all turns up to `last`, as a JSON array. Fails with not_found when a turn is
+  // The input and output of all turns up to that one, as a JSON array. Fails with not_found when a turn is
   // gone, and with limit.
-  runtime::Task<Result<std::string>> conversation(StoredResponse last, const Caller& caller,
+  runtime::Task<Result<std::string>> conversation(std::string last_id, const Caller& caller,
                                                   size_t max_bytes);
   // Adds those of the caller's own that the request names. Fails with limit.
   runtime::Task<Result<void>> find_referred(std::string_view request, const Caller& caller,

@@ -17,6 +17,7 @@
 #include "modes/llm/serving/failure.h"
 #include "modes/llm/serving/filtered_answer.h"
 #include "modes/llm/serving/gzip_response.h"
+#include "modes/llm/serving/memory_room.h"
 #include "modes/llm/serving/provider_identity.h"
 #include "modes/llm/serving/stream_opening.h"
 #include "modes/llm/serving/web_page.h"
@@ -151,6 +152,7 @@ class Dispatcher {
       const Candidate& candidate, const dialects::ProviderRequest& prepared);
   runtime::Task<Attempt> take(std::unique_ptr<http::ClientResponse> response, bool expects_stream);
   runtime::Task<Attempt> take_stream();
+  runtime::Task<Attempt> take_whole(http::ClientResponse& response);
   Attempt take_success(const Provider& provider, const http::Headers& headers);
   Attempt take_error(int status, const http::Headers& headers);
   Attempt judge(int status, const http::Headers& headers, std::string_view error);
@@ -540,12 +542,30 @@ runtime::Task<Attempt> Dispatcher::take(std::unique_ptr<http::ClientResponse> re
     co_return attempt;
   }
   const std::stop_callback cut(visit_.hangup.token(), [&response] { response->abort(); });
-  auto reading = http::read_body(response->body(), is_success ? kMaxResponseBytes : kMaxErrorBytes,
-                                 Side::upstream, head.content_length.value_or(0));
+  if (is_success) co_return co_await take_whole(*response);
+  auto reading =
+      http::read_body(response->body(), kMaxErrorBytes, Side::upstream, head.content_length.value_or(0));
   Result<std::string> read = co_await std::move(reading);
   reply_.body = read ? std::move(*read) : std::string();
-  if (is_success) co_return read ? take_success(provider, head.headers) : fail(read.error());
   co_return take_error(head.status < 400 ? 502 : head.status, head.headers);  // a redirect is not followed
+}
+
+runtime::Task<Attempt> Dispatcher::take_whole(http::ClientResponse& response) {
+  reply_.room = std::make_unique<http::BodyBudget::Share>(http::BodyBudget::Kind::response);
+  auto reading = read_response_in_turn(visit_, response, *reply_.room, reply_.error);
+  Result<std::string> read = co_await std::move(reading);
+  if (read) {
+    reply_.body = std::move(*read);
+    co_return take_success(*reply_.candidate->provider, response.head().headers);
+  }
+  if (visit_.hangup.token().stop_requested() || read.error().code() == Code::timeout)
+    co_return fail(read.error());
+  // The provider bills an answer that the node has no room for, and another's would be no smaller.
+  if (reply_.error) {
+    charge_timeout();
+    co_return Attempt();
+  }
+  co_return fail(read.error());
 }
 
 // A stream that fails stays the reply, so the client gets its own events if no other candidate answers.

@@ -40,8 +40,9 @@ struct Reply {
   const Candidate* candidate = nullptr;  // that was tried last
   std::optional<dialects::ApiError> error;
   int status = 0;
-  http::Headers headers;  // for the client
-  std::string body;       // in the client's dialect, without the credential
+  http::Headers headers;                          // for the client
+  std::unique_ptr<http::BodyBudget::Share> room;  // of the body
+  std::string body;                               // in the client's dialect, without the credential
   dialects::Outcome outcome;
   std::optional<dialects::Usage> usage;  // an estimate where the client left before the response came
   std::unique_ptr<http::ClientResponse> stream;

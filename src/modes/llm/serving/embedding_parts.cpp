@@ -4,6 +4,7 @@
 
 #include "modes/llm/dialects/json_writer.h"
 #include "modes/llm/dialects/patch.h"
+#include "modes/llm/serving/memory_room.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -57,6 +58,7 @@ class EmbeddingParts {
     if (!has_failed_) {
       add_parts(dialects::member_value(order_.body, order_.request.members, "input"), parts_.front().count,
                 part_limit_of(*reply_.candidate));
+      co_await make_room_for_vectors();
       runtime::Scope workers;
       for (size_t i = 0; i < kPartsAtOnce; ++i) workers.spawn(work());
       co_await workers.close();
@@ -85,6 +87,20 @@ class EmbeddingParts {
       ++parts_.back().count;
       parts_.back().texts = {parts_.back().texts.begin(), text.end()};
     }
+  }
+
+  // The first part shows what all will take, before the others are paid for.
+  runtime::Task<void> make_room_for_vectors() {
+    size_t texts = 0;
+    for (const Part& part : parts_) texts += part.count;
+    if (parts_.empty()) co_return;
+    const uint64_t bytes = std::min(bytes_ / parts_.front().count * texts, kMaxResponseBytes);
+    if (bytes > largest_in_memory(visit_.services)) {
+      reply_.error = too_large_for_memory(visit_.services, "The list of vectors");
+    } else {
+      reply_.error = co_await wait_for_memory(visit_, bytes);
+    }
+    has_failed_ = reply_.error.has_value();
   }
 
   runtime::Task<void> work() {
@@ -123,6 +139,7 @@ class EmbeddingParts {
     } else if (own.usage) {
       usage_ = own.usage;
     }
+    own.room.reset();  // or the first part would keep the others waiting
     if (has_failed_) return;
     size_t count = 0;
     for (Elements each(own.is_success() ? member(trim_json(own.body), "data") : ""); each.next(); ++count) {

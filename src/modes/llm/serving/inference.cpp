@@ -20,6 +20,7 @@
 #include "modes/llm/serving/failure.h"
 #include "modes/llm/serving/filtered_answer.h"
 #include "modes/llm/serving/guard.h"
+#include "modes/llm/serving/memory_room.h"
 #include "modes/llm/serving/objects/object_rows.h"
 #include "modes/llm/serving/response_cache.h"
 #include "modes/llm/serving/stream_pump.h"
@@ -226,8 +227,8 @@ class Inference {
   dialects::Request request_;
   std::string requested_model_, previous_id_, signer_;
   std::string continued_;  // the body with the earlier turns in it, for a provider that has not stored them
-  std::unique_ptr<StoredResponse> to_replay_;  // the last of those turns
-  uint64_t held_tokens_ = 0;                   // of those turns
+  bool replays_ = false;   // those turns
+  uint64_t held_tokens_ = 0;  // of those turns
   Plan plan_;
   std::forward_list<Plan> later_plans_;  // after a refused prompt. The ticket and the reply point into them
   ReferredItems referred_;
@@ -326,7 +327,7 @@ runtime::Task<Refusal> Inference::prepare() {
   }
   if (!previous_id_.empty()) refusal = co_await find_previous();
   if (!refusal && guard_->has_input()) refusal = co_await guard_request();
-  if (!refusal && to_replay_) refusal = co_await add_earlier_turns();
+  if (!refusal && replays_) refusal = co_await add_earlier_turns();
   if (!refusal) refusal = co_await follow_references(true);
   referred_ = {};
   if (!refusal && visit_.report && !explains_cache_)
@@ -382,17 +383,29 @@ runtime::Task<Refusal> Inference::find_previous() {
     return !candidate.is_fallback && candidate.provider->name == signer_;
   });
   if (same != plan_.candidates.end()) std::rotate(plan_.candidates.begin(), same, same + 1);
-  to_replay_ = std::make_unique<StoredResponse>(std::move(*previous));
+  replays_ = true;
   co_return std::nullopt;
 }
 
 runtime::Task<Refusal> Inference::add_earlier_turns() {
-  auto reading = services_.responses.conversation(std::move(*to_replay_), *visit_.caller,
-                                                  services_.config.body_size_limit);
-  const Result<std::string> items = co_await std::move(reading);
-  if (!items) co_return previous_response_error(items.error());
-  continued_ = dialects::continue_conversation(visit_.body, *items);
-  co_return scan();
+  const uint64_t limit = services_.config.body_size_limit;
+  const uint64_t most = std::min(limit, largest_in_memory(services_));
+  // Their size shows only as they are read, so each try has room for four times as much.
+  for (uint64_t room = counts_room(services_) ? std::min(kUncountedBytes, most) : most;;
+       room = std::min(4 * room, most)) {
+    if (Refusal refusal = co_await wait_for_memory(visit_, room)) co_return refusal;
+    auto reading = services_.responses.conversation(previous_id_, *visit_.caller, room);
+    const Result<std::string> items = co_await std::move(reading);
+    if (items) {
+      continued_ = dialects::continue_conversation(visit_.body, *items);
+      if (counts_room(services_) && room > kUncountedBytes) visit_.body_room.resize(continued_.size());
+      co_return scan();
+    }
+    const bool is_larger = items.error().code() == Code::limit;
+    if (is_larger && room < most) continue;
+    co_return is_larger&& most < limit ? too_large_for_memory(services_, "The conversation")
+                                       : previous_response_error(items.error());
+  }
 }
 
 // Only the provider that made an item knows it by its id. Unless it replaces them, they are only counted.
@@ -434,7 +447,7 @@ runtime::Task<Refusal> Inference::admit(bool consumes_tokens) {
   demand.indexed = indexed();
   if (operation_ == Operation::embed) demand.max_tokens = 0;
   if (compacts_) demand.path = kCompactionPath;  // it has no limit on its output that could be lowered
-  const bool has_earlier_turns = to_replay_ && !continued_.empty();
+  const bool has_earlier_turns = replays_ && !continued_.empty();
   demand.held_tokens = referred_tokens_ + (has_earlier_turns ? 0 : held_tokens_);
   if (!consumes_tokens || operation_ == Operation::count_tokens) co_return co_await visit_.admit(demand);
   const Provider& asked = *plan_.candidates.front().provider;
@@ -472,7 +485,7 @@ bool Inference::plan_fallback_model(std::string_view model, Plan& plan) {
   const SignedReasoning* compaction = history_ ? history_->compaction() : nullptr;
   const bool has_compacted =
       compaction != nullptr && (compaction->signer.empty() || compaction->signer == holder->name);
-  if ((!previous_id_.empty() && !to_replay_) || referred_tokens_ > 0 || has_compacted)
+  if ((!previous_id_.empty() && !replays_) || referred_tokens_ > 0 || has_compacted)
     std::erase_if(plan.candidates, [holder](const Candidate& one) { return one.provider != holder; });
   return !plan.candidates.empty();
 }
