@@ -1,5 +1,6 @@
 """Ways on which a call could pass a budget, a guardrail or a list of models."""
 
+import gzip
 import http.client
 import http.server
 import json
@@ -110,6 +111,20 @@ class OtherApis(SideDoorTest):
         self.assertEqual(events_of(asking), self.answer)
         self.call("azure", path + "2024-02-01", stream=True)
         self.assertNotIn("stream_options", self.bodies[-1])
+
+
+class BrokenAnswer(SideDoorTest):
+    def test_its_input_is_charged_beside_the_answer_of_a_fallback(self):
+        self.put("model-pricing", "big", PRICE)
+        self.budget(10)
+        combo = self.put("combos", "either", {"models": ["east/big", "west/big"]})
+        self.east.default = lambda seen: Answer(raw=gzip.compress(b"{}")[:-9], headers={"Content-Encoding": "gzip"})
+        self.assert_refused(self.chat("east/big", "word " * 8000, self.caller), 502)
+        self.assert_served(self.chat(combo, "word " * 8000, self.caller), "west")
+        records = self.records(3)
+        broken = [record["input_tokens"] for record in records if record["provider_name"] == "east"]
+        self.assertEqual([round(tokens, -3) for tokens in broken], [10_000, 10_000])
+        self.assertAlmostEqual(self.spent(), sum(record["total_cost"] for record in records))
 
 
 class Background(SideDoorTest):
