@@ -255,6 +255,38 @@ class Tiers(AcrossClusters, SceneTest):
             self.assertEqual((page.status, page.header("X-Kith-Node")), (200, "b"))
 
 
+@slow("two more nodes for each test")
+class Signals(SceneTest):
+    def cross(self, reach):
+        scene = self.make_scene("tiers", sites=["a", "b"], features=())
+        scene.topology = dataclasses.replace(scene.topology, reach=reach)
+        scene.connector["frontchannelLogoutPath"] = "/frame"
+        stream = {"issuer": scene.realm.issuer, "audience": "kith", "jwksURL": f"{scene.realm.url}/keys"}
+        scene.settings["signals"] = {"receivers": [{"name": "corp", "connectors": ["corp"], **stream}]}
+        scene.open()
+        here, there = scene.nodes
+        cookie = scene.log_in(here, "ann", sid="laptop")
+        self.assertEqual((sees(here, cookie), there.send("GET", "/frame?sid=laptop").status), (200, 200))
+        eventually(lambda: sees(here, cookie) == 401, "the logout has not reached the other side")
+
+        stolen = int(time.time()) - 600
+        cookie = scene.log_in(here, "ben", auth_time=stolen)
+        events = {"https://schemas.openid.net/secevent/risc/event-type/credential-compromise": {}}
+        user = {"format": "email", "email": "ben@corp.test"}
+        token = scene.realm.token({"typ": "secevent+jwt"}, sub=None, exp=None, sub_id=user, events=events)
+        pushed = there.send("POST", "/.kith/signals/corp", token, Content_Type="application/secevent+jwt")
+        self.assertEqual(pushed.status, 202, pushed.text)
+        eventually(lambda: sees(here, cookie) == 401, "the event has not reached the other side")
+        self.assertIsNone(scene.log_in(here, "ben", auth_time=stolen))
+        self.assertIsNotNone(scene.log_in(here, "ben", auth_time=int(time.time())))
+
+    def test_a_logout_and_a_demand_for_an_authentication_reach_the_other_tier(self):
+        self.cross({})
+
+    def test_they_reach_a_tier_with_the_same_rows(self):
+        self.cross({"storage": {"cluster": {"name": "world"}}})
+
+
 @slow("the sticky nodes take the same way")
 class RedisSessions(TakingAway, SceneTest):
     topology = "redis"

@@ -97,6 +97,10 @@ Reach reach_of(const Config& config) {
       has_sessions_in(config, gateway::SessionConfig::Store::redis) && config.events_cluster.empty();
   reach.shares_accounts = keys.shares_accounts.value_or(is_0_4 && !are_accounts_shared);
   reach.forwards_keys = reach.has_regional_rows && keys.shares_keys.value_or(is_0_4);
+  // Earlier releases have the notes beside shared sessions, unless the operator has named the cluster.
+  reach.shares_notes = !config.events_cluster.empty() ||
+                       has_sessions_in(config, gateway::SessionConfig::Store::local) ||
+                       (is_0_4 && has_sessions_in(config, gateway::SessionConfig::Store::cluster));
   return reach;
 }
 

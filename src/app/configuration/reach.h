@@ -15,6 +15,7 @@ struct Reach {
   bool has_border = false;         // the events cluster gets only hashes of users
   bool has_regional_rows = false;  // the events cluster is not that of the rows
   bool shares_certificates = false, shares_accounts = false, forwards_keys = false;  // by the events cluster
+  bool shares_notes = false;  // likewise: those of signals, and the ids of SAML assertions
   bool operator==(const Reach&) const = default;
 };
 Reach reach_of(const Config& config);

@@ -5,6 +5,7 @@
 #include "app/configuration/reach.h"
 #include "gateway/mode_config.h"
 #include "gateway/provisioning.h"
+#include "gateway/session/signal_scopes.h"
 #include "identity/connectors/local/config.h"
 
 namespace kith::app {
@@ -220,6 +221,11 @@ std::vector<BehaviorChange> changes_between(const Reach& before, const Reach& af
   note(before.events != after.events, "events.cluster.name",
        "Revocations and disables reach all tiers of the routing cluster.",
        "To keep them in their tier, name the cluster of the sessions.");
+  note(before.events == after.events && before.shares_notes != after.shares_notes &&
+           gateway::receives_signals(config.gateway),
+       "events.cluster.name",
+       "Front-channel logouts and demands for a new authentication reach all regions of the rows' cluster.",
+       "Restart all nodes together. They then have the `sid`s of later logins only.");
   note(in_use.users && before.users != after.users, "users.cluster.name",
        "User records stay in their region, and `kith users` lists only those. Each region needs its own "
        "backups.",

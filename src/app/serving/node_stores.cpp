@@ -104,8 +104,7 @@ std::shared_ptr<state::Stores> build_stores(const Config& config,
     if (is_shared)
       stores->add(name,
                   cluster_store(**events, std::string(state::kEventsStore), state::AckLevel::local, *stores));
-  // Nodes that share their sessions have the notes of signals beside them, as earlier releases do.
-  if (session.store == Sessions::local || names_events_cluster(config)) {
+  if (reach.shares_notes) {
     const std::string name(state::kEventsStore);
     stores->add(name, cluster_store(**events, name, state::AckLevel::local, *stores));
   }
