@@ -7,6 +7,7 @@
 #include <array>
 
 #include "base/bytes.h"
+#include "base/memo.h"
 #include "base/text.h"
 #include "rego/builtins.h"
 
@@ -18,6 +19,8 @@ using Decoded = std::optional<Value>;
 constexpr size_t kMaxExpressionBytes = 2000;
 constexpr size_t kMaxExpressions = 1000;  // of one policy
 constexpr size_t kCompileSteps = 5000;
+constexpr size_t kJwtMemoBytes = 2 << 20;  // some hundreds of tokens
+constexpr size_t kBytesPerWeight = 8;  // a short string has a weight of about 24, and takes about 190 bytes
 
 std::shared_ptr<const RE2> compile_expression(std::string_view text) {
   RE2::Options options;
@@ -141,23 +144,33 @@ Decoded decode_json(std::string_view text, Meter& meter) {
   return meter.fail(Code::limit, "a JSON text is too large, too deep or not UTF-8");
 }
 
+// A token's header or claims. A client sends the same token with each call, and a list asks the policy once
+// for each entry, so each thread remembers them. Without the signature they open nothing.
+Decoded decode_jwt_object(const std::string& part, Meter& meter) {
+  thread_local Memo<Value> known(kJwtMemoBytes);
+  if (const Value* value = known.find(part)) return *value;
+  const std::optional<std::string> bytes = decode_base64(part, true);
+  Decoded value = bytes ? decode_json(*bytes, meter) : std::nullopt;
+  if (!value || !value->is(Value::Kind::object)) return std::nullopt;
+  known.note(part, *value, value->weight() * kBytesPerWeight);
+  return value;
+}
+
 // The signature is not checked, as in OPA.
 Decoded decode_jwt(Arguments given, Meter& meter) {
   const std::string& token = given[0].text();
-  if (std::ranges::count(token, '.') != 2) return std::nullopt;
-  std::vector<Value> parts;
-  for (const std::string_view part : split(token, '.')) {
-    const std::optional<std::string> bytes = decode_base64(std::string(part), true);
-    if (!bytes) return std::nullopt;
-    Decoded value = parts.size() == 2 ? Value::string(hex(as_bytes(*bytes))) : decode_json(*bytes, meter);
-    if (!value || (parts.size() < 2 && !value->is(Value::Kind::object))) return std::nullopt;
-    if (parts.empty() && value->find(Value::string("enc")) != nullptr) return std::nullopt;
-    const Value* content = parts.empty() ? value->find(Value::string("cty")) : nullptr;
-    if (content != nullptr && *content == Value::string("JWT"))
-      return meter.fail(Code::invalid, "a JWT is nested");
-    parts.push_back(*std::move(value));
-  }
-  return Value::array(std::move(parts));
+  const size_t first = token.find('.'), last = token.find('.', first + 1);
+  if (last == std::string::npos || token.find('.', last + 1) != std::string::npos) return std::nullopt;
+  const Decoded header = decode_jwt_object(token.substr(0, first), meter);
+  if (!header || header->find(Value::string("enc")) != nullptr) return std::nullopt;
+  const Value* content = header->find(Value::string("cty"));
+  if (content != nullptr && *content == Value::string("JWT"))
+    return meter.fail(Code::invalid, "a JWT is nested");
+  const Decoded claims = decode_jwt_object(token.substr(first + 1, last - first - 1), meter);
+  if (!claims) return std::nullopt;
+  const std::optional<std::string> signature = decode_base64(token.substr(last + 1), true);
+  if (!signature) return std::nullopt;
+  return Value::array({*header, *claims, Value::string(hex(as_bytes(*signature)))});
 }
 
 struct Network {
