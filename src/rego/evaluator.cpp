@@ -30,6 +30,49 @@ class Solutions {
   Search (*call_)(const void*);
 };
 
+bool is_named_member(const Term& term) {
+  return term.kind == Term::Kind::index && term.operands[1].value.is(Value::Kind::string);
+}
+
+// Of the terms that Evaluator::part_of_input takes, which is the only way to the input.
+std::optional<InputPath> input_path_of(const Term& term) {
+  if (term.kind == Term::Kind::input) return InputPath();
+  if (!is_named_member(term)) return std::nullopt;
+  std::optional<InputPath> path = input_path_of(term.operands[0]);
+  if (path) path->push_back(term.operands[1].value.text());
+  return path;
+}
+
+struct InputFinder {
+  std::set<InputPath> paths;
+
+  void visit(const Term& term) {
+    if (std::optional<InputPath> path = input_path_of(term)) {
+      paths.insert(*std::move(path));
+      return;
+    }
+    visit(term.operands);
+    visit(term.body);
+  }
+  void visit(const Statement& statement) {
+    visit(statement.terms);
+    visit(statement.body);
+  }
+  void visit(const Branch& branch) {
+    visit(branch.body);
+    visit(branch.value);
+  }
+  void visit(const Rule& rule) {
+    visit(rule.parameters);
+    if (rule.key) visit(*rule.key);
+    visit(rule.branches);
+  }
+  template <class Node>
+  void visit(const std::vector<Node>& nodes) {
+    for (const Node& node : nodes) visit(node);
+  }
+};
+
 class Evaluator {
  public:
   Evaluator(const Program& program, const json::value& input, WallTime now)
@@ -210,8 +253,7 @@ class Evaluator {
   // little of their input, so only such parts become values.
   std::optional<const json::value*> part_of_input(const Term& term) const {
     if (term.kind == Term::Kind::input) return &input_;
-    if (term.kind != Term::Kind::index || !term.operands[1].value.is(Value::Kind::string))
-      return std::nullopt;
+    if (!is_named_member(term)) return std::nullopt;
     const std::optional<const json::value*> base = part_of_input(term.operands[0]);
     if (!base) return std::nullopt;
     const json::object* members = *base != nullptr ? (*base)->if_object() : nullptr;
@@ -264,6 +306,12 @@ class Evaluator {
 };
 
 }  // namespace
+
+std::set<InputPath> find_inputs(const Program& program) {
+  InputFinder finder;
+  for (const Group& group : program.groups) finder.visit(group.rules);
+  return std::move(finder.paths);
+}
 
 Result<std::optional<Value>> evaluate_group(const Program& program, size_t group, const json::value& input,
                                             WallTime now) {

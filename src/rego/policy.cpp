@@ -1,5 +1,7 @@
 #include "rego/policy.h"
 
+#include <algorithm>
+
 #include "rego/lexer.h"
 #include "rego/syntax.h"
 
@@ -20,6 +22,7 @@ Result<Policy> Policy::compile(std::string_view source) {
   if (source.size() > kMaxSourceBytes) return beyond_subset(1, "a policy of more than 256 KiB");
   KITH_TRY(Module module, parse(source));
   KITH_TRY(Program program, compile_module(std::move(module)));
+  program.inputs = find_inputs(program);
   return Policy(std::make_shared<const Program>(std::move(program)));
 }
 
@@ -36,6 +39,13 @@ std::optional<json::value> Policy::default_of(std::string_view rule, std::string
   const Value* value =
       whole != nullptr && whole->fallback ? whole->fallback->find(Value::string(std::string(key))) : nullptr;
   return value != nullptr ? std::optional(value->to_json()) : std::nullopt;
+}
+
+bool Policy::may_read(std::initializer_list<std::string_view> path) const {
+  return std::ranges::any_of(program_->inputs, [path](const InputPath& read) {
+    const auto [in_read, in_path] = std::mismatch(read.begin(), read.end(), path.begin(), path.end());
+    return in_read == read.end() || in_path == path.end();
+  });
 }
 
 Result<std::optional<json::value>> Policy::evaluate(std::string_view rule, const json::value& input,

@@ -2,6 +2,7 @@
 // has the value that OPA 1.x gives it, and all else is refused when it is compiled. No IO and no clock.
 #pragma once
 
+#include <initializer_list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -26,6 +27,8 @@ class Policy {
   bool defines(std::string_view rule) const;
   // The value of `default RULE.KEY`, or that key of `default RULE`; nullopt without one.
   std::optional<json::value> default_of(std::string_view rule, std::string_view key) const;
+  // False only when no rule's value can depend on the part of the input at this path.
+  bool may_read(std::initializer_list<std::string_view> path) const;
 
   // The value of a rule, with sets as sorted arrays; nullopt when it is undefined. Fails when rules conflict
   // (conflict) and when a budget is spent (limit).

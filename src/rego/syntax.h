@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 
 #include "rego/builtins.h"
 
@@ -92,12 +93,18 @@ struct Group {
   std::map<std::string, size_t, std::less<>> children;
 };
 
+using InputPath = std::vector<std::string>;  // names below `input`
+
 struct Program {
   std::string package;
   std::vector<Group> groups;  // the first is the package itself
   Expressions expressions;
+  std::set<InputPath> inputs{};  // as find_inputs gives them
 };
 Result<Program> compile_module(Module module);
+
+// No evaluation reads anything of its input but what lies at these paths and below them.
+std::set<InputPath> find_inputs(const Program& program);
 
 // group: not a function.
 Result<std::optional<Value>> evaluate_group(const Program& program, size_t group, const json::value& input,

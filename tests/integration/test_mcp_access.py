@@ -32,6 +32,7 @@ result["allowed"] if {
     object.get(tool, ["arguments", "amount"], 0) <= 100
 }
 result["allowed"] if claims.role == "admin"
+result["allowed"] if input.request.oauth.claims.role == "auditor"
 result["external_message"] := "That is too much." if tool.arguments.amount > 100
 """
 
@@ -214,6 +215,7 @@ class AccessTest(GatewayTest):
         reader, nobody, admin = self.client(scope="ledger:read"), self.client(), self.client(role="admin")
         self.assertEqual([self.tools_of(client, "rego") for client in (reader, nobody)], [["echo"], []])
         self.assertEqual(len(self.tools_of(admin, "rego")), 5)
+        self.assertEqual(len(self.tools_of(self.client(role="auditor"), "rego")), 5)
         self.assertEqual(reader.text("rego_echo", amount=100), '{"amount": 100}')
         self.assert_denied(reader, "rego_echo", "That is too much.", amount=101)
         self.assert_denied(nobody, "rego_echo")

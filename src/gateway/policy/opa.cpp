@@ -6,6 +6,7 @@
 #include "config/typing.h"
 #include "gateway/context.h"
 #include "gateway/gateway.h"
+#include "gateway/policy/opa_input.h"
 #include "gateway/policy/tool_call.h"
 #include "gateway/tls_profile.h"
 #include "identity/outbound.h"
@@ -98,6 +99,10 @@ runtime::Task<OpaDecision> ask_opa(const Services& node, const OpaConfig& opa, c
     decision = decision_of(*result);
   }
   co_return decision;
+}
+
+bool may_read_input(const OpaConfig& opa, std::initializer_list<std::string_view> path) {
+  return opa.policy == nullptr || opa.policy->may_read(path);
 }
 
 json::object opa_http_input(const RequestContext& context) {

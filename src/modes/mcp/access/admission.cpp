@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "base/in_words.h"
+#include "gateway/policy/opa_input.h"
 #include "identity/jose/strict_json.h"
 
 namespace kith::modes::mcp {
@@ -28,6 +29,11 @@ std::string_view method_for_policy(const Call& call, const Target& target) {
   if (!target.is_listing) return call.message.method;
   if (target.kind == Target::Kind::tool) return "tools/call";
   return target.kind == Target::Kind::prompt ? "prompts/get" : "resources/read";
+}
+
+json::object http_for_policy(const Call& call, const gateway::OpaConfig& opa) {
+  if (!gateway::may_read_input(opa, {"request", "http"})) return {};
+  return call.context != nullptr ? gateway::opa_http_input(*call.context) : json::object(call.http_input);
 }
 
 CountLimit count_limit(const Call& call, const CallLimitConfig& config, std::string_view owner,
@@ -126,7 +132,7 @@ json::value policy_input(const Principal& who, const App& app, const Target& tar
   oauth.reserve(3);
   oauth["scope"] = joined(who.granted, " ");
   oauth["client_id"] = who.client_id;
-  oauth["claims"] = who.claims;
+  if (gateway::may_read_input(app.settings.opa, {"request", "oauth", "claims"})) oauth["claims"] = who.claims;
   return input;
 }
 
@@ -167,10 +173,8 @@ Task<Decision> judge(Call& call, const App& app, const Target& target) {
     allowed.approval = own.approval;
   }
   if (!opa.is_set()) co_return decided(Verdict::allow, "no policy is set");
-  json::object http =
-      call.context != nullptr ? gateway::opa_http_input(*call.context) : json::object(call.http_input);
   const json::value input = policy_input(*call.principal, app, target, method_for_policy(call, target),
-                                         std::move(http), std::move(arguments));
+                                         http_for_policy(call, opa), std::move(arguments));
   gateway::OpaDecision decision = co_await gateway::ask_opa(call.services.node, opa, input);
   if (decision.allows()) co_return allowed;
   if (decision.outcome == gateway::OpaDecision::Outcome::failed)

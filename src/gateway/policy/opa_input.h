@@ -1,0 +1,14 @@
+// Which parts of its input a policy needs, so that the others are not built for each decision.
+#pragma once
+
+#include <initializer_list>
+#include <string_view>
+
+#include "gateway/policy/opa.h"
+
+namespace kith::gateway {
+
+// False only when no decision can depend on the part of the input at this path. An OPA server may read all.
+bool may_read_input(const OpaConfig& opa, std::initializer_list<std::string_view> path);
+
+}  // namespace kith::gateway
