@@ -38,6 +38,8 @@ char take_folded(std::string_view& name) {
   return size == 3 ? 'k' : size == 2 ? 's' : lower(first);
 }
 
+char folded_initial(std::string_view name) { return name.empty() ? '\0' : take_folded(name); }
+
 uint32_t escaped_code_unit(std::string_view text) {
   const std::string_view digits = text.substr(0, 4);
   uint32_t unit = 0;
@@ -135,9 +137,11 @@ bool is_ambiguous(std::string_view object, std::span<const std::string_view> nam
   if (!is_object(object)) return false;
   uint64_t seen = 0;
   for (Elements each(object); each.next();) {
+    const std::string_view name = each.name();
+    const char initial = folded_initial(name);  // by which most names differ
     for (size_t i = 0; i < names.size(); ++i) {
-      if (!is_same_folded(each.name(), names[i])) continue;
-      if (each.name() != names[i] || (seen >> i & 1) != 0) return true;
+      if (folded_initial(names[i]) != initial || !is_same_folded(name, names[i])) continue;
+      if (name != names[i] || (seen >> i & 1) != 0) return true;
       seen |= uint64_t{1} << i;
     }
   }

@@ -101,6 +101,16 @@ TEST(JsonText, ANameIsAmbiguousWhenItIsRepeatedOrInAnotherCase) {
   }
 }
 
+TEST(JsonText, ANameIsAmbiguousWhateverItBeginsWith) {
+  EXPECT_TRUE(is_ambiguous(R"({"\u212aey":1})", "key"));
+  EXPECT_TRUE(is_ambiguous(R"({"set":1})",
+                           "\xc5\xbf"
+                           "et"));
+  EXPECT_TRUE(is_ambiguous(R"({"key":1})", "Key"));
+  EXPECT_TRUE(is_ambiguous(R"({"":1,"":2})", ""));
+  EXPECT_FALSE(is_ambiguous(R"({"":1,"\u0000":2})", ""));
+}
+
 TEST(JsonText, AMemberThatIsWrittenOccursOnce) {
   EXPECT_EQ(with_member(R"({"a":1, "b":2 ,"a":3,"\u0061":4,"c":5})", "a", "0"), R"({"a":0, "b":2,"c":5})");
   EXPECT_EQ(with_member(R"({"b":2})", "a", "0"), R"({"b":2,"a":0})");
