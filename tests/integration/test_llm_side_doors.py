@@ -8,7 +8,7 @@ import threading
 
 from harness.model_provider import Answer
 from harness.process import wait_until
-from llm_nodes import MESSAGES, RESPONSES, chat_body, events_of
+from llm_nodes import CHAT, MESSAGES, RESPONSES, chat_body, events_of
 from test_llm_spending import SpendingTest
 
 PRICE = {"input_per_mtok": 1, "output_per_mtok": 10}
@@ -111,6 +111,36 @@ class OtherApis(SideDoorTest):
         self.assertEqual(events_of(asking), self.answer)
         self.call("azure", path + "2024-02-01", stream=True)
         self.assertNotIn("stream_options", self.bodies[-1])
+
+
+class LargeEvent(SideDoorTest):
+    level = "0.3"
+    EVENT = b'data: {"id":"c","choices":[{"delta":{"content":"%s"}}]}\n\n'
+
+    def charged(self, path, body):
+        answer = Answer(raw=self.EVENT % b"Hi" + self.EVENT % (b"x" * (33 << 20)))
+        self.east.default = lambda seen: answer
+        self.assertEqual(self.send("POST", path, body, self.caller).status, 200)
+        return self.records(1)[0]["output_tokens"]
+
+    def test_a_budget_is_charged_the_limit_of_the_call(self):
+        self.budget(10)
+        body = chat_body("east/gpt-4.1", max_tokens=3000, stream=True)
+        self.assertEqual(self.charged(CHAT, body), 3000)
+        self.assertAlmostEqual(self.spent(), 0.024, 3)
+
+    def test_a_relayed_stream_is_charged_its_limit_though_closing_would_end_its_bill(self):
+        self.budget(10)
+        body = chat_body("gpt-4.1", max_tokens=3000, stream=True)
+        self.assertEqual(self.charged("//p/east/chat/completions", body), 3000)
+
+    def test_a_translated_stream_without_a_budget_is_recorded_with_its_limit(self):
+        body = chat_body(self.provider(self.east, "vllm") + "/big", max_tokens=3000, stream=True)
+        self.assertEqual(self.charged(MESSAGES, body), 3000)
+
+
+class LargeEventWithSlices(LargeEvent):
+    level = "0.4"
 
 
 class BrokenAnswer(SideDoorTest):

@@ -44,8 +44,8 @@ class StreamRelay::Impl {
       handle(event, out);
       if (event.raw.size() > kUsualEventBytes) event_index() = {};
     }
-    if (!ended_ && (parser_.too_large() || (builder_ && fed_bytes_ > kMaxTranslatedBytes)))
-      fail("The provider's stream is too large.", out);
+    is_too_large_ = !ended_ && (parser_.too_large() || (builder_ && fed_bytes_ > kMaxTranslatedBytes));
+    if (is_too_large_) fail("The provider's stream is too large.", out);
   }
 
   void finish(std::string& out, std::string_view reason) {
@@ -74,6 +74,7 @@ class StreamRelay::Impl {
   bool ended() const { return ended_; }
   bool has_error_event() const { return has_error_event_; }
   bool began_with_error() const { return has_error_event_ && !has_other_event_; }
+  bool is_too_large() const { return is_too_large_; }
 
   Outcome outcome() const {
     Outcome outcome = meter_.outcome(bridge_.estimated_input_tokens);
@@ -259,6 +260,7 @@ class StreamRelay::Impl {
   size_t fed_bytes_ = 0;
   bool at_end_ = false;
   bool ended_ = false;
+  bool is_too_large_ = false;
   bool has_error_event_ = false;
   bool has_other_event_ = false;
 };
@@ -274,6 +276,7 @@ void StreamRelay::finish(std::string& out, std::string_view reason) { impl_->fin
 bool StreamRelay::ended() const { return impl_->ended(); }
 bool StreamRelay::has_error_event() const { return impl_->has_error_event(); }
 bool StreamRelay::began_with_error() const { return impl_->began_with_error(); }
+bool StreamRelay::is_too_large() const { return impl_->is_too_large(); }
 Outcome StreamRelay::outcome() const { return impl_->outcome(); }
 std::string_view StreamRelay::final_response() const { return impl_->final_response(); }
 

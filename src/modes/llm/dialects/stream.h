@@ -32,6 +32,7 @@ class StreamRelay {
   // The provider itself has sent an error event, so outcome().error is not just a missing end.
   bool has_error_event() const;
   bool began_with_error() const;  // no event with JSON came before it
+  bool is_too_large() const;      // it has ended for that, so outcome() lacks the rest
   // Valid at any time. Before the provider's final counts, as when the client hangs up, usage is an estimate.
   Outcome outcome() const;
   // For a Responses client after the terminal event: the whole response object, to store. Else empty.

@@ -565,7 +565,9 @@ runtime::Task<Attempt> Dispatcher::take_whole(http::ClientResponse& response) {
     charge_timeout();
     co_return Attempt();
   }
-  if (order_.request.operation != dialects::Operation::count_tokens) {
+  if (read.error().code() == Code::limit) {
+    charge_timeout();
+  } else if (order_.request.operation != dialects::Operation::count_tokens) {
     const dialects::Usage usage{.input_tokens = order_.request.estimated_input_tokens, .estimated = true};
     ticket().timeouts.push_back({model_of(*reply_.candidate), usage});
   }

@@ -457,15 +457,14 @@ class Passthrough {
     }
   }
 
-  // Unless the provider's counts were read, what the meter has passed over must not be free.
   void note_unread_output() {
-    if (call_.generates_text) visit_.ticket.note_closing();
+    if (call_.generates_text && visit_.outcome.usage)
+      presume_unread_output(visit_.ticket, *visit_.outcome.usage);
   }
 
   void meter_end_of_stream(dialects::StreamRelay& events) {
     // An event that is too large for the meter ends it too, and the client gets the stream all the same.
     const bool lacks_its_end = !events.ended() && is_api_of_dialect();
-    if (events.ended() && !events.has_error_event() && !events.outcome().error.empty()) note_unread_output();
     std::string unsent;
     events.finish(unsent);
     dialects::Outcome outcome = events.outcome();
@@ -473,6 +472,7 @@ class Passthrough {
     if (!is_api_of_dialect())
       outcome.usage.is_refused = outcome.usage.is_refused && events.began_with_error();
     visit_.outcome.usage = std::move(outcome.usage);
+    if (events.is_too_large()) note_unread_output();
     if (events.has_error_event() || lacks_its_end) failure_ = std::move(outcome.error);
     if (failure_.empty() && is_api_of_dialect() && has_failed(outcome)) failure_ = kEndedInFailure;
   }

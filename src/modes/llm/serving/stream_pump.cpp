@@ -93,6 +93,7 @@ void StreamPump::end_relay(const Result<void>& end) {
   if (relay_.ended()) return;
   if (end) return relay_.finish(out_);
   if (end.error().code() == Code::timeout) visit_.ticket.note_closing();
+  is_body_too_large_ = end.error().code() == Code::limit;
   relay_.finish(out_, end.error().code() == Code::timeout
                           ? "The provider went silent within its response."
                           : "The provider's stream ended before the response was complete.");

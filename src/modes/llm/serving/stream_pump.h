@@ -32,6 +32,8 @@ class StreamPump {
   runtime::Task<void> run(http::ResponseHead head);
   runtime::Task<void> finish();
 
+  // The stream has ended at one of Kith's limits of size.
+  bool is_too_large() const { return is_body_too_large_ || relay_.is_too_large(); }
   // All of the stream as the client gets it; empty when it was too long.
   std::string& kept() { return kept_; }
   // As of collect_signatures.
@@ -53,6 +55,7 @@ class StreamPump {
   size_t max_kept_bytes_;
   std::string out_, kept_;
   Strings signatures_;
+  bool is_body_too_large_ = false;
   Guard* guard_ = nullptr;
   std::optional<dialects::ApiError> refusal_;
 };
