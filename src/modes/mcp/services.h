@@ -165,6 +165,8 @@ struct Services {
   LruCache<HashKey, Owner, IdHash> owners{kMaxKnownOwners};
   // Until when a tool counts as approved for a token, without another look at the server's list.
   LruCache<HashKey, MonoTime, IdHash> approved_tools{kMaxKnownOwners};
+  // The deadlines of lists that were fetched for one caller's call (OwnList in methods/catalog.cpp).
+  LruCache<HashKey, MonoTime, IdHash> own_lists{kMaxKnownOwners};
 
  private:
   const std::string request_id_prefix_;

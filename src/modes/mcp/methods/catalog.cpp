@@ -118,7 +118,7 @@ Task<void> fetch_list(Call& call, const App& app, const ListKind& kind, Listing&
 }
 
 // What a loop knows of the list that it fetched for a caller's call of a tool that it did not know. Each fact
-// is a deadline, and lies beside those of approved tools.
+// is a deadline.
 class OwnList {
  public:
   OwnList(Call& call, const App& app) : call_(call), app_(app) {}
@@ -140,17 +140,17 @@ class OwnList {
 
   Task<void> fetch() {
     Services& services = call_.services;
-    services.approved_tools.put(key_of("fetching"), services.loop.now() + services.config.list_timeout);
+    services.own_lists.put(key_of("fetching"), services.loop.now() + services.config.list_timeout);
     Listing listing;
     co_await fetch_list(call_, app_, kToolList, listing);
-    services.approved_tools.erase(key_of("fetching"));
+    services.own_lists.erase(key_of("fetching"));
     if (call_.is_stopped()) co_return;
     const bool has_failed = listing.state <= Listing::State::refused;
     const MonoTime end = services.loop.now() + (has_failed ? kOwnListRetry : kOwnListLifetime);
     for (const Listing::Entry& tool : listing.entries)
       if (!find_mirrored_arguments(member(tool.text, "inputSchema")).empty())
-        services.approved_tools.put(key_of("mirrors", tool.name), end);
-    services.approved_tools.put(key_of("fetched"), end);
+        services.own_lists.put(key_of("mirrors", tool.name), end);
+    services.own_lists.put(key_of("fetched"), end);
   }
 
  private:
@@ -158,7 +158,7 @@ class OwnList {
     return hash_of({fact, as_text(call_.principal->user.view()), app_.tag, tool});
   }
   MonoTime until(const HashKey& key) const {
-    const MonoTime* end = call_.services.approved_tools.find(key);
+    const MonoTime* end = call_.services.own_lists.find(key);
     return end != nullptr ? *end : MonoTime::min();
   }
 
