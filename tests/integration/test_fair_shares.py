@@ -136,7 +136,9 @@ class McpSessions(Scene):
             client = mcp.Client([node], person.token)
             return [client.send("initialize", protocolVersion=mcp.LEGACY).status for _ in range(count)]
 
-        self.assertEqual(begin(script, 101), [200] * 100 + [429])
+        self.assertEqual(begin(script, 100), [200] * 100)
+        self.assertNotIn("mcp_sessions", self.warnings())
+        self.assertEqual(begin(script, 1), [429])
         self.assertIn("mcp_sessions is at 100% of its limit: the user lead1 holds 100%", self.warnings())
         node.config_file.write_text(node.config_file.read_text().replace('"0.3"', '"0.4"'))
         self.api.call("POST", "/reload")

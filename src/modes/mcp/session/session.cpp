@@ -265,31 +265,33 @@ SessionPtr SessionTable::add(const SessionPtr& session, Room room) {
   const std::lock_guard lock(mutex_);
   if (const auto present = sessions_.find(session->key); present != sessions_.end()) return present->second;
   const auto own = counts_.find(session->user);
-  if (sessions_.size() >= limit_for(own != counts_.end() ? own->second : 0, room)) return nullptr;
+  if (sessions_.size() >= limit_for(own != counts_.end() ? own->second : 0, room)) {
+    refused_at_ = sessions_.size();
+    return nullptr;
+  }
   ++counts_[session->user];
   sessions_.emplace(session->key, session);
   return session;
 }
 
-// The fill is that of the limit which the largest holder meets.
+// The lower limit that the largest holder meets counts only after a refusal. Release 0.3.0 alerts on any
+// warning, and a half-empty table that serves everybody must not bring one.
 state::StoreUse SessionTable::use(Room room) const {
   std::unique_lock lock(mutex_);
   size_t most = 0;
   for (const auto& each : counts_) most = std::max(most, each.second);
-  const auto limit = static_cast<double>(std::clamp<size_t>(limit_for(most, room), 1, room.capacity));
-  state::StoreUse use{"mcp_sessions", "", static_cast<double>(sessions_.size()) / limit, false, {}};
+  const size_t limit =
+      refused_at_ ? std::clamp<size_t>(limit_for(most, room), 1, room.capacity) : room.capacity;
+  const double fill = static_cast<double>(sessions_.size()) / static_cast<double>(limit);
+  state::StoreUse use{"mcp_sessions", "", fill, false, {}};
   if (use.fill < store::kCrowdedFill) return use;
-  std::unordered_map<HashKey, std::pair<SessionPtr, double>, IdHash> large;  // with any of their sessions
-  for (const auto& [key, session] : sessions_) {
-    const double share = static_cast<double>(counts_.at(session->user)) / limit;
-    if (share >= store::kLargeShare) large.try_emplace(session->user, session, share);
-  }
   lock.unlock();
-  for (const auto& [user, held] : large) {
-    const std::string name = held.first->principal()->user_id;
-    use.holders.push_back({name.empty() ? "anonymous user" : "user " + printable(name), held.second});
+  store::ExpiringHoldings holdings(limit);
+  for (const SessionPtr& session : all()) {
+    const std::string name = session->principal()->user_id;
+    holdings.add(name.empty() ? "anonymous user" : "user " + printable(name), 1, WallTime());
   }
-  std::ranges::sort(use.holders, std::greater<>(), &store::Holding::share);
+  use.holders = holdings.large_holders();
   return use;
 }
 
@@ -305,6 +307,9 @@ bool SessionTable::remove(const SessionPtr& session) {
   if (found == sessions_.end() || found->second != session) return false;
   sessions_.erase(found);
   if (--counts_[session->user] == 0) counts_.erase(session->user);
+  if (refused_at_ &&
+      static_cast<double>(sessions_.size()) < store::kCrowdedFill * static_cast<double>(*refused_at_))
+    refused_at_.reset();
   return true;
 }
 

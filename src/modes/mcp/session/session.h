@@ -178,6 +178,7 @@ class SessionTable {
   mutable std::mutex mutex_;
   std::unordered_map<HashKey, SessionPtr, IdHash> sessions_;
   std::unordered_map<HashKey, size_t, IdHash> counts_;  // by user
+  std::optional<size_t> refused_at_;                    // the size at the last refusal, while it stays near
 };
 
 }  // namespace kith::modes::mcp
