@@ -1,9 +1,9 @@
 // The metrics that one loop writes. Each loop has cells of its own, so that requests share no cache line; the
 // registry adds them up when it is scraped. Look a cell up when a mode is made and keep the reference: cells
-// live as long as the node, so that counters outlive a reload.
+// live as long as their writer, and their values outlive a reload (cell_pool.h).
 //
 // Names follow the Prometheus conventions and get the prefix kith_. Label values come from the configuration
-// or from constants, never from a request: each new value is a series that stays.
+// or from constants, never from a request: each new value is a series until its app or model ends.
 #pragma once
 
 #include <atomic>
