@@ -14,6 +14,7 @@ TREE = {
     "src/gateway/gateway.cpp": "",
     "docs/guide.md": "",
     "fuzz/corpus/jwt/one": "",
+    "tests/rooms.txt": "forward_auth by_import",
     "tests/unit/base/text_test.cpp": "",
     "tools/harness/fronts.py": "APP = {'type': 'forwardAuth'}",
     "tests/integration/scene.py": "from harness import (\n    fronts,\n)",
@@ -72,6 +73,17 @@ class Changed(ProcessTest):
                 self.write(name, TREE[name] + "\n")
                 self.assertEqual(self.chosen(), expected)
                 self.write(name, TREE[name])
+
+    def test_an_edit_in_a_mode_reaches_the_tests_of_its_room_and_not_all_that_name_it(self):
+        self.write("tests/integration/test_forward_auth_paths.py", "")
+        self.write("tests/integration/test_neighbour.py", "import scene")
+        self.record()
+        self.write("src/modes/forward_auth/mode.cpp", "// edited")
+        self.assertEqual(self.chosen()[1], ["test_by_import", "test_docs", "test_forward_auth_paths"])
+
+    def test_a_mode_without_tests_of_its_own_reaches_all(self):
+        self.write("src/modes/new/mode.cpp", "")
+        self.assertEqual(self.chosen()[1], EVERY_FILE)
 
     def test_only_files_of_tests_that_still_exist_count_as_edited(self):
         self.assertEqual(self.changed("edited", "../record"), "")

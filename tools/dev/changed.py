@@ -18,19 +18,21 @@ import re
 import sys
 from typing import Iterable
 
+from harness.rooms import is_of_room
 from lint.files import all_files
 
 PROCESS_FOLDERS = ("tests/integration", "tests/e2e", "tests/upgrade")
 # How the tests are built and run.
 MACHINERY = re.compile(
-    r"dev$|\.ci/|cmake/|CMake|conftest|pytest|tools/(dev/|runner/|harness/__init__)|tests/(rooms|long|CMakeLists)\.txt$"
+    r"dev$|\.ci/|cmake/|CMake|conftest|pytest|tools/(dev/|runner/|harness/(__init__|rooms))"
+    r"|tests/(rooms|long|CMakeLists)\.txt$"
 )
 # These reach a C++ test through its program, or not at all.
 NO_TEST_DATA = re.compile(rf"({'|'.join(PROCESS_FOLDERS)}|src|sim|web|tools|bench)/|.*\.(cpp|h)$")
 # These are in no program that a process test starts.
 CPP_TESTS = re.compile(r"(sim|fuzz|tests/(unit|scenario|failures|conformance|vectors|plants))/")
-# These use every mode without naming it: through the schema, the demo or what a release has left.
-ALL_MODES = re.compile(r"/test_(docs|keys|program|config|demo|metrics)\w*\.py$|^tests/upgrade/")
+# These check the keys, metrics and warnings of every mode.
+ALL_MODES = re.compile(r"/test_(docs|docs_keys|docs_warnings|metrics)\.py$")
 # It checks the files and tests that the docs name, so that any change may reach it.
 ANY_CHANGE = "tests/integration/test_docs_references.py"
 
@@ -105,7 +107,9 @@ def tests_reached(name: str, texts: dict[str, str]) -> set[str]:
     if CPP_TESTS.match(name):
         return naming(f"{path.parent}/")
     if name.startswith("src/modes/"):
-        return naming(path.parts[2]) | set(filter(ALL_MODES.search, texts))
+        # Not all that name the mode: through the harness, every test names "proxy" and "account".
+        own = {test for test in texts if is_of_room(pathlib.Path(test), path.parts[2], pathlib.Path("tests"))}
+        return own | set(filter(ALL_MODES.search, texts)) if own else set(texts)
     if name.startswith("src/") or path.suffix in (".cpp", ".h"):
         return set(texts)
     if name.startswith("web/"):

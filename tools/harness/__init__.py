@@ -22,6 +22,7 @@
   clock      a wall clock of their own for some processes
   loopback   a network namespace that no test can leave
   tiers      @slow and @heavy: the tests that `./dev test` leaves to `./dev test slow` and `./dev test all`
+  rooms      which files of tests belong to a room
 
 Python's standard library only. Network traffic goes to loopback only.
 """

@@ -8,6 +8,7 @@ import unittest
 import pytest
 
 from harness import tiers
+from harness.rooms import is_of_room
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 HEAVY_TIMEOUT_SECONDS = 3600
@@ -24,12 +25,6 @@ def pytest_report_header(config: pytest.Config) -> list[str]:
     return [] if seed is None else [f"shuffled by the seed {seed}"]
 
 
-def is_of_room(path: pathlib.Path, room: str) -> bool:
-    rows = [line.split() for line in (ROOT / "tests" / "rooms.txt").read_text().splitlines()]
-    listed = {f"test_{name}" for row in rows if row[:1] == [room] for name in row[1:]}
-    return path.stem in listed or f"{path.stem}_".startswith(f"test_{room}_")
-
-
 def missing_modes(build: pathlib.Path) -> list[str]:
     """The modes that the build was configured without (KITH_MODES)."""
     cache = build / "CMakeCache.txt"
@@ -41,9 +36,10 @@ def pytest_ignore_collect(collection_path: pathlib.Path, config: pytest.Config) 
     if not collection_path.match("test_*.py"):
         return None
     room = config.getoption("room")
-    if room and not is_of_room(collection_path, room):
+    if room and not is_of_room(collection_path, room, tiers.TESTS):
         return True
-    return any(is_of_room(collection_path, mode) for mode in missing_modes(config.getoption("bin"))) or None
+    missing = missing_modes(config.getoption("bin"))
+    return any(is_of_room(collection_path, mode, tiers.TESTS) for mode in missing) or None
 
 
 def shares_nodes(case: type[unittest.TestCase]) -> bool:
