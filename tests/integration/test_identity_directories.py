@@ -41,7 +41,7 @@ class Directories(SamlTest):
     @classmethod
     def configure(cls, config):
         azure = {"type": "azure", "graphURL": cls.provider.url, "bearerTokens": {"enabled": True}}
-        factor = {"secondFactor": {"requiredForGroups": ["Sales, EMEA"]}}
+        factor = {"secondFactor": {"requiredForGroups": ["Sales, EMEA", "admins"]}}
         more = {
             "entra": azure,
             "busy": azure,
@@ -118,6 +118,10 @@ class Directories(SamlTest):
         self.assertEqual(self.standing(self.enter("unlinked", groups=["Sales"]), "unlinked"), ("Sales", 200))
         for claims in (self.overage, {"hasgroups": True}, {"groups": ["CN=Sales\\, EMEA,OU=Lab"]}):
             self.assert_enrolls("unlinked", **claims)
+
+    def test_a_group_needs_its_factor_also_if_its_dn_is_not_well_formed(self):
+        for dn in ("CN=Admins,OU=R+D,DC=lab", 'CN=Admins,O="Lab, Inc."', "CN=Sales, EMEA,OU=Lab"):
+            self.assert_enrolls("unlinked", groups=[dn])
 
     def test_unread_groups_ask_new_logins_for_a_factor_and_end_no_session(self):
         oid = self.member_of(groups("staff"))

@@ -19,11 +19,13 @@ constexpr std::string_view kMultiFactorClasses[] = {
     kMultiFactorContext, "http://schemas.microsoft.com/claims/multipleauthn",
     "http://schemas.openid.net/pape/policies/2007/06/multi-factor", "urn:okta:loa:2fa:any", "mfa"};
 
-// A directory's group may come as its DN. To match too much only asks for a factor.
+// A directory's group may come as its DN, and not every provider escapes one as it should. To match too much
+// only asks for a factor.
 bool is_group_named(std::string_view value, std::string_view name) {
-  const std::string wanted = ldap::fold_case(name);
+  const std::string folded = ldap::fold_case(value), wanted = ldap::fold_case(name);
+  if (folded == wanted || folded.starts_with("cn=" + wanted + ",")) return true;
   const std::optional<std::string> own = ldap::first_rdn_value(value);
-  return ldap::fold_case(value) == wanted || (own && ldap::fold_case(*own) == wanted);
+  return own && ldap::fold_case(*own) == wanted;
 }
 
 std::string groups_claim(const ConnectorSettings& connector) {
