@@ -84,6 +84,12 @@ class OtherApis(SideDoorTest):
         self.assertEqual(json.loads(self.call("openai", "/completions").body), self.answer)
         self.assertAlmostEqual(self.spent(), 0.021)
 
+    def test_a_large_response_without_counts_is_charged_by_its_text(self):
+        choice = {"text": "x" * 4000, "logprobs": {"tokens": ["x" * 100] * 12_000}}
+        self.answer = {"id": "c", "choices": [choice]}
+        self.call("openai", "/completions")
+        self.assertEqual(self.records(1)[0]["output_tokens"], 1000)
+
     def test_a_stream_with_an_event_too_large_to_read_is_charged_its_limit(self):
         self.answer = [{"id": "c", "choices": [{"text": "x" * (33 << 20)}]}]
         self.call("openai", "/completions", stream=True)

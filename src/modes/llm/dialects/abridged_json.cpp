@@ -12,7 +12,7 @@ constexpr size_t kLongestKeptString = 1024;  // names of models and ids are far 
 }  // namespace
 
 void AbridgedJson::feed(std::string_view piece) {
-  if (!is_abridged_ && text_.size() + piece.size() <= kMaxBytes) {
+  if (!is_abridged_ && text_.size() + piece.size() <= max_whole_bytes_) {
     text_ += piece;
     return;
   }

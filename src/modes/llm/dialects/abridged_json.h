@@ -12,6 +12,9 @@ class AbridgedJson {
  public:
   static constexpr size_t kMaxBytes = 1 << 20;
 
+  // A text of up to so many bytes is not abridged.
+  explicit AbridgedJson(size_t max_whole_bytes = kMaxBytes) : max_whole_bytes_(max_whole_bytes) {}
+
   void feed(std::string_view piece);
   bool is_abridged() const { return is_abridged_; }
   // Valid JSON if the pieces were, or else empty. Where it is abridged, a long string is "-", a large value
@@ -23,6 +26,7 @@ class AbridgedJson {
   void add_to_string(char byte);
   void drop_large_value();
 
+  size_t max_whole_bytes_;
   std::string text_;
   std::vector<size_t> open_;  // where in text_ the objects and lists begin that have not ended
   size_t dropped_depth_ = 0;  // of those that have not ended within a dropped value, itself included

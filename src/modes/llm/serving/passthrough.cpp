@@ -18,6 +18,7 @@
 #include "modes/llm/serving/endpoints.h"
 #include "modes/llm/serving/failure.h"
 #include "modes/llm/serving/guard.h"
+#include "modes/llm/serving/memory_room.h"
 #include "modes/llm/serving/objects/object_rows.h"
 #include "modes/llm/serving/passthrough_call.h"
 #include "modes/llm/serving/provider_http.h"
@@ -29,6 +30,10 @@ namespace {
 
 using dialects::ApiError;
 using Refusal = std::optional<ApiError>;
+
+// Calls of tools, and the text of a provider that counts nothing, are charged by what an abridged response
+// may lack. So it stays whole up to this size, unless it would need room below the node's memory limit.
+constexpr uint64_t kMaxMeteredBytes = 16 << 20;
 
 // Google's SDKs may put the client's key into the query.
 std::string query_for_provider(std::string_view query) {
@@ -428,7 +433,8 @@ class Passthrough {
     bridge_.estimated_input_tokens = is_json_request() ? dialects::estimate_tokens(visit_.body.size()) : 0;
     const std::string_view type = response_->head().headers.get("Content-Type");
     if (type.starts_with("text/event-stream")) events_.emplace(bridge_, provider_->credential());
-    if (type.starts_with(kJsonType)) json_.emplace();
+    if (type.starts_with(kJsonType))
+      json_.emplace(counts_room(services_) ? kUncountedBytes : kMaxMeteredBytes);
   }
 
   void meter(std::string_view piece) {
