@@ -3,6 +3,7 @@
 #include "gateway/config.h"
 #include "gateway/hooks/phases.h"
 #include "gateway/policy/access.h"
+#include "gateway/relay/shared_caches.h"
 #include "gateway/upstream/headers.h"
 #include "gateway/upstream/paths.h"
 #include "gateway/upstream/webdav.h"
@@ -287,8 +288,8 @@ runtime::Task<void> Upstream::relay(RequestContext& context, http::ClientRespons
   head.status = response.head().status;
   head.headers = client_headers(response.head().headers, context.routes.cookies, mount_of(context),
                                 context.pool->config.http2);
-  if (context.routes.config.compatibility >= Compatibility::v0_4 && !context.session.identities().empty())
-    mark_private(head.headers);
+  if (context.routes.config.compatibility >= Compatibility::v0_4)
+    keep_from_shared_caches(context, head.headers);
   head.content_length = response.head().content_length;
   if (context.app->config.modify_response) {
     const bool goes_on = co_await run_response_hook(context, head, response);

@@ -179,19 +179,4 @@ http::Headers client_headers(const http::Headers& upstream, const CookieJar& coo
   return headers;
 }
 
-void mark_private(http::Headers& response) {
-  std::string directives = "private";
-  for (const http::Header& header : response) {
-    if (!header.is("cache-control")) continue;
-    for (const std::string_view part : split(header.value, ',')) {
-      const std::string_view directive = trim(part);
-      if (iequals(directive, "private") || iequals(directive, "no-store") || iequals(directive, "public") ||
-          starts_folded(directive, "s-maxage="))
-        return;
-    }
-    if (!header.value.empty()) directives.append(", ").append(header.value);
-  }
-  response.set("Cache-Control", directives);
-}
-
 }  // namespace kith::gateway

@@ -52,8 +52,4 @@ void inject_headers(http::Headers& headers, const std::vector<HeaderConfig>& con
 http::Headers client_headers(const http::Headers& upstream, const CookieJar& cookies, const Mount& mount,
                              bool http2 = false);
 
-// Keeps a user's response out of shared caches, unless the application has said what they may do. RFC 9111
-// section 3.5 has that rule only for a request with Authorization, and a cache knows nothing of our cookie.
-void mark_private(http::Headers& response);
-
 }  // namespace kith::gateway

@@ -123,7 +123,7 @@ void ProxyConfig::check(const gateway::Checks& checks, const std::string& path,
   if (first != checks.gateway.apps.end() && &*first == &app) {
     checks.reader.note_change({Compatibility::v0_4, true, "apps",
                                "the proxy marks responses to users as private, so a CDN does not store them",
-                               "have the application send public or s-maxage for what everybody may see"});
+                               "give what everybody may see a public policy, and have it sent as public"});
   }
 }
 
