@@ -1,4 +1,6 @@
 # Envoy Gateway asks Kith about each request of the HTTPRoute `app` (ext_authz over HTTP).
+# A cache in front would serve its responses to everybody, so give that route the filter of
+# docs/guides/forward-auth.md#shared-caches.
 apiVersion: gateway.envoyproxy.io/v1alpha1
 kind: SecurityPolicy
 metadata: { name: kith }

@@ -1,4 +1,6 @@
 # Istio's gateway asks Kith about each request (ext_authz over HTTP).
+# A cache in front would serve the responses to everybody, so give the application's route the filter of
+# docs/guides/forward-auth.md#shared-caches.
 apiVersion: install.istio.io/v1alpha1
 kind: IstioOperator
 spec:

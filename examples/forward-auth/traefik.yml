@@ -3,7 +3,7 @@ http:
   routers:
     app:
       rule: Host(`app.example.test`)
-      middlewares: [kith]
+      middlewares: [kith, private]
       service: app
       tls: {}
     # The callback, and the login forms. Never /.kith/auth: its response has the application's headers.
@@ -19,6 +19,14 @@ http:
         preserveLocationHeader: true # else a local redirect is made one to the address above
         authResponseHeaders: [X-User, X-Email]
         addAuthCookiesToResponse: [__Host-kith_session]
+    # A cache in front would serve these responses to everybody.
+    private:
+      headers:
+        customResponseHeaders:
+          Cache-Control: private, no-store # it replaces the application's, which may have had no-store
+          CDN-Cache-Control: ""
+          Surrogate-Control: ""
+          X-Accel-Expires: ""
   services:
     app:
       loadBalancer:

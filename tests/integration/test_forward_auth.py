@@ -26,6 +26,17 @@ APP = {
     "policies": [public("/public"), guarded("/admin", IS_ADMIN), guarded("/"), guarded("/", IS_ADMIN, methods=["PUT"])],
     "rateLimits": [{"location": "/public/limited", "requests": 1, "window": "24h"}],
 }
+CACHE = """
+proxy_cache_path {dir}/cached keys_zone=pages:1m use_temp_path=off;
+server {{
+    listen 127.0.0.1:{port};
+    proxy_cache pages;
+    proxy_set_header Host $host;
+    add_header X-Cache $upstream_cache_status;
+    location / {{ proxy_pass http://127.0.0.1:{proxy}; }}
+    location /direct/ {{ proxy_pass {upstream}/; }}
+}}
+"""
 
 
 class Endpoints(AppsTest):
@@ -392,6 +403,30 @@ class Through:
         for target in ("/public/../echo", "/public/%2e%2e/echo", "/public%2F..%2Fecho", "/.kith/auth", "/oauth2/auth"):
             answer = send(self.address, "GET", target, {"Host": "app.example.test", "X-Forwarded-Uri": "/public"})
             self.assertIn(answer.status, (400, 401, 403, 404), target)
+
+    def test_a_cache_in_front_serves_no_protected_page_to_a_stranger(self):
+        front = ("127.0.0.1", self.run_.ports.next())
+        site = CACHE.format(dir=self.run_.dir, port=front[1], proxy=self.address[1], upstream=self.upstream.url)
+        cache = self.run_.process("cache", web_servers.nginx(self.run_, "cache", site)).start()
+        stranger = {"Host": "app.example.test"}
+        alice = {**stranger, "Cookie": self.visitor("alice").cookies.header("app.example.test", "/")}
+
+        def stores():
+            try:
+                return (
+                    send(front, "GET", "/direct/reply?Cache-Control=max-age=600", stranger).header("X-Cache") == "HIT"
+                )
+            except OSError:
+                return False
+
+        wait_until(stores, 30, cache.tail)
+        for_cdns = {"CDN-Cache-Control": "max-age=600", "Surrogate-Control": "max-age=600", "X-Accel-Expires": "600"}
+        for sent in ({"Cache-Control": "max-age=600"}, {"Cache-Control": "public, s-maxage=600"}, for_cdns):
+            target = "/reply?" + urllib.parse.urlencode(sent)
+            page = send(front, "GET", target, alice)
+            self.assertEqual((page.status, [name for name in for_cdns if page.header(name)]), (200, []))
+            self.assertEqual(send(front, "GET", target, stranger).status, 401, sent)
+        self.assertIn("no-store", str(send(front, "GET", "/reply?Cache-Control=no-store", alice).headers))
 
     def test_a_limit_is_a_429(self):
         last = [self.visitor().get("/public/limited") for _ in range(3)][-1]
