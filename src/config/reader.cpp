@@ -73,6 +73,8 @@ std::optional<Scalar> Reader::scalar(const Node& node, const std::string& expect
   auto value = substitute(node, secret);
   if (!value) return std::nullopt;
   if (auto name = reference_for(secrets_, value->text)) value = resolve(node, std::string(*name));
+  if (value && value->from == Scalar::From::secret)
+    resolved_digests_[path_] = crypto::sha256(as_bytes(value->text));
   if (value && secret) secret_digests_[path_] = crypto::sha256(as_bytes(value->text));
   return value;
 }

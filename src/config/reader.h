@@ -70,6 +70,7 @@ class Reader {
   bool failed(const std::string& path) const;  // whether an error was reported at the path or below it
 
   const SecretDigests& secret_digests() const { return secret_digests_; }
+  const SecretDigests& resolved_digests() const { return resolved_digests_; }  // of each <name>, in any key
   const Surroundings& around() const { return around_; }
   std::string absolute(const std::string& path) const;  // relative ones start at the file's folder
   // A script, policy, template or the like, which is the same on every node. Never a key or another secret:
@@ -95,7 +96,7 @@ class Reader {
   std::string path_;
   std::vector<Step> steps_;
   std::map<std::string, Place> places_;
-  SecretDigests secret_digests_;
+  SecretDigests secret_digests_, resolved_digests_;
   std::vector<BehaviorChange> changes_;
   std::set<std::string> doubted_;      // paths whose value looks like a reference
   std::map<std::string, bool> unset_;  // variables already warned about

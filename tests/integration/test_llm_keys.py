@@ -194,7 +194,9 @@ class Keys(ProcessTest):
     def test_every_key_is_read_and_shown_as_it_was_given_but_for_secrets(self):
         shown = self.shown(WHOLE)
         found = {path: value for block in BLOCKS for path, value in leaves(shown[block], block).items()}
-        self.assertEqual(found, {path: "***" if "s3cret" in str(value) else value for path, value in GIVEN.items()})
+        expected = {path: "***" if "s3cret" in str(value) else value for path, value in GIVEN.items()}
+        webhooks = dict.fromkeys(("llm.budgetWebhook.url", "llm.callWebhook.url"), "https://service.example.test/***")
+        self.assertEqual(found, expected | webhooks)
 
     def test_no_key_of_the_schema_is_missing_here(self):
         schema = json.loads(subprocess.check_output([program(), "config", "schema"]))["properties"]

@@ -19,6 +19,7 @@
 #include "app/cli/current_version.h"
 #include "app/configuration/file_limits.h"
 #include "app/configuration/keys.h"
+#include "app/configuration/printable.h"
 #include "app/configuration/reach.h"
 #include "app/configuration/sources.h"
 #include "app/state_folder.h"
@@ -143,7 +144,7 @@ class Commands {
     Loaded loaded = load_in_force(options);
     for (const config::Problem& problem : loaded.problems) shell_.err << config::to_line(problem) << '\n';
     if (!loaded.ok()) return kFailed;
-    json::value shown = show_config(loaded.config);
+    json::value shown = printable_config(loaded.config);
     shell_.out << (options.show_format == "json" ? json::serialize(shown) + "\n" : config::to_yaml(shown));
     return kDone;
   }

@@ -141,6 +141,7 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
     for (const BehaviorChange& change : loaded.changes)
       if (!change.follows_level) loaded.config.corrections.push_back(change);
     loaded.config.secrets = reader.secret_digests();
+    loaded.config.resolved = reader.resolved_digests();
     loaded.config.overlay_digest = around.overlay.digest;
     for (const std::string& digest : documents) loaded.config.documents_digest += digest;
     // Said of a file that is good otherwise: in a broken one they may be there and misspelt.

@@ -48,6 +48,7 @@ struct Config {
   std::string directory;  // where relative paths start
   crypto::Secret text;    // that it was read from, secrets among it perhaps
   config::SecretDigests secrets;
+  config::SecretDigests resolved;  // what came from the secret provider, in any key
   std::string overlay_digest;    // "": no version takes the place of the file
   std::string documents_digest;  // of the scripts, policies and the like that it names; "": there are none
   std::string version;           // any text or number; only shown

@@ -7,6 +7,7 @@
 
 #include "app/configuration/config.h"
 #include "app/configuration/keys.h"
+#include "app/configuration/printable.h"
 #include "app/configuration/reload.h"
 #include "app/outbound_proxy.h"
 #include "app/secrets/remote_secrets.h"
@@ -116,11 +117,11 @@ class Redaction {
 };
 
 // The running configuration in a form that may be attached to a bug report.
-// As show_config(), which masks the keys that are secrets. A secret can stand in any other key too, so this
+// As printable_config(), which masks the known secrets. A secret can stand in any other key too, so this
 // also masks each text that the file itself does not hold (it came from a variable or the secret provider),
 // the values of headers and scripts, and the credentials and query of a URL.
 json::value redacted_config(const Config& config) {
-  json::value shown = show_config(config);
+  json::value shown = printable_config(config);
   Redaction(config.text.reveal_text()).apply(shown, false);
   return shown;
 }
