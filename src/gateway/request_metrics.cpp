@@ -134,21 +134,31 @@ void collect(const Routes& routes, MonoTime now, metrics::Samples& out) {
 }
 
 void end_removed_series(const Routes& routes, metrics::Samples& samples) {
-  std::set<std::string_view> apps, clients, connectors;
+  std::set<std::string_view> apps, clients, connectors, receivers;
   for (const App& app : routes.apps) apps.insert(app.config.name);
   for (const AppConfig& app : routes.config.apps) {
     apps.insert(app.name);
     if (const auto* client = find_mode<OAuthClient>(app)) clients.insert(client->configured_id());
   }
   for (const auto& connector : routes.config.connectors) connectors.insert(connector->name);
+  for (const auto& receiver : routes.config.signal_receivers) receivers.insert(receiver.name);
+  const auto has_lost_source = [&](const metrics::Labels& labels) {
+    std::string_view kind, source;
+    for (const auto& [label, value] : labels) {
+      if (label == "kind") kind = value;
+      if (label == "source") source = value;
+    }
+    return !source.empty() && !(kind == "logout" ? connectors : receivers).contains(source);
+  };
   const auto is_removed = [&](const metrics::Labels::value_type& label) {
     if (label.second.empty()) return false;
     if (label.first == "route" || label.first == "app") return !apps.contains(label.second);
     if (label.first == "client_id") return !clients.contains(label.second);
     return label.first == "connector" && !connectors.contains(label.second);
   };
-  samples.erase_if(
-      [&is_removed](const metrics::Labels& labels) { return std::ranges::any_of(labels, is_removed); });
+  samples.erase_if([&](const metrics::Labels& labels) {
+    return has_lost_source(labels) || std::ranges::any_of(labels, is_removed);
+  });
 }
 
 }  // namespace kith::gateway

@@ -42,7 +42,7 @@ class RequestMetrics {
 void collect(const Counters& counters, metrics::Samples& out);
 // Which upstream servers are healthy.
 void collect(const Routes& routes, MonoTime now, metrics::Samples& out);
-// Removes the series of the apps, clients and connectors that these routes no longer have.
+// Removes the series of the apps, clients, connectors and receivers that these routes no longer have.
 void end_removed_series(const Routes& routes, metrics::Samples& samples);
 
 }  // namespace kith::gateway

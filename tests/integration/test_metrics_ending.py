@@ -26,7 +26,13 @@ class EndingSeries(GatewayTest):
         }
         common = {"type": "proxy", "upstream": self.east.url, "policies": [policy]}
         apps = [{"name": name, "routePatterns": [f"/{name}"], **common} for name in names]
-        self.config_file.write_text(json.dumps(self.config() | {"apps": apps}))
+        for app in apps:
+            name = app["name"]
+            app["modifyRequestSE"] = {"funcName": name, "code": f"function {name}() end"}
+        self.reload(apps=apps)
+
+    def reload(self, **settings):
+        self.config_file.write_text(json.dumps(self.config() | settings))
         done = self.nodes[0].command("reload")
         self.assertEqual(done.returncode, 0, done.stderr)
 
@@ -43,6 +49,38 @@ class EndingSeries(GatewayTest):
             self.send("GET", f"//{name}")
         for name, count in (("kept", 2), ("removed", 1)):
             self.assertIn(f'kith_http_request_duration_seconds_count{{route="{name}"}} {count}', self.metrics())
+
+    def test_with_its_hook(self):
+        self.serve("stays", "goes")
+        for name in ("stays", "goes"):
+            self.send("GET", f"//{name}")
+        self.assertIn('function="goes"', self.metrics())
+        self.serve("stays")
+        self.assertNotIn('function="goes"', self.metrics())
+        self.assertIn('kith_hook_calls_total{hook="modifyRequestSE",function="stays"} 1', self.metrics())
+
+    def test_with_the_source_of_its_signals(self):
+        nobody = "http://127.0.0.1:1"
+
+        def connector(name):
+            return {
+                "name": name,
+                "type": "oidc",
+                "oidcWellKnownURL": f"{nobody}/.well-known/openid-configuration",
+                "oauthClientID": name,
+                "oauthClientSecret": "dummy",
+                "oauthLoginRedirect": {"urls": [f"https://app.example.test/{name}"]},
+                "backchannelLogoutPath": f"/logout-{name}",
+            }
+
+        def sources(connectors, receivers):
+            stream = {"issuer": nobody, "connectors": ["a"], "audience": "kith"}
+            signals = {"receivers": [{"name": name, **stream} for name in receivers]}
+            self.reload(connectors=[connector(name) for name in connectors], signals=signals)
+            return sorted(re.findall(r'kind="(\w+)",source="(\w+)",result="accepted"', self.metrics()))
+
+        self.assertEqual(sources("ab", "ab"), [("event", "a"), ("event", "b"), ("logout", "a"), ("logout", "b")])
+        self.assertEqual(sources("a", "b"), [("event", "b"), ("logout", "a")])
 
     def test_with_its_provider(self):
         name = self.provider(self.east)

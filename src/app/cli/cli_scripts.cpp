@@ -3,6 +3,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "admin/readable_json.h"
+#include "app/configuration/hooks.h"
 #include "base/text.h"
 #include "config/typing.h"
 #include "gateway/hooks/trial.h"
@@ -50,24 +51,8 @@ Result<void> read_document(Shell& shell, std::string_view option, const std::str
   return {};
 }
 
-// By the paths of their keys. Modes keep their hooks as they like, and all show them alike.
-void find_hooks(const json::value& shown, const std::string& path, std::map<std::string, json::object>& out) {
-  if (const json::array* items = shown.if_array()) {
-    for (size_t i = 0; i < items->size(); ++i)
-      find_hooks((*items)[i], path + ("[" + std::to_string(i) + "]"), out);
-  } else if (const json::object* members = shown.if_object()) {
-    if (path.ends_with("SE") && members->contains("funcName")) {
-      out.emplace(path, *members);
-      return;
-    }
-    for (const auto& member : *members)
-      find_hooks(member.value(), (path + (path.empty() ? "" : ".")).append(member.key()), out);
-  }
-}
-
 Result<gateway::HookTrial> trial_of(Shell& shell, const Config& config, const ScriptTestOptions& options) {
-  std::map<std::string, json::object> hooks;
-  find_hooks(show_config(config), "", hooks);
+  const std::map<std::string, json::object> hooks = find_hooks(config);
   gateway::HookTrial trial;
   std::string listed;
   bool is_ambiguous = false;

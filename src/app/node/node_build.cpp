@@ -296,8 +296,9 @@ Result<void> Node::build() {
   if (plane_) serve_dashboard_routes();
   list_parts();
   reloads_.emplace(NodeReloads{config_, routes_, tls_, workers_, *observed_sessions_, parts_, clusters_,
-                               *roots_, versions_.get(), *control_, vitals_, *sink_, users_->store.table(),
-                               connectors_note, runtime_.control(), reloader_.pool(), log_});
+                               *roots_, versions_.get(), *control_, vitals_, *reports_, *sink_,
+                               users_->store.table(), connectors_note, runtime_.control(), reloader_.pool(),
+                               log_});
   note_connectors(connectors_note, config_);
 
   std::vector<cluster::Worker> handlers;

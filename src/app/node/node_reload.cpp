@@ -28,6 +28,7 @@ std::vector<std::string> idle_edits(const Config& running, const Config& fresh) 
 struct ReloadPlan {
   Changes changes;
   std::string digest;
+  HookNames hooks;
   std::vector<std::string> idle_edits;
   std::optional<Result<json::object>> file_part;  // of an edited file, on a node that takes versions
 };
@@ -37,6 +38,7 @@ Result<ReloadPlan> plan_reload(const Config& running, const Config& fresh, bool 
   ReloadPlan plan;
   KITH_TRY(plan.changes, compare(running, fresh));
   plan.digest = shared_digest(plan.changes.next);
+  plan.hooks = hook_names(plan.changes.next);
   plan.idle_edits = idle_edits(running, fresh);
   if (takes_versions && running.text.reveal_text() != fresh.text.reveal_text())
     plan.file_part.emplace(shared_part(fresh.text.reveal_text()));
@@ -84,6 +86,7 @@ runtime::Task<Result<Reloader::Taken>> NodeReloads::apply(Config fresh) const {
   }
   for (const auto& digests : clusters.digests) digests->change(plan.digest);
   if (running.logger != former.logger) sink.change(running.logger);
+  reports.set_hooks(std::move(plan.hooks));
   vitals.follow_reload(former);
   log.info("reloaded", {{"changed", changes.changed.empty() ? "nothing" : in_words(changes.changed)}});
   if (!changes.waiting.empty())

@@ -3,6 +3,7 @@
 
 #include "admin/control_server.h"
 #include "app/node/node_clusters.h"
+#include "app/node/node_status.h"
 #include "app/node/node_workers.h"
 #include "app/serving/tls_profiles.h"
 #include "app/status/vitals.h"
@@ -31,6 +32,7 @@ struct NodeReloads {
   ReloadingVersions* versions;  // null: the node runs its own file
   admin::ControlServer& control;
   Vitals& vitals;
+  NodeReports& reports;
   platform::LineLog& sink;
 
   const rows::Table& user_rows;

@@ -76,6 +76,17 @@ void collect_node(const Config& config, const Reloader::Outcome& reload, gateway
   }
 }
 
+void end_removed_hook_series(const HookNames& hooks, metrics::Samples& samples) {
+  samples.erase_if([&hooks](const metrics::Labels& labels) {
+    HookNames::value_type names;
+    for (const auto& [label, value] : labels) {
+      if (label == "hook") names.first = value;
+      if (label == "function") names.second = value;
+    }
+    return !names.first.empty() && !hooks.contains(names);
+  });
+}
+
 class Redaction {
  public:
   explicit Redaction(std::string_view file)
@@ -148,6 +159,7 @@ void NodeReports::collect_metrics(metrics::Samples& out) {
 metrics::Samples NodeReports::present_series() {
   metrics::Samples samples = node_.metrics.scrape();
   gateway::end_removed_series(*node_.routes, samples);
+  if (hooks_) end_removed_hook_series(*hooks_, samples);
   collect_metrics(samples);
   node_.metrics.pool().forget_all_but(samples);
   return samples;

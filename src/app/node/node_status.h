@@ -2,6 +2,7 @@
 // loop.
 #pragma once
 
+#include "app/configuration/hooks.h"
 #include "app/node/node_life.h"
 #include "app/records/identity_part.h"
 #include "app/upgrade/level_part.h"
@@ -38,6 +39,8 @@ class NodeReports {
   runtime::Task<std::string> scrape();
   // Ended series are freed by a sample, and a node may never be asked for one.
   runtime::Task<void> free_ended_series(std::stop_token stop);
+  // After a reload. The series of all other hooks end.
+  void set_hooks(HookNames hooks) { hooks_ = std::move(hooks); }
 
  private:
   metrics::Samples present_series();
@@ -49,6 +52,7 @@ class NodeReports {
   runtime::Task<admin::ControlReply> diagnostics();
 
   const Needs node_;
+  std::optional<HookNames> hooks_;  // nullopt: no reload has yet been able to remove one
 };
 
 }  // namespace kith::app
