@@ -1,7 +1,6 @@
 #include "gateway/tokens/possession.h"
 
 #include <algorithm>
-#include <ranges>
 
 #include "base/text.h"
 #include "gateway/config.h"
@@ -18,19 +17,6 @@ constexpr size_t kCapacityPerSharedProof = 20;
 constexpr size_t kProofsPerReserved = 10, kKeysPerReserve = 20;
 constexpr Duration kProofTurn = 2 * identity::oidc::kProofWindow;
 constexpr size_t kSampledProofs = 4000;  // of a full turn, which tells a share to about a percent
-
-// A key has numbered places in the reserve. Those that it has taken are noted among the turn's proofs.
-bool take_reserved_place(std::unordered_set<size_t>& seen, const std::string& key, size_t most) {
-  const size_t reserve = most / kProofsPerReserved;
-  if (seen.size() >= most + 2 * reserve) return false;
-  const auto place = [&key](size_t number) {
-    return std::hash<std::string>()(std::to_string(number) + " " + key);
-  };
-  const auto numbers = std::views::iota(size_t{0}, reserve / kKeysPerReserve + 1);
-  const auto next =
-      std::ranges::partition_point(numbers, [&](size_t number) { return seen.contains(place(number)); });
-  return next != numbers.end() && seen.insert(place(*next)).second;
-}
 
 }  // namespace
 
@@ -88,6 +74,12 @@ std::string dpop_challenge(const RequestContext& context) {
          (context.has_bad_proof ? "invalid_dpop_proof" : "invalid_token") + "\"";
 }
 
+bool SeenProofs::Turn::take_reserved_place(const std::string& key) {
+  const size_t reserve = most / kProofsPerReserved;
+  if (seen.size() >= most + reserve) return false;
+  return reserved_by[std::hash<std::string>()(key)]++ <= reserve / kKeysPerReserve;
+}
+
 // A proof is valid for two windows, and is remembered for at least one turn of that length.
 state::Claim SeenProofs::claim(const DpopProof& proof, std::string_view user, MonoTime now, size_t most) {
   const size_t hash = std::hash<std::string>()(proof.thumbprint + proof.id);
@@ -97,15 +89,17 @@ state::Claim SeenProofs::claim(const DpopProof& proof, std::string_view user, Mo
     dropped = std::exchange(older_, std::exchange(younger_, Turn()));
     younger_.end = now + kProofTurn;
   }
+  // At a turn's first proof, and when a reload has changed the limit.
+  if (const size_t limit = std::max<size_t>(most, 1); std::exchange(younger_.most, limit) != limit)
+    younger_.taken_by = std::make_unique<store::ExpiringHoldings>(limit);
   // Before the reserve, so that whoever repeats a stolen proof takes none of its key's places.
   if (older_.seen.contains(hash) || younger_.seen.contains(hash)) return state::Claim::seen;
-  if (younger_.seen.size() >= most && !take_reserved_place(younger_.seen, proof.thumbprint, most))
+  if (younger_.seen.size() >= younger_.most && !younger_.take_reserved_place(proof.thumbprint))
     return state::Claim::unavailable;
   younger_.seen.insert(hash);
-  ++younger_.taken;
-  younger_.most = std::max<size_t>(most, 1);
   const size_t stride = most / kSampledProofs + 1;
-  if (hash % stride == 0) younger_.taken_by[std::string(user)] += stride;
+  // The holdings go with their turn, so they need no expiry.
+  if (hash % stride == 0) younger_.taken_by->add("user " + printable(user), stride, WallTime());
   return state::Claim::first;
 }
 
@@ -113,24 +107,19 @@ state::StoreUse SeenProofs::use(MonoTime now) {
   state::StoreUse use{"proofs", "", 0, false, {}};
   const std::lock_guard lock(mutex_);
   for (const Turn* turn : {&older_, &younger_}) {
-    const auto share = [turn](size_t count) {
-      return static_cast<double>(count) / static_cast<double>(turn->most);
-    };
-    if (now >= turn->end + kProofTurn || share(turn->taken) < use.fill) continue;
-    use.fill = share(turn->taken);
-    use.holders.clear();
-    for (const auto& [user, count] : turn->taken_by)
-      if (share(count) >= store::kLargeShare)
-        use.holders.push_back({"user " + printable(user), share(count)});
+    if (now >= turn->end + kProofTurn) continue;
+    const double fill = static_cast<double>(turn->seen.size()) / static_cast<double>(turn->most);
+    if (fill < use.fill) continue;
+    use.fill = fill;
+    use.holders = turn->taken_by->large_holders();
   }
-  std::ranges::sort(use.holders, std::greater<>(), &store::Holding::share);
   return use;
 }
 
 void SeenProofs::forget_names() {
   const std::lock_guard lock(mutex_);
-  older_.taken_by.clear();
-  younger_.taken_by.clear();
+  for (const Turn* turn : {&older_, &younger_})
+    if (turn->taken_by) turn->taken_by->forget_names();
 }
 
 }  // namespace kith::gateway

@@ -3,8 +3,9 @@
 // write.
 #pragma once
 
-#include <map>
+#include <memory>
 #include <mutex>
+#include <unordered_map>
 #include <unordered_set>
 
 #include "gateway/context.h"
@@ -44,10 +45,13 @@ class SeenProofs {
 
  private:
   struct Turn {
+    bool take_reserved_place(const std::string& key);
+
     std::unordered_set<size_t> seen;
+    std::unordered_map<size_t, size_t> reserved_by;  // places of the reserve, by the hash of a key
     MonoTime end = MonoTime::min();
-    size_t taken = 0, most = 1;
-    std::map<std::string, size_t, std::less<>> taken_by;  // by user, estimated from a sample
+    size_t most = 0;
+    std::unique_ptr<store::ExpiringHoldings> taken_by;  // estimated from a sample; null before any proof
   };
 
   std::mutex mutex_;
