@@ -1,11 +1,8 @@
 #include "state/crowding.h"
 
+#include "once/core.h"
+
 namespace kith::state {
-namespace {
-
-constexpr Duration kCodeKeptAfterExpiry = 60s;  // in every form of the store
-
-}  // namespace
 
 FairSeenIds& Crowding::share_ids(const std::string& name, SeenIds& ids, size_t capacity) {
   Ids& shared = ids_[&ids];
@@ -26,7 +23,7 @@ void Crowding::note_code(const SingleUse& codes, std::string_view holder, size_t
   const std::lock_guard lock(mutex_);
   watched.held.forget_expired(now);
   watched.held.add(holder, watched.room.weigh(payload_bytes),
-                   now + std::chrono::ceil<std::chrono::seconds>(lifetime + kCodeKeptAfterExpiry));
+                   now + std::chrono::ceil<std::chrono::seconds>(lifetime + once::Config().grace));
 }
 
 std::vector<StoreUse> Crowding::uses(MonoTime now, WallTime wall_now) {

@@ -5,6 +5,7 @@
 
 #include "base/codec.h"
 #include "crypto/hash.h"
+#include "once/core.h"
 #include "runtime/random.h"
 #include "state/cas_store.h"
 #include "state/cas_values.h"
@@ -14,8 +15,10 @@ namespace {
 
 using Outcome = SingleUse::Outcome;
 
-// As in a cluster (once::Config).
-constexpr std::chrono::milliseconds kLongestLife = 24h, kExpiredGrace = 60s, kRetryWindow = 10s;
+// As in a cluster.
+constexpr std::chrono::milliseconds kLongestLife = once::Config().longest_life;
+constexpr std::chrono::milliseconds kExpiredGrace = once::Config().grace;
+constexpr std::chrono::milliseconds kRetryWindow = once::Config().retry_window;
 
 // base64url(form | expiry 8 | random 60), as long as a cluster's code. The id is a hash of all of it.
 constexpr uint8_t kCodeForm = 2;
