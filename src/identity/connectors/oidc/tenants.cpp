@@ -42,10 +42,13 @@ bool is_outside_tenants(const ConnectorSettings& connector, const Identity& user
 }
 
 json::object tenancy_of(const Identity& user) {
-  constexpr std::string_view kNames[] = {"iss", "tid", "hd", oidc::kIssuerTenantClaim};
   json::object tenancy;
-  for (const std::string_view name : kNames)
+  const auto keep = [&](std::string_view name) {
     if (const std::optional<std::string_view> value = first_value(user, name)) tenancy[name] = *value;
+  };
+  keep("iss");
+  for (const oidc::Habits& habits : oidc::named_providers()) keep(habits.tenant_claim);
+  keep(oidc::kIssuerTenantClaim);
   return tenancy;
 }
 
