@@ -124,6 +124,9 @@ struct Ticket {
   void note_end();                                           // the whole response has been read
   void note_event();                                         // the provider has sent something
   void note_closing();  // Kith closes the connection before the end, although the client is still there
+  // Kith could not read all of an answer, for its size. Unless the provider's counts were read, a whole
+  // answer is charged, since neither the text so far nor the time tells how much was written.
+  void presume_unread_output(dialects::Usage& seen);
   // If it has, await stop_slices() before the ticket ends.
   bool has_slices() const;
   runtime::Task<void> stop_slices();

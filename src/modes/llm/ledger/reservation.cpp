@@ -171,6 +171,17 @@ void Ticket::note_closing() {
   if (reservation) reservation->is_closed_early = true;
 }
 
+void Ticket::presume_unread_output(Usage& seen) {
+  if (!seen.estimated) return;
+  if (!reservation) {
+    seen.output_tokens = std::max(seen.output_tokens, usual_output);
+    return;
+  }
+  reservation->attempt.stops_on_close = false;
+  reservation->attempt.bills_on = true;
+  note_closing();
+}
+
 bool Ticket::has_slices() const { return reservation && reservation->slices; }
 
 runtime::Task<void> Ticket::stop_slices() {

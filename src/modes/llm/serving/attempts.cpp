@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "modes/llm/ledger/exposure.h"
-#include "modes/llm/ledger/reservation.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -65,17 +64,6 @@ void begin_attempt(Visit& visit, ledger::Ticket& ticket, const Provider& provide
   attempt.may_hide_output =
       !is_self_hosted(provider) && (model.has(traits::kReasonsByDefault) || model.has(traits::kNoMaxTokens));
   if (ticket.begin(attempt) && !drains) visit.hangup.drain_to_the_end(visit.services.health);
-}
-
-void presume_unread_output(ledger::Ticket& ticket, dialects::Usage& seen) {
-  if (!seen.estimated) return;
-  if (!ticket.reservation) {
-    seen.output_tokens = std::max(seen.output_tokens, ticket.usual_output);
-    return;
-  }
-  ticket.reservation->attempt.stops_on_close = false;
-  ticket.reservation->attempt.bills_on = true;
-  ticket.note_closing();
 }
 
 }  // namespace kith::modes::llm

@@ -19,8 +19,4 @@ void follow_exemption(Visit& visit, const Plan& plan, const Candidate& candidate
 void begin_attempt(Visit& visit, ledger::Ticket& ticket, const Provider& provider,
                    const traits::Traits& model, bool is_streamed, uint64_t estimated_input_tokens);
 
-// Kith could not read all of an answer, for its size. Unless the provider's counts were read, this raises the
-// output to that of a whole answer, since neither the text so far nor the time tells how much was written.
-void presume_unread_output(ledger::Ticket& ticket, dialects::Usage& seen);
-
 }  // namespace kith::modes::llm

@@ -13,7 +13,6 @@
 #include "modes/llm/ledger/error_text.h"
 #include "modes/llm/rows/refunds.h"
 #include "modes/llm/serving/admit_plan.h"
-#include "modes/llm/serving/attempts.h"
 #include "modes/llm/serving/call_report.h"
 #include "modes/llm/serving/dispatch.h"
 #include "modes/llm/serving/embedding_parts.h"
@@ -648,7 +647,7 @@ runtime::Task<void> Inference::end_stream(dialects::StreamRelay& relay, StreamPu
   if (relay.ended()) visit_.ticket.note_end();
   reply_.in_flight = {};
   reply_.outcome = relay.outcome();
-  if (pump.is_too_large() && !request_.background) presume_unread_output(visit_.ticket, reply_.outcome.usage);
+  if (pump.is_too_large() && !request_.background) visit_.ticket.presume_unread_output(reply_.outcome.usage);
   const dialects::Outcome& result = reply_.outcome;
   if (pump.refusal()) {
     visit_.outcome.usage = result.usage;

@@ -465,7 +465,7 @@ class Passthrough {
 
   void note_unread_output() {
     if (call_.generates_text && visit_.outcome.usage)
-      presume_unread_output(visit_.ticket, *visit_.outcome.usage);
+      visit_.ticket.presume_unread_output(*visit_.outcome.usage);
   }
 
   void meter_end_of_stream(dialects::StreamRelay& events) {
