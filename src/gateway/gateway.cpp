@@ -129,7 +129,7 @@ Gateway::Gateway(Services services, std::shared_ptr<const Routes> routes)
                                          services_.node_name, services_.under_way, log_);
   for (const App& app : routes_->apps)
     modes_.push_back(app.mode->make({services_, *routes_, app, *sessions_, *login_, *logout_, *upstream_,
-                                     scope_, *hooks_, *user_checks_, *attributes_, callbacks_}));
+                                     scope_, *hooks_, *user_checks_, *attributes_, callbacks_, *this}));
   bearer_phase_ = std::make_unique<BearerPhase>(services_, *routes_, modes_, log_);
   std::set<std::string_view> types;
   for (size_t i = 0; i < modes_.size(); ++i) {
@@ -181,6 +181,13 @@ runtime::Task<Result<void>> Gateway::test_connector(std::string name, Duration t
   KITH_CO_TRY_VOID(co_await std::move(probing));
   runtime::Task<Result<void>> redeeming = connector->probe_back_channel(timeout, scope_.stop_token());
   co_return co_await std::move(redeeming);
+}
+
+runtime::Task<bool> Gateway::run_as_request(runtime::Task<void> work) {
+  if (closing_) co_return false;
+  const Visit visit(*this);
+  co_await std::move(work);
+  co_return true;
 }
 
 runtime::Task<void> Gateway::close() {

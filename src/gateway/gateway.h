@@ -117,6 +117,10 @@ class Gateway final : public http::Handler {
   // not_found when there is no such connector.
   runtime::Task<Result<void>> test_connector(std::string name, Duration timeout);
 
+  // For work that a request brings along from a former gateway: close() waits for it as for a request.
+  // False when that has begun, and the work has not run.
+  runtime::Task<bool> run_as_request(runtime::Task<void> work);
+
   // Waits for the requests that are under way, however long they take, and for connector calls that outlived
   // theirs (http.endpointTimeoutSeconds). Awaited once, when no request comes any more and before the Gateway
   // is destroyed.

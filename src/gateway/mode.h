@@ -31,6 +31,7 @@ struct ModeServices {
   UserChecks& user_checks;
   AttributeLoader& attributes;
   const Callbacks& callbacks;
+  Gateway& host;  // still being constructed when the mode is made
 };
 
 class Mode {

@@ -238,3 +238,94 @@ class InCluster(AtAnyStore, Scene):
         told = [person.agent.result("tools/call", name="bank_ask", requestState=state) for _ in range(2)]
         self.assertEqual(told[0]["content"][0]["text"], "done")
         self.assertIn(WAITS, told[1]["content"][0]["text"])
+
+
+class ReloadDuringTheWait(AgentTest):
+    layout = "node"
+
+    @classmethod
+    def configure(cls, config):
+        config["mcpProvider"]["endpoints"] = [{"path": "/mcp"}, {"path": "/mcp/other", "audiences": [mcp.AUDIENCE]}]
+        personal = {"instructions": "Make one."}
+        config["apps"] += [
+            mcp.proxy_app("typed", cls.upstream.url, outbound={"type": "personalToken", "personalToken": personal}),
+            mcp.proxy_app("bank", cls.upstream.url, {"policies": [{"tools": "echo", "approval": "user"}]}),
+        ]
+
+    def setUp(self):
+        self.original = self.nodes[0].config_file.read_text()
+        self.addCleanup(self.reload, self.original)
+        self.next = json.loads(self.original)
+        self.typed, self.bank = self.next["apps"][-2:]
+        self.policy = self.bank["authorization"]["inbound"]["policies"][0]
+
+    def reload(self, text):
+        self.nodes[0].config_file.write_text(text)
+        self.api.call("POST", "/reload")
+
+    def requests(self):
+        return [line for line in self.api.get("/metrics")["text"].splitlines() if "mcp_requests_total{" in line]
+
+    def assert_outcome(self, words, runs=0, tool="bank_echo", before=None):
+        """Of a call that waits for its user while `before`, if any, and `self.next` are put in force."""
+        person = self.person()
+        call = {"name": tool, "arguments": {"of": self.id()}, "_meta": {META + "clientCapabilities": OPENS_URLS}}
+        asked = person.agent.result("tools/call", **call)
+        ((name, request),) = asked["inputRequests"].items()
+        call.update(requestState=asked["requestState"], inputResponses={name: {"action": "accept"}})
+        counted = self.requests()
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            waiting = pool.submit(lambda: person.agent.send("tools/call", **call).last())
+            wait_until(lambda: self.requests() != counted, 20, "the repeated call")
+            for config in filter(None, (before, self.next)):
+                self.reload(json.dumps(config))
+            fields = {"decision": "allow"} if tool == "bank_echo" else {"token": "token-of-the-user"}
+            oidc.submit(person, person.get(request["params"]["url"]), **fields)
+            self.assertIn(words, str(waiting.result()))
+        self.assertEqual(self.calls_with(self.id()), runs)
+
+    def test_a_call_that_is_still_allowed_runs_once(self):
+        self.policy["tools"] = "*"
+        self.assert_outcome(self.id(), runs=1)
+
+    def test_a_policy_that_denies_it_stops_it(self):
+        self.policy["tools"] = "another"
+        self.assert_outcome("denied")
+
+    def test_other_approvers_are_asked_anew(self):
+        self.policy["approval"] = {"groups": ["leads"]}
+        self.assert_outcome("Another person of the group leads")
+
+    def test_a_tool_that_needs_a_pin_now_is_withheld(self):
+        self.bank["pinTools"] = True
+        self.assert_outcome("withheld")
+
+    def test_a_scope_that_is_required_now_is_missed(self):
+        self.next["mcpProvider"]["authorization"]["oauth"]["requiredScopes"] = ["banking"]
+        self.assert_outcome("scope")
+
+    def test_a_user_who_is_shut_out_of_the_client_is_refused(self):
+        (client,) = [app for app in self.next["apps"] if app["name"] == "agents"]
+        client["authorization"] = {"rules": [{"and": [{"equals": ["{{ local.groups }}", "leads"]}]}]}
+        self.assert_outcome("no longer valid")
+
+    def test_a_removed_tool_is_unknown(self):
+        self.next["mcpProvider"]["endpoints"][0]["tools"] = ["typed_*"]
+        self.assert_outcome("Unknown tool")
+
+    def test_a_removed_app_has_no_tools(self):
+        self.next["apps"].remove(self.bank)
+        self.assert_outcome("Unknown tool")
+
+    def test_a_removed_endpoint_runs_nothing(self):
+        del self.next["mcpProvider"]["endpoints"][0]
+        self.assert_outcome("endpoint is gone")
+
+    def test_a_gateway_that_was_removed_in_between_runs_nothing(self):
+        without = {**self.next, "apps": self.next["apps"][:-2]}
+        del without["mcpProvider"]
+        self.assert_outcome("endpoint is gone", before=without)
+
+    def test_a_wait_for_an_account_ends_under_the_present_policies(self):
+        self.typed["authorization"]["inbound"] = {"policies": [{"tools": "another", "allowAll": True}]}
+        self.assert_outcome("denied", tool="typed_echo")

@@ -183,14 +183,10 @@ class Visit {
     principal_ = *std::move(verified);
     if (const Result<void> held = check_possession(bearer.empty()); !held)
       co_return refuse_token(held.error());
-    const Strings& required = services_.config.required_scopes;
-    const auto is_granted = [this](const std::string& scope) {
-      return std::ranges::count(principal_->granted, scope) > 0;
-    };
-    if (std::ranges::all_of(required, is_granted)) co_return std::nullopt;
+    if (!services_.lacks_required_scopes(*principal_)) co_return std::nullopt;
     Rejection rejected;
     rejected.reason = "insufficient scope";
-    rejected.refused = insufficient_scope(*principal_, required, "");
+    rejected.refused = insufficient_scope(*principal_, services_.config.required_scopes, "");
     co_return rejected;
   }
 

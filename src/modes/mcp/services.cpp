@@ -66,6 +66,18 @@ std::vector<Services*> NodeState::watchers_like(const Services& services) const 
   return alike;
 }
 
+Services* NodeState::present_like(const Services& services) const {
+  const gateway::Routes* newest = nullptr;
+  Services* present = nullptr;
+  const std::lock_guard lock(mutex_);
+  for (Services* one : watchers_) {
+    if (&one->loop != &services.loop) continue;
+    newest = &one->routes;
+    if (one->config.stream_path == services.config.stream_path) present = one;
+  }
+  return present != nullptr && &present->routes == newest ? present : nullptr;
+}
+
 Call::Call(Services& services_in, PrincipalPtr principal_in, gateway::RequestContext* context_in)
     : services(services_in),
       principal(std::move(principal_in)),
@@ -117,6 +129,7 @@ Services::Services(const gateway::ModeServices& services, const Provider& provid
       node(services.node),
       loop(node.ports.loop),
       scope(services.scope),
+      host(services.host),
       log(node.log.named("mcp")),
       tokens(services, config),
       routes(services.routes),
@@ -142,6 +155,13 @@ void Services::count_request(std::string_view method, std::string_view version) 
                                      {{"method", std::string(label)}, {"version", std::string(version)}});
   }
   counter->add();
+}
+
+bool Services::lacks_required_scopes(const Principal& principal) const {
+  const auto is_missing = [&principal](const std::string& one) {
+    return std::ranges::count(principal.granted, one) == 0;
+  };
+  return config.oauth_enabled && std::ranges::any_of(config.required_scopes, is_missing);
 }
 
 HashKey Services::random_key() const {

@@ -38,6 +38,8 @@ struct NodeState {
   void remove_watcher(Services& services);
   // Those with the same loop and path, the present ones last. They last until the caller waits.
   std::vector<Services*> watchers_like(const Services& services) const;
+  // The one of them in the loop's newest configuration; null when that has no such endpoint.
+  Services* present_like(const Services& services) const;
 
  private:
   mutable std::mutex mutex_;
@@ -132,6 +134,7 @@ struct Services {
   std::string next_request_id();
   static bool is_own_request_id(std::string_view id) { return id.starts_with("\"kith-"); }
   void count_request(std::string_view method, std::string_view version);
+  bool lacks_required_scopes(const Principal& principal) const;
   HashKey random_key() const;
   // One that is in no table.
   SessionPtr make_session(const HashKey& key, Session::Kind kind, const PrincipalPtr& principal) const;
@@ -144,6 +147,7 @@ struct Services {
   const gateway::Services& node;
   runtime::Loop& loop;
   runtime::Scope& scope;
+  gateway::Gateway& host;
   Log log;
   TokenVerifier tokens;
   const gateway::Routes& routes;

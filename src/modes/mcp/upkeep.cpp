@@ -25,8 +25,8 @@ bool is_stream(const Call& call) {
 
 const PrincipalPtr& last_known(const Call& call) { return call.judged ? call.judged : call.principal; }
 
-// A call ends under the rules with which it began. A stream never ends by itself, so the present
-// configuration judges it.
+// A call ends under the rules with which it began, but see methods/handover.h. A stream never ends by
+// itself, so the present configuration judges it.
 std::vector<Call*> watched_calls(const Services& services) {
   const std::vector<Services*> alike = services.state.watchers_like(services);
   std::vector<Call*> calls;
@@ -62,12 +62,7 @@ Task<Fate> find_fate(Services& services, PrincipalPtr principal, Standing standi
     if (!found && found.error().code() == Code::unauthenticated) fate.halt = Call::Halt::restart;
   }
   const Principal& present = fate.present ? *fate.present : *principal;
-  const auto is_missing = [&present](const std::string& one) {
-    return std::ranges::count(present.granted, one) == 0;
-  };
-  if (standing.was_reloaded && services.config.oauth_enabled &&
-      std::ranges::any_of(services.config.required_scopes, is_missing))
-    fate.halt = Call::Halt::restart;
+  if (standing.was_reloaded && services.lacks_required_scopes(present)) fate.halt = Call::Halt::restart;
   const Result<bool> has_ended = co_await services.tokens.is_revoked(present);
   const Result<bool> has_changed = co_await services.tokens.has_other_servers(*principal);
   if (has_changed && *has_changed) fate.halt = Call::Halt::restart;

@@ -206,6 +206,16 @@ Task<Result<PrincipalPtr>> TokenVerifier::find_present(const Principal& principa
   co_return PrincipalPtr(std::move(present));
 }
 
+Task<Result<PrincipalPtr>> TokenVerifier::verify_again(PrincipalPtr former) {
+  KITH_CO_TRY(PrincipalPtr present, co_await find_present(*former, true));
+  // After a reload Kith's own provider is always asked, so no answer is a refusal.
+  if (!present && former->local) co_return invalid_token("its provider no longer takes it");
+  if (!present) present = std::move(former);
+  KITH_CO_TRY(const bool has_ended, co_await is_revoked(*present));
+  if (has_ended) co_return invalid_token("it has been revoked");
+  co_return present;
+}
+
 Task<Result<bool>> TokenVerifier::has_other_servers(const Principal& principal) {
   if (!principal.local || !local_) co_return false;
   co_return co_await local_->has_other_servers(*principal.local);

@@ -25,6 +25,8 @@ class TokenVerifier {
   // For a call that is open, whose token may have expired: its caller with the present claims. Null when they
   // cannot have changed or is_revoked() tells more. Unauthenticated: this endpoint takes the token no longer.
   Task<Result<PrincipalPtr>> find_present(const Principal& principal, bool was_reloaded);
+  // As verify(), for a caller whom a former configuration has let in. The token may have expired since.
+  Task<Result<PrincipalPtr>> verify_again(PrincipalPtr former);
   // Whether the user has given the agent other servers since its token was verified.
   Task<Result<bool>> has_other_servers(const Principal& principal);
   // As the servers spell them, where that is known.

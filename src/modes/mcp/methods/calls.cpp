@@ -8,6 +8,7 @@
 #include "modes/mcp/bridge/rest.h"
 #include "modes/mcp/methods/catalog.h"
 #include "modes/mcp/methods/gate.h"
+#include "modes/mcp/methods/handover.h"
 #include "modes/mcp/methods/prompt.h"
 #include "modes/mcp/methods/references.h"
 #include "modes/mcp/methods/relay.h"
@@ -345,7 +346,11 @@ Task<void> serve_allowed(Call& call, Reply& reply, const App& app, Named& named,
 Task<void> serve_call(Call& call, Reply& reply) {
   const Provider& provider = call.services.provider;
   const std::string_view id = call.message.id;
-  if (has_prompt_answer(call)) co_await take_prompt_answer(call);
+  const bool has_answer = has_prompt_answer(call);
+  std::optional<Handover> handover;
+  if (has_answer || call.has_accepted_prompt) handover.emplace(call, reply);
+  if (has_answer) co_await take_prompt_answer(call);
+  if (handover && handover->is_due()) co_return co_await handover->carry_out();
   if (const App* connecting = find_connect_tool(call))
     co_return co_await serve_connect_tool(call, reply, *connecting);
   std::string params;
@@ -398,6 +403,7 @@ Task<void> serve_call(Call& call, Reply& reply) {
     gate = std::make_unique<ApprovalGate>(call, reply, *app, target, *decision.approval);
     const std::string_view why_not = co_await gate->check();
     if (!why_not.empty()) co_return note_refusal(call, *app, target, "deny", why_not);
+    if (handover && handover->is_due()) co_return co_await handover->carry_out();
   }
   // The tool may have changed, or lost its pin, while the call waited for the person.
   if (needs_pin && gate && call.has_accepted_prompt) {
