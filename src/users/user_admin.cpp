@@ -20,6 +20,12 @@ constexpr size_t kMaxUserNameBytes = 1024;
 constexpr size_t kMaxNamesakesShown = 10;
 constexpr std::chrono::seconds kLateBar{1};
 
+// The status tells this by its generation, since it may arrive before the marker.
+bool is_barred_by_erasure(const UserStore& store, const std::string& key) {
+  const rows::RowPtr bar = store.table().find(kUserStatuses, status_id(key, DisableCause::administrator)).row;
+  return bar && bar->generation == kErasedGeneration && !is_enabling(bar->body);
+}
+
 runtime::Task<void> write_status(UserStore& store, UserStatus status, DisableCause cause, WallTime now,
                                  admin::Confirmation& confirmation) {
   const std::string key = user_key(status.connector, status.subject);
@@ -369,6 +375,9 @@ runtime::Task<Result<admin::Confirmation>> UserAdmin::set_status(UserStatus stat
     runtime::Task<Result<void>> ending = end_holdings(status, confirmation);
     KITH_CO_TRY_VOID(co_await std::move(ending));
   }
+  // Only a readmission lifts that.
+  if (!status.is_disabled && cause == DisableCause::administrator && is_barred_by_erasure(parts_.store, key))
+    co_return confirmation;
   runtime::Scope writing;
   writing.spawn(
       write_status(parts_.store, status, cause, agreed_time(parts_.store, parts_.loop), confirmation));

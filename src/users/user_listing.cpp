@@ -117,7 +117,8 @@ json::object UserAdmin::view_of(const UserRecord& user) const {
                     {"name", shown.name},       {"email", shown.email},
                     {"status", status},         {"disabled_by", std::move(causes)}};
   if (is_in_scim && is_recorded) view["scim"] = *is_in_scim ? "matched" : "missing";
-  if (is_recorded || !is_in_scim.value_or(false)) return view;
+  // A joiner may have the id of an erased user, and with it the record that stands in for them.
+  if (!is_erased(user.connector, user.subject) && (is_recorded || !is_in_scim.value_or(false))) return view;
   const std::shared_ptr<const Markers> erased = parts_.records.markers().get();
   if (const Marker* marker = barred_namesake(user, *erased, parts_.disabled))
     view["warnings"].emplace_array().emplace_back(

@@ -159,6 +159,22 @@ class OneNode(ErasureTest):
             self.kith("users", "readmit", "ursula@corp.test")
             self.assertRegex(self.subject_at_login("ursula", "plain", email="ursula@corp.test"), r"^ursula~\w{12}$")
 
+    def test_neither_scim_nor_an_enable_readmits_a_leaver_whose_subject_is_the_name(self):
+        name = "winifred@corp.test"
+        leaver = self.add_user(name)
+        self.enter(name, email=name)
+        self.wait_for_link(leaver)
+        self.call(204, "DELETE", f"/Users/{leaver}")
+        erased = self.admin.call("DELETE", f"/users/{name}")["id"]
+        self.add_user(name)
+        self.assert_refused(name, email=name)
+        self.assertIn(f"readmit {erased}", str(self.admin.call("POST", f"/users/{name}/enable")["warnings"]))
+        self.assert_refused(name, email=name)
+        self.kith("users", "readmit", erased)
+        for act in ("disable", "enable"):
+            self.admin.call("POST", f"/users/{name}/{act}")
+        self.assertRegex(self.subject_at_login(name, email=name), r"~\w{12}$")
+
     def test_a_newcomer_with_the_name_is_not_erased_with_the_leaver(self):
         leaver = self.add_user("smith@corp.test")
         self.enter("s-old", email="smith@corp.test")

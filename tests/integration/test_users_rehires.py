@@ -271,6 +271,30 @@ class OneProvisionedRegion(RehireTest):
         for node in (here, there):
             self.assertEqual([self.access(node, f"s-{name}", name) for name in ("ida", "lou")], [None, None])
 
+    def test_an_erasure_outranks_a_later_enable_in_a_region_that_has_missed_it(self):
+        here, there, scene = self.here, self.there, self.scene
+        self.join("ida")
+        lou = self.join("lou")
+        here.command("users", "disable", "ida@corp.test")
+        set_active(here, lou, False)
+        self.cross()
+        scene.stop(here, in_order=False)
+        erased = [there.api("DELETE", f"/users/s-{name}")["id"] for name in ("ida", "lou")]
+        scene.stop(there, in_order=False)
+        scene.start(here)
+        eventually(lambda: here.is_ready, "the region does not serve alone")
+        here.api("POST", "/users/ida@corp.test/enable")
+        set_active(here, lou, True)
+        scene.start(there)
+        scene.settle()
+        self.cross()
+        eventually(lambda: scim.send(here, "GET", "/Users")["totalResults"] == 0, "the erasures do not arrive")
+        for node in (here, there):
+            self.assertEqual([self.access(node, f"s-{name}", name) for name in ("ida", "lou")], [None, None])
+        for name, user in zip(("ida", "lou"), erased):
+            there.api("POST", f"/users/{user}/readmit")
+            eventually(lambda: self.access(here, f"s-{name}", name) == 403, f"{name} stays out")
+
     def test_only_the_subject_crosses_and_an_erasure_in_either_region_leaves_nothing(self):
         here, there = self.here, self.there
         user = self.offer("ingeborg", displayName="Lindqvist")

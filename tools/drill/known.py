@@ -47,7 +47,7 @@ class Known:
         )
 
 
-BARS = ["disable", "scim-deactivate", "scim-delete"]
+BARS = ["disable", "disable-leaver", "erase-leaver", "scim-deactivate", "scim-delete"]
 
 KNOWN = [
     # Versions of the configuration

@@ -5,6 +5,7 @@
 #include "admin/backup/backups.h"
 #include "admin/erased_rows.h"
 #include "base/text.h"
+#include "config/typing.h"
 #include "identity/ldap/names.h"
 #include "users/agreed_time.h"
 #include "users/erasure/erasure.h"
@@ -40,16 +41,20 @@ rows::RowPtr bar_on_stand_in(const Marker& marker) {
                                        encode_status(status), marker.time));
 }
 
-// The latest status wins, so a bar that kept its date would yield to an `enable` that is older than the
-// erasure, and has not arrived yet.
-std::vector<rows::RowPtr> renewed_bars(const rows::Table& table, const DisabledUsers& disabled,
-                                       const Marker& marker) {
+using BarsByCause = std::map<DisableCause, UserStatus>;
+
+// Their generation wins over an `enable` of any date from a node that has missed them.
+std::vector<rows::RowPtr> lasting_bars(const rows::Table& table, BarsByCause bars, const Marker& marker) {
   std::vector<rows::RowPtr> versions;
-  for (const DisabledUsers::Entry& bar : disabled.of(marker.key)) {
-    const rows::RowPtr row = table.find(kUserStatuses, status_id(marker.key, bar.cause)).row;
-    if (!row) continue;
-    versions.push_back(
-        shared_row(rows::next_version(row.get(), row->kind, row->id, row->state, row->body, marker.time)));
+  for (auto& [cause, status] : bars) {
+    const std::string id = status_id(marker.key, cause);
+    const rows::RowPtr former = table.find(kUserStatuses, id).row;
+    status.ended = status.ended.value_or(marker.time);
+    status.reason.clear();  // with one, it may hold only as long as another region's bar on a name
+    rows::Row bar = rows::next_version(former.get(), kUserStatuses, id, rows::State::live,
+                                       encode_status(status), marker.time);
+    bar.generation = kErasedGeneration;
+    versions.push_back(shared_row(std::move(bar)));
   }
   return versions;
 }
@@ -106,18 +111,26 @@ runtime::Task<Result<Marker>> Erasure::make_marker(const UserRecord& user, std::
 runtime::Task<Result<void>> Erasure::mark(const UserAdmin::Target& target, const admin::Caller& caller) {
   const UserRecord& user = target.user;
   const std::string key = user_key(user.connector, user.subject), id = hex(as_bytes(key));
-  UserStatus status{user.connector, user.subject, true, target.is_by_name, caller.name};
+  UserStatus status{user.connector, user.subject, true, target.is_by_name, config::as_utf8(caller.name)};
   admin::Confirmation unheeded;  // the members are asked afterwards
+  BarsByCause bars;
+  for (const DisabledUsers::Entry& bar : parts_.disabled.of(key)) bars.emplace(bar.cause, bar.status);
+  // SCIM lifts its own bar for the next user of the name, so that suffices only where a name is all.
+  if (const auto scims = bars.find(DisableCause::provisioning);
+      scims != bars.end() && (!scims->second.is_by_name || users_.has_record(user)))
+    bars.emplace(DisableCause::administrator,
+                 UserStatus{user.connector, user.subject, true, false, status.actor});
   // Whom the directory has dropped, the directory may bring back.
-  if (user.is_gone || !parts_.disabled.of(key).empty()) {
+  if (user.is_gone || !bars.empty()) {
     auto ending = users_.end_holdings(std::move(status), unheeded);
     KITH_CO_TRY_VOID(co_await std::move(ending));
   } else {
     // Of a joiner only a name is known, which SCIM may give to somebody else.
     status.is_by_name = target.is_by_name && !users_.has_record(user);
     const bool is_joiner = status.is_by_name && parts_.is_provisioned(user.connector);
-    auto disabling = users_.set_status(std::move(status),
-                                       is_joiner ? DisableCause::provisioning : DisableCause::administrator);
+    const DisableCause cause = is_joiner ? DisableCause::provisioning : DisableCause::administrator;
+    bars.emplace(cause, status);
+    auto disabling = users_.set_status(std::move(status), cause);
     KITH_CO_TRY_VOID(co_await std::move(disabling));
   }
   std::vector<rows::RowPtr> versions;
@@ -133,7 +146,7 @@ runtime::Task<Result<void>> Erasure::mark(const UserAdmin::Target& target, const
   if (parts_.records.markers().has_key(key)) co_return Result<void>();  // a member was quicker
   versions.push_back(shared_row(first_version(kErasures, key, encode_marker(marker), marker.time)));
   if (!user.immutable_id.empty()) versions.push_back(bar_on_stand_in(marker));
-  std::ranges::move(renewed_bars(parts_.store.table(), parts_.disabled, marker),
+  std::ranges::move(lasting_bars(parts_.store.table(), std::move(bars), marker),
                     std::back_inserter(versions));
   // It holds in memory and at the members if the disk refuses, and the sweep reports that.
   auto writing = write(std::move(versions), caller.name, "user.erased", id, unheeded);
@@ -353,8 +366,10 @@ runtime::Task<admin::ControlReply> Erasure::readmit(admin::ControlRequest reques
                            row->body.find(stand_in) != std::string::npos;
     std::optional<UserStatus> status = is_theirs ? decode_status(row->body) : std::nullopt;
     if (!status || !std::exchange(status->is_disabled, false)) continue;
-    versions.push_back(shared_row(rows::next_version(row.get(), row->kind, row->id, row->state,
-                                                     encode_status(*status), parts_.loop.wall_now())));
+    rows::Row lifted = rows::next_version(row.get(), row->kind, row->id, row->state, encode_status(*status),
+                                          parts_.loop.wall_now());
+    if (lifted.generation == kErasedGeneration) ++lifted.generation;
+    versions.push_back(shared_row(std::move(lifted)));
   }
   admin::Confirmation confirmation;
   auto writing = write(std::move(versions), request.caller.name, "user.readmitted", id, confirmation);

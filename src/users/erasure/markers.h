@@ -15,6 +15,9 @@ namespace kith::users {
 std::string stand_in_for(std::string_view key);
 std::optional<std::string> key_of_stand_in(std::string_view subject);
 
+// Of a status that bars an erased user. A readmission begins the next one.
+inline constexpr uint32_t kErasedGeneration = 1;
+
 struct Marker {
   std::string key;
   std::vector<std::string> connectors;  // the user's own first
