@@ -5,9 +5,11 @@ import resource
 
 import test_identity_recheck as recheck
 import test_users_credentials as table
+import test_users_rehires as rehires
 from harness.admin import Api
 from harness.cluster import password_hash
 from harness.settle import settle
+from regions_scene import eventually, provision, set_active
 from test_storage_full_disk import limit_files
 
 KEYS = "/.kith/account/api/keys"
@@ -85,3 +87,29 @@ class WithoutRoomUntilTheEnd(FullDiskTest):
         self.node.process.kill()
         self.node.start()
         self.assertFalse(works())
+
+
+class Links(rehires.RehireTest):
+    def link_on_a_full_disk(self, here, there):
+        """SCIM is sent to `here`, and ida logs in `there`. Returns her SCIM user."""
+        user = provision(here, "ida@corp.test")
+        eventually(lambda: here is there or rehires.user_rows(there, rehires.OFFER), "she is not offered")
+        limit_files(here, 0)
+        self.assertEqual(self.access(there, "s-ida", "ida"), 403)
+        eventually(lambda: here.api("GET", "/storage")["unsaved_rows"] > 0, "there is no link")
+        return user
+
+    def test_a_deactivation_follows_a_rename_in_another_region(self):
+        here, there = self.open("regions", ["a", "b"])
+        set_active(here, self.link_on_a_full_disk(here, there), False)
+        eventually(lambda: self.access(there, "s-ida", "ida.married") is None, "the leaver gets in")
+        limit_files(here, resource.RLIM_INFINITY)
+        eventually(lambda: "s-ida" in str(here.api("GET", "/audit/log?search=linked")), "the link is not saved")
+
+    def test_a_link_that_was_never_saved_shuts_no_start(self):
+        node, _ = self.open("one-node")
+        self.link_on_a_full_disk(node, node)
+        self.scene.stop(node, in_order=False)
+        self.scene.start(node)
+        self.scene.settle()
+        self.assertEqual(self.access(node, "s-ida", "ida"), 403)

@@ -12,7 +12,7 @@ namespace kith::users::scim {
 namespace {
 
 constexpr Duration kTurnPatience = 20s;    // Okta gives up after 60 s
-constexpr Duration kRetryLinksAfter = 5s;  // while the disk refuses them
+constexpr Duration kRetryLinksAfter = 5s;  // while rows of SCIM are lost and the disk is full
 constexpr size_t kLinksPerWrite = 1000;
 
 constexpr const char* kScimOperations = R"(
@@ -49,6 +49,20 @@ runtime::Task<Result<void>> settle_on(admin::ControlPlane& plane, Directory& dir
   UserControl* control = plane.routes()->stores->service<UserControl>();
   KITH_CHECK(control != nullptr);
   return settle_statuses(directory, *control, std::move(settling));
+}
+
+// A deactivation finds its login by the link, so a link that the disk refuses holds in memory and at the
+// members, and is saved later. Unlike a deactivation it leaves the reserve alone and shuts no start: any
+// first login makes one, and that login's next request, or its region's row, makes it again.
+runtime::Task<void> hold_unsaved_links(admin::ControlPlane& plane, std::vector<rows::RowPtr> links,
+                                       std::string target) {
+  storage::RowStore& store = plane.store();
+  for (const rows::RowPtr& link : links) store.table().merge(link);
+  store.note_merged(links);
+  store.audit_later(store.audit_entry("scim", "", "scim_user.linked", std::move(target)));
+  if (plane.replicator() == nullptr) co_return;
+  runtime::Task<std::vector<std::string>> spreading = plane.replicator()->spread(std::move(links));
+  (void)co_await std::move(spreading);
 }
 
 }  // namespace
@@ -232,10 +246,13 @@ runtime::Task<bool> ScimService::write_links() {
 runtime::Task<bool> ScimService::save_links(std::vector<rows::RowPtr> links, std::string target,
                                             std::vector<Settling> linked) {
   const admin::Caller caller{"scim", "scim", admin::Role::none, ""};
-  runtime::Task<Result<json::object>> writing =
-      plane_.write(std::move(links), caller, "scim_user.linked", std::move(target));
+  runtime::Task<Result<json::object>> writing = plane_.write(links, caller, "scim_user.linked", target);
   const Result<json::object> written = co_await std::move(writing);
-  if (!written) co_return false;
+  if (!written) {
+    if (is_shut()) co_return false;  // a row that is only merged would pass for a lost one
+    runtime::Task<void> holding = hold_unsaved_links(plane_, std::move(links), std::move(target));
+    co_await std::move(holding);
+  }
   // Whoever had the name before is now known to be somebody else.
   for (const Settling& settling : linked) {
     runtime::Task<Result<void>> settlement = settle_on(plane_, directory_, settling);
