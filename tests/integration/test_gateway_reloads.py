@@ -1,6 +1,7 @@
 """What a reload takes away from those who came in before it, and which doors it must not open."""
 
 import json
+import resource
 import subprocess
 
 from harness import ldap, oidc, websocket
@@ -11,6 +12,7 @@ from harness.mock_provider import MockProvider
 from harness.process import wait_until
 from harness.testing import ProcessTest, program
 from identity_scene import ORIGIN, guarded
+from test_storage_full_disk import limit_files
 
 PUBLIC = {"location": "/", "authentication": {"allowUnauthenticated": True}, "authorization": {"allowAll": True}}
 VERSIONS = {"configuration": {"source": "cluster"}, "server": {"master_key": "<mesh-psk>"}}
@@ -298,6 +300,20 @@ class RenamedConnector(ReloadTest):
         self.made.connectors[0]["name"] = "staff"
         node.start()
         self.assertEqual(self.browser(self.made).login("/echo", "bob", PASSWORD).status, 403)
+
+    def test_a_start_knows_a_connector_that_came_on_a_full_disk(self):
+        self.start_at("0.4")
+        node = self.made.a
+        limit_files(node, 0)
+        self.rename()
+        self.reload()
+        limit_files(node, resource.RLIM_INFINITY)
+        self.disable_bob()
+        node.kill()
+        self.made.connectors[0]["name"] = "crew"
+        node.start(ready=False)
+        self.assertEqual(node.process.wait_exit(30), 1)
+        self.assertTrue(node.find_log("cannot start", "the connector crew takes the place of people"))
 
     def test_a_restart_is_refused_while_the_node_still_serves(self):
         self.start_at("0.4")

@@ -9,10 +9,12 @@
 
 namespace kith::app {
 
-inline constexpr std::string_view kConnectorsNote = "connectors";  // the file in the state folder
+// The note is a file connector.NAME.TYPE for each. They are empty, so that a full disk takes them.
+inline constexpr std::string_view kConnectorsNote = "connector";
 
-// path: of the note; "" without a state folder. A note that is missing or damaged names no connector.
+// path: that of kConnectorsNote in the state folder; "" without one.
 users::ConnectorTypes read_last_connectors(const std::string& path);
 void note_connectors(const std::string& path, const Config& running);
+void forget_connectors(const std::string& path);
 
 }  // namespace kith::app

@@ -23,9 +23,10 @@ void Node::build_level() {
           {{"error", noted.error().message()}});
   }
   // That release may have changed the store or the connectors, and does not keep the notes.
-  if (has_release_0_3_run(config_.state_path))
-    for (const std::string_view note : {kStoresNote, kConnectorsNote})
-      (void)runtime_.disk().remove(folder_.path(note));
+  if (has_release_0_3_run(config_.state_path)) {
+    (void)runtime_.disk().remove(folder_.path(kStoresNote));
+    forget_connectors(folder_.path(kConnectorsNote));
+  }
   forget_orderly_stop(config_.state_path);
 }
 
