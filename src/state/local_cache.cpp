@@ -1,6 +1,7 @@
 #include "state/local_cache.h"
 
 #include <algorithm>
+#include <boost/intrusive/set.hpp>
 #include <list>
 #include <mutex>
 #include <unordered_map>
@@ -41,12 +42,12 @@ class Shard {
     const std::lock_guard lock(mutex_);
     if (const auto found = index_.find(key); found != index_.end()) erase(found->second);
     while (!entries_.empty() && now >= entries_.back().expires) erase(std::prev(entries_.end()));
-    while (eviction_.total() + cost > max_bytes_)
-      erase(index_.at(static_cast<Entry&>(eviction_.choose(entries_.back())).key));
+    while (eviction_.total() + cost > max_bytes_) erase(index_.at(next_to_go(now).key));
     Entry& entry = entries_.emplace_front();
     entry.key = std::move(key);
     entry.value = std::move(value);
     entry.expires = expires;
+    by_expiry_.insert(by_expiry_.end(), entry);
     index_.emplace(entry.key, entries_.begin());
     eviction_.add(entry, store::holder_of_value(entry.key, entry.value), cost);
     return true;
@@ -71,14 +72,23 @@ class Shard {
   }
 
  private:
-  struct Entry : store::FairEviction::Link {
+  using ExpiryLink = boost::intrusive::set_base_hook<boost::intrusive::optimize_size<true>>;
+  struct Entry : store::FairEviction::Link, ExpiryLink {
     std::string key;
     Bytes value;
     MonoTime expires;
+    bool operator<(const Entry& other) const { return expires < other.expires; }
   };
   using Entries = std::list<Entry>;
 
+  // Fair eviction may spare the oldest entry, so what has expired after it would never come to the end.
+  Entry& next_to_go(MonoTime now) {
+    Entry& first = *by_expiry_.begin();
+    return now >= first.expires ? first : static_cast<Entry&>(eviction_.choose(entries_.back()));
+  }
+
   void erase(Entries::iterator entry) {
+    by_expiry_.erase(by_expiry_.iterator_to(*entry));
     eviction_.remove(*entry);
     index_.erase(entry->key);
     entries_.erase(entry);
@@ -89,6 +99,7 @@ class Shard {
   Entries entries_;                                                // the one used last at the front
   std::unordered_map<std::string_view, Entries::iterator> index_;  // the keys' bytes are the entries'
   store::FairEviction eviction_;
+  boost::intrusive::multiset<Entry> by_expiry_;
 };
 
 class Local final : public FairCache {

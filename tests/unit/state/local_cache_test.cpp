@@ -110,6 +110,17 @@ TEST_F(LocalCacheTest, AFloodOfTheValuesOfHooksEvictsOnlyTheirOwn) {
   EXPECT_TRUE(has(*cache, "/hooks:750"));
 }
 
+TEST_F(LocalCacheTest, NoValueOfAHookGoesWhileExpiredValuesTakeRoom) {
+  const auto cache = make_local_cache(400 << 10);
+  ASSERT_TRUE(set(*cache, "/oidc:oldest", Bytes(1)));
+  for (int i = 0; i < 30; ++i) ASSERT_TRUE(set(*cache, "/hooks:" + std::to_string(i), Bytes(11'000)));
+  for (int i = 0; i < 300; ++i) {
+    ASSERT_TRUE(set(*cache, "/oidc:device:" + std::to_string(i), Bytes(1000), 1s));
+    loop_.now_ += 1s;
+    for (int each = 0; each < 30; ++each) ASSERT_TRUE(has(*cache, "/hooks:" + std::to_string(each))) << i;
+  }
+}
+
 class FairSeenIdsTest : public LocalCacheTest {
  protected:
   struct Boundless final : SeenIds {
