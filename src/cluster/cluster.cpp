@@ -217,6 +217,8 @@ Cluster::Cluster(ClusterConfig config, ClusterOptions options, runtime::Ports& p
   membership_.set_bans(admission_.own_bans(), ports.loop.now());
 }
 
+state::SessionStore& Cluster::sessions() { return *sessions_; }
+
 Cluster::~Cluster() = default;
 
 mesh::LinkConfig Cluster::link_config() {

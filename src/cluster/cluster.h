@@ -41,6 +41,8 @@
 
 namespace kith::cluster {
 
+class ReplicatedSessions;
+
 struct ClusterOptions {
   std::string node_name;
   std::string software;  // "kith/0.1.0"
@@ -106,7 +108,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   WallTime agreed_now() const { return agreed_clock_.time(ports_.loop.wall_now(), ports_.loop.now()); }
   Standing standing(MonoTime now) const { return leadership_.standing(now); }
   bool fresh(MonoTime now) const { return !lacks_former_majority_ && leadership_.fresh(now); }
-  state::SessionStore& sessions() { return *sessions_; }
+  state::SessionStore& sessions();
   ReplicatedCache& cache() { return cache_; }
   SingleUse& single_use() { return single_use_; }
   const SingleUse& single_use() const { return single_use_; }
@@ -307,7 +309,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   ForwardHub hub_;
   Calls calls_;
   Leadership leadership_;
-  std::unique_ptr<state::SessionStore> sessions_;
+  std::unique_ptr<ReplicatedSessions> sessions_;
   ReplicatedCache cache_;
   SingleUse single_use_;
   SeenIds seen_ids_;

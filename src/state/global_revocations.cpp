@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "state/local_records.h"
+#include "state/misdated.h"
 
 namespace kith::state {
 namespace {
@@ -10,6 +11,8 @@ namespace {
 constexpr Duration kWatchedLookup = 2s;  // for a store in Redis to respond
 // Redis does not say how long a mark is needed. One that it still has by then is copied again.
 constexpr auto kCopiedMarkLife = std::chrono::hours(30 * 24);
+constexpr auto kMostInherited = std::chrono::minutes(5);       // that the members' clocks may differ by
+constexpr auto kNotedDateLife = std::chrono::hours(365 * 24);  // to outlast the grants that it stands for
 
 // A level of the sessions' cluster may ask for a journal that the events cluster does not have.
 AckLevel far_level(AckLevel level) { return level == AckLevel::local ? AckLevel::local : AckLevel::one; }
@@ -52,8 +55,24 @@ Dot GlobalRevocations::last_mark() const {
 SessionDecorator::Written GlobalRevocations::create(runtime::Loop& here, SessionKey key, SessionRecord record,
                                                     AckLevel level, MonoTime deadline) {
   const WallTime marked = marks_.marked_at(record.scopes, here.wall_now());
+  // A grant has its session's date, and the search for misdated records goes by the times of writes.
+  if (record.created > here.wall_now() + kMostInherited) record.created = here.wall_now();
   record.created = std::max(record.created, marked + allowance_between(inner(), marks_) + 1ms);
-  return inner().create(here, key, std::move(record), level, deadline);
+  Written creating = inner().create(here, key, std::move(record), level, deadline);
+  const bool is_followed_elsewhere = inner().is_elsewhere() && local_table(marks_) == nullptr;
+  if (!is_followed_elsewhere || std::chrono::abs(here.wall_now() - noted_date_.load()) < kDateNotedEvery)
+    return creating;
+  return note_date_first(here, std::move(creating), deadline);
+}
+
+SessionDecorator::Written GlobalRevocations::note_date_first(runtime::Loop& here, Written creating,
+                                                             MonoTime deadline) {
+  const WallTime now = here.wall_now();
+  Written noting =
+      inner().mark_before(here, latest_date_scope(), now, now + kNotedDateLife, AckLevel::local, deadline);
+  const Result<SessionWrite> noted = co_await std::move(noting);
+  if (noted) noted_date_ = now;
+  co_return co_await std::move(creating);
 }
 
 SessionDecorator::Written GlobalRevocations::update(runtime::Loop& here, SessionKey key, Bytes body,

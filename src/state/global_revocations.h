@@ -8,6 +8,7 @@
 // there too, so there is no copy to keep equal and no step that a crash could skip.
 #pragma once
 
+#include <atomic>
 #include <mutex>
 
 #include "state/session_decorator.h"
@@ -53,6 +54,7 @@ class GlobalRevocations final : public SessionDecorator {
   runtime::Task<Result<void>> visit(runtime::Loop& here, Seen seen) override;
 
  private:
+  Written note_date_first(runtime::Loop& here, Written creating, MonoTime deadline);
   Written mark_both(Written own, Written far, AckLevel level);
   runtime::Task<void> copy_marks(runtime::Loop& here, std::vector<store::Key> scopes, MonoTime deadline);
   bool is_revoked(const SessionKey& key, const SessionLookup& found, WallTime now);
@@ -61,6 +63,7 @@ class GlobalRevocations final : public SessionDecorator {
   SessionStore& marks_;
   mutable std::mutex mutex_;
   Dot last_mark_;
+  std::atomic<WallTime> noted_date_{WallTime()};
 };
 
 }  // namespace kith::state

@@ -11,7 +11,7 @@ namespace {
 
 using replication::StoreId;
 
-class LocalRecords final : public SessionStore {
+class LocalRecords final : public MarkStore {
   using Written = runtime::Task<Result<SessionWrite>>;
 
  public:
@@ -49,6 +49,7 @@ class LocalRecords final : public SessionStore {
   Written mark(runtime::Loop& here, store::Key scope, WallTime keep_until, AckLevel, MonoTime) override {
     sweep(here);
     table_.mark(scope, keep_until, here.wall_now());
+    note_new_mark(scope);
     if (table_.may_escape_marks()) (void)co_await misdated_.end(here, *this, scope);
     const bool is_kept = co_await keep(here, StoreId::mark, scope, true);
     co_return SessionWrite{Dot{}, is_kept};
@@ -56,7 +57,10 @@ class LocalRecords final : public SessionStore {
   Written mark_before(runtime::Loop& here, store::Key scope, WallTime before, WallTime keep_until, AckLevel,
                       MonoTime) override {
     sweep(here);
-    const store::Key key = table_.mark_before(scope, before, keep_until, here.wall_now()).key;
+    const store::Key key = store::dated(scope);
+    const auto known = store::Mark::decode(table_.state_of(StoreId::mark, key).value_or(Bytes()));
+    const uint64_t stamp = table_.mark_before(scope, before, keep_until, here.wall_now()).hlc;
+    if (!known || stamp > known->hlc) note_new_mark(key);
     const bool is_kept = co_await keep(here, StoreId::mark, key, true);
     co_return SessionWrite{Dot{}, is_kept};
   }
@@ -88,8 +92,9 @@ class LocalRecords final : public SessionStore {
   // Writes pay for the sweeping, so the store needs no timer: a round takes 4,096 of them.
   void sweep(runtime::Loop& here) {
     static constexpr size_t kWritesPerShard = 16;
+    if (writes_++ % kWritesPerShard != 0) return;  // the first write shows the guard the clock
     const WallTime now = here.wall_now();
-    if (guard_->allows(now, here.now()) && ++writes_ % kWritesPerShard == 0) table_.sweep(now);
+    table_.sweep(now, 1, guard_->doubted(now, here.now()));
   }
 
   store::SessionTable table_;
@@ -101,7 +106,7 @@ class LocalRecords final : public SessionStore {
 
 }  // namespace
 
-std::unique_ptr<SessionStore> make_local_records(const store::SessionLimits& limits) {
+std::unique_ptr<MarkStore> make_local_records(const store::SessionLimits& limits) {
   return std::make_unique<LocalRecords>(limits);
 }
 

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "state/session_store.h"
+#include "state/misdated.h"
 #include "store/session_table.h"
 
 namespace kith::state {
@@ -24,7 +24,7 @@ class RecordsKeeper {
 };
 
 // With a keeper, a revocation or a mark that the disk has not taken is not at_level.
-std::unique_ptr<SessionStore> make_local_records(const store::SessionLimits& limits);
+std::unique_ptr<MarkStore> make_local_records(const store::SessionLimits& limits);
 
 // All of these do nothing with a store of another kind.
 store::SessionTable* local_table(SessionStore& records);

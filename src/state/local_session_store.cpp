@@ -38,6 +38,7 @@ class LocalSessionStore final : public SessionStore {
     const uint64_t holder = record.scopes.empty() ? 0 : IdHash()(record.scopes.front());
     Entry& entry = insert(key, holder, here.wall_now());
     entry.created = ++clock_;
+    newest_ = std::max(newest_, record.created);
     entry.record = std::make_shared<const SessionRecord>(std::move(record));
     if (indexes_scopes_) by_scope_.replace(key, nullptr, entry.record.get());
     co_return SessionWrite{};
@@ -116,6 +117,11 @@ class LocalSessionStore final : public SessionStore {
     auto record = std::make_shared<SessionRecord>(*entry->record);
     record->last_seen = now;
     entry->record = std::move(record);
+  }
+
+  bool may_hold_later_than(WallTime time) override {
+    std::lock_guard lock(mutex_);
+    return newest_ > time;
   }
 
   size_t size() const override {
@@ -198,6 +204,7 @@ class LocalSessionStore final : public SessionStore {
   store::ScopeIndex by_scope_;
   mutable std::mutex mutex_;
   uint64_t clock_ = 0;  // counts creations and marks
+  WallTime newest_{};   // of all creations
   store::Marks marks_;
   store::Marks mark_times_;  // the same, stamped by the wall clock
   std::list<Entry> by_use_;  // the most recently used first

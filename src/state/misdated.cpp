@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "crypto/hash.h"
 #include "runtime/sync.h"
-#include "store/marks.h"
+#include "store/session_table.h"
 
 namespace kith::state {
 namespace {
@@ -13,28 +14,53 @@ constexpr auto kTolerated = std::chrono::minutes(5);  // that the members' clock
 // A search reads the whole store, so the next one waits for this many times as long as it took.
 constexpr int kRest = 50;
 constexpr Duration kLongestRest = 1min;
+constexpr Duration kFirstRetry = 250ms;
+constexpr Duration kRedisPatience = 2s;  // for a store in Redis to respond
 
-runtime::Task<std::vector<SessionListing>> find_misdated(runtime::Loop& here, SessionStore& store,
-                                                         WallTime now) {
+// Only a store that is elsewhere fails.
+runtime::Task<Result<std::vector<SessionListing>>> find_misdated(runtime::Loop& here, SessionStore& store,
+                                                                 WallTime now, std::stop_token stop) {
   std::vector<SessionListing> found;
-  const SessionStore::Seen take = [&found, now](SessionListing& each) {
+  if (!store.may_hold_later_than(now + kTolerated)) co_return found;
+  if (store.is_elsewhere()) {
+    std::vector<store::Key> scopes(1, latest_date_scope());
+    auto looking = store.look_marked(here, std::move(scopes), here.now() + kRedisPatience);
+    KITH_CO_TRY(const WallTime latest, co_await std::move(looking));
+    if (latest + kDateNotedEvery <= now + kTolerated) co_return found;
+  }
+  const SessionStore::Seen take = [&found, &stop, now](SessionListing& each) {
     if (each.view.state == SessionState::live && each.view.record->created > now + kTolerated)
       found.push_back(std::move(each));
-    return SessionStore::Walk::on;
+    return stop.stop_requested() ? SessionStore::Walk::enough : SessionStore::Walk::on;
   };
-  (void)co_await store.visit(here, take);  // only a store that is elsewhere fails
+  const Result<void> visited = co_await store.visit(here, take);
+  if (!visited) co_return visited.error();
   co_return found;
 }
 
 runtime::Task<Result<SessionWrite>> revoke(runtime::Loop& here, SessionStore& store,
                                            const SessionListing& each) {
   return store.revoke(here, each.key, EndReason::administrator, each.view.record->expires, AckLevel::local,
-                      here.now());
+                      here.now() + kRedisPatience);
+}
+
+bool is_under(const std::set<store::Key>& marks, const SessionRecord& record) {
+  const auto is_marked = [&](const store::Key& scope) {
+    return marks.contains(scope) || marks.contains(store::dated(scope));
+  };
+  return marks.contains(store::everybody()) || std::ranges::any_of(record.scopes, is_marked);
 }
 
 Duration rest_after(Duration search) { return std::min(kRest * search, kLongestRest); }
 
 }  // namespace
+
+const store::Key& latest_date_scope() {
+  static const store::Key scope = *store::Key::from(crypto::sha256(as_bytes("kith scope latest date 1")));
+  return scope;
+}
+
+bool MarkStore::may_hold_later_than(WallTime time) { return table()->may_hold_later_than(time); }
 
 runtime::Task<size_t> MisdatedRecords::end(runtime::Loop& here, SessionStore& store, store::Key scope) {
   const MonoTime began = here.now();
@@ -45,8 +71,10 @@ runtime::Task<size_t> MisdatedRecords::end(runtime::Loop& here, SessionStore& st
     if (!found) found_until_ = began + kLongestRest;
   }
   if (!found) {
-    std::vector<SessionListing> searched = co_await find_misdated(here, store, here.wall_now());
-    found = std::make_shared<const std::vector<SessionListing>>(std::move(searched));
+    auto searching = find_misdated(here, store, here.wall_now(), std::stop_token());
+    auto searched = co_await std::move(searching);
+    if (!searched) co_return 0;
+    found = std::make_shared<const std::vector<SessionListing>>(std::move(*searched));
     const std::lock_guard lock(mutex_);
     found_ = found;
     found_until_ = here.now() + rest_after(here.now() - began);
@@ -60,34 +88,74 @@ runtime::Task<size_t> MisdatedRecords::end(runtime::Loop& here, SessionStore& st
   co_return ended;
 }
 
-void MisdatedFollower::note_marks() {
-  has_news_ = true;
-  if (!parts_.scope.stopping() && !std::exchange(is_following_, true)) parts_.scope.spawn(follow());
+MisdatedFollower::MisdatedFollower(runtime::Loop& loop, MarkStore& marks,
+                                   const std::vector<SessionStore*>& stores)
+    : loop_(loop), marks_(marks) {
+  followed_.reserve(stores.size());
+  for (SessionStore* each : stores) followed_.push_back({.store = each});
+  marks.on_new_mark([this](const store::Key& key) {
+    if (loop_.on_this_thread()) return note(key);
+    loop_.post([this, key] { note(key); });
+  });
 }
 
-runtime::Task<void> MisdatedFollower::follow() {
-  const std::stop_token stop = parts_.scope.stop_token();
+void MisdatedFollower::start() {
+  is_started_ = true;
+  wake();
+}
+
+void MisdatedFollower::note(const store::Key& key) {
+  for (Followed& each : followed_) each.new_marks.insert(key);
+  wake();
+}
+
+void MisdatedFollower::wake() {
+  if (!is_started_ || scope_.stopping()) return;
+  for (Followed& each : followed_)
+    if (!each.new_marks.empty() && !std::exchange(each.is_busy, true)) scope_.spawn(follow(each));
+}
+
+runtime::Task<void> MisdatedFollower::follow(Followed& followed) {
+  const std::stop_token stop = scope_.stop_token();
   // The first pause takes the work out of the turn in which the cluster merges.
   for (Duration rest = 1ms;;) {
-    const bool goes_on = co_await runtime::sleep(parts_.loop, rest, stop);
-    if (!goes_on || !std::exchange(has_news_, false)) break;
-    const MonoTime began = parts_.loop.now();
-    for (SessionStore* store : parts_.stores) co_await end_marked(*store);
-    rest = rest_after(parts_.loop.now() - began);
+    const bool goes_on = co_await runtime::sleep(loop_, rest, stop);
+    if (!goes_on || followed.new_marks.empty()) break;
+    const std::set<store::Key> new_marks = std::exchange(followed.new_marks, {});
+    const MonoTime began = loop_.now();
+    const bool is_done = co_await end_marked(*followed.store, new_marks);
+    const Duration took = loop_.now() - began;
+    const Duration retry = std::clamp<Duration>(2 * rest, kFirstRetry, kLongestRest);
+    // All nodes search the same Redis, so its rest has no upper limit.
+    rest = followed.store->is_elsewhere() ? kRest * took : rest_after(took);
+    if (is_done) continue;
+    rest = std::max(took, retry);
+    for (const store::Key& key : new_marks)
+      if (marks_.marked_at({&key, 1}, loop_.wall_now()) != WallTime()) followed.new_marks.insert(key);
   }
-  is_following_ = false;
+  followed.is_busy = false;
 }
 
-runtime::Task<void> MisdatedFollower::end_marked(SessionStore& store) {
-  const WallTime now = parts_.agreed_now();
-  const std::vector<SessionListing> found = co_await find_misdated(parts_.loop, store, now);
-  for (const SessionListing& each : found) {
+runtime::Task<bool> MisdatedFollower::end_marked(SessionStore& store, const std::set<store::Key>& new_marks) {
+  std::optional<WallTime> now = marks_.latest_now(loop_);
+  if (!now) co_return false;
+  auto searching = find_misdated(loop_, store, *now, scope_.stop_token());
+  const auto found = co_await std::move(searching);
+  // The user of a Redis that is only a cache needs no right to search it.
+  if (!found) co_return found.error().message().find("NOPERM") != std::string::npos;
+  now = marks_.latest_now(loop_);  // a search may take minutes
+  if (!now) co_return false;
+  for (const SessionListing& each : *found) {
+    if (scope_.stopping()) break;
     const SessionRecord& record = *each.view.record;
-    const WallTime marked = parts_.marks.marked_at(record.scopes, now);
+    if (record.created <= *now + kTolerated) continue;
     // A login after a mark is dated just after that, also if the mark is ahead.
-    if (std::chrono::abs(marked - now) > kTolerated || record.created <= marked + 1s) continue;
-    (void)co_await revoke(parts_.loop, store, each);
+    if (!is_under(new_marks, record) || record.created <= marks_.marked_at(record.scopes, *now) + 1s)
+      continue;
+    const Result<SessionWrite> written = co_await revoke(loop_, store, each);
+    if (!written) co_return false;
   }
+  co_return true;
 }
 
 }  // namespace kith::state

@@ -1,19 +1,25 @@
 // Ends the sessions and grants that a mark misses because a wrong clock has dated them in the future.
 //
 // Problem: a mark ends what is dated before it, and cannot be dated far ahead without locking its users out.
-// Idea: what a node holds was made before now, whatever its date. So a node that sets a mark, or hears of one
-// that was just set, revokes such records one by one. An old mark ends none, since a clock that is behind
-// sees all records in the future.
+// Idea: what a node holds was made before now, whatever its date. So a node revokes such records one by one
+// when a mark on them is new to it, however late that comes and wherever they are stored. A mark that it has
+// known ends no more of them, since a clock that has fallen behind sees all records in the future.
 #pragma once
 
 #include <mutex>
+#include <set>
 
 #include "runtime/scope.h"
 #include "state/session_store.h"
 
 namespace kith::state {
 
-// For the store in which a mark is set. Thread-safe.
+// Redis has a dated mark on this scope, which no record is in, with the latest time at which a record was
+// made there. So it is searched only after a clock was ahead.
+const store::Key& latest_date_scope();
+inline constexpr auto kDateNotedEvery = std::chrono::minutes(1);
+
+// For the store in which a mark is set, so that they have ended when it is confirmed. Thread-safe.
 class MisdatedRecords {
  public:
   // Returns how many it has ended.
@@ -26,27 +32,49 @@ class MisdatedRecords {
   MonoTime found_until_ = MonoTime::min();
 };
 
-// For the stores that a node has beside that of the events cluster. On one loop.
-class MisdatedFollower {
+// A store that can keep the marks for all stores of a node (global_revocations.h).
+class MarkStore : public SessionStore {
  public:
-  // All of it outlives the scope's tasks.
-  struct Parts {
-    runtime::Loop& loop;
-    runtime::Scope& scope;
-    SessionStore& marks;
-    std::vector<SessionStore*> stores;
-    std::function<WallTime()> agreed_now;
-  };
-  explicit MisdatedFollower(Parts parts) : parts_(std::move(parts)) {}
-
-  void note_marks();
+  // Before any worker writes. The listener is called on any loop, with the mark's key.
+  void on_new_mark(std::function<void(const store::Key&)> listener) { listener_ = std::move(listener); }
+  void note_new_mark(const store::Key& key) const {
+    if (listener_) listener_(key);
+  }
+  bool may_hold_later_than(WallTime time) override;
+  // The latest time that it may be, on the control loop. nullopt: the members have not told theirs yet.
+  virtual std::optional<WallTime> latest_now(runtime::Loop& here) { return here.wall_now(); }
 
  private:
-  runtime::Task<void> follow();
-  runtime::Task<void> end_marked(SessionStore& store);
+  std::function<void(const store::Key&)> listener_;
+};
 
-  const Parts parts_;
-  bool has_news_ = false, is_following_ = false;
+// For all stores of a node, on the control loop. Each is searched by itself, so Redis holds up no other.
+class MisdatedFollower {
+ public:
+  // All of them outlive stop().
+  MisdatedFollower(runtime::Loop& loop, MarkStore& marks, const std::vector<SessionStore*>& stores);
+
+  void start();
+  void request_stop() { scope_.request_stop(); }  // it begins no write after this
+  runtime::Task<void> stop() { return scope_.close(); }
+
+ private:
+  struct Followed {
+    SessionStore* store = nullptr;
+    std::set<store::Key> new_marks{};
+    bool is_busy = false;
+  };
+  void note(const store::Key& key);
+  void wake();
+  runtime::Task<void> follow(Followed& followed);
+  // False: it has to be tried again.
+  runtime::Task<bool> end_marked(SessionStore& store, const std::set<store::Key>& new_marks);
+
+  runtime::Loop& loop_;
+  MarkStore& marks_;
+  std::vector<Followed> followed_;
+  bool is_started_ = false;
+  runtime::Scope scope_;
 };
 
 }  // namespace kith::state

@@ -129,6 +129,8 @@ class SessionStore {
   // Tells when a session is revoked, here or on another node. Not of expiry: the record says when.
   virtual SessionWatches& watches() { return watches_; }
   virtual store::SessionTable* table() { return nullptr; }  // of this process, if the records are in one
+  // False if nothing in this process was created after that time (misdated.h).
+  virtual bool may_hold_later_than(WallTime /*time*/) { return true; }
 
  protected:
   // For sessions_of(): the keys that may be of the scope, and a get() that does not count as a use.

@@ -96,6 +96,16 @@ WallTime Marks::latest_dated(std::span<const Key> scopes) const {
   return latest;
 }
 
+bool Marks::has_unexpired(std::span<const Key> scopes, WallTime now) const {
+  std::shared_lock lock(mutex_);
+  const auto holds = [&](const Key& key) {
+    const auto found = marks_.find(key);
+    return found != marks_.end() && found->second.keep_until_ms > unix_ms(now - kTombstoneGrace);
+  };
+  return holds(everybody()) ||
+         std::ranges::any_of(scopes, [&](const Key& scope) { return holds(scope) || holds(dated(scope)); });
+}
+
 bool Marks::walk(replication::SnapshotCursor& cursor, size_t& bytes, size_t max_bytes,
                  std::vector<StateEntry>& out, const replication::Source::Choose& choose) const {
   using Choice = replication::Source::Choice;
@@ -124,12 +134,13 @@ std::optional<Bytes> Marks::state_of(const Key& scope) const {
   return found->second.encode();
 }
 
-size_t Marks::sweep(WallTime now) {
+size_t Marks::sweep(WallTime now, Leap leap) {
   if (size() == 0) return 0;
   std::lock_guard lock(mutex_);
-  const int64_t gone = unix_ms(now - kTombstoneGrace);
-  const size_t freed =
-      std::erase_if(marks_, [&](const auto& each) { return each.second.keep_until_ms <= gone; });
+  const size_t freed = std::erase_if(marks_, [&](const auto& each) {
+    const Mark& mark = each.second;
+    return mark.keep_until_ms <= unix_ms(leap.time_for(replication::hlc_ms(mark.hlc), now) - kTombstoneGrace);
+  });
   count_.store(marks_.size(), std::memory_order_release);
   return freed;
 }

@@ -55,6 +55,16 @@ constexpr bool is_mark_op(uint8_t kind) { return kind == 1; }
 // The op as the mark it is to be merged as; nullopt when malformed or of an unknown kind.
 std::optional<Mark> mark_of(const replication::Op& op);
 
+// A step of the clock that may be wrong (sweep_guard.h). What is from before it is freed as if it had not
+// happened.
+struct Leap {
+  WallTime to{};
+  std::chrono::milliseconds by{0};
+
+  // The time by which to free something that is from `since_ms`, or from earlier.
+  WallTime time_for(int64_t since_ms, WallTime now) const { return since_ms < unix_ms(to) ? now - by : now; }
+};
+
 class Marks {
  public:
   // True when it ends something that the marks before did not.
@@ -64,6 +74,8 @@ class Marks {
 
   // The latest time of the dated marks on these scopes; WallTime::min(): there is none.
   WallTime latest_dated(std::span<const Key> scopes) const;
+  // Whether a mark on everybody or on one of these scopes, dated or not, has yet to expire.
+  bool has_unexpired(std::span<const Key> scopes, WallTime now) const;
 
   // As replication::Source has it, of this store; adds what it appended to `bytes`.
   bool walk(replication::SnapshotCursor& cursor, size_t& bytes, size_t max_bytes,
@@ -71,7 +83,7 @@ class Marks {
   std::optional<Bytes> state_of(const Key& scope) const;
 
   // Frees those that can end nothing any more.
-  size_t sweep(WallTime now);
+  size_t sweep(WallTime now, Leap leap = {});
   size_t size() const { return count_.load(std::memory_order_relaxed); }
   // Of what is not expired, as SessionTable::content_hash.
   uint64_t content_hash(WallTime now) const;

@@ -60,7 +60,8 @@ WallTime SessionTable::marked_at(std::span<const Key> scopes, WallTime now) cons
   // mark() stamps ahead.
   const WallTime set =
       stamp == 0 ? WallTime() : from_unix_ms(replication::hlc_ms(stamp)) - replication::kMaxAhead;
-  return std::max(set, marks_.latest_dated(scopes));
+  const WallTime marked = std::max(set, marks_.latest_dated(scopes));
+  return marked != WallTime() && marks_.has_unexpired(scopes, now) ? marked : WallTime();
 }
 
 bool SessionTable::is_revoked(const Key& key, WallTime now) const {
@@ -95,7 +96,7 @@ Result<Op> SessionTable::create(const Key& key, SessionRecord record, WallTime n
   Shard& home = shard(key);
   std::lock_guard lock(home.mutex);
   const SessionEntry* known = home.entries.find(key);
-  if (known != nullptr && (known->ended || known->created_by.hlc != 0))
+  if (known != nullptr && (known->ended || known->created_by.hlc != 0) && !expired(*known, now))
     return Error(Code::conflict, "the session exists already");
   // After the marks that are known here, also when the clock of who set them is ahead of ours.
   const uint64_t hlc = stamp(now, marks_.latest(record.scopes, now));
@@ -164,6 +165,11 @@ void SessionTable::note_creation(uint64_t hlc) {
   uint64_t newest = newest_creation_.load();
   while (hlc > newest && !newest_creation_.compare_exchange_weak(newest, hlc)) {
   }
+}
+
+bool SessionTable::may_hold_later_than(WallTime time) {
+  std::lock_guard searching(search_mutex_);
+  return may_escape_marks() || newest_creation_ > replication::hlc_from(time);
 }
 
 // The table is read only if a creation has come from beyond `most`, or `most` has reached such a one.
@@ -240,15 +246,21 @@ Merged SessionTable::merge(const Key& key, SessionEntry&& change, WallTime now) 
 Merged SessionTable::merge_locked(Shard& home, const Key& key, SessionEntry&& change, WallTime now) {
   if (home.entries.size() == 0) home.sum = {move_horizon(now), 0};
   const SessionEntry* known = home.entries.find(key);
-  const bool was_ended = known != nullptr && known->ended;
+  // A key may be used again once its entry has expired, whether or not this node has freed that.
+  const WallTime written =
+      from_unix_ms(replication::hlc_ms(std::max(change.created_by.hlc, change.body_by.hlc)));
+  const bool is_anew = known == nullptr || expired(*known, std::min(written, now));
+  const bool was_ended = !is_anew && known->ended;
   note_creation(change.created_by.hlc);
-  SessionEntry entry = known == nullptr ? SessionEntry{} : *known;
+  SessionEntry entry = is_anew ? SessionEntry{} : *known;
   if (!entry.merge(std::move(change))) return Merged::nothing;
   if (known != nullptr) tally(home.sum, known->keep_until_ms, known->number(key), -1);
   tally(home.sum, entry.keep_until_ms, entry.number(key), 1);
   if (known == nullptr) {
     ++entries_;
     ++home.added;
+  } else if (is_anew && known->ended) {
+    --tombstones_;
   }
   const SessionRecord* former = known == nullptr ? nullptr : known->record.get();
   if (limits_.indexes_scopes) by_scope_.replace(key, former, entry.record.get());
@@ -353,17 +365,20 @@ std::vector<SessionTable::Listing> SessionTable::list(size_t shard, WallTime now
   return out;
 }
 
-size_t SessionTable::sweep(WallTime now, size_t shards) {
+size_t SessionTable::sweep(WallTime now, size_t shards, Leap leap) {
   size_t freed = 0;
   for (size_t i = 0; i < shards; ++i) {
     const size_t number = next_sweep_++ % shards_.size();
-    if (number == 0) marks_.sweep(now);
+    if (number == 0) marks_.sweep(now, leap);
     Shard& home = shards_[number];
     std::lock_guard lock(home.mutex);
     home.sum = {move_horizon(now), 0};
     const size_t count = home.entries.size(), bytes = home.entries.bytes();
     home.entries.sweep([&](const Key& key, SessionEntry& entry) {
-      const bool goes = expired(entry, now), marked = !goes && is_marked(entry, now);
+      // A tombstone may end other records, so it is spared for as long as any of them can be.
+      const int64_t since_ms = entry.ended ? unix_ms(now - leap.by - kTombstoneGrace) : entry.keep_until_ms;
+      const bool goes = expired(entry, leap.time_for(since_ms, now));
+      const bool marked = !goes && is_marked(entry, now);
       if (limits_.indexes_scopes && (goes || marked)) by_scope_.replace(key, entry.record.get(), nullptr);
       // The sweep leaves out the body, whose size counts.
       if (shares_ && entry.record && (goes || marked))

@@ -73,6 +73,8 @@ class SessionTable final : public replication::Source {
   WallTime marked_at(std::span<const Key> scopes, WallTime now) const;
   // Whether a session may be too far ahead for the last mark that was set here (kMaxClockError).
   bool may_escape_marks() const { return first_unfollowed_ != UINT64_MAX; }
+  // False if no creation here is stamped after that time.
+  bool may_hold_later_than(WallTime time);
 
   // The writes of this node: applied here, and returned as the op for replication::Core::append, to be
   // called before anything else is asked of the core; so call these on the core's thread. (A touch
@@ -109,7 +111,7 @@ class SessionTable final : public replication::Source {
 
   // Frees what has expired in the next `shards` shards, and makes tombstones of what marks have ended. Called
   // with the default a few times per second it visits all entries once a minute or so.
-  size_t sweep(WallTime now, size_t shards = 1);
+  size_t sweep(WallTime now, size_t shards = 1, Leap leap = {});
 
   size_t size() const { return entries_; }  // tombstones included, marks not
   const SessionLimits& limits() const { return limits_; }

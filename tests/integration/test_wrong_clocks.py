@@ -4,6 +4,7 @@ import json
 import subprocess
 import time
 
+from harness import redis, resp
 from harness.clock import ShiftedClock
 from harness.cluster import new_psk
 from harness.mock_provider import MockProvider
@@ -139,6 +140,57 @@ class LoginWhileAhead(ClockTest):
     def test_another_region_ends_it(self):
         self.ends_from_afar(as_regions, 3600)
 
+    def test_a_node_with_another_redis_ends_it(self):
+        servers = {name: redis.Server(self.run_) for name in "ab"}
+
+        def with_own_redis(config, node):
+            del config["http"]["routing"]
+            server = {"addresses": ["%s:%d" % servers[node.name].address]}
+            encryption = {"keys": {"current": "<redis-key>"}}
+            config["caches"] = [{"name": "own", "type": "redis", "redis": server, "encryption": encryption}]
+            config["session"]["store"] = {"type": "redis", "redis": {"cache": "own"}}
+
+        self.ends_from_afar(with_own_redis, 40 * DAY)
+        with resp.Client(servers["b"].address) as client:  # no clock was wrong there, so nobody searches it
+            client.call("CONFIG", "RESETSTAT")
+            self.clock.set(0)
+            self.revoke("alice")
+            self.assertNotIn("cmdstat_scan", str(client.call("INFO", "commandstats")))
+
+    def test_a_grant_that_follows_the_correction_ends_with_it(self):
+        self.start(with_local_sessions, 2)
+        browser = self.browser_at_node()
+        self.clock.set(40 * DAY)
+        self.client.authorize(browser, "bob")
+        self.clock.set(0)
+        token = self.client.login(browser, "bob", scope="openid offline_access")["refresh_token"]
+        self.revoke("bob", self.provider.nodes[1])
+        self.start_again(0)  # without the session's tombstone
+        self.assertFalse(self.client.introspect(token)["active"])
+
+    def ends_an_hour_late(self, shape):
+        self.start(shape, 2)
+        far = self.provider.nodes[1]
+        far.stop()
+        self.log_in_ahead(40 * DAY)
+        self.client.http.close()
+        self.node.stop()
+        far.process.env.update(self.clock.environment)
+        far.start()
+        self.provider.command("sessions", "revoke", "--user", "bob", "-o", "json", node=far)
+        far.stop()
+        self.clock.set(3600)
+        self.provider.cluster.start()
+        wait_until(lambda: self.holds(self.other)[1], 20, "the grants from the disk")
+        wait_until(lambda: not self.holds(self.revoked)[1], 20, "the end of the grant")
+        self.assertEqual(self.holds(self.log_in("bob")), [True, True])
+
+    def test_a_revocation_that_comes_late_from_another_region_ends_it(self):
+        self.ends_an_hour_late(as_regions)
+
+    def test_so_does_one_from_a_member_that_did_not_know_the_login(self):
+        self.ends_an_hour_late(in_one_cluster)
+
     def test_a_start_with_a_stale_clock_ends_no_login_that_followed_a_revocation(self):
         self.start(as_regions)
         self.revoke("bob")
@@ -207,6 +259,9 @@ class StartAhead(BearerTest):
         self.clock.set(0)
         self.assertEqual([self.status_of(revoked), self.status_of(other)], [401, 200])
         succeeded(self.client.refresh(grant))
+        self.start_again(400 * DAY)  # its last write is from after the leap
+        self.clock.set(0)
+        self.assertEqual([self.status_of(revoked), self.status_of(other)], [401, 200])
 
     def test_a_node_without_a_cluster_keeps_revocations_and_grants(self):
         self.loses_nothing(alone)

@@ -11,6 +11,7 @@
 #include "roots/disk_key.h"
 #include "runtime/random.h"
 #include "state/local_records.h"
+#include "store/sweep_guard.h"
 
 namespace kith::app {
 namespace {
@@ -41,8 +42,9 @@ runtime::Task<bool> sync_journal(cluster::StateJournal* journal) {
 // A session that a mark has ended keeps its body until it is swept.
 runtime::Task<void> sweep_whole(store::SessionTable& table, runtime::Loop& loop, WallTime now) {
   constexpr size_t kShardsPerTurn = 8;
+  const store::Leap leap = store::SweepGuard(table).doubted(now, loop.now());
   for (size_t done = 0; done < store::SessionTable::kShards; done += kShardsPerTurn) {
-    table.sweep(now, kShardsPerTurn);
+    table.sweep(now, kShardsPerTurn, leap);
     (void)co_await runtime::sleep(loop, 1us);
   }
 }

@@ -3,14 +3,25 @@
 #include "admin/session_control.h"
 #include "app/serving/left_sessions.h"
 #include "app/serving/node_stores.h"
-#include "state/misdated.h"
+#include "cluster/services/replicated_sessions.h"
 
 namespace kith::app {
 
 Result<void> NodeSessions::open(roots::Roots& roots) {
   KITH_TRY(cookie_keys, open_store(roots));
   keep_revocations();
+  follow_misdated();
   return {};
+}
+
+runtime::Task<void> NodeSessions::disconnect() {
+  if (misdated_) misdated_->request_stop();
+  co_return;
+}
+
+runtime::Task<void> NodeSessions::stop() {
+  if (misdated_) co_await misdated_->stop();
+  if (redis.sessions) co_await redis.sessions->stop();
 }
 
 state::SessionStore& NodeSessions::store() const {
@@ -74,21 +85,25 @@ void NodeSessions::keep_revocations() {
   global_revocations = std::make_unique<state::GlobalRevocations>(
       store(), clusters_.events != nullptr ? clusters_.events->sessions() : *local_records);
   if (clusters_.events == nullptr) return;
-  std::vector<state::SessionStore*> stores{local_records.get()};
-  if (local) stores.push_back(local.get());
-  for (const auto& cluster : clusters_.all)
-    if (cluster.get() != clusters_.events) stores.push_back(&cluster->sessions());
-  const auto misdated = std::make_shared<state::MisdatedFollower>(
-      state::MisdatedFollower::Parts{.loop = loop_,
-                                     .scope = clusters_.events->scope(),
-                                     .marks = clusters_.events->sessions(),
-                                     .stores = std::move(stores),
-                                     .agreed_now = [this] { return clusters_.events->agreed_now(); }});
-  clusters_.events->on_marks([this, misdated] {
-    misdated->note_marks();
+  clusters_.events->on_marks([this] {
     runtime::Scope& scope = clusters_.events->scope();
     if (!scope.stopping()) scope.spawn(global_revocations->end_watched(loop_));
   });
+}
+
+void NodeSessions::follow_misdated() {
+  std::vector<state::SessionStore*> stores{local_records.get()};
+  if (local) stores.push_back(local.get());
+  for (const auto& cluster : clusters_.all) stores.push_back(&cluster->sessions());
+  cluster::Cluster* with_marks = clusters_.events != nullptr ? clusters_.events : clusters_.sessions;
+  // Without a cluster every mark is set in Redis itself, and no member checks this node's clock.
+  if (with_marks != nullptr) {
+    if (redis.sessions) stores.push_back(redis.sessions.get());
+    for (const auto& [name, records] : redis.records) stores.push_back(records.store.get());
+  }
+  state::MarkStore* marks = local_records.get();
+  if (with_marks != nullptr) marks = &dynamic_cast<cluster::ReplicatedSessions&>(with_marks->sessions());
+  misdated_ = std::make_unique<state::MisdatedFollower>(loop_, *marks, stores);
 }
 
 Bytes NodeSessions::pack(state::Cache& cache) const {

@@ -8,6 +8,7 @@
 #include "roots/roots.h"
 #include "state/global_revocations.h"
 #include "state/local_records.h"
+#include "state/misdated.h"
 #include "state/routed_sessions.h"
 
 namespace kith::app {
@@ -28,13 +29,15 @@ struct NodeSessions final : part::Part {
   state::SessionStore& with_revocations() const { return global_revocations ? *global_revocations : store(); }
   Bytes pack(state::Cache& cache) const;  // for a restart; empty unless the sessions are local
 
-  runtime::Task<void> stop() override { return redis.sessions ? redis.sessions->stop() : Part::stop(); }
+  void start() override { misdated_->start(); }
+  runtime::Task<void> disconnect() override;
+  runtime::Task<void> stop() override;
 
   NodeRedis redis;
   std::unique_ptr<state::SessionStore> local;     // null: they are not
   std::unique_ptr<state::RoutedSessions> routed;  // null unless sessions are local and routed
   // The records of modes if the sessions are local, and the marks if there is no cluster to keep them.
-  std::unique_ptr<state::SessionStore> local_records = state::make_local_records({.has_reserve = true});
+  std::unique_ptr<state::MarkStore> local_records = state::make_local_records({.has_reserve = true});
   std::unique_ptr<state::GlobalRevocations> global_revocations;
   std::unique_ptr<admin::Confirmer> confirmer;
   std::shared_ptr<const state::CookieKeys> cookie_keys;
@@ -43,12 +46,14 @@ struct NodeSessions final : part::Part {
  private:
   Result<std::shared_ptr<const state::CookieKeys>> open_store(roots::Roots& roots);
   void keep_revocations();
+  void follow_misdated();
 
   const Config& config_;
   runtime::Loop& loop_;
   NodeClusters& clusters_;
   crypto::Secret memory_;  // until it is read
   const Log log_;
+  std::unique_ptr<state::MisdatedFollower> misdated_;
 };
 
 }  // namespace kith::app

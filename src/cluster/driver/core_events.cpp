@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "cluster/cluster.h"
+#include "cluster/services/replicated_sessions.h"
 
 namespace kith::cluster {
 namespace {
@@ -59,6 +60,7 @@ void Cluster::on_event(const membership::Event& event) {
     unconfirmed_.erase(down->node);
     clocks_.member_gone(down->node);
     agreed_clock_.member_gone(down->node);
+    sessions_->member_gone(down->node);
     judge_clock();
     admission_.member_gone(down->node);
     links_.forget(down->node);
@@ -89,7 +91,10 @@ void Cluster::on_event(const membership::Event& event) {
 
 void Cluster::note_merge(const store::Key& key, store::Merged merged) {
   if (merged == store::Merged::ended) sessions_->watches().ended(key);
-  if (merged == store::Merged::marked) marks_changed_ = true;
+  if (merged == store::Merged::marked) {
+    marks_changed_ = true;
+    sessions_->note_new_mark(key);
+  }
   if (merged == store::Merged::unread && !std::exchange(said_unread_, true))
     log_.warn("a member writes what this version cannot read: it is kept for later versions");
 }

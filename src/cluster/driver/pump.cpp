@@ -90,7 +90,7 @@ void Cluster::pump_replication() {
   if (journal_) journal_->flush();
   if (std::exchange(marks_changed_, false)) {  // once for however many came
     const WallTime now = ports_.loop.wall_now();
-    sessions_->watches().ended_if([&](const store::Key& watched) { return table_.is_revoked(watched, now); });
+    sessions().watches().ended_if([&](const store::Key& watched) { return table_.is_revoked(watched, now); });
     if (on_marks_) on_marks_();
   }
   if (replication_.had_input()) fill_all_links();  // most of what comes is heartbeats

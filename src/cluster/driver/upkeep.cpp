@@ -31,7 +31,7 @@ void Cluster::housekeeping() {
     replication_.fetch_again(ports_.loop.now());
     pump();
   }
-  dynamic_cast<ReplicatedSessions&>(*sessions_).sweep(wall);
+  sessions_->sweep(wall);
   tables_.caches().sweep(wall);
   tables_.unread().sweep(wall);
   cache_.tend();
@@ -95,7 +95,9 @@ void Cluster::hear_time(NodeId from, ByteView words) {
   if (!in.ok() || theirs > static_cast<uint64_t>(store::kMaxTimeMs)) return;
   const auto ahead =
       std::chrono::milliseconds(static_cast<int64_t>(theirs) - unix_ms(ports_.loop.wall_now()));
-  agreed_clock_.note(from, from_unix_ms(static_cast<int64_t>(theirs)), ports_.loop.now());
+  const WallTime told = from_unix_ms(static_cast<int64_t>(theirs));
+  agreed_clock_.note(from, told, ports_.loop.now());
+  sessions_->hear_time(from, told);
   if (clocks_.note(from, ahead)) {
     const char* what = ClockWatch::is_far(ahead)
                            ? "a member has another time than this node: one of the clocks is wrong"

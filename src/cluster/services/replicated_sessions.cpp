@@ -17,8 +17,23 @@ ReplicatedSessions::ReplicatedSessions(Cluster& cluster)
 
 // Members check the clock, and give back what was freed too early.
 void ReplicatedSessions::sweep(WallTime now) {
-  if (guard_.allows(now, cluster_.loop().now()) || cluster_.replication().peers() > 0)
-    cluster_.tables().sessions().sweep(now);
+  const bool is_checked = cluster_.replication().peers() > 0;
+  cluster_.tables().sessions().sweep(now, 1, guard_.doubted(now, cluster_.loop().now(), is_checked));
+}
+
+void ReplicatedSessions::hear_time(NodeId member, WallTime theirs) {
+  later_clock_.note(member, theirs, cluster_.loop().now());
+  have_told_time_.insert(member);
+}
+
+void ReplicatedSessions::member_gone(NodeId member) {
+  later_clock_.member_gone(member);
+  have_told_time_.erase(member);
+}
+
+std::optional<WallTime> ReplicatedSessions::latest_now(runtime::Loop& here) {
+  if (have_told_time_.empty() && cluster_.replication().peers() > 0) return std::nullopt;
+  return later_clock_.time(cluster_.agreed_now(), here.now());
 }
 
 state::SessionLookup ReplicatedSessions::get(const state::SessionKey& key, WallTime now) {
@@ -170,8 +185,10 @@ runtime::Task<Result<state::SessionWrite>> ReplicatedSessions::mark_before(runti
                                                                            state::AckLevel level,
                                                                            MonoTime deadline) {
   auto make = [this, scope, before, keep_until, level, deadline] {
+    const auto held = table()->state_of(replication::StoreId::mark, store::dated(scope));
+    const auto known = store::Mark::decode(held.value_or(Bytes()));
     auto op = cluster_.tables().sessions().mark_before(scope, before, keep_until, cluster_.loop().wall_now());
-    cluster_.note_merge(op.key, store::Merged::marked);
+    if (!known || op.hlc > known->hlc) cluster_.note_merge(op.key, store::Merged::marked);
     return acknowledged(append_end(std::move(op)), level, deadline, keep_of_mark(level));
   };
   co_return co_await runtime::run_on<Result<state::SessionWrite>>(here, cluster_.loop(), make);

@@ -2,6 +2,7 @@
 // the control loop, with acknowledgement by other members.
 #pragma once
 
+#include "cluster/agreed_clock.h"
 #include "state/misdated.h"
 #include "state/session_store.h"
 #include "store/sweep_guard.h"
@@ -10,11 +11,14 @@ namespace kith::cluster {
 
 class Cluster;
 
-class ReplicatedSessions final : public state::SessionStore {
+class ReplicatedSessions final : public state::MarkStore {
  public:
   explicit ReplicatedSessions(Cluster& cluster);  // whose journal has been read
 
   void sweep(WallTime now);  // a part of the table, on the control loop
+  void hear_time(NodeId member, WallTime theirs);
+  void member_gone(NodeId member);
+  std::optional<WallTime> latest_now(runtime::Loop& here) override;
 
   state::SessionLookup get(const state::SessionKey& key, WallTime now) override;
   runtime::Task<Result<state::SessionLookup>> look(runtime::Loop& here, state::SessionKey key, WallTime now,
@@ -65,6 +69,10 @@ class ReplicatedSessions final : public state::SessionStore {
   Cluster& cluster_;
   store::SweepGuard guard_;
   state::MisdatedRecords misdated_;
+  // Here a tie goes to the later clock: of two nodes, one that has started behind must not end the other's
+  // logins as dated ahead.
+  AgreedClock later_clock_{from_unix_ms(store::kMaxTimeMs), MonoTime()};
+  std::set<NodeId> have_told_time_;
 };
 
 }  // namespace kith::cluster
