@@ -137,7 +137,9 @@ void Node::build_regions() {
   const Log log = log_.named("users");
   for (const ReachReport::Gap& gap : report_reach(config_).gaps)
     log_.named("config").warn((gap.path + ": ").append(gap.message), {{"remedy", gap.remedy}});
-  const auto stores = [this] { return std::vector{&sessions_.store(), sessions_.local_records.get()}; };
+  const auto stores = [this] {
+    return std::vector<state::SessionStore*>{&sessions_.store(), sessions_.local_records.get()};
+  };
   regions.purge.emplace(
       users::Purge::Parts{runtime_.control(), users_->store, users_->records, stores, plane_.get()},
       *control_);
