@@ -69,6 +69,26 @@ class Runner(ProcessTest):
     def notes(self):
         return [line.split() for line in self.run_.path("notes").read_text().splitlines()]
 
+    def test_a_key_is_given_out_again_only_after_its_test_or_its_class(self):
+        self.verdicts(
+            """
+            from harness import rsa_keys
+
+            def take(): note(hash(rsa_keys.take()))
+
+            class Together(Shared):
+                prepare = staticmethod(take)
+                def test_a(self): take()
+                def test_b(self): take()
+
+            class Apart(ProcessTest):
+                def test_c(self): take(), take()
+                def test_d(self): take(), take()
+            """
+        )
+        keys = [key for key, in self.notes()]
+        self.assertEqual([len(set(part)) for part in (keys[:3], keys[3:5], keys[5:], keys)], [3, 2, 2, 3])
+
     def test_no_kind_of_failure_passes_unseen(self):
         verdicts = self.verdicts(
             """

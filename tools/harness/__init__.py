@@ -19,6 +19,7 @@
   billing_provider  a mock that keeps its own bill, also for calls that nobody reads to their end
   coding_clients  the real Claude Code and Codex
   saml       both sides of SAML 2.0, with xmlsec1 and the OASIS schemas
+  rsa_keys   keys that one test leaves to the next
   clock      a wall clock of their own for some processes
   loopback   a network namespace that no test can leave
   tiers      @slow and @heavy: the tests that `./dev test` leaves to `./dev test slow` and `./dev test all`

@@ -14,6 +14,7 @@ import time
 import urllib.parse
 from typing import Any, Callable, Optional
 
+from . import rsa_keys
 from .process import run_tool
 
 Json = dict[str, Any]
@@ -52,7 +53,7 @@ class RsaKey:
 
     def __init__(self, kid: str = "k1") -> None:
         self.kid = kid
-        self.pem = run_tool(["openssl", "genrsa", "-traditional", "2048"])
+        self.pem = run_tool(["openssl", "rsa", "-traditional"], rsa_keys.take())
         der = base64.b64decode("".join(line for line in self.pem.splitlines() if "-" not in line))
         _, self._n, self._e, _, self._p, self._q, self._dp, self._dq, self._q_inverse = _der_integers(der)
         self.jwk = {"kty": "RSA", "kid": kid, "e": "AQAB", "n": b64(self._n.to_bytes(256, "big"))}

@@ -12,7 +12,7 @@ import time
 import urllib.parse
 from typing import Any, Callable, Optional
 
-from . import balancer, redis
+from . import balancer, redis, rsa_keys
 from .browser import Browser, Response
 from .cluster import PASSWORD, Cluster, Node, new_psk, password_hash
 from .process import Run, run_tool
@@ -63,7 +63,7 @@ def verified(token: str, jwks: Json) -> Json:
 
 class RsaKey:
     def __init__(self, run: Run, name: str):
-        self.file = run.path(f"{name}.pem", run_tool(["openssl", "genrsa", "2048"]))
+        self.file = run.path(f"{name}.pem", rsa_keys.take())
         self.public_pem = run_tool(["openssl", "rsa", "-in", self.file, "-pubout"])
         modulus = run_tool(["openssl", "rsa", "-in", self.file, "-noout", "-modulus"]).strip().partition("=")[2]
         self.jwk = {"e": "AQAB", "kty": "RSA", "n": encode(bytes.fromhex(modulus))}

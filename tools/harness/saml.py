@@ -14,6 +14,7 @@ from typing import Any, Optional, Sequence
 from xml.etree import ElementTree
 from xml.sax.saxutils import escape, quoteattr
 
+from . import rsa_keys
 from .browser import Browser, Response
 from .process import Run, run_tool
 
@@ -71,9 +72,12 @@ class KeyPair:
     def __init__(self, run: Run, name: str, kind: str = "rsa:2048") -> None:
         self.run, self.kind = run, kind
         self.key_file, self.file = run.path(f"{name}.key"), run.path(f"{name}.crt")
-        options = ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"] if kind == "ec" else [kind]
-        output = ["-keyout", self.key_file, "-out", self.file]
-        run_tool(["openssl", "req", "-x509", "-newkey", *options, "-nodes", "-subj", f"/CN={name}", *output])
+        if kind == "rsa:2048":
+            key = ["-key", run.path(f"{name}.key", rsa_keys.take(), 0o600)]
+        else:
+            options = ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"] if kind == "ec" else [kind]
+            key = ["-newkey", *options, "-nodes", "-keyout", self.key_file]
+        run_tool(["openssl", "req", "-x509", *key, "-subj", f"/CN={name}", "-out", self.file])
         self.pem = self.file.read_text()
         self.base64 = "".join(self.pem.splitlines()[1:-1])
 

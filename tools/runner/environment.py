@@ -1,11 +1,13 @@
-"""What a process test finds when it starts: the program, a network with loopback alone, its ports and npm folders."""
+"""What a process test starts with: the program, a network with loopback alone, ports, keys and npm folders."""
 
 import os
 import pathlib
 
 import pytest
 
-from harness import loopback, peers, process
+from harness import loopback, peers, process, rsa_keys
+
+from .choice import shares_nodes
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # No test expects this exit status, so a report cannot pass for a refusal.
@@ -53,3 +55,9 @@ def pytest_collection_finish(session: pytest.Session) -> None:
             peers.npm_install(folder)
         except process.Failure as problem:
             os.write(2, f"{problem}\nthe tests that need {folder} will fail\n".encode())
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_teardown(item: pytest.Function, nextitem: pytest.Function | None) -> None:
+    if nextitem is None or nextitem.cls is not item.cls or not shares_nodes(item.cls):
+        rsa_keys.release_all()
