@@ -89,6 +89,17 @@ class Runner(ProcessTest):
         keys = [key for key, in self.notes()]
         self.assertEqual([len(set(part)) for part in (keys[:3], keys[3:5], keys[5:], keys)], [3, 2, 2, 3])
 
+    def test_a_test_that_would_never_run_is_refused(self):
+        for tests in (
+            "def test_a(): pass",
+            "class TestPlain:\n def test_a(self): pass",
+            "class One(ProcessTest):\n async def test_a(self): pass",
+            "class One(ProcessTest):\n def test_a(self): yield",
+        ):
+            with self.subTest(tests):
+                self.assertEqual(self.verdicts(tests), {"test_small.py": "FAILED"})
+                self.assertIn("would never run", self.output.read_text())
+
     def test_no_kind_of_failure_passes_unseen(self):
         verdicts = self.verdicts(
             """

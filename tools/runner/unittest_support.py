@@ -1,5 +1,6 @@
 """What unittest reports and pytest 7 would miss: subtests, and the clean-ups of a class. Also the nodes' logs."""
 
+import inspect
 import unittest
 from typing import Any, Iterator
 
@@ -16,6 +17,19 @@ def class_cleanups(request: pytest.FixtureRequest) -> Iterator[None]:
     errors += case.tearDown_exceptions
     if errors:
         raise BaseExceptionGroup(f"the clean-up of {case.__name__} failed", [error[1] for error in errors])
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_pycollect_makeitem(collector: pytest.Module, name: str, obj: Any) -> None:
+    """Refuses what looks like a test, but would be left out or would pass without running."""
+    if inspect.isclass(obj) and issubclass(obj, unittest.TestCase):
+        awaits = issubclass(obj, unittest.IsolatedAsyncioTestCase)
+        for method in unittest.defaultTestLoader.getTestCaseNames(obj):
+            test = getattr(obj, method)
+            if inspect.isgeneratorfunction(test) or (inspect.iscoroutinefunction(test) and not awaits):
+                raise collector.CollectError(f"{name}.{method} would never run: write it without async and yield")
+    elif name.startswith(("test_", "Test")) and getattr(obj, "__module__", None) == collector.module.__name__:
+        raise collector.CollectError(f"{name} would never run: a test is a method of a unittest.TestCase")
 
 
 def pytest_itemcollected(item: Any) -> None:
