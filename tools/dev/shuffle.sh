@@ -28,7 +28,7 @@ cmd_shuffle() {
     compilers+=($!)
   done
   for ((round = 1; round <= rounds; ++round, ++seed)); do
-    say "round $round of $rounds; this order again: ./dev shuffle --rounds 1 --seed $seed ${chosen[*]}"
+    say "round $round of $rounds; this order again: ./dev shuffle --rounds 1 --seed $seed --load $load ${chosen[*]@Q}"
     run_part_as "round$round" run_processes debug "not heavy" --shuffle "$seed" "${chosen[@]}" || true
   done
   ((load == 0)) || kill "${compilers[@]}"

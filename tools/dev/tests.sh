@@ -178,6 +178,8 @@ run_processes() {
   shift 2
   jobs="${KITH_JOBS:-$((jobs < 12 ? jobs : 12))}"
   [[ "$marks" != heavy && "$jobs" != 1 ]] || jobs=0
+  # pytest handles Ctrl-C and exits, after which bash would go on with the next part or round.
+  trap 'trap - INT && kill -INT "$BASHPID"' INT
   say "real processes and real sockets, with build/$preset/kith ($marks)"
   "$python" -m pytest -q --no-summary --bin="build/$preset" -m "$marks" -n "$jobs" \
     --results="$results/$part.${marks// /-}.json" "$@"
