@@ -46,6 +46,12 @@ bool NodeLife::has_current_policies() const {
 }
 
 void NodeLife::start() {
+  // First, or whoever sees the node ready could send a signal that is still ignored. A signal may end what
+  // has to have begun, so it is obeyed only after this function.
+  loop_.on_signal({SIGTERM, SIGINT, SIGHUP, SIGUSR2}, [this](int signal) {
+    if (serving_) return on_signal(signal);
+    loop_.post([this, signal] { on_signal(signal); });
+  });
   node_.parts.start();
   serving_ = true;
   for (const Endpoint& unused : node_.runtime.close_unused())
@@ -56,8 +62,6 @@ void NodeLife::start() {
   } else {
     node_.workers.start_accepting();
   }
-  // Last, since a signal may end what has to have begun.
-  loop_.on_signal({SIGTERM, SIGINT, SIGHUP, SIGUSR2}, [this](int signal) { on_signal(signal); });
   hold_signals_to_end(SIG_UNBLOCK);
   service_.start(hooks_.awaits_founders);
   const http::HttpConfig& http = node_.running.gateway.http;
