@@ -27,7 +27,11 @@ class TodayJoinsRelease030(takeover.TodayJoins, KeptState, unittest.TestCase):
 
 @with_the_release
 class Release030JoinsToday(takeover.TheReleaseJoins, KeptState, unittest.TestCase):
-    pass
+    def test_every_row_is_exported_as_before_with_tombstones_and_stamps(self):
+        """Today's node gives each version a second row, of kind 36, and the release exports what it does not know."""
+        self.assertEqual([row for row in self.export if row["kind"] != "36"], self.left["export"])
+        versions, copies = ([row["body"] for row in self.export if row["kind"] == kind] for kind in ("27", "36"))
+        self.assertEqual([body for body in copies if body not in versions], [])
 
 
 @with_the_release
