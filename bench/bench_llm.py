@@ -269,5 +269,5 @@ def measure(bench: Any) -> list[Row]:
     rows += [row("idle_rss_mib", "MiB", idle[0], peer.name, mib, limit=30) for peer, mib in zip(others, idle[1:])]
     # A fresh node, whose heap has no room left over from the load.
     each, nginx_each = (one.open_stream_kib(streams) for one in (start_kith(bench, "b", port)[0], others[0]))
-    rows.append(row("open_stream_kib", "KiB", each, "NGINX", nginx_each, limit=64))
+    rows.append(row("open_stream_kib", "KiB", each, "NGINX", nginx_each, limit=17))
     return rows + bench_llm_usage.measure(bench)
