@@ -11,6 +11,7 @@ from harness.mock_provider import MockProvider
 from harness.oidc import Provider, RelyingParty, client_app, succeeded
 from harness.process import wait_until
 from harness.testing import ProcessTest, program
+from test_metrics import samples
 
 DAY = 86400
 WEB = client_app("web", idToken={"signingAlgorithm": "ES256"})
@@ -271,3 +272,32 @@ class StartAhead(BearerTest):
 
     def test_and_one_with_a_journal(self):
         self.loses_nothing(with_journal)
+
+
+class LongStop(ClockTest):
+    def test_an_erasure_frees_what_has_expired_if_members_check_the_clock(self):
+        ports = {name: self.run_.ports.next() for name in "abc"}
+
+        def with_metrics(config, node):
+            config["admin"] = {"address": f"127.0.0.1:{ports[node.name]}"}
+
+        def entries():
+            found = samples(ports["a"]).items()
+            (count,) = [count for name, count in found if "store_entries{" in name and 'store="sessions"' in name]
+            return count
+
+        self.start(with_metrics, 2)
+        browser = self.browser_at_node()
+        for _ in range(20):
+            self.client.login(browser, "bob", scope="openid offline_access")
+        self.assertGreaterEqual(entries(), 20)
+        self.client.http.close()
+        for node in self.provider.nodes:
+            node.stop()
+            node.process.env.update(self.clock.environment)
+        self.clock.set(400 * DAY)
+        self.provider.cluster.start()
+        wait_until(lambda: len(self.node.members()["members"]) == 2, 20, "both")
+        self.log_in("alice")
+        self.provider.command("users", "erase", "alice")
+        wait_until(lambda: entries() < 8, 20, "the sweep")  # the usual one takes a minute

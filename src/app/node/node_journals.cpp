@@ -2,10 +2,12 @@
 #include "app/node/node.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "admin/backup/table_parts.h"
 #include "base/text.h"
 #include "cluster/links/node_key.h"
+#include "cluster/services/replicated_sessions.h"
 #include "journal/file.h"
 #include "platform/system.h"
 #include "roots/disk_key.h"
@@ -40,13 +42,24 @@ runtime::Task<bool> sync_journal(cluster::StateJournal* journal) {
 }
 
 // A session that a mark has ended keeps its body until it is swept.
-runtime::Task<void> sweep_whole(store::SessionTable& table, runtime::Loop& loop, WallTime now) {
+runtime::Task<void> sweep_whole(runtime::Loop& loop, std::function<void()> sweep_shard) {
   constexpr size_t kShardsPerTurn = 8;
-  const store::Leap leap = store::SweepGuard(table).doubted(now, loop.now());
   for (size_t done = 0; done < store::SessionTable::kShards; done += kShardsPerTurn) {
-    table.sweep(now, kShardsPerTurn, leap);
+    for (size_t i = 0; i < kShardsPerTurn; ++i) sweep_shard();
     (void)co_await runtime::sleep(loop, 1us);
   }
+}
+
+runtime::Task<void> sweep_own_records(runtime::Loop& loop, store::SessionTable& table) {
+  const WallTime now = loop.wall_now();
+  const store::Leap leap = store::SweepGuard(table).doubted(now, loop.now());
+  return sweep_whole(loop, [&table, now, leap] { table.sweep(now, 1, leap); });
+}
+
+// The cluster's own guard knows whether members check the clock, and whether that has leapt.
+runtime::Task<void> sweep_sessions_of(runtime::Loop& loop, cluster::Cluster& owner) {
+  auto& sessions = dynamic_cast<cluster::ReplicatedSessions&>(owner.sessions());
+  return sweep_whole(loop, [&sessions, &owner] { sessions.sweep(owner.agreed_now()); });
 }
 
 // What a damaged key has sealed is lost either way.
@@ -249,9 +262,9 @@ part::Readiness NodeJournals::readiness() const {
 // Their sessions and grants have been ended, and earlier records of the files still have the bodies.
 runtime::Task<Result<void>> NodeJournals::erase(part::PersonsPtr /*erased*/) {
   runtime::Loop& loop = runtime_.control();
-  co_await sweep_whole(*state::local_table(local_records_), loop, loop.wall_now());
+  co_await sweep_own_records(loop, *state::local_table(local_records_));
   for (const auto& cluster : clusters_.all) {
-    co_await sweep_whole(cluster->tables().sessions(), loop, cluster->agreed_now());
+    co_await sweep_sessions_of(loop, *cluster);
     if (cluster->journal() != nullptr) cluster->journal()->want_snapshot();
   }
   for (const cluster::StateJournal* journal : state_journals())
