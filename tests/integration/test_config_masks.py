@@ -17,6 +17,14 @@ class Shown(ProcessTest):
         self.check("0.3", "code=7")
         self.check("0.4", "***")
 
+    def test_the_upgrade_check_says_that_level_0_4_masks_queries(self):
+        file = self.run_.path("kith.yaml", json.dumps({"compatibility": "0.3"}), 0o600)
+        command = [program(), "upgrade", "check", "--from", "0.3.0", "--json", "-c", file]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=60)
+        self.assertEqual(done.returncode, 0, done)
+        listed = [(one["path"], one["level"]) for one in json.loads(done.stdout)["higher_levels"]]
+        self.assertIn(("kith config show", "0.4"), listed)
+
     def check(self, level, query):
         secrets = {"url": f"{NOBODY}/s3cret/", "origin": NOBODY, "key": "s3cret"}
         self.run_.path("secrets.yaml", json.dumps({"secrets": secrets}), 0o600)

@@ -42,6 +42,8 @@ BehaviorChanges changes_of_commands(const Config& config) {
   note(Compatibility::v0_4, "kith run",
        "a deleted state folder or journal counts as damage if it held revocations or disabled users",
        "to empty it on purpose, also delete the files PATH.has-*");
+  note(Compatibility::v0_4, "kith config show", "a URL's query is masked unless the node's file holds it",
+       "read it from its variable, or from kith config get");
   if (!config.control_plane.enabled) return changes;
   note(Compatibility::v0_4, "kith admin export", "each line has the field cluster_id",
        "remove the field before an earlier release imports the file");
