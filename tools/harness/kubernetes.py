@@ -5,6 +5,7 @@ import ssl
 import urllib.request
 from typing import Any, Optional
 
+from . import rsa_keys
 from .peers import conda_package
 from .process import Run, run_tool, wait_until
 
@@ -25,7 +26,7 @@ class ApiServer:
         etcd = [f"--listen-client-urls={client}", f"--advertise-client-urls={client}", f"--listen-peer-urls={peer}"]
         etcd += [f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}"]
         run.process("etcd", [self.bin / "etcd", f"--data-dir={run.dir / 'etcd'}", *etcd]).start()
-        key = run.path("accounts.key", run_tool(["openssl", "genrsa", "2048"]))
+        key = run.path("accounts.key", rsa_keys.take())
         options = {
             "etcd-servers": client,
             "bind-address": "127.0.0.1",
