@@ -2,7 +2,7 @@
 
 Kith and NGINX each have one core. For each tool call, Kith checks a token and a policy, sends a cached exchanged token,
 and writes an audit record. NGINX only proxies. OPA is asked over HTTP, so that row shows what embedding saves, and not
-which evaluator is faster.
+which evaluator is faster. All calls carry one token, whose claims Kith decodes once.
 
 Details:
 

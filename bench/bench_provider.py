@@ -2,7 +2,8 @@
 
 One node issues client credentials tokens, with its access and audit logs on. The peers are one bare RSA-2048 signature,
 and npm's oidc-provider with its store in memory. The last two rows compare the node with itself, without the refresh
-tokens and without the clients, which ask for RS256 tokens.
+tokens and without the clients, which ask for RS256 tokens. The refresh tokens belong to one user. That is the best
+case, because a user's grants share their claims in memory.
 
 Details:
 
