@@ -8,6 +8,7 @@ import pathlib
 import socket
 
 from harness.process import wait_until
+from llm_nodes import RESPONSES
 from test_llm_batches import ObjectsTest, lines, short
 
 TEXT = "Lorem ipsum. " * 8000
@@ -70,6 +71,12 @@ class Defaults(UploadsTest):
             self.use(level)
             status, made = self.post_batch_beside(b"\r\nX-Note: " + b"h" * 70_000, b"v" * (5 << 20))
             self.assertEqual(status, 200, made)
+
+    def test_an_input_that_is_too_large_to_be_stored_names_the_limit(self):
+        made = self.id_of(self.send("POST", RESPONSES, {"model": "east/gpt-5", "input": "q" * (4 << 20)}))
+        reply = self.send("GET", f"{RESPONSES}/{made}/input_items")
+        self.assert_refused(reply, 404)
+        self.assertIn("4 MiB", reply.json()["error"]["message"])
 
 
 class LargeUploads(UploadsTest):

@@ -334,7 +334,7 @@ class Visit {
       if (!outbox) co_return unknown_session();
       if (session_->in_flight_count() > kMaxDetachedCalls)
         co_return rejection("too many calls", 429, kServerError,
-                            "The session has too many requests in flight.");
+                            "The session has too many requests in flight. The limit is 128.");
       call->detach();
       services_.scope.spawn(serve_detached(std::move(call), std::move(outbox)));
     }

@@ -104,7 +104,8 @@ runtime::Task<Result<rows::RowPtr>> present_holder(const gateway::AccountUser& u
   holder.session = user.context.session.known->key();
   holder.session_created_ms = unix_ms(user.context.session.created);
   std::string body = holder.body();
-  if (body.empty()) co_return Error(Code::denied, "Your claims are too large for a key.", Side::client);
+  if (body.empty())
+    co_return Error(Code::denied, "Your claims are too large for a key. The limit is 64 KiB.", Side::client);
   const std::string id = KeyHolder::id_of(owner_of_user(user));
   const rows::RowPtr former = plane.store().table().find(kPersonalKeyKind, id).row;
   // Where the provider is not asked again, an older session must not bring back the groups of its login.

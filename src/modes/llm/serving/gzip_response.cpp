@@ -9,7 +9,10 @@ namespace {
 class GzipResponse final : public http::ClientResponse, public http::BodyReader {
  public:
   GzipResponse(std::unique_ptr<http::ClientResponse> coded, size_t max_bytes)
-      : coded_(std::move(coded)), head_(coded_->head()), inflater_(Framing::gzip, max_bytes) {
+      : coded_(std::move(coded)),
+        head_(coded_->head()),
+        inflater_(Framing::gzip, max_bytes),
+        max_bytes_(max_bytes) {
     head_.headers.remove("Content-Encoding");
     head_.content_length.reset();
   }
@@ -23,7 +26,8 @@ class GzipResponse final : public http::ClientResponse, public http::BodyReader 
     for (;;) {
       const Result<size_t> size = inflater_.read(buffer);
       if (!size && size.error().code() == Code::limit)
-        co_return Error(Code::limit, "the body is too large", Side::upstream);
+        co_return Error(Code::limit, "the body is too large: over " + std::to_string(max_bytes_) + " bytes",
+                        Side::upstream);
       if (!size) break;
       if (*size > 0 || inflater_.has_ended()) co_return *size;
       KITH_CO_TRY(const size_t count, co_await coded_->body().read(input_));
@@ -37,6 +41,7 @@ class GzipResponse final : public http::ClientResponse, public http::BodyReader 
   std::unique_ptr<http::ClientResponse> coded_;
   http::ResponseHead head_;
   Inflater inflater_;
+  size_t max_bytes_;
   std::array<uint8_t, 8 << 10> input_{};
 };
 

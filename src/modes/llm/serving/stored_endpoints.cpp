@@ -112,7 +112,8 @@ class StoredEndpoint {
     if (!refusal) refusal = co_await load();
     if (refusal) co_return refusal;
     if (action == "input_items") {
-      if (record_.request.empty()) co_return ApiError{404, "The input was too large to be stored.", "", ""};
+      if (record_.request.empty())
+        co_return ApiError{404, "The input was too large to be stored. A turn may have 4 MiB.", "", ""};
       co_return list_items(input_items_of(record_, id_), request.target.query, body_);
     }
     if (request.method == "DELETE") co_return co_await remove();
