@@ -1,13 +1,16 @@
 """Files and batches that are too large to wait in memory."""
 
+import concurrent.futures
 import contextlib
 import http.client
 import json
 import os
 import pathlib
+import re
 import socket
 
 from harness.process import wait_until
+from harness.tiers import heavy
 from llm_nodes import RESPONSES
 from test_llm_batches import ObjectsTest, lines, short
 
@@ -77,6 +80,27 @@ class Defaults(UploadsTest):
         reply = self.send("GET", f"{RESPONSES}/{made}/input_items")
         self.assert_refused(reply, 404)
         self.assertIn("4 MiB", reply.json()["error"]["message"])
+
+    @heavy("it measures memory")
+    def test_a_batch_of_200_mb_arrives_whole_and_is_never_in_memory(self):
+        def allocated_bytes():  # without the mapped pages of the upload's file, which the kernel can take back
+            status = pathlib.Path(f"/proc/{self.nodes[0].process.pid}/status").read_text()
+            return int(re.search(r"RssAnon:\s*(\d+)", status)[1]) << 10
+
+        self.use("0.4")
+        batch = lines(*[short(text=TEXT[:4000])] * 50_000)
+        self.assertGreater(len(batch), 200_000_000)
+        before, during = allocated_bytes(), []
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            upload = pool.submit(self.upload, batch)
+            while concurrent.futures.wait([upload], 0.01).not_done:
+                during.append(allocated_bytes())
+        print(f"\nat most {max(during) >> 20} MiB, {before >> 20} before")
+        sent = self.west.contents[self.id_of(upload.result())]
+        self.assertEqual(
+            [json.loads(line)["custom_id"] for line in sent.splitlines()], [f"r{n}" for n in range(50_000)]
+        )
+        self.assertLess(max(during) - before, len(batch) // 4)
 
 
 class LargeUploads(UploadsTest):

@@ -9,6 +9,7 @@ from harness.mock_provider import MockProvider
 from harness.process import run_tool, wait_until
 from harness.saml import EXCLUSIVE, Message
 from harness.testing import program
+from harness.tiers import heavy
 from saml_scene import SamlTest, proxy_app, saml_connector
 from test_saml_partners import aggregate
 
@@ -57,6 +58,14 @@ class Aggregates(SamlTest):
         for name in ("m1", "m2", "m2999"):
             wait_until(lambda name=name: Message.is_in(self.visitor(self.nodes[:1]).get(f"/echo/{name}")), 120, name)
         self.assertEqual(len(self.realm.seen("all")), 1)
+
+    @heavy("xmlsec1 needs a gigabyte to sign it")
+    def test_two_connectors_take_a_signed_document_of_100_mb(self):
+        unsigned = aggregate(self.idp, 100_000_000 // len(self.idp.metadata()))
+        self.assertGreater(len(unsigned), 100_000_000)
+        signed = self.federation.sign(unsigned, "_all")
+        self.assertIn("configuration is valid", self.validate(signed))
+        self.assertIn("changed after it was signed", self.validate(signed.replace("idp40000.", "idp4000x.")))
 
     def test_each_canonicalization_verifies(self):
         framed = f"<?style a?>\n<!-- b -->{self.signed}<?end </c?>"
