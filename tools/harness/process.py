@@ -44,6 +44,9 @@ class Ports:
     """Free ports below the range from which the kernel takes the ports of outgoing connections, so that
     the port of a node that is down is not taken meanwhile."""
     first, end = 20000, 32000
+    # A class's Run and a test's are open together, and a port that one has given may not be bound yet.
+    _given = set()
+    _lock = threading.Lock()
 
     @classmethod
     def take_part(cls, place, parts):
@@ -53,26 +56,29 @@ class Ports:
         cls.end = cls.first + size
 
     def __init__(self):
-        self._given = set()
-        self._lock = threading.Lock()
+        self._own = set()
 
-    def next(self, wish=None):
+    def next(self):
         with self._lock:
-            candidates = [wish] if wish else []
-            candidates += random.sample(range(self.first, self.end), 200)
-            for port in candidates:
+            for port in random.sample(range(self.first, self.end), min(200, self.end - self.first)):
                 if port not in self._given and self._is_free(port):
                     self._given.add(port)
+                    self._own.add(port)
                     return port
         raise Failure(f"no free port between {self.first} and {self.end}")
 
+    def release(self):
+        with self._lock:
+            self._given.difference_update(self._own)
+            self._own.clear()
+
     @staticmethod
     def _is_free(port):
-        for host in ("127.0.0.1", "0.0.0.0"):
-            with socket.socket() as probe:
-                probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        """Without SO_REUSEADDR: a server that does not set it cannot bind beside a connection in TIME_WAIT."""
+        for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM):
+            with socket.socket(type=kind) as probe:
                 try:
-                    probe.bind((host, port))
+                    probe.bind(("0.0.0.0", port))
                 except OSError:
                     return False
         return True
@@ -198,6 +204,7 @@ class Run:
             while process.alive() and time.monotonic() < deadline:
                 time.sleep(0.02)
             process.kill()
+        self.ports.release()
         # tools/runner sets the variable; the logs of a benchmark are large and are left unread.
         watched = self.processes if "ASAN_OPTIONS" in os.environ else []
         reports = [f"{process.name}: {report}" for process in watched if (report := process.sanitizer_report())]
