@@ -1,6 +1,7 @@
 """Routing with local sessions, the topologies of examples/topologies, and revocations across regions."""
 import itertools
 import json
+import os
 import pathlib
 import random
 import re
@@ -150,7 +151,10 @@ class ExampleNode(cluster.Node):
 class Examples(Topology):
     def start(self, example, common):
         made = self.make_cluster(names=())
-        network = f"127.{random.randrange(16, 255)}."
+        # The examples have fixed ports, so no two workers may draw the same network.
+        worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+        workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
+        network = f"127.{random.randrange(16 + worker, 255, workers)}."
         for site in (1, 2):
             key = cluster.new_psk()
             made.nodes += [ExampleNode(made, example, network, site, number, key) for number in (1, 2)]
