@@ -229,7 +229,15 @@ class DecidedOnce(RedisTest):
 
 
 class Heard(RedisTest):
+    def wait_linked(self):
+        """A node's last links come a moment after it is ready, and a message that finds none is lost, as with Redis."""
+        nodes = self.clients()
+        for number, writer in enumerate(nodes):
+            writer.ok("SET", self.key(f"key{number}"), "there")
+            self.wait_answer(nodes, ("GET", self.key(f"key{number}")), b"there")
+
     def test_what_is_published_on_one_node_is_heard_on_all(self):
+        self.wait_linked()
         channel, pattern = self.key("news"), self.key("n?w*")
         ears = []
         for protocol, kind in ((2, list), (3, Push)):
@@ -253,6 +261,7 @@ class Heard(RedisTest):
             self.assertEqual(client.call("PING"), [b"pong", b""])
 
     def test_a_message_may_be_part_of_a_transaction(self):
+        self.wait_linked()
         ear, sender = self.client(self.cluster.nodes[1]), self.client()
         ear.ok("SUBSCRIBE", self.key())
         self.talk(sender, [("MULTI", "OK"), ("PUBLISH K lost", "QUEUED"), ("DISCARD", "OK"), ("MULTI", "OK")])
@@ -268,11 +277,7 @@ class Heard(RedisTest):
         self.cluster.c.start()
         ear, sender = self.client(self.cluster.c), self.client(self.cluster.c)
         ear.ok("SUBSCRIBE", self.key())
-        # Its last links come a moment after it is ready, and a message that finds none is lost, as with Redis.
-        nodes = self.clients()
-        for number, writer in enumerate(nodes):
-            writer.ok("SET", self.key(f"key{number}"), "there")
-            self.wait_answer(nodes, ("GET", self.key(f"key{number}")), b"there")
+        self.wait_linked()
 
         sender.ok("PUBLISH", self.key(), "from c")
         self.client().ok("PUBLISH", self.key(), "from a")

@@ -166,8 +166,9 @@ class Passing(SharedClusterTest):
             "dot segments": b"GET /public/../echo HTTP/1.1\r\nHost: localhost:8080\r\n\r\n",
             "no host": b"GET /public/echo HTTP/1.1\r\n\r\n",
         }
+        node = self.cluster.b  # a worker logs 100 refusals in ten seconds, and another test can use up those of a
         for name, sent in cases.items():
-            with socket.create_connection(self.cluster.a.address, 10) as connection:
+            with socket.create_connection(node.address, 10) as connection:
                 connection.sendall(sent)
                 received = b""
                 try:
@@ -177,7 +178,7 @@ class Passing(SharedClusterTest):
                     pass
                 self.assertTrue(received.startswith(b"HTTP/1.1 400 "), f"{name}: {received[:200]!r}")
                 self.assertEqual(received.count(b"HTTP/1."), 1, name)
-        self.cluster.a.wait_log("request refused", "both Content-Length and Transfer-Encoding")
+        node.wait_log("request refused", "both Content-Length and Transfer-Encoding")
 
     def test_an_application_that_is_down_is_a_502_and_its_own_errors_pass_unchanged(self):
         stranger = self.browser(self.cluster)
