@@ -89,8 +89,10 @@ class Verification(BearerTest):
             self.assert_refused(token, cause)
 
     def test_a_remembered_token_expires(self):
-        token = self.realm("corp").token(exp=int(time.time()) + 3)
         browser = self.browser(self.cluster)
+        # The first token makes the node fetch the keys, which could outlast a brief one.
+        self.assertEqual(self.send(self.realm("corp").token(), browser=browser).status, 200)
+        token = self.realm("corp").token(exp=int(time.time()) + 5)
         self.assertEqual(self.send(token, browser=browser).status, 200)
         wait_until(lambda: self.send(token, browser=browser).status == 401, 20, "expired", every=0.2)
 

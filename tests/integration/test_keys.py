@@ -274,10 +274,11 @@ class Logger(KeyTest):
         self.assertEqual(node.process.log_text(), "")
         node = self.node(lambda config: config.update({"logger": {"jsonOutput": False}})).start()
         wait_until(lambda: "level=info" in node.process.log_text(), 30, node.process.tail)
+        month = time.strftime("%Y-%m-")  # it may end while the node starts
         node = self.node(lambda config: config.update({"logger": {"jsonOutput": True, "timeFormat": "DateOnly"}})).start()
         wait_until(lambda: node.process.log_text(), 30, "a line")
         for line in node.process.log_text().splitlines():
-            self.assertIn(time.strftime("%Y-%m-"), str(json.loads(line)))
+            self.assertRegex(str(json.loads(line)), month + "|" + time.strftime("%Y-%m-"))
 
 
 class Sessions(KeyTest):
@@ -316,7 +317,7 @@ class Sessions(KeyTest):
         self.assertEqual(page.json()["target"], "/public/echo/bye")
 
     def test_old_spellings_are_understood(self):
-        self.node(lambda config: config["session"].update({"maxLifetimeSeconds": 2})).start()
+        self.node(lambda config: config["session"].update({"maxLifetimeSeconds": 5})).start()
         browser = self.login(self.cluster)
         wait_until(lambda: browser.get("/echo").status != 200, 10, "the end of the session", every=0.2)
 
