@@ -11,7 +11,7 @@ from harness.process import wait_until
 from harness.settle import settle
 from harness.tiers import heavy
 from llm_nodes import MESSAGES, RESPONSES, GatewayTest, chat_body
-from test_llm_limits import wait_for_voters
+from test_llm_limits import wait_for_room_in_window, wait_for_voters
 
 FILES, BATCHES, MESSAGE_BATCHES = "//v1/files", "//v1/batches", "//v1/messages/batches"
 ANTHROPIC = {"anthropic-version": "2023-06-01"}
@@ -159,6 +159,7 @@ class Owners(ObjectsTest):
     def test_input_tokens_are_counted_or_estimated_and_only_of_ones_own_conversation(self):
         path, body = RESPONSES + "/input_tokens", {"model": "fast", "input": "Hi"}
         body["previous_response_id"] = self.id_of(self.send("POST", RESPONSES, body, self.owner))
+        settle(*self.nodes)
         self.assert_refused(self.send("POST", path, body, self.other), 400, "previous_response_not_found")
         self.assertEqual(self.send("POST", path, body, self.owner).json()["input_tokens"], 42)
         estimate = self.send("POST", path, body | {"model": "sonnet"}, self.owner).json()
@@ -281,6 +282,7 @@ class Rules(ObjectsTest):
 class Money(ObjectsTest):
     def setUp(self):
         super().setUp()
+        wait_for_room_in_window(86400, 120)  # a month may end at midnight
         wait_for_voters(self.nodes)
         for model in ("west/gpt-4o-mini", "claude/claude-sonnet-4-5"):
             self.put("model-pricing", model, PRICE)
@@ -416,6 +418,7 @@ class Compaction(ObjectsTest):
         self.assert_refused(self.compact("east/gpt-5", self.key(allowed_models=["fast"])), 403)
         self.assertIn(b"a summary at /v1/responses", self.assert_refused(self.compact("sonnet"), 400).body)
         earlier = self.id_of(self.send("POST", RESPONSES, {"model": "fast", "input": "Hi"}, self.owner))
+        settle(*self.nodes)
         self.assert_refused(self.compact("fast", self.other, previous_response_id=earlier), 400)
         self.assert_served(self.compact("fast", previous_response_id=earlier), "west")
         self.put("budgets", f"{self.path}/monthly", {"amount": 1})
@@ -425,6 +428,7 @@ class Compaction(ObjectsTest):
         self.east.account, self.west.account = "east", "west"
         self.addCleanup(lambda: [setattr(mock, "account", "") for mock in (self.east, self.west)])
         reply = self.compact("both/gpt-5")
+        settle(*self.nodes)
         body = {"model": "both/gpt-5", "input": [*reply.json()["output"], {"role": "user", "content": "Go on"}]}
         for _ in range(6):
             self.assert_served(self.send("POST", RESPONSES, body, self.owner), reply.headers["X-Kith-Provider"])

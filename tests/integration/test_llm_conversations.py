@@ -5,6 +5,7 @@ import re
 from harness.model_checks import SIGNATURES
 from harness.model_gateway import PATHS
 from harness.model_provider import REASONING, TEXT, Answer
+from harness.settle import settle
 from llm_nodes import GatewayTest, events_of
 
 HELLO = {"role": "user", "content": "Hi"}
@@ -55,6 +56,7 @@ class Conversations(GatewayTest):
     def turn(self, dialect, model, history, stream=False):
         """Adds the answer and the next question, and says who answered."""
         reply = self.go_on(dialect, model, history, stream=stream)
+        settle(*self.nodes)  # a call waits only a moment for the other nodes to learn who has signed
         if dialect == "responses":
             history += (events_of(reply)[-1]["response"] if stream else reply.json())["output"]
         elif dialect == "messages":
@@ -173,6 +175,7 @@ class Conversations(GatewayTest):
                 "type": "item_reference",
                 "id": self.go_on("responses", maker, [HELLO]).json()["output"][0]["id"],
             }
+            settle(*self.nodes)
             self.go_on("responses", claude, [HELLO, reference, HELLO])
             self.assertEqual(self.west.requests[-1].body["messages"][1]["content"][0]["text"], TEXT)
             stranger = self.send("POST", "/" + PATHS["responses"], {"model": claude, "input": [reference]}, self.key())
@@ -184,6 +187,7 @@ class Conversations(GatewayTest):
         self.caller = self.key(rate_limits={"tokens_per_day": 10_000})
         self.east.queue(Answer(text="word " * 4000))
         item = self.go_on("responses", "east/gpt-5", [HELLO], max_output_tokens=20).json()["output"][0]
+        settle(*self.nodes)
         references = [{"type": "item_reference", "id": item["id"]}] * 3
         for model in ("east/gpt-5", "west/gpt-5"):
             self.go_on("responses", model, references, 429, max_output_tokens=20)

@@ -7,6 +7,7 @@ from harness.admin import MASTER_KEY
 from harness.process import wait_until
 from harness.settle import settle
 from llm_nodes import RESPONSES, GatewayTest
+from test_llm_limits import wait_for_room_in_window
 
 MODEL = "east/gpt-4o-mini"
 
@@ -19,6 +20,7 @@ class KeyChanges(GatewayTest):
         return {self.send("GET", "//v1/models", key=value, node=node).status for node in self.nodes}
 
     def test_both_keys_work_in_the_overlap_and_share_limits_and_stored_responses(self):
+        wait_for_room_in_window(86400, 60)
         old = self.make(user_path="/rotated", tags=["ci"], rate_limits={"requests_per_day": 5})
         stored = self.send("POST", RESPONSES, {"model": MODEL, "input": "Hi"}, old["value"]).json()["id"]
         new = self.write("POST", f"/auth-keys/{old['id']}/rotate")

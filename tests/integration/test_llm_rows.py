@@ -28,6 +28,11 @@ class Rows(GatewayTest):
         return {model["id"] for model in self.send("GET", "//v1/models", key=key).json()["data"]}
 
     def test_a_model_is_named_with_its_provider_bare_or_with_the_field_provider(self):
+        def lists_east(node):
+            return "east/gpt-5" in {model["id"] for model in node.api.get("//v1/models")["data"]}
+
+        # After a row has replaced east, a bare name goes to west until east's models are discovered again.
+        wait_until(lambda: all(map(lists_east, self.nodes)), 60, "every node has the models of east")
         self.assert_served(self.chat("west/not/listed"), "west", "not/listed")
         self.assert_served(self.chat("gpt-5"), "east", "gpt-5")
         self.assert_served(self.chat("gpt-5", provider="west"), "west", "gpt-5")

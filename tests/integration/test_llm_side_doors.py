@@ -8,6 +8,7 @@ import threading
 
 from harness.model_provider import Answer
 from harness.process import wait_until
+from harness.settle import settle
 from llm_nodes import CHAT, MESSAGES, RESPONSES, chat_body, events_of
 from test_llm_spending import SpendingTest
 
@@ -181,6 +182,7 @@ class Background(SideDoorTest):
         return float(started.headers["X-Kith-Cost"])
 
     def end(self, **usage):
+        settle(*self.nodes)  # the start waits only a moment for the other nodes to have the response
         self.east.stored_responses[self.queued["id"]] = self.queued | {"status": "completed", "usage": usage}
         for _ in self.nodes:
             reply = self.send("GET", f"{RESPONSES}/{self.queued['id']}", key=self.caller)

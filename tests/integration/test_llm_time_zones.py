@@ -4,6 +4,7 @@ import datetime
 import zoneinfo
 
 from llm_nodes import GatewayTest
+from test_llm_limits import wait_for_room_in_window
 
 
 class TimeZones(GatewayTest):
@@ -28,6 +29,7 @@ class TimeZones(GatewayTest):
         self.assert_months_begin(budget, "Asia/Kathmandu", 6)
 
     def test_the_nodes_keep_one_count_which_setting_the_zone_again_leaves_alone(self):
+        wait_for_room_in_window(3600, 30)  # Vienna's months end at 22:00 or 23:00 UTC
         self.write("PUT", "/budgets/settings", {"time_zone": "Europe/Vienna"})
         self.put("model-pricing", "east/gpt-5", {"input_per_mtok": 0, "output_per_mtok": 50_000})
         self.put("budgets", "/counted/monthly", {"amount": 2.5})
