@@ -216,8 +216,12 @@ class Changes(AgentTest):
         wait_until(lambda: not former & self.notes.sessions, 20, "the end of the former sessions")
 
     def test_the_latest_calls_do_not_name_an_erased_user(self):
+        def latest_users(count):
+            return [call["user_id"] for call in self.api.get("/mcp")["calls"][:count]]
+
         erased, other = self.person(), self.person()
         for person in (erased, other):
             person.agent.text("files_echo")
+            wait_until(lambda: latest_users(1) == [person.name], 20, "the record, which follows the response")
         self.provider.command("users", "erase", erased.name)
-        self.assertEqual([call["user_id"] for call in self.api.get("/mcp")["calls"][:2]], [other.name, "erased"])
+        self.assertEqual(latest_users(2), [other.name, "erased"])

@@ -212,7 +212,7 @@ class Metering(AgentTest):
             records = self.api.get(f"/usage/log?user_path={quoted(self.path_of(person))}")["entries"]
             return {one["model"]: one["total_cost"] for one in records if one["total_cost"]}
 
-        wait_until(lambda: "paid/dear" in costs(), 20, "the last call")
+        wait_until(lambda: {"paid/huge", "paid/dear"} <= set(costs()), 20, costs)
         self.assertEqual(costs(), {"paid/huge": 0.25, "paid/dear": 2})
 
     def test_tools_spend_the_budget_that_the_persons_models_have(self):

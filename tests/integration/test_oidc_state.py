@@ -113,7 +113,7 @@ class State(ProviderTest):
 
     def test_derived_keys_are_published_before_and_after_they_sign(self):
         def quick_rotation(config, _):
-            config["oidcProvider"]["keyRotation"] = "2s"
+            config["oidcProvider"]["keyRotation"] = "6s"  # longer than one look takes, since only the next key is shown
 
         machine = client_app("web", grantTypes=["client_credentials"], accessToken={"type": "jwt"})
         web = self.client(self.provider("node", [machine], quick_rotation))
@@ -170,7 +170,7 @@ class State(ProviderTest):
         pems = {"old.pub": old.public_pem, "old.key": old.file.read_text(), "new.key": new.file.read_text()}
 
         def with_keys(config, _):
-            config["oidcProvider"].update(jwks=jwks, keyRotation="2s")
+            config["oidcProvider"].update(jwks=jwks, keyRotation="12s")  # the old key signs for half of it
 
         provider = self.provider("node", [client_app("web")], with_keys, **pems)
         web, (node,) = self.client(provider), provider.nodes

@@ -5,6 +5,7 @@ from harness import mcp, oidc
 from harness.admin import Api
 from harness.mcp_server import MODERN
 from harness.model_provider import ModelProvider
+from harness.process import wait_until
 from release import needs_program, old_program
 
 
@@ -46,4 +47,6 @@ class StoredResponsesBesideAnOldNode(AgentTest):
         new, old, text = self.api, Api(self.nodes[2].http_port), "x" * 150_000
         for writer, reader in ((new, old), (old, new)):
             made = writer.call("POST", "//v1/responses", {"model": "gpt-5", "input": text})
-            self.assertIn(text, str(reader.get(f"//v1/responses/{made['id']}/input_items")))
+            path = f"//v1/responses/{made['id']}/input_items"
+            wait_until(lambda: reader.send("GET", path).status != 404, 60, "the response reaches the other node")
+            self.assertIn(text, str(reader.get(path)))

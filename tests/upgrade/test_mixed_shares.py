@@ -7,6 +7,7 @@ from harness.model_provider import ModelProvider
 from harness.process import wait_until
 from harness.testing import ProcessTest, program
 from release import needs_program, old_program
+from test_llm_limits import wait_for_room_in_window
 
 CALL = {"model": "mock/gpt-4o-mini", "messages": [{"role": "user", "content": "Hi"}]}
 
@@ -18,6 +19,7 @@ class SharesBesideRelease030(ProcessTest):
         self.addCleanup(provider.close)
         config = self.run_.path("gateway.yaml", json.dumps({"providers": {"mock": provider.config("openai")}}))
         a, b = nodes = start_nodes(self.run_, old, "ab", KITH_CONFIG=str(config), KITH_COMPATIBILITY="0.4")
+        wait_for_room_in_window(86400, 90)
         key = a.api.call("POST", "/auth-keys", {"name": "app", "rate_limits": {"requests_per_day": 8}})
 
         def statuses():
