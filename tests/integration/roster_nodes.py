@@ -10,8 +10,9 @@ from harness.model_provider import ModelProvider
 from harness.process import wait_until
 from harness.settle import control, settle
 from harness.testing import ProcessTest, program
+from harness.windows import wait_for_room_in_window
 from llm_nodes import CHAT, NO_RETRIES, chat_body
-from test_llm_limits import CENT_A_CALL, MODEL, wait_for_room_in_window, wait_for_voters
+from test_llm_limits import CENT_A_CALL, MODEL, wait_for_voters
 
 
 def cluster_at(node):

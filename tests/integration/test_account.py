@@ -13,10 +13,10 @@ from harness.model_provider import ModelProvider
 from harness.process import wait_until
 from harness.settle import settle
 from harness.testing import ProcessTest, SharedClusterTest
+from harness.windows import wait_for_room_in_window
 from ldap_scene import GROUPS, allow, user_dn
 from llm_nodes import CHAT, chat_body
 from test_gateway_login import links
-from test_llm_limits import wait_for_room_in_window
 
 PAGE = "/.kith/account"
 SCRIPT = {"X-Requested-With": "tests", "Accept": "application/json"}
@@ -95,7 +95,7 @@ class AtADirectory(WithKeys, recheck.Directory):
     names += ["listed", "quitter"]
 
     def test_a_user_makes_a_key_calls_a_model_and_sees_the_cost(self):
-        wait_for_room_in_window(86400, 60)  # a budget's period may end at midnight
+        wait_for_room_in_window(86400, 60)
         user = self.user("maker")
         key = self.make_key(user)
         self.expect_everywhere(key, 200)
@@ -250,7 +250,7 @@ class AtADirectory(WithKeys, recheck.Directory):
         self.ask(user, "GET", status=401)
 
     def test_a_new_key_begins_no_new_budget(self):
-        wait_for_room_in_window(86400, 60)  # a budget's period may end at midnight
+        wait_for_room_in_window(86400, 60)
         self.change(f"cn=staff,{GROUPS}", "delete", "member", user_dn("spender"))
         user, node = self.user("spender"), self.provider.nodes[0]
         key = self.make_key(user)
@@ -325,7 +325,7 @@ class AtAProviderThatIsNotAskedAgain(WithKeys, recheck.OpenId):
         self.ask(user, "DELETE", f"/keys/{key['id']}")
 
     def test_a_teams_budget_of_its_own_tenant_holds_for_its_people(self):
-        wait_for_room_in_window(86400, 60)  # a budget's period may end at midnight
+        wait_for_room_in_window(86400, 60)
         team = {"allowed_models": ["*"], "tenant_id": "staff"}
         for path, fields in (
             ("/teams/%2Fteam%2Fstaff", team),
@@ -336,7 +336,7 @@ class AtAProviderThatIsNotAskedAgain(WithKeys, recheck.OpenId):
         self.assertEqual([self.call(key, self.provider.nodes[0]).status for _ in range(2)], [200, 429])
 
     def test_the_providers_token_is_no_way_around_the_budget(self):
-        wait_for_room_in_window(86400, 60)  # a budget's period may end at midnight
+        wait_for_room_in_window(86400, 60)
         self.realm.claims = {"groups": ["others"]}
         key, node = self.make_key(self.user("spender")), self.provider.nodes[0]
         token = {"value": self.realm.token(sub="spender", aud="models")}

@@ -16,8 +16,8 @@ from harness.browser import Browser
 from harness.process import wait_until
 from harness.terminal import Terminal
 from harness.testing import ProcessTest, program
+from harness.windows import wait_for_room_in_window
 from ldap_scene import GROUPS, user_dn
-from test_llm_limits import wait_for_room_in_window
 
 VECTOR = pathlib.Path(__file__).resolve().parents[1] / "vectors" / "logins.v1.json"
 CLIENT = oidc.client_app(
@@ -122,7 +122,7 @@ class AtACluster(account.WithKeys, recheck.Directory):
         self.expect_everywhere(token, 403)
 
     def test_keys_and_tokens_share_one_budget_which_an_operator_resets(self):
-        wait_for_room_in_window(86400, 120)  # a budget's period may end at midnight
+        wait_for_room_in_window(86400, 120)
         self.change(f"cn=staff,{GROUPS}", "delete", "member", user_dn("spender"))
         user, node = self.user("spender"), self.provider.nodes[0]
         key, token = self.make_key(user), {"value": self.log_in(user).token()}
@@ -139,7 +139,7 @@ class AtACluster(account.WithKeys, recheck.Directory):
         self.until(lambda: self.call(key, node).status == 200, "the key has the new count")
 
     def test_an_operator_raises_one_persons_budget_for_their_keys_and_tokens(self):
-        wait_for_room_in_window(86400, 120)  # a budget's period may end at midnight
+        wait_for_room_in_window(86400, 120)
         user, node, path = self.user("raised"), self.provider.nodes[0], "/personal-budgets/corp%3Araised"
         key, token = self.make_key(user), {"value": self.log_in(user).token()}
         self.assertEqual([self.call(token, node).status for _ in range(4)], [200, 200, 200, 429])

@@ -16,8 +16,8 @@ from harness.model_provider import ModelProvider
 from harness.oidc import RelyingParty, succeeded
 from harness.process import Failure, inherited_environment, wait_until
 from harness.testing import ProcessTest, program
+from harness.windows import wait_for_room_in_window
 from llm_nodes import CHAT, chat_body
-from test_llm_limits import wait_for_room_in_window
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
 PROVIDER_KEY = "secret-of-the-provider-0123456789"
@@ -113,7 +113,7 @@ class BackupTest(ProcessTest):
 
     def fill(self, nodes):
         """A provider, a budget of 10 and a key, with which each node serves one call for a dollar."""
-        wait_for_room_in_window(86400, 180)  # a budget's period may end at midnight
+        wait_for_room_in_window(86400, 180)
         api = nodes[0].api
         api.call("PUT", "/providers/p", self.mock.config("openai"))
         api.call("PUT", "/model-pricing/stand-in", {"per_request": 1})

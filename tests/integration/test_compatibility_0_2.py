@@ -11,8 +11,8 @@ from harness.cluster import new_psk
 from harness.mcp_server import LEGACY, MODERN
 from harness.process import wait_until
 from harness.testing import ProcessTest, program
+from harness.windows import wait_for_room_in_window
 from identity_scene import ORIGIN, IdentityTest
-from test_llm_limits import wait_for_room_in_window
 from test_llm_spending import chat_answer
 from test_mcp_documents import TEXT, document, having, post
 from test_oidc_state import ProviderTest
@@ -34,7 +34,7 @@ class Models(llm_nodes.GatewayTest):
 
     def spend(self, path):
         """A key whose budget of $1 is spent by a model without a price."""
-        wait_for_room_in_window(86400, 30)  # a budget's period may end at midnight
+        wait_for_room_in_window(86400, 30)
         self.put("budgets", f"{path}/monthly", {"amount": 1})
         key = self.key(user_path=path)
         self.assertEqual([self.stating("east/unheard-of", key).status for _ in range(3)], [200, 200, 429])

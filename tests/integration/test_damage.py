@@ -4,12 +4,12 @@ import json
 import pathlib
 import resource
 import shutil
-import time
 
 from harness.admin import MASTER_KEY, Api, EnvironmentNode, exported_key, wait_for_cluster
 from harness.model_provider import ModelProvider
 from harness.process import wait_until
 from harness.testing import ProcessTest, program
+from harness.windows import wait_for_room_in_window
 from llm_nodes import CHAT, NO_RETRIES, chat_body
 from test_llm_limits import wait_for_voters
 
@@ -28,7 +28,7 @@ def zero_page(path, holding):
 class DamageTest(ProcessTest):
     def setUp(self):
         super().setUp()
-        wait_until(lambda: -time.time() % 86400 > 120, 125, "the next day", every=0.5)
+        wait_for_room_in_window(86400, 120)
         mock = ModelProvider(self.run_.ports.next(), "secret-of-east-0123456789")
         self.addCleanup(mock.close)
         self.config = {

@@ -3,10 +3,10 @@ import itertools
 import json
 import signal
 import subprocess
-import time
 
 from harness.process import wait_until
 from harness.testing import ProcessTest, program
+from harness.windows import wait_for_room_in_window
 
 
 class Passwords(ProcessTest):
@@ -71,7 +71,7 @@ class Restarts(ProcessTest):
             config["apps"][0]["rateLimits"] = [
                 {"requests": self.LIMIT, "window": "24h", "per": "app", "location": "/public", "strict": True}]
             more(config)
-        wait_until(lambda: time.time() % 86400 < 86400 - 120, 130, "a window that outlasts the test", every=1)
+        wait_for_room_in_window(86400, 120)
         self.cluster = self.make_cluster(names=names, customize=limit_requests).start()
         return self.cluster.nodes
 

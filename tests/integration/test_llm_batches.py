@@ -10,8 +10,9 @@ from harness.model_provider import Answer
 from harness.process import wait_until
 from harness.settle import settle
 from harness.tiers import heavy
+from harness.windows import wait_for_room_in_window
 from llm_nodes import MESSAGES, RESPONSES, GatewayTest, chat_body
-from test_llm_limits import wait_for_room_in_window, wait_for_voters
+from test_llm_limits import wait_for_voters
 
 FILES, BATCHES, MESSAGE_BATCHES = "//v1/files", "//v1/batches", "//v1/messages/batches"
 ANTHROPIC = {"anthropic-version": "2023-06-01"}
@@ -282,7 +283,7 @@ class Rules(ObjectsTest):
 class Money(ObjectsTest):
     def setUp(self):
         super().setUp()
-        wait_for_room_in_window(86400, 120)  # a month may end at midnight
+        wait_for_room_in_window(86400, 120)
         wait_for_voters(self.nodes)
         for model in ("west/gpt-4o-mini", "claude/claude-sonnet-4-5"):
             self.put("model-pricing", model, PRICE)

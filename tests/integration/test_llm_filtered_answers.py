@@ -6,8 +6,8 @@ from harness import cloud_replies, model_replies
 from harness.json_server import JsonServer
 from harness.model_provider import TEXT, Answer
 from harness.settle import settle
+from harness.windows import wait_for_room_in_window
 from llm_nodes import GatewayTest, streamed_text
-from test_llm_limits import wait_for_room_in_window
 
 CHAT_USAGE = {"prompt_tokens": 100, "completion_tokens": 20}
 GEMINI = {"promptFeedback": {"blockReason": "SAFETY"}, "usageMetadata": {"promptTokenCount": 100}}
@@ -54,7 +54,7 @@ class FilteredAnswers(GatewayTest):
 
     def setUp(self):
         super().setUp()
-        wait_for_room_in_window(86400, 120)  # a month may end at midnight
+        wait_for_room_in_window(86400, 120)
         for model in ("strict", "blocked", "lenient"):  # Each answer costs a dollar.
             self.put("model-pricing", model, {"input_per_mtok": 10_000, "output_per_mtok": 0})
 

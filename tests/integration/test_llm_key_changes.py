@@ -6,8 +6,8 @@ import json
 from harness.admin import MASTER_KEY
 from harness.process import wait_until
 from harness.settle import settle
+from harness.windows import wait_for_room_in_window
 from llm_nodes import RESPONSES, GatewayTest
-from test_llm_limits import wait_for_room_in_window
 
 MODEL = "east/gpt-4o-mini"
 

@@ -4,7 +4,6 @@ import collections
 import concurrent.futures
 import http.client
 import json
-import time
 
 from harness import cluster, process
 from harness.admin import MASTER_KEY, Api, quoted, wait_for_cluster
@@ -14,6 +13,7 @@ from harness.process import wait_until
 from harness.settle import settle
 from harness.testing import ProcessTest, program
 from harness.tiers import heavy
+from harness.windows import wait_for_room_in_window
 from llm_nodes import CHAT, MESSAGES, NO_RETRIES, RESPONSES, GatewayTest, chat_body, events_of
 
 MODEL = "east/gpt-4o-mini"
@@ -34,10 +34,6 @@ def statuses_of_parallel_calls(ports, count, key, **more):
     finally:
         for connection in connections:
             connection.close()
-
-
-def wait_for_room_in_window(window_seconds, needed_seconds):
-    wait_until(lambda: -time.time() % window_seconds > needed_seconds, needed_seconds + 5, "the next window", every=0.5)
 
 
 def wait_for_voters(nodes):

@@ -6,8 +6,8 @@ from drill.features.auth_keys import chat
 from drill.features.budgets import DOLLARS_A_CALL, PRICE
 from drill.node import accepted
 from harness.process import Run
+from harness.windows import wait_for_room_in_window
 from regions_scene import Scene, SceneTest, eventually, stored_text
-from test_llm_limits import wait_for_room_in_window
 from test_storage_full_disk import limit_files
 
 CALLS = 4

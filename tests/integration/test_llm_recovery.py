@@ -13,8 +13,9 @@ from harness.admin import Api, wait_for_cluster
 from harness.model_provider import Answer
 from harness.process import wait_until
 from harness.tiers import heavy
+from harness.windows import wait_for_room_in_window
 from llm_nodes import CHAT, MESSAGES, RESPONSES, GatewayTest, chat_body
-from test_llm_limits import budget_status, wait_for_room_in_window, wait_for_voters
+from test_llm_limits import budget_status, wait_for_voters
 
 MODEL = "east/gpt-5"
 PRICE = {"input_per_mtok": 3, "output_per_mtok": 15}

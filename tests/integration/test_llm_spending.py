@@ -7,8 +7,8 @@ import threading
 from harness.model_provider import Answer
 from harness.process import wait_until
 from harness.settle import settle
+from harness.windows import wait_for_room_in_window
 from llm_nodes import MESSAGES, RESPONSES, GatewayTest, chat_body
-from test_llm_limits import wait_for_room_in_window
 
 SEARCH = {"type": "web_search_20250305", "name": "web_search"}
 
@@ -26,7 +26,7 @@ def chat_answer(usage, **more):
 class SpendingTest(GatewayTest):
     def setUp(self):
         super().setUp()
-        wait_for_room_in_window(86400, 120)  # a month may end at midnight
+        wait_for_room_in_window(86400, 120)
         self.path = f"/spending{next(self.numbers)}"
         self.caller = self.key(user_path=self.path)
 

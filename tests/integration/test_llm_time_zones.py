@@ -3,8 +3,8 @@
 import datetime
 import zoneinfo
 
+from harness.windows import wait_for_room_in_window
 from llm_nodes import GatewayTest
-from test_llm_limits import wait_for_room_in_window
 
 
 class TimeZones(GatewayTest):

@@ -14,6 +14,7 @@ from harness.model_provider import Answer
 from harness.process import run_tool, wait_until
 from harness.settle import settle
 from harness.tiers import heavy
+from harness.windows import wait_for_room_in_window
 from llm_nodes import MESSAGES, GatewayTest, chat_body
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -34,7 +35,7 @@ class UsageTest(GatewayTest):
 class Cluster(UsageTest):
     def check_costs_against_calc_price(self, every):
         # Some prices change with the time of day, at half hours.
-        wait_until(lambda: -time.time() % 1800 > 200 / every, 300, "the next half hour", every=1)
+        wait_for_room_in_window(1800, 200 / every)
         calls = json.loads(run_tool(["node", HERE / "llm_prices.mjs", str(int(time.time() * 1000)), str(every)]))
         path = f"/prices{every}"
         key, expected = self.path_key(path)["value"], {}

@@ -9,8 +9,8 @@ from harness.mcp_server import LEGACY, MODERN, McpServer, RpcError, text_result
 from harness.model_provider import ModelProvider
 from harness.process import wait_until
 from harness.settle import settle
+from harness.windows import wait_for_room_in_window
 from mcp_scene import echo
-from test_llm_limits import wait_for_room_in_window
 from test_mcp_accounts import link_in
 
 ADDRESS = "ann@example.test"

@@ -12,7 +12,7 @@ from harness.distant_regions import CALL, CHAT, DistantRegions
 from harness.process import run_tool, wait_until
 from harness.settle import settle
 from harness.testing import program
-from test_llm_limits import wait_for_room_in_window
+from harness.windows import wait_for_room_in_window
 
 PEOPLE = {
     "ingeborg": {"email": "il@nord.test", "name": "Lindqvist", "groups": ["works-council"]},

@@ -6,8 +6,8 @@ from harness.admin import Api, start_nodes
 from harness.model_provider import ModelProvider
 from harness.process import wait_until
 from harness.testing import ProcessTest, program
+from harness.windows import wait_for_room_in_window
 from release import needs_program, old_program
-from test_llm_limits import wait_for_room_in_window
 
 CALL = {"model": "mock/gpt-4o-mini", "messages": [{"role": "user", "content": "Hi"}]}
 
