@@ -429,7 +429,6 @@ class Compaction(ObjectsTest):
         self.east.account, self.west.account = "east", "west"
         self.addCleanup(lambda: [setattr(mock, "account", "") for mock in (self.east, self.west)])
         reply = self.compact("both/gpt-5")
-        settle(*self.nodes)
         body = {"model": "both/gpt-5", "input": [*reply.json()["output"], {"role": "user", "content": "Go on"}]}
         for _ in range(6):
             self.assert_served(self.send("POST", RESPONSES, body, self.owner), reply.headers["X-Kith-Provider"])
