@@ -14,6 +14,7 @@ from scene import Scene
 class Fronts(unittest.TestCase):
     def scene(self, front):
         ports = Run().ports
+        self.addCleanup(ports.release)
         upstream = Upstream(ports.next())
         self.addCleanup(upstream.close)
         scene = Scene(front, login="local", upstream=upstream.url).__enter__()
