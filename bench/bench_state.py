@@ -3,7 +3,8 @@
 Kith nodes hold sessions of 512 bytes, and Redis 7 is a primary with replicas. Both replicate over TLS.
 The comparison is not exact: Kith signs each write and accepts it at any node, while Redis trusts one primary. Redis
 parses commands, while Kith is called directly except in the GET and SET rows. "Everywhere" means five nodes at 20,000
-writes a second, but Redis waits for only one replica.
+writes a second, but Redis waits for only one replica. Times of seconds mean that a side or its client fell behind that
+rate, and then the ratio says little.
 
 For the rates per core, Redis gets its commands in pipelines of 16. The overhead is the memory beyond a session's key
 and body. Only the node that is restarted has a journal.
