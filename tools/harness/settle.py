@@ -70,9 +70,11 @@ def _send(node: AnyNode, path: str) -> Reply:
 
 
 def _metrics(node: AnyNode) -> str:
-    """Only a node with a control plane has /metrics, and only a control socket has /debug."""
+    """Only a node with a control plane has /metrics, and only a control socket has /debug, which costs far more."""
     if isinstance(node, EnvironmentNode):
         return str(control(node, "/metrics")["text"])
+    if (reply := _send(node, "/metrics")).status == 200:
+        return str(reply.json()["text"])
     return str(control(node, "/debug")["metrics"])
 
 
