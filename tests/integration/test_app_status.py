@@ -1,6 +1,8 @@
 """kith status and kith debug."""
 
+import collections
 import json
+import pathlib
 import socket
 import subprocess
 import tarfile
@@ -9,6 +11,7 @@ from harness import front
 from harness.admin import MASTER_KEY, Api
 from harness.cluster import new_psk
 from harness.process import wait_until
+from harness.settle import control
 from harness.testing import ProcessTest, program
 
 
@@ -149,6 +152,21 @@ class Status(ProcessTest):
         self.wait_for(made.a)
         made.c.stop()
         self.wait_for(made.a)
+
+    def test_the_thread_of_the_heartbeats_does_not_mask_the_bundle(self):
+        node = self.make_cluster(names=("a",)).start().a
+
+        def cpu_by_thread():
+            threads = pathlib.Path(f"/proc/{node.process.pid}/task").iterdir()
+            return collections.Counter(
+                {int(one.name): int((one / "schedstat").read_text().split()[0]) for one in threads}
+            )
+
+        before = cpu_by_thread()
+        for _ in range(3):
+            control(node, "/debug")
+        spent = cpu_by_thread() - before
+        self.assertLess(spent[node.process.pid], spent.total() / 2)
 
     def test_the_debug_bundle_has_the_node_and_none_of_its_secrets(self):
         profile = front.certificate(self.run_, "spare", "localhost")

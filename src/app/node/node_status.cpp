@@ -4,7 +4,9 @@
 #include <unistd.h>
 #include <algorithm>
 #include <boost/json/serialize.hpp>
+#include <unordered_map>
 
+#include "admin/api/pieces.h"
 #include "app/configuration/config.h"
 #include "app/configuration/keys.h"
 #include "app/configuration/printable.h"
@@ -92,12 +94,12 @@ class Redaction {
   explicit Redaction(std::string_view file)
       : file_(file), schema_(json::serialize(config::json_schema(config_codec().shape))) {}
 
-  void apply(json::value& value, bool masks_all) const {
+  void apply(json::value& value, bool masks_all) {
     if (value.is_array())
       for (json::value& item : value.get_array()) apply(item, masks_all);
     if (value.is_object())
       for (auto& [key, member] : value.get_object()) apply(member, masks_all || is_free_text(key, member));
-    if (value.is_string()) value = masks_all ? config::kMasked : redact(value.get_string());
+    if (value.is_string()) value = masks_all ? config::kMasked : redact_once(value.get_string());
   }
 
  private:
@@ -106,6 +108,13 @@ class Redaction {
                                                  "metadata", "claims", "passwordHash"};
     const bool is_header_map = member.is_object() && lower(key).ends_with("headers");
     return is_header_map || std::find(std::begin(kKeys), std::end(kKeys), key) != std::end(kKeys);
+  }
+
+  // Each text costs a search of the whole file, and thousands of apps have the same defaults.
+  std::string redact_once(std::string_view text) {
+    const auto [entry, is_new] = redacted_.try_emplace(std::string(text));
+    if (is_new) entry->second = redact(text);
+    return entry->second;
   }
 
   std::string redact(std::string_view text) const {
@@ -125,6 +134,7 @@ class Redaction {
 
   const std::string_view file_;
   const std::string schema_;
+  std::unordered_map<std::string, std::string> redacted_;
 };
 
 // The running configuration in a form that may be attached to a bug report.
@@ -280,7 +290,11 @@ runtime::Task<admin::ControlReply> NodeReports::diagnostics() {
   admin::ControlReply reply;
   const std::string text = co_await scrape();
   reply.body["metrics"] = text;
-  reply.body["config"] = redacted_config(node_.running);
+  // This loop sends the heartbeats, and thousands of apps take seconds. A reload may come meanwhile.
+  const auto copy = std::make_shared<const Config>(node_.running);
+  auto redacting = admin::in_pool<json::value>(node_.ports, [copy] { return redacted_config(*copy); });
+  json::value shown = co_await std::move(redacting);
+  reply.body["config"] = std::move(shown);
   std::string system;
   if (utsname kernel{}; uname(&kernel) == 0)
     system.append(kernel.sysname).append(" ").append(kernel.release).append(" ").append(kernel.machine);
