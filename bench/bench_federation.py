@@ -27,9 +27,9 @@ import federation_saml
 from bench_provider import Row, cheapest_hash, row
 from harness import ldap
 from harness.cluster import PASSWORD, Cluster, Node, password_hash
+from harness.cpu import cpu_ns
 from harness.ldap import BASE
 from harness.process import Failure, Process
-from state_nodes import cpu_ns
 
 CONNECTIONS = 8
 USERS, SERVICE = f"ou=users,{BASE}", f"cn=root,{BASE}"

@@ -45,9 +45,9 @@ import bench_llm_usage
 import llm_saturated
 from harness import peers, web_servers
 from harness.admin import Api
+from harness.cpu import cpu_ns
 from harness.model_gateway import PATHS, start_gateway
 from harness.process import Failure, Process, run_tool, wait_until
-from state_nodes import cpu_ns
 
 PEERS = pathlib.Path(__file__).resolve().parent / "peers"
 MODEL, PROVIDER_KEY = "gpt-4o-mini", "sk-bench-key"

@@ -27,12 +27,12 @@ from typing import Any
 
 from harness import mcp, oidc
 from harness.cluster import Cluster, Node
+from harness.cpu import cpu_ns
 from harness.mcp_server import LEGACY, MODERN, Json, text_result
 from harness.mock_provider import WELL_KNOWN, MockProvider, Realm
 from harness.process import Failure, Process, run_tool
 from harness.web_servers import nginx
 from policy import policy_cpu_us
-from state_nodes import cpu_ns
 
 PROXY_CORE, LOAD_CORE = 1, 0
 SECRET = "for-this-benchmark-only"

@@ -29,6 +29,7 @@ import subprocess
 import time
 
 from harness.cluster import Cluster
+from harness.cpu import cpu_ns
 from harness.process import Failure, run_tool, wait_until
 
 PEER = "memberlist"
@@ -71,14 +72,6 @@ def loopback_bytes():
     with open("/proc/self/net/dev") as table:
         line = next(line for line in table if line.strip().startswith("lo:"))
     return int(line.split(":")[1].split()[8])  # sent; each byte is counted once
-
-
-def cpu_ns(pid):
-    """On the CPU, all threads."""
-    total = 0
-    for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
-        total += int((task / "schedstat").read_text().split()[0])
-    return total
 
 
 class Watched:

@@ -28,9 +28,9 @@ from typing import Any
 from harness import oidc, peers
 from harness.browser import Browser
 from harness.cluster import PASSWORD, Cluster, Node
+from harness.cpu import cpu_ns
 from harness.process import Failure, Process, run_tool, wait_until
 from harness.upstream import Upstream
-from state_nodes import cpu_ns
 
 HERE = pathlib.Path(__file__).resolve().parent
 SECRET = "bench-secret"

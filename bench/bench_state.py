@@ -35,8 +35,9 @@ import re
 import statistics
 
 from harness.cluster import Cluster
+from harness.cpu import cpu_ns
 from harness.process import Failure, run_tool, wait_until
-from state_nodes import KEY, SIZE, Fleet, StateNode, cpu_ns
+from state_nodes import KEY, SIZE, Fleet, StateNode
 from state_redis import Redis, RedisFleet
 
 PEER = "Redis"

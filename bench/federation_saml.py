@@ -13,8 +13,8 @@ from bench_provider import Row, bare_signature_us, row
 from harness import saml
 from harness.browser import Browser
 from harness.cluster import PASSWORD, Cluster, Node
+from harness.cpu import cpu_ns
 from harness.process import Failure, run_tool
-from state_nodes import cpu_ns
 
 
 def start_provider(bench: Any, key: saml.KeyPair) -> Node:

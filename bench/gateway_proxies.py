@@ -7,9 +7,9 @@ import pathlib
 
 from harness.browser import Browser
 from harness.cluster import PASSWORD, Cluster
+from harness.cpu import cpu_ns
 from harness.process import Failure, run_tool, wait_until
 from harness.web_servers import apache, nginx
-from state_nodes import cpu_ns
 
 PROXY_CORE, LOAD_CORE = 1, 0
 E2E = pathlib.Path(__file__).resolve().parent.parent / "tests" / "e2e"

@@ -9,9 +9,9 @@ from typing import Any
 
 from bench_mcp import LOAD_CORE, PEER, PROXY_CORE, start_nginx
 from harness.admin import EnvironmentNode
+from harness.cpu import cpu_ns
 from harness.model_gateway import PATHS, start_gateway
 from harness.process import Failure, Process, run_tool, wait_until
-from state_nodes import cpu_ns
 
 Json = dict[str, Any]
 MODEL = "gpt-4o-mini"

@@ -6,7 +6,6 @@ what a gateway that asks it has to pay for; the CPU of its client is not counted
 
 import http.client
 import json
-import os
 import pathlib
 import resource
 import statistics
@@ -14,6 +13,7 @@ import subprocess
 import unittest
 from typing import Any, Optional
 
+from harness.cpu import cpu_ns
 from harness.peers import conda_package
 from harness.process import Failure, Run, wait_until
 
@@ -23,11 +23,6 @@ OPA = "opa=1.17.0"
 def _children_cpu_seconds() -> float:
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     return usage.ru_utime + usage.ru_stime
-
-
-def _process_cpu_seconds(pid: int) -> float:
-    tasks = pathlib.Path(f"/proc/{pid}/task")
-    return sum(int((tasks / task / "schedstat").read_text().split()[0]) for task in os.listdir(tasks)) / 1e9
 
 
 def _kith_decides(run: Run, kith: pathlib.Path, policy: pathlib.Path, document: Any, count: int) -> tuple[float, Any]:
@@ -57,10 +52,10 @@ def _opa_cpu_us(run: Run, policy: pathlib.Path, document: Any, expected: Any, co
     wait_until(lambda: decide() is not None, 30, server.tail)
     figures = []
     for _ in range(rounds):
-        before = _process_cpu_seconds(server.pid)
+        before = cpu_ns(server.pid)
         if any(decide() != expected for _ in range(count)):
             raise Failure(f"OPA decides {decide()}, and Kith {expected}")
-        figures.append(1e6 * (_process_cpu_seconds(server.pid) - before) / count)
+        figures.append((cpu_ns(server.pid) - before) / 1e3 / count)
     connection.close()
     return statistics.median(figures)
 

@@ -1,19 +1,14 @@
 """Nodes of bench_state.py: kith's clusters without a gateway (state_node.cpp)."""
 import array
-import pathlib
 import time
 
 from harness.bare_node import BareNode, settle
+from harness.cpu import cpu_ns
 from harness.process import Failure
 
 SIZE = 512  # bytes of a session's body
 KEY = 32    # and of its key
 REVOKE_AFTER = 300  # writes, in state_node.cpp
-
-
-def cpu_ns(pid):
-    """On the CPU, all threads."""
-    return sum(int((task / "schedstat").read_text().split()[0]) for task in pathlib.Path(f"/proc/{pid}/task").iterdir())
 
 
 class StateNode(BareNode):

@@ -3,8 +3,9 @@ import shutil
 import socket
 import time
 
+from harness.cpu import cpu_ns
 from harness.process import Failure, run_tool, wait_until
-from state_nodes import SIZE, cpu_ns
+from state_nodes import SIZE
 
 
 class Redis:

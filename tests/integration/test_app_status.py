@@ -1,8 +1,6 @@
 """kith status and kith debug."""
 
-import collections
 import json
-import pathlib
 import socket
 import subprocess
 import tarfile
@@ -10,6 +8,7 @@ import tarfile
 from harness import front
 from harness.admin import MASTER_KEY, Api
 from harness.cluster import new_psk
+from harness.cpu import cpu_ns_by_thread
 from harness.process import wait_until
 from harness.settle import control
 from harness.testing import ProcessTest, program
@@ -155,17 +154,10 @@ class Status(ProcessTest):
 
     def test_the_thread_of_the_heartbeats_does_not_mask_the_bundle(self):
         node = self.make_cluster(names=("a",)).start().a
-
-        def cpu_by_thread():
-            threads = pathlib.Path(f"/proc/{node.process.pid}/task").iterdir()
-            return collections.Counter(
-                {int(one.name): int((one / "schedstat").read_text().split()[0]) for one in threads}
-            )
-
-        before = cpu_by_thread()
+        before = cpu_ns_by_thread(node.process.pid)
         for _ in range(3):
             control(node, "/debug")
-        spent = cpu_by_thread() - before
+        spent = cpu_ns_by_thread(node.process.pid) - before
         self.assertLess(spent[node.process.pid], spent.total() / 2)
 
     def test_the_debug_bundle_has_the_node_and_none_of_its_secrets(self):
