@@ -28,17 +28,41 @@ class Rows(GatewayTest):
         return {model["id"] for model in self.send("GET", "//v1/models", key=key).json()["data"]}
 
     def test_a_model_is_named_with_its_provider_bare_or_with_the_field_provider(self):
-        def lists_east(node):
-            return "east/gpt-5" in {model["id"] for model in node.api.get("//v1/models")["data"]}
-
-        # After a row has replaced east, a bare name goes to west until east's models are discovered again.
-        wait_until(lambda: all(map(lists_east, self.nodes)), 60, "every node has the models of east")
         self.assert_served(self.chat("west/not/listed"), "west", "not/listed")
         self.assert_served(self.chat("gpt-5"), "east", "gpt-5")
         self.assert_served(self.chat("gpt-5", provider="west"), "west", "gpt-5")
         self.assertNotIn("provider", self.west.requests[-1].body)
         self.assert_refused(self.chat("nothing"), 404, "model_not_found")
         self.assert_refused(self.chat("nobody/gpt-5"), 404, "model_not_found")
+
+    def add_first_provider_with_held_listing(self):
+        for _ in self.nodes:
+            self.assert_served(self.chat("gpt-5"), "east")
+        self.west.holds_listings = True
+        self.addCleanup(self.west.release)
+        return self.put("providers", f"ahead{next(self.numbers)}", self.west.config("openai"))
+
+    def test_a_bare_name_waits_for_the_models_of_a_new_provider_that_comes_first(self):
+        self.put("aliases", "either", {"target_model": "gpt-5", "other_models": ["nothing"]})
+        self.provider(self.east, "azure")
+        name = self.add_first_provider_with_held_listing()
+        self.west.models["chat"].append("only-ahead")
+        self.addCleanup(self.west.models["chat"].pop)
+        as_at_azure = "//openai/deployments/only-ahead/chat/completions?api-version=2024-10-21"
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            calls = [pool.submit(self.chat, model) for model in ("gpt-5", "either")]
+            calls.append(pool.submit(self.send, "POST", as_at_azure, chat_body("only-ahead", "Hi")))
+            concurrent.futures.wait(calls, timeout=0.3)  # a call that does not wait is served by east meanwhile
+            self.west.release()
+        for call in calls:
+            self.assert_served(call.result(), name)
+
+    def test_a_new_provider_that_does_not_list_its_models_does_not_delay_every_call(self):
+        self.west.listings.clear()
+        self.add_first_provider_with_held_listing()
+        for _ in range(8):  # if each call waited, the node would give up its request for the list meanwhile
+            self.assert_served(self.chat("gpt-5", node=self.nodes[0]), "east")
+        self.assertEqual({seen.abandoned for seen in self.west.listings}, {False})
 
     def test_a_provider_of_the_admin_api_serves_at_once_on_every_node_and_ends_with_its_row(self):
         name = self.provider(self.west, "anthropic")

@@ -67,6 +67,7 @@ class ModelProvider:
         self.api_key, self.url = api_key, f"http://{host}:{port}"
         self.requests: list[Seen] = []  # all but those for the list of models
         self.listings: list[Seen] = []
+        self.holds_listings = False  # until release()
         self.models = {dialect: list(names) for dialect, names in MODELS.items()}
         # Answers when nothing is queued. None stands for the usual answer.
         self.default: Callable[[Seen], Answer | None] = lambda seen: None
@@ -101,6 +102,7 @@ class ModelProvider:
         self.requests.clear()
         self.queued.clear()
         self.released.clear()
+        self.holds_listings = False
         self.default = lambda seen: None
 
     def close(self) -> None:
@@ -304,6 +306,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             self.send_json(stored[response_id])
 
     def send_models(self) -> None:
+        if self.provider.holds_listings:
+            self.hold()
         names = self.provider.models[self.dialect]
         if self.dialect == "gemini":
             self.send_json({"models": [{"name": f"models/{name}"} for name in names]})

@@ -1,6 +1,7 @@
 #include "modes/llm/routing/plan.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "base/text.h"
 #include "modes/llm/routing/breaker_rules.h"
@@ -316,7 +317,10 @@ Planner::Refusal Planner::add_group(const Pool& group, Selection selection, cons
   std::vector<Pool::Member> members;
   for (size_t i = 0; i < plans.size(); ++i) {
     selection.model = group.names()[i];
-    if (Refusal own = add_model(selection, inner, plans[i])) {
+    Refusal own = add_model(selection, inner, plans[i]);
+    if (plan.workflow == nullptr)
+      plan.newcomers.insert(plan.newcomers.end(), plans[i].newcomers.begin(), plans[i].newcomers.end());
+    if (own) {
       if (!refusal || own->status == 403) refusal = std::move(own);
       continue;
     }
@@ -420,8 +424,31 @@ const Provider* Planner::find_for_subscription(const Selection& selection, std::
   return nullptr;
 }
 
+// The allowed providers whose models are about to be discovered.
+std::vector<const Provider*> Planner::find_newcomers(const Selection& selection) const {
+  std::vector<const Provider*> found;
+  for (const auto& [name, provider] : *catalog_.providers.items)
+    if (provider.state->is_new && provider.discovers() && !check(provider, "", selection))
+      found.push_back(&provider);
+  return found;
+}
+
+// Whether add_bare would choose the newcomer if that listed the model.
+bool Planner::may_displace(const Provider& newcomer, const Provider& chosen, std::string_view model,
+                           std::string_view own_key) const {
+  const auto rank = [&](const Provider& provider, bool lacks_model) {
+    const bool refuses_key = !own_key.empty() && !takes_own_key(provider, own_key);
+    return std::tuple(refuses_key, lacks_model, listing_of(provider, model), std::string_view(provider.name));
+  };
+  return rank(newcomer, false) < rank(chosen, !lists(chosen, model));
+}
+
 // A provider that takes the caller's own key comes before those that are called with the operator's.
 Planner::Refusal Planner::add_bare(const Selection& selection, const Wish& wish, Plan& plan) const {
+  // Another loop may end a discovery at any time, so this is read before the models. No call waits for the
+  // provider of a fallback.
+  std::vector<const Provider*> newcomers;
+  if (plan.workflow == nullptr) newcomers = find_newcomers(selection);
   Refusal refusal;
   const Provider* provider = find_lister(selection, wish.own_key, refusal);
   if (provider == nullptr) provider = find_for_subscription(selection, wish.own_key);
@@ -429,6 +456,9 @@ Planner::Refusal Planner::add_bare(const Selection& selection, const Wish& wish,
     refusal.reset();
     provider = find_lister(selection, "", refusal);
   }
+  for (const Provider* newcomer : newcomers)
+    if (provider == nullptr || may_displace(*newcomer, *provider, selection.model, wish.own_key))
+      plan.newcomers.push_back(newcomer);
   if (provider != nullptr) {
     add_candidate(plan, *provider, selection.model);
     return std::nullopt;

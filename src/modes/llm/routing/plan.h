@@ -35,6 +35,8 @@ struct Plan {
   const Workflow* workflow = nullptr;
   std::shared_ptr<const Workflow> own_workflow;  // the catalog's, with the guardrails of all aliases here
   uint64_t max_tokens = 0;  // of the first alias, which holds for the fallbacks too. 0: none
+  // New providers that would come first if they listed the model. A refused plan has them too.
+  std::vector<const Provider*> newcomers;
 
   // Lowers a limit on output, of which 0 is none, to those of the aliases.
   uint64_t limit_for(const Candidate& candidate, uint64_t limit) const;
@@ -74,6 +76,9 @@ class Planner {
   Refusal add_pool(std::string_view name, const Selection& selection, const Wish& wish, Plan& plan) const;
   Refusal add_bare(const Selection& selection, const Wish& wish, Plan& plan) const;
   const Provider* find_lister(const Selection& selection, std::string_view own_key, Refusal& refusal) const;
+  std::vector<const Provider*> find_newcomers(const Selection& selection) const;
+  bool may_displace(const Provider& newcomer, const Provider& chosen, std::string_view model,
+                    std::string_view own_key) const;
   const Provider* find_for_subscription(const Selection& selection, std::string_view key) const;
   void add_fallbacks(const Wish& wish, Plan& plan) const;
   Strings same_family(const Candidate& primary) const;

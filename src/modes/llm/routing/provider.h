@@ -50,6 +50,7 @@ class ProviderState {
   // Moving averages. An update that is lost to another loop's does not matter.
   std::atomic<double> latency_us{0}, error_rate{0};
   std::atomic<uint64_t> last_probe{0};  // that this node has applied for
+  std::atomic<bool> is_new{true};       // its first discovery has neither ended nor outlasted a wait
   TokenCache tokens;
 
   void note_success(Duration latency);

@@ -2,6 +2,7 @@
 
 #include "modes/llm/dialects/clouds/bedrock_clients.h"
 #include "modes/llm/dialects/reported_error.h"
+#include "modes/llm/serving/discovery.h"
 #include "modes/llm/serving/endpoints.h"
 #include "modes/llm/serving/gemini_front.h"
 #include "modes/llm/serving/model_api.h"
@@ -45,47 +46,60 @@ class CloudExchange final : public TranslatingExchange {
 
 // The clouds do not list their models, so a name that nobody has is one of the first provider of the client's
 // cloud that the caller may use.
-std::string model_at_cloud(const Visit& visit, std::string_view provider_type, std::string model) {
-  const auto status_of = [&visit](std::string_view name) {
-    Plan plan;
+runtime::Task<std::string> model_at_cloud(const Visit& visit, std::string_view provider_type,
+                                          std::string model) {
+  Plan plan;
+  const auto status_of = [&visit, &plan](std::string_view name) {
     const std::optional<dialects::ApiError> refusal =
         visit.planner().make({.model = name, .takes_fallback_rules = false}, plan);
     return refusal ? refusal->status : 200;
   };
-  if (status_of(model) != 404 || visit.catalog->aliases.find(model) != nullptr ||
+  int bare_status = status_of(model);
+  if (bare_status == 404 && !plan.newcomers.empty()) {
+    auto discovering = discover_for(visit.services, visit.catalog, plan, std::nullopt);
+    co_await std::move(discovering);
+    bare_status = status_of(model);
+  }
+  if (bare_status != 404 || visit.catalog->aliases.find(model) != nullptr ||
       visit.catalog->providers.find(model.substr(0, model.find('/'))) != nullptr)
-    return model;
+    co_return model;
   std::string denied;
   for (const auto& [name, provider] : *visit.catalog->providers.items) {
     if (provider.type->name != provider_type || !provider.problem.empty()) continue;
     std::string placed = std::string(name).append("/").append(model);
     const int status = status_of(placed);
-    if (status == 200) return placed;
+    if (status == 200) co_return placed;
     if (status == 403) denied = std::move(placed);
   }
-  return denied.empty() ? model : denied;
+  co_return denied.empty() ? model : denied;
 }
 
 // What is neither an object nor a form with a model is left for the scan to refuse.
-std::string with_routed_model(const Visit& visit, const CloudRoute& route, std::string body) {
+runtime::Task<std::string> with_routed_model(const Visit& visit, const CloudRoute& route, std::string body) {
   const auto routed = [&](std::string named) {
     return model_at_cloud(visit, route.provider_type, route.model.empty() ? named : route.model);
   };
-  if (const std::string_view json = trim_json(body); is_object(json) && is_json(json))
-    return with_member(json, "model", quote(routed(text_of(member(json, "model")))));
+  if (const std::string_view json = trim_json(body); is_object(json) && is_json(json)) {
+    auto routing = routed(text_of(member(json, "model")));
+    const std::string model = co_await std::move(routing);
+    co_return with_member(json, "model", quote(model));
+  }
   const PassthroughCall form =
       inspect_passthrough("POST", route.action, visit.context.request().headers.get("Content-Type"), body);
-  if (form.form_model_at != 0) body.replace(form.form_model_at, form.model.size(), routed(form.model));
-  return body;
+  if (form.form_model_at == 0) co_return body;
+  auto routing = routed(form.model);
+  const std::string model = co_await std::move(routing);
+  body.replace(form.form_model_at, form.model.size(), model);
+  co_return body;
 }
 
 }  // namespace
 
 runtime::Task<void> serve_cloud_client(Visit& visit, CloudRoute route) {
   if (route.api == CloudRoute::Api::vertex_gemini) {
-    const std::string path = "/models/" +
-                             http::encode_component(model_at_cloud(visit, route.provider_type, route.model)) +
-                             ":" + std::string(route.action);
+    auto routing = model_at_cloud(visit, route.provider_type, route.model);
+    const std::string model = co_await std::move(routing);
+    const std::string path = "/models/" + http::encode_component(model) + ":" + std::string(route.action);
     co_return co_await serve_gemini(visit, path);
   }
   CloudRequest asked;
@@ -103,9 +117,10 @@ runtime::Task<void> serve_cloud_client(Visit& visit, CloudRoute route) {
       route.provider_type == "bedrock" || asked.answer != CloudRequest::Answer::as_it_is;
   visit.betas = std::move(asked.betas);
   visit.may_lack_limit = route.api == CloudRoute::Api::converse;
+  auto routing = with_routed_model(visit, route, std::move(asked.body));
+  std::string body = co_await std::move(routing);
   visit.continue_as(asked.operation == dialects::Operation::embed ? dialects::Dialect::chat : route.dialect(),
-                    with_routed_model(visit, route, std::move(asked.body)),
-                    is_translated ? &client : nullptr);
+                    std::move(body), is_translated ? &client : nullptr);
   auto serving = is_model_api(route.action) ? serve_model_api(visit, route.action)
                                             : serve_inference(visit, asked.operation, "");
   co_await std::move(serving);

@@ -86,7 +86,11 @@ runtime::Task<void> discover(Services& services, [[maybe_unused]] std::shared_pt
     found = Error(found.error().code(), std::move(message), Side::upstream);
   }
   provider.state->end_discovery(std::move(found), services.loop.now(), services.loop.wall_now());
-  if (was_cancelled) provider.state->expire_discovery();  // for the gateway after a reload
+  if (was_cancelled) {
+    provider.state->expire_discovery();  // for the gateway after a reload
+  } else {
+    provider.state->is_new = false;
+  }
 }
 
 void discover_older_than(Services& services, const std::shared_ptr<const Catalog>& catalog,
@@ -104,6 +108,23 @@ void discover_older_than(Services& services, const std::shared_ptr<const Catalog
 bool is_awaited(const Provider& provider, Occasion occasion) {
   const Discovered state = provider.state->discovered();
   return state.is_running && (!state.finished || occasion == Occasion::unknown_model);
+}
+
+bool is_unknown_model(const std::optional<dialects::ApiError>& refusal) {
+  return refusal && refusal->code == kModelNotFound;
+}
+
+runtime::Task<void> discover_newcomers(Services& services, std::shared_ptr<const Catalog> catalog,
+                                       std::vector<const Provider*> newcomers) {
+  discover_older_than(services, catalog, Duration::max(), Duration::max());
+  const MonoTime deadline = services.loop.now() + kLongestWait;
+  for (const Provider* provider : newcomers) {
+    while (provider->state->is_new && services.loop.now() < deadline) {
+      auto sleeping = runtime::sleep(services.loop, kWaitTick);
+      (void)co_await std::move(sleeping);
+    }
+    provider->state->is_new = false;  // one that hangs delays no further call
+  }
 }
 
 }  // namespace
@@ -131,7 +152,18 @@ runtime::Task<void> discover_now(Services& services, std::shared_ptr<const Catal
       auto sleeping = runtime::sleep(services.loop, kWaitTick);
       (void)co_await std::move(sleeping);
     }
+    if (is_awaited(entry.second, occasion)) entry.second.state->is_new = false;
   }
+}
+
+bool needs_discovery(const Plan& plan, const std::optional<dialects::ApiError>& refusal) {
+  return is_unknown_model(refusal) || !plan.newcomers.empty();
+}
+
+runtime::Task<void> discover_for(Services& services, std::shared_ptr<const Catalog> catalog, const Plan& plan,
+                                 const std::optional<dialects::ApiError>& refusal) {
+  if (is_unknown_model(refusal)) return discover_now(services, std::move(catalog), Occasion::unknown_model);
+  return discover_newcomers(services, std::move(catalog), plan.newcomers);
 }
 
 }  // namespace kith::modes::llm

@@ -2,6 +2,7 @@
 // added, now and then, and when a client names a model that nobody is known to have.
 #pragma once
 
+#include "modes/llm/routing/plan.h"
 #include "modes/llm/serving/services.h"
 
 namespace kith::modes::llm {
@@ -15,5 +16,11 @@ runtime::Task<void> keep_up(Services& services);
 enum class Occasion : uint8_t { unknown_model, listing };
 runtime::Task<void> discover_now(Services& services, std::shared_ptr<const Catalog> catalog,
                                  Occasion occasion);
+
+// Whether a call has to be planned again, after discover_for: its model is unknown, or a new provider may
+// come first.
+bool needs_discovery(const Plan& plan, const std::optional<dialects::ApiError>& refusal);
+runtime::Task<void> discover_for(Services& services, std::shared_ptr<const Catalog> catalog, const Plan& plan,
+                                 const std::optional<dialects::ApiError>& refusal);
 
 }  // namespace kith::modes::llm

@@ -92,10 +92,13 @@ class Rewriting {
     const Wish wish{.model = guardrail_.model,
                     .provider = guardrail_.provider,
                     .draw = Pool::Draw{services.draw(), {}, visit_.context.now}};
-    if (!planner.make(wish, plan_)) co_return Result<void>();
-    auto discovering = discover_now(services, visit_.catalog, Occasion::unknown_model);
-    co_await std::move(discovering);
-    if (const auto refusal = planner.make(wish, plan_)) co_return Error(Code::not_found, refusal->message);
+    std::optional<dialects::ApiError> refusal = planner.make(wish, plan_);
+    if (needs_discovery(plan_, refusal)) {
+      auto discovering = discover_for(services, visit_.catalog, plan_, refusal);
+      co_await std::move(discovering);
+      refusal = planner.make(wish, plan_);
+    }
+    if (refusal) co_return Error(Code::not_found, refusal->message);
     co_return Result<void>();
   }
 

@@ -179,8 +179,8 @@ void Visit::continue_as(dialects::Dialect next, std::string next_body, http::Exc
 
 runtime::Task<std::optional<ApiError>> Visit::make_plan(const Wish& wish, Plan& plan) {
   std::optional<ApiError> refusal = planner().make(wish, plan);
-  if (refusal && refusal->code == kModelNotFound) {
-    auto discovering = discover_now(services, catalog, Occasion::unknown_model);
+  if (needs_discovery(plan, refusal)) {
+    auto discovering = discover_for(services, catalog, plan, refusal);
     co_await std::move(discovering);
     refusal = planner().make(wish, plan);
   }
