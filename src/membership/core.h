@@ -55,7 +55,7 @@ struct Config {
   // ... and after this long the node says so to the others, who may then declare it down. A pause of
   // hang - heartbeat - (round trip) kills nobody: 1 s with these values.
   Duration hang = 1400ms;
-  // What the driver allows for a connect: short, so that a SYN lost in a partition is soon sent anew. The
+  // For a connect, and for the first answer: short, so that a SYN lost in a partition is soon sent anew. The
   // handshake after it may take the link's own, longer limit: a loaded peer is not a dead one.
   Duration dial_timeout = 1s;
   Duration redial_min = 100ms;    // backoff of dials: see Backoff in peer.h

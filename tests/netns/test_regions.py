@@ -1,4 +1,4 @@
-"""Two regions of three nodes, 80 ms apart. The link is cut and healed, and then one region is killed.
+"""Two regions of three nodes, 80 or 300 ms apart. The link is cut and healed, and then one region is killed.
 
 How soon a disable holds after the healing is measured by bench/bench_regions.py.
 """
@@ -8,7 +8,7 @@ import unittest
 
 from harness import stored
 from harness.cluster import local_users
-from harness.distant_regions import CALL, CHAT, DistantRegions
+from harness.distant_regions import CALL, CHAT, ROUND_TRIP_MS, DistantRegions
 from harness.process import run_tool, wait_until
 from harness.settle import settle
 from harness.testing import program
@@ -21,9 +21,11 @@ PEOPLE = {
 
 
 class TwoRegions(unittest.TestCase):
+    round_trip_ms = ROUND_TRIP_MS
+
     def setUp(self):
         wait_for_room_in_window(86400, 300)
-        self.regions = self.enterContext(DistantRegions(program()))
+        self.regions = self.enterContext(DistantRegions(program(), round_trip_ms=self.round_trip_ms))
         users = local_users([*PEOPLE, "traveller"])
         for user in users:
             user["claims"].update(PEOPLE.get(user["username"], {}))
@@ -84,3 +86,7 @@ class TwoRegions(unittest.TestCase):
         self.assertEqual(self.served(america, first, 1), 0)
         self.assertEqual(stayer.get("/echo").status, 200)
         self.assertEqual(len(regions.provider.requests), 24 + 12)
+
+
+class Antipodes(TwoRegions):
+    round_trip_ms = 300

@@ -1,4 +1,4 @@
-"""Two regions of three nodes in network namespaces, 80 ms apart, with an application and a model.
+"""Two regions of three nodes in network namespaces, by default 80 ms apart, with an application and a model.
 
 Sessions and users stay in their region. Events, keys and budgets cross. Until the block ends, the calling thread and
 the threads and programs that it starts are on the host wan.CLIENT.
@@ -26,10 +26,10 @@ CALL = {"model": MODEL, "max_tokens": 20, "messages": [{"role": "user", "content
 
 
 class DistantRegions(contextlib.ExitStack):
-    def __init__(self, kith: pathlib.Path, far: tuple[str, ...] = AMERICA) -> None:
+    def __init__(self, kith: pathlib.Path, far: tuple[str, ...] = AMERICA, round_trip_ms: int = ROUND_TRIP_MS) -> None:
         """far: none, for Europe alone."""
         super().__init__()
-        self._kith, self._far = kith, far
+        self._kith, self._far, self._round_trip_ms = kith, far, round_trip_ms
         self._psks = {name: new_psk() for name in ("eu", "us", "global")}
         self.storage_key = new_psk()
 
@@ -37,7 +37,7 @@ class DistantRegions(contextlib.ExitStack):
         """The nodes have yet to be started."""
         with contextlib.ExitStack() as stack:
             self.run = stack.enter_context(Run())
-            self.wan = stack.enter_context(Wan(self.run, EUROPE, self._far, ROUND_TRIP_MS))
+            self.wan = stack.enter_context(Wan(self.run, EUROPE, self._far, self._round_trip_ms))
             stack.enter_context(self.wan.inside(CLIENT))
             upstream = Upstream(self.run.ports.next(), self.wan.address(CLIENT))
             stack.callback(upstream.close)

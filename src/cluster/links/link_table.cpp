@@ -161,13 +161,13 @@ runtime::Task<Result<std::unique_ptr<runtime::Stream>>> LinkTable::connect(Multi
 
 void LinkTable::dial(const membership::Dial& dial, Duration timeout) {
   if (scope_.stopping()) return;
-  scope_.spawn(dial_membership(dial.address, ports_.loop.now() + timeout));
+  scope_.spawn(dial_membership(dial.address, timeout));
 }
 
 // With one of our keys after the other, as long as the other node has not that one.
-runtime::Task<void> LinkTable::dial_membership(Multiaddr address, MonoTime deadline) {
+runtime::Task<void> LinkTable::dial_membership(Multiaddr address, Duration timeout) {
   for (size_t psk = 0;; ++psk) {
-    auto stream = co_await connect(address, deadline);
+    auto stream = co_await connect(address, ports_.loop.now() + timeout);
     if (scope_.stopping()) co_return;
     if (!stream) {
       events_.dial_done(address, outcome_of(stream.error()), std::nullopt);
@@ -179,8 +179,10 @@ runtime::Task<void> LinkTable::dial_membership(Multiaddr address, MonoTime deadl
                                        random16(), ports_.loop.now());
     LinkDriver driver(ports_.loop, std::move(*stream), std::move(link), true, *this);
     contexts_[&driver].dialling = address;
-    runtime::Timer late = ports_.loop.call_at(deadline, [this, &driver] {
-      if (driver.established()) return;
+    // A peer that answers gets the link's own limit. Three round trips may not fit into ours, and a
+    // loaded peer would get a new handshake for each one that we cut.
+    runtime::Timer late = ports_.loop.call_after(timeout, [this, &driver, begun = driver.heard()] {
+      if (driver.established() || driver.heard() != begun) return;
       finish_dial(driver, DialOutcome::timeout, std::nullopt);
       driver.cut();
     });
@@ -208,8 +210,9 @@ void LinkTable::keep_data_links(const Replica& peer, const Multiaddr& data) {
   if (entry.kept == peer || scope_.stopping()) return;
   entry.kept = peer;
   if (!(self_ < peer.node)) return;  // the other side dials
-  scope_.spawn(keep_data_link(peer, Channel::urgent));
-  scope_.spawn(keep_data_link(peer, Channel::bulk));
+  const uint64_t generation = entry.generation = ++last_generation_;
+  scope_.spawn(keep_data_link(peer, generation, Channel::urgent));
+  scope_.spawn(keep_data_link(peer, generation, Channel::bulk));
 }
 
 // A node that is bound to "any address" may not know yet which of its addresses we can reach: then it
@@ -223,12 +226,13 @@ Multiaddr LinkTable::data_address(NodeId peer) const {
   return address;
 }
 
-runtime::Task<void> LinkTable::keep_data_link(Replica peer, Channel channel) {
+runtime::Task<void> LinkTable::keep_data_link(Replica peer, uint64_t generation, Channel channel) {
   Duration pause = kDataRedialMin;
   size_t psk = 0;
-  auto wanted = [this, peer] {
+  auto wanted = [this, peer, generation] {
     auto it = peers_.find(peer.node);
-    return !scope_.stopping() && it != peers_.end() && it->second.kept == peer;
+    return !scope_.stopping() && it != peers_.end() && it->second.kept == peer &&
+           it->second.generation == generation;
   };
   while (wanted()) {
     if (find(peer.node, channel) != nullptr || has_bad_path(peer.node)) {  // there: it was renewed
@@ -245,7 +249,7 @@ runtime::Task<void> LinkTable::keep_data_link(Replica peer, Channel channel) {
       mesh::Link link = mesh::Link::dial(config, {channel, peer.node, psk}, random16(), ports_.loop.now());
       LinkDriver driver(ports_.loop, std::move(*stream), std::move(link), true, *this);
       co_await serve(driver);
-      if (ports_.loop.now() - connected > kDataRedialMax) pause = kDataRedialMin;
+      if (driver.established() && ports_.loop.now() - connected > kDataRedialMax) pause = kDataRedialMin;
       psk = is_key_refusal(driver.end()) ? psk + 1 : 0;
     }
     if (!wanted()) break;

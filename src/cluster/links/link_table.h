@@ -66,7 +66,8 @@ class LinkTable final : LinkDriver::Owner {
   void start();
   void stop_listening();
 
-  // Dials the membership channel; ends in exactly one dial_done.
+  // Dials the membership channel; ends in exactly one dial_done. With each key, the connect and the first
+  // answer have the timeout.
   void dial(const membership::Dial& dial, Duration timeout);
   void drop_membership(NodeId peer);
 
@@ -114,6 +115,9 @@ class LinkTable final : LinkDriver::Owner {
     std::map<mesh::Channel, LinkDriver*> links;     // the present ones: what is sent goes here
     std::map<mesh::Channel, LinkDriver*> retiring;  // replaced; what the peer still says on it comes first
     std::optional<Replica> kept;                    // data links are wanted for this life
+    // Of the tasks that dial. A life may be forgotten and kept again while they wait, and two tasks for one
+    // channel would end each other's links.
+    uint64_t generation = 0;
     Multiaddr data;
     bool bad_path = false;
   };
@@ -136,8 +140,8 @@ class LinkTable final : LinkDriver::Owner {
   // Until the stranger has shown the key, or not. What it sent after the proof goes to rest.
   runtime::Task<void> knock(runtime::Stream& stream, mesh::Entrance& entrance, MonoTime connected,
                             Bytes& rest);
-  runtime::Task<void> dial_membership(Multiaddr address, MonoTime deadline);
-  runtime::Task<void> keep_data_link(Replica peer, mesh::Channel channel);
+  runtime::Task<void> dial_membership(Multiaddr address, Duration timeout);
+  runtime::Task<void> keep_data_link(Replica peer, uint64_t generation, mesh::Channel channel);
   runtime::Task<void> renew_link(Place place, Duration delay);
   runtime::Task<Result<std::unique_ptr<runtime::Stream>>> connect(Multiaddr address, MonoTime deadline);
   // Runs the link to its end and takes it off the table.
@@ -172,6 +176,7 @@ class LinkTable final : LinkDriver::Owner {
   std::map<NodeId, Peer> peers_;
   std::map<const LinkDriver*, Context> contexts_;
   std::set<Place> renewing_;
+  uint64_t last_generation_ = 0;
   runtime::Event links_changed_;          // a link has ended, or a path is good again
   std::map<std::string, MonoTime> said_;  // refusals already logged, by remote and reason
   LinkCounters counters_;
