@@ -184,6 +184,7 @@ void Core::plan_seeking() {
   MonoTime free = granted_ && granted_->node != self_ ? std::max(now_, granted_->until) : now_;
   if (voters_->nodes.size() > 1 || !is_voter()) free = std::max(free, withhold_until_);
   if (handover_) free = std::max(free, handover_->until);
+  free = std::max(free, gives_way_until_);
   seek_at_ = free + turn * kTurn + Duration(random_() % static_cast<uint64_t>(Duration(kTurn / 2).count()));
 }
 
@@ -220,6 +221,8 @@ void Core::stand_down(std::optional<NodeId> successor) {
 void Core::give_way() {
   stand_down();
   const Duration round = config_.renewal();
+  // The rival's release has us seek in turns again. Far voters need longer ones, or they split once more.
+  gives_way_until_ = now_ + std::min<int64_t>(own_turn(), 2) * round;
   seek_at_ = now_ + round + Duration(random_() % static_cast<uint64_t>(round.count()));
 }
 

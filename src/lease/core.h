@@ -180,6 +180,7 @@ class Core {
   std::optional<OwnClaim> claim_;  // we seek or hold the lease
   bool leading_ = false;
   MonoTime seek_at_ = kNever;
+  MonoTime gives_way_until_ = MonoTime::min();
   std::map<NodeId, MonoTime> missing_;  // voters that are not in the view, and since when
   std::map<NodeId, size_t> ranks_;
   std::set<NodeId> retired_;

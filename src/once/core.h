@@ -170,6 +170,7 @@ class Core {
     std::optional<Proposal> proposal;  // none: outbid, begins anew at `next`
     std::bitset<kGroupSize> supplied;  // given the record that they missed, since the last sending
     std::bitset<kGroupSize> refused;   // by those who have no room for it, or dropped it: it is over to them
+    MonoTime proposed;
     MonoTime next;
     MonoTime until = kNever;  // the first asker gives up
   };

@@ -8,7 +8,8 @@ namespace {
 
 constexpr Duration kSweep = 1s;           // how often expired records are looked for
 constexpr Duration kLongestPause = 5min;  // between two copies to who does not answer
-constexpr Duration kBackoff = 40ms;       // at most, before one who was outbid tries anew
+constexpr Duration kBackoff = 40ms;       // at most, the random part of the wait of one who was outbid
+constexpr Duration kLongestBallot = 700ms;  // two round trips between continents
 // Of one record. While nobody can decide, only the first attempt leaves anything behind.
 constexpr size_t kMaxWithdrawn = 16;
 
@@ -334,6 +335,7 @@ void Core::propose(Held& held) {
   if (held.next_round > kMaxRound) return end_round(held, Outcome::no_majority);
   Ballot ballot{held.next_round++, static_cast<uint8_t>(held.place)};
   held.round->proposal.emplace(ballot, held.record.majority());
+  held.round->proposed = now_.mono;
   if (ballot.round == 0) held.round->proposal->propose(first_asker(held));
   send_step(held);
 }
@@ -387,11 +389,14 @@ void Core::on_vote(const Replica& from, const VoteMessage& message) {
 }
 
 // Two that try at the same time would outbid each other for ever if they did not wait for a random time.
+// The rival also needs two round trips, and the time that our own ballot lasted stands for one.
 void Core::outbid(Held& held, const Ballot& promised) {
   ++counters_.rounds_outbid;
   held.next_round = std::max(held.next_round, promised.round + 1);
   held.round->proposal.reset();
-  held.round->next = now_.mono + Duration(random_() % static_cast<uint64_t>(Duration(kBackoff).count()));
+  const Duration of_rival = std::min(2 * (now_.mono - held.round->proposed), kLongestBallot);
+  held.round->next =
+      now_.mono + of_rival + Duration(random_() % static_cast<uint64_t>(Duration(kBackoff).count()));
 }
 
 RedeemedMessage Core::judge(const Held& held, const Asker& asker) const {

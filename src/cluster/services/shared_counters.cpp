@@ -222,6 +222,7 @@ bool SharedCounters::is_used_up(const Limit& limit) const {
 // One question at a time for each counter: if all who come at once were lent a part, little would be left
 // for the other nodes.
 runtime::Task<bool> SharedCounters::borrow_in_turn(Limit limit, MonoTime deadline) {
+  const Duration patience = deadline - cluster_.loop().now();
   runtime::Event answered;
   for (;;) {
     if (const auto known = spend(limit)) co_return *known;
@@ -230,7 +231,8 @@ runtime::Task<bool> SharedCounters::borrow_in_turn(Limit limit, MonoTime deadlin
     const bool in_time = co_await asking->second->wait_until(cluster_.loop(), deadline);
     if (!in_time) co_return false;
   }
-  const bool taken = co_await borrow(limit, deadline);
+  // The wait for its turn does not count: a loan whose answer comes too late is lost for all nodes.
+  const bool taken = co_await borrow(limit, cluster_.loop().now() + patience);
   borrowing_.erase(limit.counter.key);
   answered.notify_all();
   co_return taken;

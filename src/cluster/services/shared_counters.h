@@ -39,7 +39,8 @@ class SharedCounters {
   // Once, before the cluster starts. They outlive it.
   void share(store::Counters& counters);
 
-  // Strict. After share(), from any loop. False when nothing is left, or the home does not answer.
+  // Strict. After share(), from any loop. False when nothing is left, or the home does not answer. A caller
+  // that waits for another's question and then asks itself has its time anew.
   runtime::Task<bool> take(runtime::Loop& here, Limit limit, MonoTime deadline);
   // One that was taken here does not count after all.
   void give_back(const Limit& limit);
