@@ -68,6 +68,8 @@ def unpack(release: str) -> pathlib.Path:
             sys.exit(f"this clone lacks the commit {COMMITS[release]}: run git fetch --unshallow")
         subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
         complete.touch()
+    # It runs none of today's programs, only the release's linters, which ./dev does not install.
+    (folder / "tests" / "integration" / "test_lint.py").unlink(missing_ok=True)
     for each in peers.npm_folders(folder / "tests" / "integration"):
         peers.npm_install(each)
     return folder
