@@ -132,11 +132,11 @@ class TheBill(RecoveryTest):
         for spender in spenders:
             spender.result()
         status = self.status(survivor)
+        victim.start()
+        wait_for_cluster(self.nodes)
         print(f"\nbill {self.bill():.2f}, presumed {status['presumed']:.2f}, reserved {status['reserved']:.2f}")
         self.assertTrue(0.95 * self.BUDGET <= self.bill() <= self.BUDGET, (self.bill(), status))
         self.assertLess(status["reserved"], 0.01 * self.BUDGET)
-        victim.start()
-        wait_for_cluster(self.nodes)
 
 
 @heavy("libfaketime and the address sanitizer wait for each other at the start")
