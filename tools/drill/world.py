@@ -399,6 +399,7 @@ class World:
         if self.topology.has_standbys and links and links != self._links:
             soon(lambda: any(node.is_ready and self.reachable(node) for node in self.nodes), ELECTION_SECONDS)
         self._links = links
+        self.call_hooks("settle")
         self.spread()
 
     def spread(self) -> None:

@@ -11,6 +11,7 @@ from ..world import ANYBODY, Broken, World, soon
 
 part = Part(fits=lambda topology: topology.is_one_cluster)
 SECRET = "version-key"  # which the versions need, and the nodes' files do not
+ADOPTION_SECONDS = 2
 
 
 def version_file(world: World, mark: str) -> str:
@@ -55,6 +56,17 @@ def configure(world: World, node: Node, config: Json) -> None:
 @part.hook
 def begin(world: World) -> None:
     _expect(world, "own-file", world.write(Store.OUTSIDE, world.nodes[0]))
+
+
+@part.hook
+def settle(world: World) -> None:
+    """A node adopts a version a moment after its row has come. Until then a check would miss a wrong version."""
+
+    def has_adopted(node: Node) -> bool:
+        versions = node.api("GET", "/configuration")
+        return bool(versions["running"] == versions["current"])
+
+    soon(lambda: all(has_adopted(node) for node in world.nodes if node.answers and node.is_ready), ADOPTION_SECONDS)
 
 
 @part.act(weight=4)
