@@ -167,7 +167,13 @@ class Rivals(IdentityTest):
         self.assertIn("--all", self.kith(b, "acknowledge", status=1))
         self.kith(b, "acknowledge", "config_version_overruled")
         self.assertNotIn("config_version_overruled", self.codes(a))
-        self.assertNotIn("config_version_overruled", self.codes(self.lose(b).start()))
+        # An empty node may find the overruled version before a member tells it of the acknowledgement.
+        self.lose(b).start()
+        wait_until(
+            lambda: any(one["acknowledged"] for one in b.api.get("/incidents")["incidents"]), 30, "the acknowledgement"
+        )
+        for node in nodes:
+            self.assertNotIn("config_version_overruled", self.codes(node))
 
     def test_an_old_disk_replaces_nothing_that_all_expected_nodes_applied_after_a_total_loss(self):
         self.check_that_an_old_disk_loses(CLUSTER_EXPECTED_NODES="2")
