@@ -12,7 +12,7 @@ namespace kith {
 namespace {
 
 struct FarApart : ClusterScenario {
-  explicit FarApart(uint64_t seed, size_t count = 3) : ClusterScenario(count, seed) {
+  explicit FarApart(uint64_t seed) : ClusterScenario(3, seed) {
     world.network().min_latency = 149ms;
     world.network().max_latency = 151ms;
   }
@@ -25,7 +25,7 @@ struct FarApart : ClusterScenario {
   }
 
   bool starts() {
-    for (auto& node : nodes) node->start(seeds());
+    start_all();
     return joins(nodes.size());
   }
 

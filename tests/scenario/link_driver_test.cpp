@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "crypto/tls.h"
+#include "link_config.h"
 #include "sim/ports.h"
 #include "sim/world.h"
 
@@ -93,20 +93,11 @@ Task<void> serve(runtime::Loop& loop, std::unique_ptr<runtime::Stream> stream, m
 TEST(LinkDriver, MayEndInsideItsTimerWhenTheLastWordsCannotBeWritten) {
   sim::World world(1);
   sim::ProcessPorts ports(world.start(world.add_host("a")));
-  mesh::LinkConfig config{.cluster = "main",
-                          .key = crypto::SigningKey::from_seed(Bytes(32, 1)),
-                          .incarnation = 1,
-                          .boot_nonce = 1,
-                          .record = {},
-                          .keyring = std::make_shared<const mesh::Keyring>(
-                              mesh::Keyring::of({crypto::Secret(Bytes(mesh::kPskSize, 7))})),
-                          .tls = crypto::make_psk_context()};
+  const mesh::LinkConfig own = link_config_of(1), config = link_config_of(2);
   NoOwner owner;
   bool over = false;
   runtime::Scope scope;
   int failed_writes = 0;
-  const mesh::LinkConfig own = config;
-  config.key = crypto::SigningKey::from_seed(Bytes(32, 2));
   mesh::Link peer = mesh::Link::dial(config, {mesh::Channel::membership, {}}, Bytes(16, 4), ports.now());
   Bytes first;
   mesh::Link link = accept(own, peer, first, ports.now());

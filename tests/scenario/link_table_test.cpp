@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "crypto/tls.h"
+#include "link_config.h"
 #include "sim/ports.h"
 #include "sim/world.h"
 
@@ -65,14 +65,7 @@ class DataDials : public testing::Test, LinkTable::Events {
   std::unique_ptr<runtime::Listener> listener_ =
       std::move(*acceptor_.listen({acceptor_.process().host().address, 9451}, {}));
   std::vector<std::unique_ptr<runtime::Stream>> accepted_;
-  mesh::LinkConfig config_{.cluster = "main",
-                           .key = crypto::SigningKey::from_seed(Bytes(32, 1)),
-                           .incarnation = 1,
-                           .boot_nonce = 1,
-                           .record = {},
-                           .keyring = std::make_shared<const mesh::Keyring>(
-                               mesh::Keyring::of({crypto::Secret(Bytes(mesh::kPskSize, 7))})),
-                           .tls = crypto::make_psk_context()};
+  mesh::LinkConfig config_ = link_config_of(1);
   runtime::Scope scope_;
   LinkTable table_{ports_,  scope_, {},   [this] { return config_; }, std::make_shared<Doorkeeper>(),
                    peer(0), *this,  Log()};
