@@ -166,8 +166,10 @@ json::array UserAdmin::warnings_of(const Target& target, const json::object& vie
   json::array warnings = array_at(view, "warnings");
   if (disables && target.is_by_name)
     warnings.emplace_back("no user is known by this name: whoever comes under it is refused");
+  // No enable lifts an erasure's bar, and the view's warning says what does.
+  const bool is_explained = !warnings.empty() && is_erased(target.user.connector, target.user.subject);
   // A bar on a name is not lifted with the user, since others may share that name.
-  if (const json::array& bars = array_at(view, "disabled_by"); !disables && !bars.empty()) {
+  if (const json::array& bars = array_at(view, "disabled_by"); !disables && !bars.empty() && !is_explained) {
     const bool is_by_scim =
         find_string(bars.front().as_object(), "cause") == to_string(DisableCause::provisioning);
     warnings.emplace_back(

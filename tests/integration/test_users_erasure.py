@@ -168,7 +168,9 @@ class OneNode(ErasureTest):
         erased = self.admin.call("DELETE", f"/users/{name}")["id"]
         self.add_user(name)
         self.assert_refused(name, email=name)
-        self.assertIn(f"readmit {erased}", str(self.admin.call("POST", f"/users/{name}/enable")["warnings"]))
+        warnings = str(self.admin.call("POST", f"/users/{name}/enable")["warnings"])
+        self.assertIn(f"readmit {erased}", warnings)
+        self.assertNotIn("enable that", warnings)
         self.assert_refused(name, email=name)
         self.kith("users", "readmit", erased)
         for act in ("disable", "enable"):
