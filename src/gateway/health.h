@@ -3,6 +3,7 @@
 
 #include <string_view>
 
+#include "base/time.h"
 #include "cluster/standing.h"
 #include "part/health.h"
 

@@ -252,7 +252,7 @@ std::vector<std::string> RedisRows::missing_rows() const {
   const rows::Table& table = store_.table();
   std::vector<rows::Kind> kinds = rows::differing_kinds(in_redis_->digests(), table.digests());
   std::erase_if(kinds, [this](rows::Kind kind) { return (options_.kinds & storage::bit_of(kind)) == 0; });
-  std::ranges::partition(kinds, [](rows::Kind kind) { return kind == kUserStatuses; });
+  std::partition(kinds.begin(), kinds.end(), [](rows::Kind kind) { return kind == kUserStatuses; });
   std::vector<std::string> batch;
   size_t bytes = 0;
   for (const rows::Kind kind : kinds) {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
-#include <ranges>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -48,10 +48,12 @@ inline std::string cell(const json::object& row, std::string_view key) {
   return value->as_string().empty() ? "-" : printable(value->as_string(), 120);
 }
 
-// The objects of a list, which outlives the view. Its other items are left out.
-inline auto objects_in(const json::array& list) {
-  return list | std::views::filter(&json::value::is_object) |
-         std::views::transform([](const json::value& item) -> auto& { return item.get_object(); });
+// The objects of a list, which outlives the result. Its other items are left out.
+inline std::vector<std::reference_wrapper<const json::object>> objects_in(const json::array& list) {
+  std::vector<std::reference_wrapper<const json::object>> objects;
+  for (const json::value& item : list)
+    if (item.is_object()) objects.emplace_back(item.get_object());
+  return objects;
 }
 
 // The strings of a list. They come from other nodes too, and must not steer the terminal.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <deque>
+#include <stop_token>
 #include <string>
 
 #include "metrics/cells.h"
