@@ -5,6 +5,7 @@ import unittest
 from typing import Any, Iterator
 
 import pytest
+from harness.process import Run
 
 
 @pytest.fixture(autouse=True, scope="class")
@@ -47,8 +48,8 @@ def pytest_itemcollected(item: Any) -> None:
             item.has_failed = True
             item._excinfo = []  # a failure outranks a skipped subtest
             # The logs are read now, for the test's clean-up deletes them.
-            if tails := getattr(getattr(test, "run_", None), "tails", None):
-                item.add_report_section("call", "logs", tails())
+            if tails := "".join(run.tails() for run in Run.open):
+                item.add_report_section("call", "logs", tails)
         type(item).addError(item, test, error)
 
     def add_skip(test: unittest.TestCase, reason: str) -> None:
