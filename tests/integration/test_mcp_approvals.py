@@ -1,6 +1,7 @@
 """A person approves one call of a tool."""
 
 import concurrent.futures
+import contextlib
 import json
 
 from agent_scene import AgentTest
@@ -266,8 +267,9 @@ class ReloadDuringTheWait(AgentTest):
     def requests(self):
         return [line for line in self.api.get("/metrics")["text"].splitlines() if "mcp_requests_total{" in line]
 
-    def assert_outcome(self, words, runs=0, tool="bank_echo", before=None):
-        """Of a call that waits for its user while `before`, if any, and `self.next` are put in force."""
+    @contextlib.contextmanager
+    def waiting_call(self, tool):
+        """Yields the future of its response, and the function by which its user answers."""
         person = self.person()
         call = {"name": tool, "arguments": {"of": self.id()}, "_meta": {META + "clientCapabilities": OPENS_URLS}}
         asked = person.agent.result("tools/call", **call)
@@ -277,10 +279,15 @@ class ReloadDuringTheWait(AgentTest):
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             waiting = pool.submit(lambda: person.agent.send("tools/call", **call).last())
             wait_until(lambda: self.requests() != counted, 20, "the repeated call")
+            fields = {"decision": "allow"} if tool == "bank_echo" else {"token": "token-of-the-user"}
+            yield waiting, lambda: oidc.submit(person, person.get(request["params"]["url"]), **fields)
+
+    def assert_outcome(self, words, runs=0, tool="bank_echo", before=None):
+        """Of a call that waits for its user while `before`, if any, and `self.next` are put in force."""
+        with self.waiting_call(tool) as (waiting, answer):
             for config in filter(None, (before, self.next)):
                 self.reload(json.dumps(config))
-            fields = {"decision": "allow"} if tool == "bank_echo" else {"token": "token-of-the-user"}
-            oidc.submit(person, person.get(request["params"]["url"]), **fields)
+            answer()
             self.assertIn(words, str(waiting.result()))
         self.assertEqual(self.calls_with(self.id()), runs)
 
@@ -329,3 +336,21 @@ class ReloadDuringTheWait(AgentTest):
     def test_a_wait_for_an_account_ends_under_the_present_policies(self):
         self.typed["authorization"]["inbound"] = {"policies": [{"tools": "another", "allowAll": True}]}
         self.assert_outcome("denied", tool="typed_echo")
+
+    def test_a_restart_ends_the_wait_with_the_link(self):
+        for level, tool, words in (("0.3", "bank_echo", WAITS), ("0.4", "typed_echo", "connect their account")):
+            self.reload(json.dumps({**self.next, "compatibility": level}))
+            with self.waiting_call(tool) as (waiting, _):
+                self.provider.command("restart")
+                self.assertIn(words, str(waiting.result()))
+        self.assertEqual(self.calls_with(self.id()), 0)
+
+    def test_below_level_0_4_a_restart_waits_for_the_account(self):
+        self.reload(json.dumps({**self.next, "compatibility": "0.3"}))
+        with self.waiting_call("typed_echo") as (waiting, answer), concurrent.futures.ThreadPoolExecutor(1) as pool:
+            restart = pool.submit(self.provider.command, "restart")
+            self.nodes[0].wait_status("draining")
+            self.assertFalse(concurrent.futures.wait([waiting], timeout=1).done)
+            answer()
+            self.assertIn(self.id(), str(waiting.result()))
+            restart.result()

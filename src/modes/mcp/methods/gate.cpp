@@ -80,7 +80,7 @@ Task<Result<void>> ApprovalGate::find_or_request() {
     if (found.id.empty()) break;
     const bool waits =
         found.state == Approval::State::pending && call_.has_accepted_prompt && !call_.is_stopped();
-    if (!waits || services.loop.now() >= end) {
+    if (!waits || services.loop.now() >= end || is_node_draining(call_)) {
       approval_ = std::move(found);
       co_return Result<void>();
     }

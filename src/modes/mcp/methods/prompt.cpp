@@ -1,5 +1,6 @@
 #include "modes/mcp/methods/prompt.h"
 
+#include "gateway/config.h"
 #include "identity/connector.h"
 #include "modes/mcp/access/admission.h"
 #include "modes/mcp/accounts/addresses.h"
@@ -101,6 +102,10 @@ bool can_open_links(const Call& call) {
 }
 
 }  // namespace
+
+bool is_node_draining(const Call& call) {
+  return call.services.node.health.health() == gateway::Health::draining;
+}
 
 bool may_connect(const Call& call, const App& app) {
   if (!app.settings.outbound.is_per_user() || !may_have_tools(call.services.provider, app)) return false;
@@ -209,6 +214,7 @@ Task<void> take_prompt_answer(Call& call) {
   for (const MonoTime end = services.loop.now() + kPromptPatience; services.loop.now() < end;) {
     const std::string mark = co_await connection_mark(services, *owner, *app);
     if (mark != before) co_return;
+    if (services.routes.config.compatibility >= Compatibility::v0_4 && is_node_draining(call)) co_return;
     const bool has_slept = co_await runtime::sleep(services.loop, kPromptPoll, stop);
     if (!has_slept) co_return;
   }

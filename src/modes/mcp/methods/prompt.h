@@ -17,6 +17,8 @@ Task<void> serve_connect_tool(Call& call, Reply& reply, const App& app);
 
 // How long a repeated call waits for its user. Clients and load balancers give a silent call a minute.
 inline constexpr Duration kPromptPatience = 45s, kPromptPoll = 250ms;
+// That ends the wait, which would hold up a restart, at a node that takes no new configuration any more.
+bool is_node_draining(const Call& call);
 
 struct UserPrompt {
   std::string link;
