@@ -212,8 +212,7 @@ void Roots::tend() {
     is_busy = is_busy || (holding.holders && holding.holders->is_due_within(kTendRoots));
   }
   timer_ = ports_.loop.call_after(is_busy ? kTendRootsWhenBusy : kTendRoots, [this] { tend(); });
-  const bool is_due = !options_.path.empty() && (!is_saved() || !save_failure_.empty());
-  if (is_due && !is_saving_ && ports_.loop.now() >= retry_save_at_) scope_.spawn(save());
+  if (awaits_disk() && !is_saving_ && ports_.loop.now() >= retry_save_at_) scope_.spawn(save());
 }
 
 void Roots::tend_cluster(const std::string& name, Holding& holding) {

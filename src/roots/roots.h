@@ -77,6 +77,7 @@ class Roots {
   // not, this node too.
   runtime::Task<std::vector<std::string>> confirm();
   bool is_on_disk() const { return !options_.path.empty() && is_saved() && save_failure_.empty(); }
+  bool awaits_disk() const { return !options_.path.empty() && !is_on_disk(); }
   // A new sealing root seals only once some disk has it, or a stop would take the credentials with it.
   bool is_seal_waiting_for_disk() const;
   // The latest cookie root of each table that ended the older ones at once, the node's own last. Keys that

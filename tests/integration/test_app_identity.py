@@ -4,11 +4,12 @@ import json
 import secrets
 import shutil
 
-from harness.admin import Api, EnvironmentNode, wait_for_cluster
+from harness.admin import Api, EnvironmentNode, exported_key, wait_for_cluster
 from harness.clock import ShiftedClock
 from harness.process import wait_until
 from harness.testing import ProcessTest, program
 from harness.tiers import slow
+from regions_scene import SceneTest, eventually
 
 SHARED = {"http": {"drain": {"delay": "0s"}}}
 
@@ -76,6 +77,10 @@ class IdentityTest(ProcessTest):
 
 
 class Founding(IdentityTest):
+    def joined(self, node):
+        record = self.run_.dir / node.name / "kith.db.state/identity"
+        return record.exists() and json.loads(record.read_text())["joined"]
+
     def test_empty_nodes_wait_for_all_or_for_a_member_and_a_member_waits_for_nobody(self):
         a, b, c = nodes = self.start(self.nodes("abc", CLUSTER_EXPECTED_NODES="3"))
         self.apply(a, "confirmed")
@@ -92,6 +97,26 @@ class Founding(IdentityTest):
         b.process.kill()
         a.start()
         self.assertEqual((self.marks(c.wait_ready()), self.status(c)["cluster_id"]), (["confirmed"], cluster_id))
+
+    def test_a_joiner_has_saved_the_rows_before_it_counts_as_a_member(self):
+        a, b = self.start(self.nodes("ab", CLUSTER_EXPECTED_NODES="2"))
+        self.lose(b)
+        a.api.call("POST", "/import", b"".join(exported_key(number) for number in range(1500)))
+        b.start(ready=False)
+        wait_until(lambda: self.joined(b), 60, "the joining", 0.002)
+        for node in (b, a):
+            node.process.kill()
+        self.assertEqual(b.start().api.send("GET", "/auth-keys?limit=1").headers["X-Total-Count"], "1500")
+
+    def test_a_joiner_that_cannot_save_serves_and_counts_as_a_member_once_it_can(self):
+        _, b = nodes = self.nodes("ab", CLUSTER_EXPECTED_NODES="2")
+        folder = self.run_.dir / "b/kith.db.state"
+        folder.mkdir(mode=0o700, parents=True)
+        (folder / "compatibility").mkdir()  # no file can take its place
+        self.start(nodes)
+        self.assertEqual(self.joined(b), [])
+        (folder / "compatibility").rmdir()
+        wait_until(lambda: self.joined(b), 60, "the joining")
 
     def test_an_operator_founds_with_fewer_nodes_once(self):
         a, _ = self.nodes("ab", {"cluster": {"expectedNodes": 2}})
@@ -143,6 +168,20 @@ class Founding(IdentityTest):
         for level, features, is_on in (("0.3", {}, False), ("0.4", {}, True), ("0.4", off, False)):
             self.configure(node, {"compatibility": level, "features": features, "clusters": clusters})
             self.assertEqual("clusters are ignored" not in self.kith(node, "validate"), is_on, (level, features))
+
+
+class FoundingRegions(SceneTest):
+    def test_a_region_that_crashes_as_soon_as_it_is_ready_starts_again_alone(self):
+        scene = self.make_scene("regions", sites=["a", "b"], features=())
+        scene.prepare()
+        a, b = scene.nodes
+        scene.start(a)
+        eventually(lambda: a.state() and "expected nodes have met" in a.warnings(), "the wait for the other region")
+        scene.start(b)
+        wait_until(lambda: a.is_ready, 60, "the founding", every=0.002)
+        scene.stop_all(in_order=False)
+        scene.start(a)
+        eventually(lambda: a.is_ready, "the region serves alone")
 
 
 class Rivals(IdentityTest):

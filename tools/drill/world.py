@@ -95,13 +95,16 @@ class World:
             if name in part.hooks:
                 part.hooks[name](self, *arguments)
 
-    def open(self) -> None:
+    def prepare(self) -> None:
         self.topology.prepare(self)
         self.call_hooks("prepare")
         for site, names in enumerate(self.topology.sites):
             for name in names:
                 self.add_node(name, site)
         self.seeds = list(self.nodes)
+
+    def open(self) -> None:
+        self.prepare()
         self.start(*self.nodes)
         self.demand_health()
         self.call_hooks("begin")
@@ -297,6 +300,8 @@ class World:
         self.model.stopped(node, lambda store: in_order and self._can_save(node, store))
         if node.disk_fault == "full":
             self.model.doubt_for_good(lambda fact: bool(fact.user))  # state-folder.md: that counts as damage
+        if node.unjoined and not node.is_old:  # identity.md: it records all of its clusters together
+            node.unjoined = {Scope.SITE, Scope.ALL}
         node.left_behind = node.met & set(self.reachable(node))
         node.met.clear()
         for other in self.nodes:

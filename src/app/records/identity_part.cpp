@@ -15,6 +15,7 @@ using admin::ClusterIdentity;
 
 constexpr cluster::Service kIdentityService{32};
 constexpr Duration kIdentityPatience = 3s;  // for the members' word. One that comes later still merges
+constexpr Duration kJoinSavePatience = 5s;  // a full or busy disk keeps no node from serving
 constexpr auto kFoundedTogether = 10s;      // clusters that meet this early have only started side by side
 
 constexpr metrics::WarningKind kAwaitsFounders{"cluster_not_founded", metrics::Severity::critical,
@@ -104,16 +105,36 @@ void IdentityPart::tend() {
   if (caught_up_at_ &&
       (has_heard_all() || (!identity_->is_known() && now - *caught_up_at_ >= kIdentityPatience)))
     settle();
-  for (const auto& cluster : needs_.clusters) {
-    const bool has_joined = cluster->phase() == cluster::Phase::ready && identity_->is_known();
-    if (has_joined && joined_.insert(cluster->name()).second) note_change();
-  }
+  const bool may_serve = note_joined_clusters();
   if (has_member_of_earlier_release() || needs_.known_incidents.is_acknowledged(admin::kBackupsWithoutId))
     identity_->claim_backups_without_id();
   if (std::exchange(noted_, *identity_) != *identity_) note_change();
   is_degraded_ = identity_->is_provisional() && needs_.running.gateway.compatibility >= Compatibility::v0_4;
+  if (!may_serve && !is_refused) is_ready_ = false;  // also when a refusal has ended
   // The clusters decide whether a refusal keeps the node from serving.
-  if (is_refused || (caught_up_at_ && identity_->is_known() && has_tried_to_save())) is_ready_ = true;
+  if (is_refused || (caught_up_at_ && identity_->is_known() && may_serve && has_tried_to_save()))
+    is_ready_ = true;
+}
+
+// After a crash, a node starts alone only in the clusters that its record names. So the members' state is
+// saved first, then the record, and then the node serves.
+bool IdentityPart::note_joined_clusters() {
+  bool awaits_cluster = false, awaits_disk = false;
+  for (const auto& cluster : needs_.clusters) {
+    if (joined_.contains(cluster->name())) continue;
+    if (cluster->phase() != cluster::Phase::ready || !identity_->is_known() ||
+        (holds_node_back_ && !needs_.has_fetched())) {
+      awaits_cluster = awaits_cluster || cluster->refusal() == mesh::Refusal::none;
+    } else if (holds_node_back_ && !needs_.has_saved()) {
+      awaits_disk = true;
+    } else {
+      joined_.insert(cluster->name());
+      note_change();
+    }
+  }
+  const MonoTime now = ports_.loop.now();
+  if (awaits_cluster || !awaits_disk) fetched_at_ = now;
+  return !holds_node_back_ || (!awaits_cluster && (!awaits_disk || now - fetched_at_ >= kJoinSavePatience));
 }
 
 void IdentityPart::settle() {
@@ -159,7 +180,7 @@ admin::ControlReply IdentityPart::found() {
 
 part::Readiness IdentityPart::readiness() const {
   if (is_ready_ || !holds_node_back_) return {};
-  return {part::Health::syncing, "identity", "the members have not told the cluster's id yet"};
+  return {part::Health::syncing, "identity", "the cluster's id and state have not been saved yet"};
 }
 
 void IdentityPart::add_warnings(metrics::Warnings& out) const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <set>
 
 #include "admin/cluster_identity.h"
@@ -21,6 +22,7 @@ class IdentityPart final : public SharedRecord {
     const std::vector<std::unique_ptr<cluster::Cluster>>& clusters;  // filled before serve()
     const IncidentsPart& known_incidents;
     metrics::Incidents incidents;
+    std::function<bool()> has_fetched, has_saved;  // the members' rows, users, roots and level
   };
   // Before the node opens its database and its clusters, whose files would pass for an earlier run's. Blocks.
   IdentityPart(Needs needs, runtime::Ports& ports, Log log);
@@ -42,6 +44,7 @@ class IdentityPart final : public SharedRecord {
   void tend() override;
   bool is_settling() const override { return !is_ready_; }
   void settle();
+  bool note_joined_clusters();  // false while the node is held back for one
   bool are_most_seeds_silent() const;
   admin::ControlReply found();
 
@@ -53,6 +56,7 @@ class IdentityPart final : public SharedRecord {
   bool is_vouched_for_ = false;       // by its past, by the expected nodes or by an operator
   bool holds_node_back_ = false;      // until the record is saved
   std::optional<MonoTime> caught_up_at_;
+  MonoTime fetched_at_ = ports_.loop.now();  // since when the node waits for its disk alone
   std::atomic<bool> is_ready_{false}, is_degraded_{false};
 };
 

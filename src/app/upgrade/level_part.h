@@ -30,6 +30,7 @@ class LevelPart final : public part::Part {
 
   json::object describe() const;  // for the status
   const Decision& decision() const { return decision_; }
+  bool is_saved() const { return saved_ == decision_; }
   // Takes the decision of a backup's cluster, unless this one has a past of its own. True: it was news.
   runtime::Task<bool> restore(Decision of_backup);
 

@@ -2,6 +2,7 @@
 
 import shutil
 
+from ..model import Scope
 from ..node import Node
 from ..parts import Part, need
 from ..world import World
@@ -39,5 +40,5 @@ def put_disk_back(world: World, node: Node) -> None:
     world.empty_disk(node, identity)
     shutil.copytree(node.folder / "snapshot", node.disk, dirs_exist_ok=True)
     world.model.replace_disk(node, writes)
-    node.unjoined = set(unjoined)
+    node.unjoined = {Scope.SITE, Scope.ALL} if unjoined else set()
     world.start(node)
