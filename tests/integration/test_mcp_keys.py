@@ -101,14 +101,14 @@ def find_app_schema(schema, kind):
 
 
 class KeysTest(ProcessTest):
-    def kith(self, command, provider, *apps):
+    def kith(self, command, provider, *apps, **more):
         corp = {"name": "corp", "type": "oidc", "oidcWellKnownURL": WELL_KNOWN, "oauthClientID": "kith"}
         local = {"name": "local", "type": "local", "enabled": True, "users": local_users(["alice"])}
         config = {"version": "1", "tls": {"own": {"minVersion": "1.3"}}, "mcpProvider": provider, "apps": apps}
         config["connectors"] = [{**corp, "oauthRedirectURL": "https://a.test/cb"}, local]
         config["connectors"].append(WORKLOAD)
         config["oidcProvider"] = {"discovery": {"issuer": "https://a.test"}}
-        path = self.run_.path("kith.yaml", json.dumps(config, indent=1), 0o600)
+        path = self.run_.path("kith.yaml", json.dumps(config | more, indent=1), 0o600)
         done = subprocess.run([program(), *command.split(), "-c", path], capture_output=True, text=True, timeout=60)
         self.assertNotIn("s3cret", done.stdout + done.stderr)
         return done
@@ -133,6 +133,12 @@ class KeysTest(ProcessTest):
         done = self.kith("validate", PROVIDER, mcp.proxy_app("a", "http://127.0.0.1:9/mcp"))
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("every valid token may call all its tools", done.stdout + done.stderr)
+
+    def test_a_lower_level_is_told_how_the_wait_for_an_account_changes(self):
+        for kind, is_told in (("oauth", True), ("unprotected", False)):
+            app = mcp.proxy_app("a", "http://127.0.0.1:9/mcp", outbound={"type": kind})
+            done = self.kith("validate --format json", PROVIDER, app, compatibility="0.3")
+            self.assertEqual("gets the link again" in str(json.loads(done.stdout)["higher_levels"]), is_told)
 
     def test_mistakes_of_accounts_and_headers_are_named(self):
         def oauth(**keys):

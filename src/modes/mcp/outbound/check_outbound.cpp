@@ -215,6 +215,11 @@ void check_outbound(const gateway::Checks& checks, const std::string& path, cons
                         "an authorization server that takes metadata documents has to fetch Kith's",
                         "set preferMetadataDocument: false if it cannot reach Kith"});
   }
+  if (outbound.is_per_user()) {
+    reader.note_change({Compatibility::v0_4, true, path + ".type",
+                        "a call that waits for its user's account gets the link again when its node drains",
+                        "have the client repeat the call"});
+  }
   if (outbound.type == Type::token_exchange) check_exchange(checks, path + ".tokenExchange", outbound);
   if (outbound.type == Type::credential) check_credential(reader, path + ".credential", outbound);
 }
