@@ -98,6 +98,15 @@ bool ControlPlane::is_degraded() const {
   return (replicator_ && replicator_->is_ready() && replicator_->is_degraded()) || Group::is_degraded();
 }
 
+bool ControlPlane::has_fetched() const { return is_ready() && Group::has_fetched(); }
+
+void ControlPlane::begin_sync() {
+  store_->begin_sync();
+  Group::begin_sync();
+}
+
+bool ControlPlane::is_synced() const { return store_->is_synced() && Group::is_synced(); }
+
 void ControlPlane::add_keyed_values(part::KeyedValues& out) const {
   for (const RowKind* kind : kinds().all()) {
     if (kind->sealed_field.empty()) continue;

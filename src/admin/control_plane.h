@@ -39,6 +39,9 @@ class ControlPlane final : public part::Group {
   void collect(metrics::Samples& out) const override;
   void add_warnings(metrics::Warnings& out) const override;
   void add_keyed_values(part::KeyedValues& out) const override;
+  bool has_fetched() const override;
+  void begin_sync() override;
+  bool is_synced() const override;
   runtime::Task<void> stop() override;
 
   // From any thread.

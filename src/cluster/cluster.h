@@ -153,6 +153,9 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   Journal* journal() { return journal_.get(); }
   // In its place, if the node has a state folder. From any thread.
   const StateJournal* state_journal() const { return state_journal_.get(); }
+  // Puts either journal and the list of members on the medium, as they are now.
+  void begin_sync();
+  bool is_synced() const;
   uint64_t unacknowledged_writes() const { return writes_.unacknowledged(); }
   // What is held, in bytes. The journal's is of the disk.
   struct Memory {
@@ -261,6 +264,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   bool waits_for_founders(const Around& around, bool has_looked);
   void judge_refusals();
   void become_ready();
+  Journal* journal_files() const { return state_journal_ ? state_journal_->files() : journal_.get(); }
   void settle_journal(const Around& around);
   void end_sessions_in_doubt();
   void tend_readiness();

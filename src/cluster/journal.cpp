@@ -303,6 +303,13 @@ size_t Journal::waiting_bytes() const {
   return sum;
 }
 
+void Journal::begin_sync() {
+  records_to_sync_ = noted_.records;
+  if (left_out_in_ != 0 && whole()) snapshot_at_ = {};  // it need not wait for more
+  want_sync();
+  flush();
+}
+
 void Journal::flush() {
   if (busy_ || !failing_.empty() || source_ == nullptr) return;
   const bool to_sync = sync_wanted_ && synced_records_ < noted_.records;

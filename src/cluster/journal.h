@@ -74,6 +74,9 @@ class Journal {
   void tend();
   // Everything so far is to be on the disk before a waiter goes on.
   void want_sync() { sync_wanted_ = true; }
+  // The same without a waiter, and also for what was left to a snapshot.
+  void begin_sync();
+  bool is_synced() const { return whole() && left_out_in_ == 0 && synced_records_ >= records_to_sync_; }
   // Soon no file has more than the stores have now.
   void want_snapshot() { is_snapshot_wanted_ = true; }
   // Writes and syncs what has gathered. False when that failed or took too long. Nothing may follow.
@@ -142,6 +145,7 @@ class Journal {
   Mark noted_;                 // what has come in
   Mark written_;               // ... and is in the file
   uint64_t synced_records_ = 0, synced_own_seq_ = 0;
+  uint64_t records_to_sync_ = 0;  // by begin_sync()
   bool busy_ = false;  // a job is on its way
   uint64_t last_revocation_ = 0;
   bool sync_wanted_ = false;

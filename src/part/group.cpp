@@ -1,5 +1,7 @@
 #include "part/group.h"
 
+#include <algorithm>
+
 #include "runtime/scope.h"
 
 namespace kith::part {
@@ -43,6 +45,14 @@ void Group::collect(metrics::Samples& out) const {
 void Group::add_warnings(metrics::Warnings& out) const {
   for (const Part* part : parts_) part->add_warnings(out);
 }
+
+bool Group::has_fetched() const { return std::ranges::all_of(parts_, &Part::has_fetched); }
+
+void Group::begin_sync() {
+  for (Part* part : parts_) part->begin_sync();
+}
+
+bool Group::is_synced() const { return std::ranges::all_of(parts_, &Part::is_synced); }
 
 runtime::Task<Result<void>> Group::erase(PersonsPtr erased) {
   Result<void> outcome;

@@ -38,6 +38,9 @@ class Group : public Part {
   void collect(metrics::Samples& out) const override;
   void add_warnings(metrics::Warnings& out) const override;
   void add_keyed_values(KeyedValues& out) const override;
+  bool has_fetched() const override;
+  void begin_sync() override;
+  bool is_synced() const override;
   runtime::Task<Result<void>> erase(PersonsPtr erased) override;  // a part that fails holds up no other
   runtime::Task<Result<void>> export_data(PersonsPtr person, json::object& out) override;
   runtime::Task<void> drain() override;

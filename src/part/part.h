@@ -61,6 +61,13 @@ class Part {
   // For `kith members`: a word for each thing that waits for the missing node with this node_id.
   virtual void add_blocked(std::string_view /*node*/, std::vector<std::string>& /*out*/) const {}
 
+  // A new node counts as a member once its disk has what the members gave it (docs/formats/identity.md). When
+  // all parts have fetched theirs, each begins to sync what it holds, and keeps trying. It is synced once a
+  // power cut would take none of that. What arrives meanwhile need not be waited for.
+  virtual bool has_fetched() const { return true; }
+  virtual void begin_sync() {}
+  virtual bool is_synced() const { return true; }
+
   // Removes or redacts what this node holds of these people, also from its files. Each node calls it with all
   // who were ever erased: after an erasure, a restore and its start, and again after a failure. So it must
   // write nothing when it finds nothing.

@@ -21,6 +21,7 @@ constexpr size_t kRowsPerTurn = 1024;      // merged before the control loop get
 constexpr size_t kMaxAuditText = 600;      // of each field of an entry
 constexpr Duration kRetryWriteAfter = 1s;  // while the disk refuses the backlog
 constexpr Duration kCheckpointEvery = 1s, kRetryCheckpointAfter = 5s;
+constexpr Duration kCheckBacklogEvery = 50ms;
 constexpr Duration kExpireAuditEvery = 1h;
 constexpr int64_t kAuditClockSlackMs = 1000;
 constexpr size_t kMaxUnsavedEntries = 10'000;  // beyond, only the node's log has them
@@ -307,6 +308,29 @@ runtime::Task<Result<void>> RowStore::checkpoint() {
     log_.info("the database can be written again");
   }
   co_return Result<void>();
+}
+
+void RowStore::begin_sync() {
+  ++pending_syncs_;
+  if (!scope_.stopping()) scope_.spawn(sync());
+}
+
+runtime::Task<void> RowStore::sync() {
+  const std::stop_token stop = scope_.stop_token();
+  for (bool goes_on = true; goes_on;) {
+    const bool is_short = unsaved_.size() <= kBacklogRows;  // a longer backlog is left to write_loop()
+    if (is_short) {
+      Result<void> done;
+      if (!unsaved_.empty()) done = co_await flush();
+      if (done) done = co_await checkpoint();
+      if (done) {
+        --pending_syncs_;
+        co_return;
+      }
+    }
+    const Duration pause = is_short ? kRetryWriteAfter : kCheckBacklogEvery;
+    goes_on = co_await runtime::sleep(ports_.loop, pause, stop);
+  }
 }
 
 // A failure loses nothing, and the next write reports its cause.

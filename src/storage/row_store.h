@@ -108,6 +108,9 @@ class RowStore final : public state::Rows {
   // After a backup's rows were written: reopens the kinds of which it has exactly what the database had.
   void note_restored(const std::vector<rows::RowPtr>& backup);
   runtime::Task<Result<void>> checkpoint();  // happens by itself within a second of a change
+  // Puts all that the table has now on the medium, and keeps trying. Saving alone syncs no row of a peer.
+  void begin_sync();
+  bool is_synced() const { return pending_syncs_ == 0; }
 
   const std::string& path() const { return options_.path; }
   bool is_new() const { return !database_ || database_->is_new(); }
@@ -132,6 +135,7 @@ class RowStore final : public state::Rows {
   runtime::Task<void> write_loop();
   runtime::Task<bool> write_next();
   runtime::Task<void> checkpoint_loop();
+  runtime::Task<void> sync();
   bool has_main_kind(const rows::Digests& digests) const;
   // At once, and on the disk with the first checkpoint after the table's rows. why: for the log.
   void reopen(const std::function<bool(rows::Kind kind, const Tally& expected)>& is_made_up,
@@ -160,6 +164,7 @@ class RowStore final : public state::Rows {
   RowLoss recorded_loss_;    // for the disk, which may lack the rows that made up for a part of it
   int64_t accepted_ms_ = 0;  // of the last loss that was accepted, which a member may still report
   std::atomic<uint64_t> shut_kinds_{0};
+  size_t pending_syncs_ = 0;
   bool needs_checkpoint_ = false;
   bool was_written_ = false;  // since the start
   std::function<void()> on_audited_;

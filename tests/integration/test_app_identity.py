@@ -1,6 +1,7 @@
 """A cluster knows who it is: founding, versions that nothing replaces unasked, its own backups, and incidents."""
 
 import json
+import pathlib
 import secrets
 import shutil
 
@@ -98,7 +99,7 @@ class Founding(IdentityTest):
         a.start()
         self.assertEqual((self.marks(c.wait_ready()), self.status(c)["cluster_id"]), (["confirmed"], cluster_id))
 
-    def test_a_joiner_has_saved_the_rows_before_it_counts_as_a_member(self):
+    def test_a_joiner_has_synced_the_rows_before_it_counts_as_a_member(self):
         a, b = self.start(self.nodes("ab", CLUSTER_EXPECTED_NODES="2"))
         self.lose(b)
         a.api.call("POST", "/import", b"".join(exported_key(number) for number in range(1500)))
@@ -106,17 +107,51 @@ class Founding(IdentityTest):
         wait_until(lambda: self.joined(b), 60, "the joining", 0.002)
         for node in (b, a):
             node.process.kill()
+        (self.run_.dir / "b/kith.db-wal").write_bytes(b"")  # a power cut may take the peers' rows from there
         self.assertEqual(b.start().api.send("GET", "/auth-keys?limit=1").headers["X-Total-Count"], "1500")
 
-    def test_a_joiner_that_cannot_save_serves_and_counts_as_a_member_once_it_can(self):
+    def join_unsaved(self, name, block):
+        """Returns the node, and the path in its state folder that `block` has made."""
         _, b = nodes = self.nodes("ab", CLUSTER_EXPECTED_NODES="2")
         folder = self.run_.dir / "b/kith.db.state"
         folder.mkdir(mode=0o700, parents=True)
-        (folder / "compatibility").mkdir()  # no file can take its place
+        block(folder / name)
         self.start(nodes)
         self.assertEqual(self.joined(b), [])
-        (folder / "compatibility").rmdir()
-        wait_until(lambda: self.joined(b), 60, "the joining")
+        self.assertIn("cluster_join_unsaved", self.codes(b))
+        return b, folder / name
+
+    def await_saved(self, node):
+        wait_until(lambda: self.joined(node), 60, "the joining")
+        self.assertNotIn("cluster_join_unsaved", self.codes(node))
+
+    def test_a_joiner_that_cannot_save_serves_and_counts_as_a_member_once_it_can(self):
+        node, path = self.join_unsaved("compatibility", pathlib.Path.mkdir)
+        path.rmdir()
+        self.await_saved(node)
+
+    @slow("the node waits five seconds for its disk")
+    def test_a_joiner_needs_its_journal(self):
+        node, path = self.join_unsaved("cluster-default", pathlib.Path.touch)
+        path.unlink()
+        self.await_saved(node)
+
+    @slow("the node waits five seconds for its disk")
+    def test_a_joiner_needs_its_list_of_members(self):
+        def block(path):
+            path.with_name("identity").write_text('{"joined": []}')  # or the list would pass for an earlier run's
+            path.mkdir()
+
+        node, path = self.join_unsaved("members-default", block)
+        path.rmdir()
+        self.await_saved(node)
+
+    @slow("the node waits five seconds for its disk")
+    def test_a_joiner_whose_users_are_in_memory_only_needs_a_restart(self):
+        node, path = self.join_unsaved("users-key", pathlib.Path.mkdir)
+        node.process.stop()
+        path.rmdir()
+        self.await_saved(node.start())
 
     def test_an_operator_founds_with_fewer_nodes_once(self):
         a, _ = self.nodes("ab", {"cluster": {"expectedNodes": 2}})

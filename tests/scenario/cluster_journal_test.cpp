@@ -51,6 +51,26 @@ struct JournalScenario : ClusterScenario {
     co_await cluster.leave(deadline);
     co_return true;
   }
+  // The last node joins with an empty disk, loses power as soon as it has synced, and starts again alone.
+  void expect_that_a_joiner_keeps_what_it_has_fetched() {
+    ClusterNode& joiner = *nodes[2];
+    joiner.members_file = "/members";
+    for (size_t i : {0u, 1u}) nodes[i]->start(seeds());
+    ASSERT_TRUE(world.run_while_not([&] { return nodes[0]->is_joined(2) && nodes[1]->is_joined(2); }, 30s));
+    for (int i = 0; i < 30; ++i) {
+      create(*nodes[0], i, AckLevel::one);
+      revoke(*nodes[0], i, AckLevel::one);
+    }
+    joiner.start(seeds());
+    ASSERT_TRUE(world.run_while_not([&] { return joiner.ready(); }, 30s));
+    joiner.cluster->begin_sync();
+    ASSERT_TRUE(world.run_while_not([&] { return joiner.cluster->is_synced(); }, 5s));
+    joiner.power_cut();
+    for (size_t i : {0u, 1u}) nodes[i]->kill();
+    joiner.start(seeds());
+    EXPECT_FALSE(joiner.cluster->former_members().missing().empty());
+    for (int i = 0; i < 30; ++i) EXPECT_EQ(joiner.state_of(i), SessionState::ended) << i;
+  }
   sim::DiskState& disk(size_t node) { return nodes[node]->host.disk; }
 };
 
@@ -84,6 +104,18 @@ TEST_F(JournalScenario, APowerCutOfAllLosesNothingOfTheLevelFsync) {
   for (auto& node : nodes) node->power_cut();
   start_again();
   for (int i = 0; i < 30; ++i) expect_everywhere(i, SessionState::live);
+}
+
+TEST_F(JournalScenario, AJoinerThatHasSyncedKeepsTheRevocationsThroughAPowerCut) {
+  expect_that_a_joiner_keeps_what_it_has_fetched();
+}
+
+TEST_F(JournalScenario, AJoinerThatHasSyncedItsStateJournalKeepsThemToo) {
+  nodes[2]->customize = nullptr;
+  nodes[2]->customize_options = [](cluster::ClusterOptions& options) {
+    options.state_journal.files = {.directory = kFolder, .key = kKey};
+  };
+  expect_that_a_joiner_keeps_what_it_has_fetched();
 }
 
 // What a killed process wrote is in the memory of its machine, and on the medium only once somebody syncs it.

@@ -167,5 +167,12 @@ class Node:
     def complains_of_disk(self) -> bool:
         return bool(re.search("space|full|read-only|cannot be (saved|written)", self.warnings(), re.IGNORECASE))
 
+    def has_saved_join(self) -> bool:
+        return not self.disk_fault and not (self.state() and "has not saved all that it has fetched" in self.warnings())
+
+    def unjoined_on_disk(self) -> set[Scope]:
+        """identity.md: a node records all of its clusters together."""
+        return {Scope.SITE, Scope.ALL} if self.unjoined and not self.is_old else set(self.unjoined)
+
     def warnings(self) -> str:
         return "\n".join(self.api("GET", "/status")["warnings"])

@@ -300,8 +300,7 @@ class World:
         self.model.stopped(node, lambda store: in_order and self._can_save(node, store))
         if node.disk_fault == "full":
             self.model.doubt_for_good(lambda fact: bool(fact.user))  # state-folder.md: that counts as damage
-        if node.unjoined and not node.is_old:  # identity.md: it records all of its clusters together
-            node.unjoined = {Scope.SITE, Scope.ALL}
+        node.unjoined = node.unjoined_on_disk()
         node.left_behind = node.met & set(self.reachable(node))
         node.met.clear()
         for other in self.nodes:
@@ -416,7 +415,7 @@ class World:
             self.model.spread(source, target)
             target.met.add(source)
         for node, scope in itertools.product(self.nodes, (Scope.SITE, Scope.ALL)):
-            if node.answers and not self._is_alone(node, scope):
+            if scope in node.unjoined and node.answers and not self._is_alone(node, scope) and node.has_saved_join():
                 node.unjoined.discard(scope)
 
     def demand_health(self) -> None:

@@ -125,6 +125,22 @@ part::Readiness NodeClusters::readiness() const {
   return {};
 }
 
+bool NodeClusters::has_fetched() const {
+  return std::ranges::all_of(all, [this](const auto& cluster) {
+    return cluster->phase() != cluster::Phase::ready || has_roots(*cluster);
+  });
+}
+
+void NodeClusters::begin_sync() {
+  for (const auto& cluster : all) cluster->begin_sync();
+}
+
+bool NodeClusters::is_synced() const {
+  return std::ranges::all_of(all, [](const auto& cluster) {
+    return cluster->phase() != cluster::Phase::ready || cluster->is_synced();
+  });
+}
+
 bool NodeClusters::is_degraded() const {
   return std::ranges::any_of(
       all, [](const auto& one) { return one->degraded() || one->refusal() != mesh::Refusal::none; });

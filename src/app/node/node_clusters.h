@@ -25,6 +25,9 @@ struct NodeClusters final : part::Part {
   bool is_degraded() const override;
   void collect(metrics::Samples& out) const override;
   void add_warnings(metrics::Warnings& out) const override;
+  bool has_fetched() const override;
+  void begin_sync() override;
+  bool is_synced() const override;
   runtime::Task<void> disconnect() override;
 
   std::vector<std::unique_ptr<cluster::Cluster>> all;

@@ -45,6 +45,7 @@ class NodeJournals final : public part::Part {
   void collect(metrics::Samples& out) const override;
   void add_warnings(metrics::Warnings& out) const override;
   void add_keyed_values(part::KeyedValues& out) const override;
+  bool is_synced() const override { return state_problem_.empty(); }  // the clusters answer for the files
   runtime::Task<Result<void>> erase(part::PersonsPtr erased) override;
   runtime::Task<void> drain() override;
   runtime::Task<void> stop() override;

@@ -1,9 +1,7 @@
 // Wires the compatibility level, the cluster's identity and its incidents.
 #include "app/node/last_connectors.h"
 #include "app/node/node_parts.h"
-#include "app/node/node_users.h"
 #include "app/upgrade/earlier_run.h"
-#include "roots/roots.h"
 
 namespace kith::app {
 
@@ -36,25 +34,12 @@ void Node::read_records() {
   runtime::Ports& ports = runtime_.control_ports();
   known_incidents_ = std::make_shared<IncidentsPart>(
       incidents_, ports, folder_.is_held() ? folder_.path("incidents") : "", log_.named("incidents"));
-  const auto has_fetched = [this] {
-    const auto lacks_roots = [this](const auto& cluster) {
-      return cluster->phase() == cluster::Phase::ready && !roots_->has_caught_up(*cluster);
-    };
-    return std::ranges::none_of(clusters_.all, lacks_roots) &&
-           level_->readiness().health == part::Health::up && users_->store.is_ready() &&
-           (!plane_ || plane_->is_ready());
-  };
-  const auto has_saved = [this] {
-    return !roots_->awaits_disk() && level_->is_saved() && users_->store.rows().unsaved() == 0 &&
-           (!plane_ || plane_->store().unsaved() == 0);
-  };
   identity_ = std::make_shared<IdentityPart>(IdentityPart::Needs{.running = config_,
                                                                  .folder = folder_,
                                                                  .clusters = clusters_.all,
                                                                  .known_incidents = *known_incidents_,
                                                                  .incidents = incidents_,
-                                                                 .has_fetched = has_fetched,
-                                                                 .has_saved = has_saved},
+                                                                 .parts = parts_},
                                              ports, log_.named("identity"));
 }
 

@@ -18,6 +18,7 @@ struct NodeRegions final : part::Part {
   void reload(const gateway::Routes& routes) override;
   void start() override;
   part::Readiness readiness() const override;
+  bool has_fetched() const override { return readiness().health == part::Health::up; }
   void add_warnings(metrics::Warnings& out) const override;
   runtime::Task<void> leave(MonoTime deadline) override;
 

@@ -85,6 +85,7 @@ class RootsPart final : public part::Part {
     }
     if (seal_watch_) seal_watch_->add_warnings(out);
   }
+  bool is_synced() const override { return !roots_.awaits_disk(); }
   runtime::Task<void> disconnect() override { return roots_.stop(); }
 
  private:

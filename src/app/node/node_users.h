@@ -29,6 +29,9 @@ struct NodeUsers final : part::Part {
   void collect(metrics::Samples& out) const override;
   void add_warnings(metrics::Warnings& out) const override;
   void add_keyed_values(part::KeyedValues& out) const override;
+  bool has_fetched() const override { return store.is_ready(); }
+  void begin_sync() override { store.rows().begin_sync(); }
+  bool is_synced() const override { return !store.rows().path().empty() && store.rows().is_synced(); }
   runtime::Task<void> leave(MonoTime deadline) override;
   runtime::Task<void> stop() override { return store.stop(); }
 

@@ -24,6 +24,9 @@ constexpr metrics::WarningKind kAwaitsFounders{"cluster_not_founded", metrics::S
 constexpr metrics::WarningKind kFoundedAlone{
     "cluster_founded_alone", metrics::Severity::warning,
     "Start the other nodes, or run kith found if this is the whole cluster. Set expectedNodes."};
+constexpr metrics::WarningKind kJoinUnsaved{"cluster_join_unsaved", metrics::Severity::warning,
+                                            "Mend the node's disk. If the warning stays, restart the node "
+                                            "while a member is ready."};
 constexpr metrics::WarningKind kClustersMerged{
     "clusters_merged", metrics::Severity::warning,
     "Check what the younger cluster has admitted meanwhile, set expectedNodes, and run kith acknowledge."};
@@ -123,9 +126,9 @@ bool IdentityPart::note_joined_clusters() {
   for (const auto& cluster : needs_.clusters) {
     if (joined_.contains(cluster->name())) continue;
     if (cluster->phase() != cluster::Phase::ready || !identity_->is_known() ||
-        (holds_node_back_ && !needs_.has_fetched())) {
+        (holds_node_back_ && !needs_.parts.has_fetched())) {
       awaits_cluster = awaits_cluster || cluster->refusal() == mesh::Refusal::none;
-    } else if (holds_node_back_ && !needs_.has_saved()) {
+    } else if (holds_node_back_ && !has_synced_state_of(cluster->name())) {
       awaits_disk = true;
     } else {
       joined_.insert(cluster->name());
@@ -135,6 +138,14 @@ bool IdentityPart::note_joined_clusters() {
   const MonoTime now = ports_.loop.now();
   if (awaits_cluster || !awaits_disk) fetched_at_ = now;
   return !holds_node_back_ || (!awaits_cluster && (!awaits_disk || now - fetched_at_ >= kJoinSavePatience));
+}
+
+bool IdentityPart::has_synced_state_of(const std::string& cluster) {
+  if (!needs_.folder.is_held()) return true;  // no record will claim it
+  if (syncing_.insert(cluster).second) needs_.parts.begin_sync();
+  if (!needs_.parts.is_synced()) return false;
+  syncing_.erase(cluster);
+  return true;
 }
 
 void IdentityPart::settle() {
@@ -180,7 +191,8 @@ admin::ControlReply IdentityPart::found() {
 
 part::Readiness IdentityPart::readiness() const {
   if (is_ready_ || !holds_node_back_) return {};
-  return {part::Health::syncing, "identity", "the cluster's id and state have not been saved yet"};
+  return {part::Health::syncing, "identity",
+          "the cluster's id and state have not been fetched and saved yet"};
 }
 
 void IdentityPart::add_warnings(metrics::Warnings& out) const {
@@ -192,6 +204,11 @@ void IdentityPart::add_warnings(metrics::Warnings& out) const {
     message.append(std::to_string(cluster->founders())).append(" expected nodes have met");
     out.push_back({kAwaitsFounders, std::move(message)});
   }
+  if (is_ready_ && !syncing_.empty())
+    out.push_back(
+        {kJoinUnsaved,
+         "this node has not saved all that it has fetched. Until it has, its next start waits for a "
+         "member or for all expected nodes"});
   if (is_ready_ && identity_->is_provisional() && are_most_seeds_silent())
     out.push_back({kFoundedAlone,
                    "this node began with an empty disk while most of its seeds were silent, so it may lack "

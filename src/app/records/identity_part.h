@@ -3,7 +3,6 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <set>
 
 #include "admin/cluster_identity.h"
@@ -22,7 +21,7 @@ class IdentityPart final : public SharedRecord {
     const std::vector<std::unique_ptr<cluster::Cluster>>& clusters;  // filled before serve()
     const IncidentsPart& known_incidents;
     metrics::Incidents incidents;
-    std::function<bool()> has_fetched, has_saved;  // the members' rows, users, roots and level
+    part::Part& parts;  // all of the node's
   };
   // Before the node opens its database and its clusters, whose files would pass for an earlier run's. Blocks.
   IdentityPart(Needs needs, runtime::Ports& ports, Log log);
@@ -45,6 +44,7 @@ class IdentityPart final : public SharedRecord {
   bool is_settling() const override { return !is_ready_; }
   void settle();
   bool note_joined_clusters();  // false while the node is held back for one
+  bool has_synced_state_of(const std::string& cluster);
   bool are_most_seeds_silent() const;
   admin::ControlReply found();
 
@@ -55,6 +55,7 @@ class IdentityPart final : public SharedRecord {
   cluster::Cluster* home_ = nullptr;  // whose members share the identity; null: the node is alone
   bool is_vouched_for_ = false;       // by its past, by the expected nodes or by an operator
   bool holds_node_back_ = false;      // until the record is saved
+  std::set<std::string> syncing_;     // clusters whose state is on its way to the disk
   std::optional<MonoTime> caught_up_at_;
   MonoTime fetched_at_ = ports_.loop.now();  // since when the node waits for its disk alone
   std::atomic<bool> is_ready_{false}, is_degraded_{false};

@@ -128,7 +128,7 @@ runtime::Task<void> LevelPart::put_in_force() {
 }
 
 runtime::Task<void> LevelPart::save() {
-  if (is_saved() || needs_.ports.loop.now() < retry_save_at_) co_return;
+  if (is_synced() || needs_.ports.loop.now() < retry_save_at_) co_return;
   const Decision decision = decision_;
   const std::function<bool()> write = [decision, paths = files_, files = &needs_.ports.files] {
     bool has_all = true;

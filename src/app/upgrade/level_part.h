@@ -27,10 +27,11 @@ class LevelPart final : public part::Part {
   void start() override;
   part::Readiness readiness() const override;
   void add_warnings(metrics::Warnings& out) const override;
+  bool has_fetched() const override { return is_ready_; }
+  bool is_synced() const override { return saved_ == decision_; }
 
   json::object describe() const;  // for the status
   const Decision& decision() const { return decision_; }
-  bool is_saved() const { return saved_ == decision_; }
   // Takes the decision of a backup's cluster, unless this one has a past of its own. True: it was news.
   runtime::Task<bool> restore(Decision of_backup);
 

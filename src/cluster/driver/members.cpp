@@ -110,6 +110,20 @@ void Cluster::record_members() {
   if (ports_.loop.now() >= members_file_.next_save) scope_.spawn(save_members());
 }
 
+void Cluster::begin_sync() {
+  if (scope_.stopping()) return;
+  note_members();
+  record_members();
+  if (Journal* files = journal_files()) files->begin_sync();
+}
+
+bool Cluster::is_synced() const {
+  const bool lacks_members = members_file_.is_stale || members_file_.next_save == kNever;
+  if (scope_.stopping() || (lacks_members && !options_.members_file.empty())) return false;
+  const Journal* files = journal_files();
+  return files != nullptr ? files->is_synced() : !state_journal_;
+}
+
 // One that is awaited stays in the reports whatever became of it, so that it can be given up.
 void Cluster::show_member(const NodeId& node) {
   using Fate = FormerMembers::Fate;

@@ -179,9 +179,11 @@ TEST_F(JournalTest, WhatAPeerGivesFasterThanTheDiskTakesItIsLeftToASnapshot) {
     EXPECT_EQ(life.journal->failing(), "");
     life.create(kGiven + 1);
     life.pump();
+    life.journal->begin_sync();
     free.set_value();
     co_await life.wait_synced(progress);
     EXPECT_TRUE(life.journal->whole());
+    EXPECT_FALSE(life.journal->is_synced());
     fs::copy(folder, crashed);
 
     const MonoTime deadline = ports.loop.now() + 20s;
@@ -189,6 +191,7 @@ TEST_F(JournalTest, WhatAPeerGivesFasterThanTheDiskTakesItIsLeftToASnapshot) {
       life.journal->tend();
       co_await runtime::sleep(ports.loop, 20ms);
     }
+    EXPECT_TRUE(life.journal->is_synced());
     (void)co_await life.journal->close(ports.loop.now() + 10s);
   });
   run([&](runtime::Ports& ports) -> runtime::Task<void> {

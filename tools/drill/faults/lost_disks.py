@@ -2,7 +2,6 @@
 
 import shutil
 
-from ..model import Scope
 from ..node import Node
 from ..parts import Part, need
 from ..world import World
@@ -27,7 +26,7 @@ def copy_disk(world: World, via: Node) -> None:
     world.pause(via)
     shutil.copytree(via.disk, via.folder / "snapshot")
     world.pause(via, False)
-    world.notes[f"snapshot of {via}"] = world.model.saved_by(via), set(via.unjoined), via.identity
+    world.notes[f"snapshot of {via}"] = world.model.saved_by(via), via.unjoined_on_disk(), via.identity
 
 
 @part.act(weight=2)
@@ -40,5 +39,5 @@ def put_disk_back(world: World, node: Node) -> None:
     world.empty_disk(node, identity)
     shutil.copytree(node.folder / "snapshot", node.disk, dirs_exist_ok=True)
     world.model.replace_disk(node, writes)
-    node.unjoined = {Scope.SITE, Scope.ALL} if unjoined else set()
+    node.unjoined = set(unjoined)
     world.start(node)
