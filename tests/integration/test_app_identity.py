@@ -112,7 +112,7 @@ class Founding(IdentityTest):
 
     def join_unsaved(self, name, block):
         """Returns the node, and the path in its state folder that `block` has made."""
-        _, b = nodes = self.nodes("ab", CLUSTER_EXPECTED_NODES="2")
+        self.member, b = nodes = self.nodes("ab", CLUSTER_EXPECTED_NODES="2")
         folder = self.run_.dir / "b/kith.db.state"
         folder.mkdir(mode=0o700, parents=True)
         block(folder / name)
@@ -147,11 +147,21 @@ class Founding(IdentityTest):
         self.await_saved(node)
 
     @slow("the node waits five seconds for its disk")
-    def test_a_joiner_whose_users_are_in_memory_only_needs_a_restart(self):
+    def test_a_joiner_whose_users_are_in_memory_only_needs_a_restart_beside_a_member(self):
         node, path = self.join_unsaved("users-key", pathlib.Path.mkdir)
-        node.process.stop()
         path.rmdir()
-        self.await_saved(node.start())
+        self.member.process.stop()
+        self.assertIn("Start another node first", self.kith(node, "restart", status=1))
+        wait_for_cluster([self.member.start(), node])
+        self.kith(node, "restart")
+        self.await_saved(node)
+
+    @slow("the node waits five seconds for its disk")
+    def test_a_forced_restart_makes_an_unsaved_joiner_wait_for_a_member(self):
+        node, _ = self.join_unsaved("users-key", pathlib.Path.mkdir)
+        self.member.process.stop()
+        node.command("restart", "--force", "--timeout", "10")
+        self.await_warning(node, "cluster_not_founded")
 
     def test_an_operator_founds_with_fewer_nodes_once(self):
         a, _ = self.nodes("ab", {"cluster": {"expectedNodes": 2}})

@@ -76,7 +76,7 @@ Node::Node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSource 
 std::optional<platform::Handover> Node::run() {
   const rows::Table* rows = plane_ ? &plane_->store().table() : nullptr;
   RestartCheck check{config_, runtime_.control(), reloader_, routes_, versions_.get(),
-                     rows,    users_->store,      *roots_};
+                     rows,    users_->store,      *roots_,   *identity_};
   const auto note_restart = [this] {
     if (plane_) plane_->note_restarting();
   };

@@ -171,6 +171,15 @@ bool IdentityPart::awaits_founders() const {
   return std::ranges::any_of(needs_.clusters, [](const auto& cluster) { return cluster->awaits_founders(); });
 }
 
+bool IdentityPart::serves_unsaved_and_alone() const {
+  const auto would_wait = [this](const auto& cluster) {
+    const cluster::ClusterConfig* entry = cluster::find_cluster(needs_.running.clusters, cluster->name());
+    return syncing_.contains(cluster->name()) && cluster->homes().size() <= 1 && entry != nullptr &&
+           founders_of(*entry) > 1;
+  };
+  return is_ready_ && std::ranges::any_of(needs_.clusters, would_wait);
+}
+
 admin::ControlReply IdentityPart::found() {
   json::array names;
   for (const auto& cluster : needs_.clusters) {

@@ -29,6 +29,8 @@ class IdentityPart final : public SharedRecord {
   size_t founders_of(const cluster::ClusterConfig& entry) const;  // for ClusterOptions
   void serve(admin::RouteTable& table);                           // before the clusters start
   const std::shared_ptr<admin::ClusterIdentity>& identity() const { return identity_; }
+  // The node serves, but its next start would wait for founders, and no member is ready to end that wait.
+  bool serves_unsaved_and_alone() const;
 
   // These two from any thread.
   bool awaits_founders() const;

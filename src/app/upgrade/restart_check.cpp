@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "app/records/identity_part.h"
 #include "app/upgrade/origin.h"
 #include "base/text.h"
 #include "gateway/mode_config.h"
@@ -119,6 +120,13 @@ runtime::Task<Result<RestartVerdict>> RestartCheck::judge(RestartWish wish) {
   if (!checked) co_return Error(Code::limit, "too much work at hand");
   KITH_CO_TRY(const Compatibility release, std::move(*checked));
   KITH_CO_TRY_VOID(co_await check_renames_in_file(*this));
+  if (!wish.is_forced && identity.serves_unsaved_and_alone()) {
+    co_return RestartVerdict{
+        .refusal =
+            "this node has not saved what it has fetched, and no other member is ready. A restart would lose "
+            "that state and stop the service. Start another node first, or add --force",
+        .needs_force = true};
+  }
   const json::array known_roots = roots.describe();
   const NewerState state{.config = running,
                          .rows = rows,

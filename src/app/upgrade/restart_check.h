@@ -8,6 +8,8 @@
 
 namespace kith::app {
 
+class IdentityPart;
+
 // The references outlive this.
 struct RestartCheck {
   // The program has to say first that it starts with the configuration that is there by now. Then it says its
@@ -22,6 +24,7 @@ struct RestartCheck {
   const rows::Table* rows;            // null: the node keeps none
   const users::UserStore& users;
   const roots::Roots& roots;
+  const IdentityPart& identity;
   WayBack way_back{};
 };
 
