@@ -85,6 +85,7 @@ class Node:
         self.disk_fault = ""  # "full" or "read-only"
         self.lacks_secret = self.has_wrong_clock = self.is_ahead = False
         self.unjoined: set[Scope] = set()  # it began with an empty disk, and has not met these members since
+        self._is_unsaved = False  # it has met them, but its disk was faulty
         self.identity = 0  # counts its empty disks
         self.left_behind: set[Node] = set()  # the members that it had at its last stop
         self.met: set[Node] = set()  # the members that it has seen, since both were last started
@@ -167,12 +168,17 @@ class Node:
     def complains_of_disk(self) -> bool:
         return bool(re.search("space|full|read-only|cannot be (saved|written)", self.warnings(), re.IGNORECASE))
 
-    def has_saved_join(self) -> bool:
-        return not self.disk_fault and not (self.state() and "has not saved all that it has fetched" in self.warnings())
+    def note_saving(self) -> None:
+        """Only a faulty disk excuses a joiner that has not saved."""
+        if self.disk_fault:
+            self._is_unsaved = self._is_unsaved or bool(self.unjoined)
+        elif self._is_unsaved and self.state() in ("up", "standby"):
+            self._is_unsaved = "has not saved all that it has fetched" in self.warnings()
 
     def unjoined_on_disk(self) -> set[Scope]:
-        """identity.md: a node records all of its clusters together."""
-        return {Scope.SITE, Scope.ALL} if self.unjoined and not self.is_old else set(self.unjoined)
+        """identity.md: a node records all of its clusters together, once it has saved their state."""
+        is_empty = (self.unjoined or self._is_unsaved) and not self.is_old
+        return {Scope.SITE, Scope.ALL} if is_empty else set(self.unjoined)
 
     def warnings(self) -> str:
         return "\n".join(self.api("GET", "/status")["warnings"])

@@ -410,12 +410,13 @@ class World:
         """Lets the writes spread between linked nodes."""
         for node in self.nodes:
             self._demand_process(node)
+            node.note_saving()
         self.note_clocks()
         for source, target in self._pairs():
             self.model.spread(source, target)
             target.met.add(source)
         for node, scope in itertools.product(self.nodes, (Scope.SITE, Scope.ALL)):
-            if scope in node.unjoined and node.answers and not self._is_alone(node, scope) and node.has_saved_join():
+            if node.answers and not self._is_alone(node, scope):
                 node.unjoined.discard(scope)
 
     def demand_health(self) -> None:
