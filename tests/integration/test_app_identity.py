@@ -80,7 +80,7 @@ class IdentityTest(ProcessTest):
 class Founding(IdentityTest):
     def joined(self, node):
         record = self.run_.dir / node.name / "kith.db.state/identity"
-        return record.exists() and json.loads(record.read_text())["joined"]
+        return record.is_file() and json.loads(record.read_text())["joined"]
 
     def test_empty_nodes_wait_for_all_or_for_a_member_and_a_member_waits_for_nobody(self):
         a, b, c = nodes = self.start(self.nodes("abc", CLUSTER_EXPECTED_NODES="3"))
@@ -110,6 +110,9 @@ class Founding(IdentityTest):
         (self.run_.dir / "b/kith.db-wal").write_bytes(b"")  # a power cut may take the peers' rows from there
         self.assertEqual(b.start().api.send("GET", "/auth-keys?limit=1").headers["X-Total-Count"], "1500")
 
+    def member_states(self, node):
+        return [each["state"] for each in node.api.get("/members")["clusters"][0]["members"]]
+
     def join_unsaved(self, name, block):
         """Returns the node, and the path in its state folder that `block` has made."""
         self.member, b = nodes = self.nodes("ab", CLUSTER_EXPECTED_NODES="2")
@@ -117,13 +120,20 @@ class Founding(IdentityTest):
         folder.mkdir(mode=0o700, parents=True)
         block(folder / name)
         self.start(nodes)
-        self.assertEqual(self.joined(b), [])
+        self.assertFalse(self.joined(b))
         self.assertIn("cluster_join_unsaved", self.codes(b))
         return b, folder / name
 
     def await_saved(self, node):
         wait_until(lambda: self.joined(node), 60, "the joining")
-        self.assertNotIn("cluster_join_unsaved", self.codes(node))
+        wait_until(lambda: "cluster_join_unsaved" not in self.codes(node), 30, "the end of the warning", 0.2)
+
+    def test_a_joiner_warns_until_its_record_is_saved_too(self):
+        node, path = self.join_unsaved("identity", pathlib.Path.mkdir)
+        self.member.process.stop()
+        self.assertIn("Start another node first", self.kith(node, "restart", status=1))
+        path.rmdir()
+        self.await_saved(node)
 
     def test_a_joiner_that_cannot_save_serves_and_counts_as_a_member_once_it_can(self):
         node, path = self.join_unsaved("compatibility", pathlib.Path.mkdir)
@@ -152,7 +162,8 @@ class Founding(IdentityTest):
         path.rmdir()
         self.member.process.stop()
         self.assertIn("Start another node first", self.kith(node, "restart", status=1))
-        wait_for_cluster([self.member.start(), node])
+        self.member.start()
+        wait_until(lambda: self.member_states(node) == ["ready"] * 2, 30, lambda: self.member_states(node), 0.1)
         self.kith(node, "restart")
         self.await_saved(node)
 

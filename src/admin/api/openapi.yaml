@@ -842,7 +842,7 @@ paths:
       summary: Restarts this node without refusing a connection. `warnings` says what an earlier release would ignore.
       x-role: admin
       parameters:
-        - {name: force, in: query, description: Go back to an earlier release also at the compatibility level 0.4., schema: {type: boolean}}
+        - {name: force, in: query, description: Go back to an earlier release also at the compatibility level 0.4. Restart also the last node that has unsaved state., schema: {type: boolean}}
       responses:
         "202":
           description: Accepted

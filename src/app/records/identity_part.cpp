@@ -53,7 +53,10 @@ IdentityPart::IdentityPart(Needs needs, runtime::Ports& ports, Log log)
 }
 
 size_t IdentityPart::founders_of(const cluster::ClusterConfig& entry) const {
-  if (joined_.contains(entry.name)) return 1;
+  return joined_.contains(entry.name) ? 1 : expected_in(entry);
+}
+
+size_t IdentityPart::expected_in(const cluster::ClusterConfig& entry) const {
   const bool heeds_quorum = needs_.running.gateway.compatibility >= Compatibility::v0_4;
   return entry.expected_nodes.value_or(heeds_quorum ? entry.failover.quorum : 1);
 }
@@ -122,6 +125,8 @@ void IdentityPart::tend() {
 // After a crash, a node starts alone only in the clusters that its record names. So the members' state is
 // saved first, then the record, and then the node serves.
 bool IdentityPart::note_joined_clusters() {
+  if (is_on_disk())
+    std::erase_if(syncing_, [this](const std::string& name) { return joined_.contains(name); });
   bool awaits_cluster = false, awaits_disk = false;
   for (const auto& cluster : needs_.clusters) {
     if (joined_.contains(cluster->name())) continue;
@@ -141,11 +146,10 @@ bool IdentityPart::note_joined_clusters() {
 }
 
 bool IdentityPart::has_synced_state_of(const std::string& cluster) {
+  const bool is_new = syncing_.insert(cluster).second;
   if (!needs_.folder.is_held()) return true;  // no record will claim it
-  if (syncing_.insert(cluster).second) needs_.parts.begin_sync();
-  if (!needs_.parts.is_synced()) return false;
-  syncing_.erase(cluster);
-  return true;
+  if (is_new) needs_.parts.begin_sync();
+  return needs_.parts.is_synced();
 }
 
 void IdentityPart::settle() {
@@ -175,7 +179,7 @@ bool IdentityPart::serves_unsaved_and_alone() const {
   const auto would_wait = [this](const auto& cluster) {
     const cluster::ClusterConfig* entry = cluster::find_cluster(needs_.running.clusters, cluster->name());
     return syncing_.contains(cluster->name()) && cluster->homes().size() <= 1 && entry != nullptr &&
-           founders_of(*entry) > 1;
+           expected_in(*entry) > 1;
   };
   return is_ready_ && std::ranges::any_of(needs_.clusters, would_wait);
 }
@@ -213,7 +217,7 @@ void IdentityPart::add_warnings(metrics::Warnings& out) const {
     message.append(std::to_string(cluster->founders())).append(" expected nodes have met");
     out.push_back({kAwaitsFounders, std::move(message)});
   }
-  if (is_ready_ && !syncing_.empty())
+  if (is_ready_ && !syncing_.empty() && needs_.folder.is_held())
     out.push_back(
         {kJoinUnsaved,
          "this node has not saved all that it has fetched. Until it has, its next start waits for a "

@@ -47,6 +47,7 @@ class IdentityPart final : public SharedRecord {
   void settle();
   bool note_joined_clusters();  // false while the node is held back for one
   bool has_synced_state_of(const std::string& cluster);
+  size_t expected_in(const cluster::ClusterConfig& entry) const;
   bool are_most_seeds_silent() const;
   admin::ControlReply found();
 
@@ -57,7 +58,7 @@ class IdentityPart final : public SharedRecord {
   cluster::Cluster* home_ = nullptr;  // whose members share the identity; null: the node is alone
   bool is_vouched_for_ = false;       // by its past, by the expected nodes or by an operator
   bool holds_node_back_ = false;      // until the record is saved
-  std::set<std::string> syncing_;     // clusters whose state is on its way to the disk
+  std::set<std::string> syncing_;     // clusters whose state, or place in joined_, is not on the disk yet
   std::optional<MonoTime> caught_up_at_;
   MonoTime fetched_at_ = ports_.loop.now();  // since when the node waits for its disk alone
   std::atomic<bool> is_ready_{false}, is_degraded_{false};

@@ -28,6 +28,7 @@ class SharedRecord : public part::Part {
 
   void note_change() { ++revision_; }
   bool has_tried_to_save() const { return tried_revision_ == revision_; }
+  bool is_on_disk() const { return !path_.empty() && has_tried_to_save() && save_again_at_ == kNever; }
   bool has_heard_all() const;  // of the linked members that keep such a record
   bool has_member_of_earlier_release() const { return has_member_of_earlier_release_; }
   // Waits until the disk and the linked members have the record as it is now. False: not in that time.

@@ -120,13 +120,6 @@ runtime::Task<Result<RestartVerdict>> RestartCheck::judge(RestartWish wish) {
   if (!checked) co_return Error(Code::limit, "too much work at hand");
   KITH_CO_TRY(const Compatibility release, std::move(*checked));
   KITH_CO_TRY_VOID(co_await check_renames_in_file(*this));
-  if (!wish.is_forced && identity.serves_unsaved_and_alone()) {
-    co_return RestartVerdict{
-        .refusal =
-            "this node has not saved what it has fetched, and no other member is ready. A restart would lose "
-            "that state and stop the service. Start another node first, or add --force",
-        .needs_force = true};
-  }
   const json::array known_roots = roots.describe();
   const NewerState state{.config = running,
                          .rows = rows,
@@ -137,6 +130,17 @@ runtime::Task<Result<RestartVerdict>> RestartCheck::judge(RestartWish wish) {
                          .offers_servers = lets_users_choose_servers(*routes)};
   RestartVerdict verdict = way_back.judge(release, state, wish, loop.now());
   verdict.release = release;
+  if (!wish.is_forced && identity.serves_unsaved_and_alone()) {
+    // --force waives the losses of going back too, so they are named with this one.
+    const std::string of_going_back = verdict.needs_force ? "\n" + verdict.refusal : "";
+    verdict.refusal =
+        "this node has not saved what it has fetched, and no other member is ready. A restart would lose "
+        "that state and stop the service. Start another node first, or add --force" +
+        of_going_back;
+    if (!std::exchange(verdict.needs_force, true))
+      for (const std::string& warning : verdict.warnings)
+        verdict.refusal.append("\nwarning: ").append(warning);
+  }
   co_return verdict;
 }
 
