@@ -120,7 +120,7 @@ class Founding(IdentityTest):
         folder.mkdir(mode=0o700, parents=True)
         block(folder / name)
         self.start(nodes)
-        self.assertFalse(self.joined(b))
+        self.assertEqual(self.joined(b), False if name == "identity" else [])
         self.assertIn("cluster_join_unsaved", self.codes(b))
         return b, folder / name
 

@@ -173,7 +173,8 @@ class Node:
         if self.disk_fault:
             self._is_unsaved = self._is_unsaved or bool(self.unjoined)
         elif self._is_unsaved and self.state() in ("up", "standby"):
-            self._is_unsaved = "has not saved all that it has fetched" in self.warnings()
+            details = self.api("GET", "/status").get("warning_details", [])
+            self._is_unsaved = any(each["code"] == "cluster_join_unsaved" for each in details)
 
     def unjoined_on_disk(self) -> set[Scope]:
         """identity.md: a node records all of its clusters together, once it has saved their state."""

@@ -24,7 +24,7 @@ constexpr metrics::WarningKind kAwaitsFounders{"cluster_not_founded", metrics::S
 constexpr metrics::WarningKind kFoundedAlone{
     "cluster_founded_alone", metrics::Severity::warning,
     "Start the other nodes, or run kith found if this is the whole cluster. Set expectedNodes."};
-constexpr metrics::WarningKind kJoinUnsaved{"cluster_join_unsaved", metrics::Severity::warning,
+constexpr metrics::WarningKind kJoinUnsaved{"cluster_join_unsaved", metrics::Severity::critical,
                                             "Mend the node's disk. If the warning stays, restart the node "
                                             "while a member is ready."};
 constexpr metrics::WarningKind kClustersMerged{
