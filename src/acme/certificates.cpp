@@ -193,9 +193,9 @@ runtime::Task<void> Certificates::save(std::string profile) {
       entry->second.saved_chain = issued->certified.chain_pem;
       continue;
     }
+    if (scope_.stopping()) co_return;
     auto sleeping = runtime::sleep(ports.loop, kSaveAgainAfter, scope_.stop_token());
-    const bool has_slept = co_await std::move(sleeping);
-    if (!has_slept) co_return;
+    (void)co_await std::move(sleeping);  // a stop ends the wait, for one last try
   }
 }
 

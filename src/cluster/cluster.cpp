@@ -339,7 +339,8 @@ runtime::Task<void> Cluster::stop() {
   if (journal_) {
     pump_replication();
     bool kept = co_await journal_->close(ports_.loop.now() + kLastWords);
-    if (!kept) log_.warn("the last writes did not reach the journal", {{"reason", journal_->failing()}});
+    const std::string reason = journal_->failing().empty() ? "the disk did not finish" : journal_->failing();
+    if (!kept) log_.warn("the last writes did not reach the journal", {{"reason", reason}});
   }
 }
 

@@ -19,6 +19,7 @@ constexpr size_t kMaxFiles = 8;
 constexpr Duration kSyncInterval = 1s;  // what a power cut may cost when nobody asks for more
 constexpr Duration kRetry = 2s;
 constexpr Duration kSnapshotRetry = 30s;
+constexpr Duration kLookAtSnapshot = 5ms;  // at a stop
 
 // kind-0000000000000001
 std::optional<std::pair<std::string, uint64_t>> parse_name(const std::string& name) {
@@ -577,6 +578,18 @@ void Journal::end_snapshot() {
 }
 
 runtime::Task<bool> Journal::close(MonoTime deadline) {
+  // The disk may have been mended since the last try, and only a snapshot makes up for what it has refused.
+  for (bool has_tried = false; !whole() && loop_.now() < deadline;) {
+    if (!busy_ && !snapshot_) {
+      if (std::exchange(has_tried, true)) break;
+      retry_at_ = snapshot_at_ = {};
+      tend();
+    }
+    want_sync();
+    flush();
+    const MonoTime look_at = std::min(deadline, loop_.now() + kLookAtSnapshot);
+    (void)co_await idle_.wait_until(loop_, look_at);
+  }
   sync_wanted_ = true;
   flush();
   while (busy_ || snapshot_) {
@@ -587,7 +600,7 @@ runtime::Task<bool> Journal::close(MonoTime deadline) {
     sync_wanted_ = true;
     flush();
   }
-  co_return !busy_ && failing_.empty() && synced_records_ == noted_.records;
+  co_return !busy_ && whole() && synced_records_ == noted_.records;
 }
 
 }  // namespace kith::cluster

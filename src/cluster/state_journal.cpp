@@ -351,6 +351,7 @@ runtime::Task<void> StateJournal::close() {
   co_await scope_.close();
   if (!journal_) co_return;
   const bool is_kept = co_await journal_->close(ports_.loop.now() + kCloseTimeout);
+  note_progress();
   if (!is_kept && last_end_ > journal_->synced()) lost_ = last_end_;
   Result<void> flagged = needs_flag() != has_flag_ ? write_flag(needs_flag()) : Result<void>();
   if (!flagged && needs_flag())

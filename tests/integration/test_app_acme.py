@@ -83,6 +83,22 @@ class OneNode(AcmeTest):
         self.assertEqual(self.pebble.orders(), 1)
         self.assertEqual(node.stop(), 0)
 
+    def test_a_stop_saves_the_certificate_on_a_disk_that_has_just_been_mended(self):
+        node = self.prepare("a").a
+        self.start_pebble(http_port=self.plain["a"])
+        saved = self.run_.dir / "data" / "a.db.state" / "certificate-front"
+        saved.parent.mkdir(mode=0o700, parents=True)
+        saved.mkdir()
+        node.start()
+        wait_until(
+            lambda: "certificate_unsaved" in self.kith(node, "status", "-o", "json").stdout, 60, "a warning", 0.2
+        )
+        saved.rmdir()
+        self.assertEqual(node.stop(), 0)
+        node.start()
+        self.assertEqual([self.served(node)], self.pebble.serials())
+        self.assertEqual(self.pebble.orders(), 1)
+
     def test_a_certificate_by_tls_with_an_external_account_and_another_for_a_new_domain(self):
         node = self.prepare("a", has_redirect=False).a
         key = base64.urlsafe_b64encode(os.urandom(48)).decode()

@@ -135,6 +135,26 @@ class Founding(IdentityTest):
         path.rmdir()
         self.await_saved(node)
 
+    def test_a_stop_saves_the_record_on_a_disk_that_has_just_been_mended(self):
+        node, path = self.join_unsaved("identity", pathlib.Path.mkdir)
+        path.rmdir()
+        node.process.stop()
+        self.assertEqual(self.joined(node), ["default"])
+
+    def test_a_single_node_keeps_its_id_and_level_once_its_disk_is_mended(self):
+        (node,) = self.nodes("a")
+        folder = self.run_.dir / "a/kith.db.state"
+        folder.mkdir(mode=0o700, parents=True)
+        paths = [folder / "identity", folder / "compatibility"]
+        for path in paths:
+            path.mkdir()
+        cluster_id = self.status(node.start())["cluster_id"]
+        for path in paths:
+            path.rmdir()
+        node.process.stop()
+        self.assertEqual([path.is_file() for path in paths], [True, True])
+        self.assertEqual(self.status(node.start())["cluster_id"], cluster_id)
+
     def test_a_joiner_that_cannot_save_serves_and_counts_as_a_member_once_it_can(self):
         node, path = self.join_unsaved("compatibility", pathlib.Path.mkdir)
         path.rmdir()

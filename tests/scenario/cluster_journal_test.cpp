@@ -179,6 +179,23 @@ TEST_F(JournalScenario, WhereTheDiskIsFullTheNodeServesAndSaysThatTheLevelIsNotR
   for (int i = 1; i <= 5; ++i) expect_everywhere(i, SessionState::live);
 }
 
+TEST_F(JournalScenario, AStopRightAfterTheDiskIsMendedLosesNothing) {
+  start_all();
+  for (int i = 0; i < 100; ++i) create(*nodes[0], i, AckLevel::journal);
+  disk(0).room = disk(0).used() + 50;
+  for (int i : {100, 101}) create(*nodes[0], i, AckLevel::journal);
+  disk(0).room = disk(0).used() + 5'000;  // for a journal, and not for the snapshot
+  world.run_for(5s);
+  ASSERT_EQ(nodes[0]->log->count("a snapshot of the journal could not be written"), 1u);
+
+  for (size_t i : {1u, 2u}) nodes[i]->kill();
+  disk(0).room = SIZE_MAX;
+  nodes[0]->stop();
+  nodes[1]->customize = nodes[2]->customize = nullptr;
+  start_again();
+  for (int i = 0; i <= 101; ++i) expect_everywhere(i, SessionState::live);
+}
+
 TEST_F(JournalScenario, ADiskThatCannotBeWrittenAtTheStartIsNoReasonNotToServe) {
   for (auto& node : nodes) node->host.disk.failing = true;
   start_all();

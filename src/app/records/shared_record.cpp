@@ -31,6 +31,8 @@ runtime::Task<void> SharedRecord::follow() {
     (void)co_await is_wanted_.wait_until(ports_.loop, ports_.loop.now() + pause, stop);
   }
   tend();
+  // An operator may have mended the disk just before this stop.
+  if (save_again_at_ != kNever) save_again_at_ = ports_.loop.now();
   co_await save();
 }
 
@@ -113,8 +115,9 @@ std::optional<json::object> SharedRecord::read_file() const {
 }
 
 // A failure, here and in save(), is that of the state folder, which has its own warning.
-void SharedRecord::write_file() const {
-  if (!path_.empty()) (void)ports_.files.write(path_, json::serialize(record()), kRecordFileMode);
+void SharedRecord::write_file() {
+  if (!path_.empty() && !ports_.files.write(path_, json::serialize(record()), kRecordFileMode))
+    save_again_at_ = ports_.loop.now() + kRetryRecordAfter;
 }
 
 runtime::Task<void> SharedRecord::save() {

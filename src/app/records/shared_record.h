@@ -24,7 +24,7 @@ class SharedRecord : public part::Part {
 
   // These two block. A missing file gives nothing, and a damaged one the empty record.
   std::optional<json::object> read_file() const;
-  void write_file() const;
+  void write_file();
 
   void note_change() { ++revision_; }
   bool has_tried_to_save() const { return tried_revision_ == revision_; }

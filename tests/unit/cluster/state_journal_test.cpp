@@ -259,6 +259,20 @@ TEST_F(StateJournalTest, ARevocationThatAFullDiskRefusedIsNotUndoneByAStop) {
   expect_all_ended_once();
 }
 
+TEST_F(StateJournalTest, AStopRightAfterTheDiskIsMendedKeepsTheRevocationAndTheOtherGrants) {
+  begin();
+  live([](KeptLife& life) -> runtime::Task<void> {
+    co_await revoke_on_a_full_disk(life);
+    life.disk.set_full(false);
+  });
+  live([](KeptLife& life) -> runtime::Task<void> {
+    EXPECT_FALSE(life.has_ended_all);
+    EXPECT_EQ(life.state_of(kGrant), SessionState::ended);
+    EXPECT_EQ(life.state_of(kOtherGrant), SessionState::live);
+    co_return;
+  });
+}
+
 TEST_F(StateJournalTest, AMemberMakesUpForWhatAFullDiskRefused) {
   begin();
   live(revoke_on_a_full_disk);
