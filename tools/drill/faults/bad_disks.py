@@ -39,6 +39,11 @@ def make_read_only(world: World, via: Node) -> None:
     world.start(via)
 
 
+def _make_writable(node: Node) -> None:
+    run_tool(["mount", "-o", "remount,rw", node.disk])
+    (node.disk / "filler").unlink(missing_ok=True)
+
+
 def _has_recovered(node: Node) -> bool:
     # After a change that the database refused, only another one shows the node that there is room again.
     if "the database cannot be written" in node.warnings():
@@ -50,12 +55,20 @@ def _has_recovered(node: Node) -> bool:
 def repair_disk(world: World, node: Node) -> None:
     """The operator repairs the disk of {node}."""
     need(node.disk_fault and not node.is_paused)
-    run_tool(["mount", "-o", "remount,rw", node.disk])
-    (node.disk / "filler").unlink(missing_ok=True)
+    _make_writable(node)
     # state-folder.md: when the disk recovers, it gets what it missed.
     if node.is_running and not soon(lambda: _has_recovered(node), world.settling_seconds):
         raise Broken("health", f"{node.disk_fault} disk", f"{node} still says: {node.warnings()}")
     node.disk_fault = ""
+
+
+@part.act()
+def repair_and_stop(world: World, via: Node) -> None:
+    """The operator repairs the disk of {via}, and stops the node at once."""
+    need(via.disk_fault and not via.unjoined_on_disk())
+    _make_writable(via)
+    via.disk_fault = ""
+    world.stop(via)
 
 
 @part.hook
