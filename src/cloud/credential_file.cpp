@@ -7,7 +7,8 @@ std::vector<std::string> encoded_certificates(std::string_view pem) {
   std::vector<std::string> found;
   for (size_t at = pem.find(kBegin); at != std::string_view::npos; at = pem.find(kBegin)) {
     pem.remove_prefix(at + kBegin.size());
-    std::erase_if(found.emplace_back(pem.substr(0, pem.find('-'))), [](char c) { return c <= ' '; });
+    std::erase_if(found.emplace_back(pem.substr(0, pem.find('-'))),
+                  [](char c) { return c <= ' ' || c > '~'; });
   }
   return found;
 }

@@ -93,7 +93,7 @@ Outcome sum_of(Arguments given, Meter& meter) {
   Number total = 0;
   for (const Value& item : given[0].items()) {
     if (!item.is(Kind::number)) return std::nullopt;
-    total += item.as_number();
+    total = Value::number(total + item.as_number()).as_number();  // rounded at each step
   }
   return finite(total, meter);
 }

@@ -5,6 +5,7 @@
 #include <boost/json/serialize.hpp>
 #include <charconv>
 #include <cmath>
+#include <limits>
 
 namespace kith::rego {
 namespace {
@@ -51,6 +52,13 @@ Value Value::boolean(bool value) {
 }
 
 Value Value::number(Number value) {
+  // The type is wider on arm64, where a node would otherwise deny that 0.1 + 0.2 is 0.3.
+  constexpr int kMantissaBits = 64;
+  if constexpr (std::numeric_limits<Number>::digits > kMantissaBits) {
+    int exponent = 0;
+    const Number mantissa = std::nearbyint(std::ldexp(std::frexp(value, &exponent), kMantissaBits));
+    value = std::ldexp(mantissa, exponent - kMantissaBits);
+  }
   Value made;
   made.kind_ = Kind::number;
   made.number_ = value;

@@ -12,7 +12,7 @@ from harness.peers import conda_package
 from harness.process import run_tool, wait_until
 from harness.roots import Booted, Root
 from harness.settle import settle
-from harness.testing import ProcessTest
+from harness.testing import ProcessTest, program
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PUBLISH = pathlib.Path(os.environ.get("KITH_PUBLISH") or ROOT / "build/publish")
@@ -136,6 +136,13 @@ class Arm64(ProcessTest):
         settle(*cluster.nodes)
         self.assert_known(here, cluster.c)
         self.assert_known(there, cluster.b)
+
+    def test_a_policy_computes_as_on_this_machine(self):
+        root = unpack_image(self.run_, "arm64") / "rootfs"
+        rule = "result := [0.1 + 0.2 == 0.3, sum([0.1, 0.2, 0.3]) - 0.6, 1 / 3 - 0.3333333333333333]"
+        words = ["policy", "test", self.run_.path("sums.rego", f"package orchestrator\n{rule}\n"), "--input", "{}"]
+        emulated = run_tool(["qemu-aarch64", "-L", root, root / "usr/local/bin/kith", *words])
+        self.assertEqual(emulated, run_tool([program(), *words]))
 
     def test_the_demo_passes_in_the_emulator(self):
         """The demo starts its program again, so the kernel has to know the emulator: in a namespace of the test's."""
