@@ -15,6 +15,7 @@ inline constexpr const char* kDefaultCluster =
 
 struct ClusterBlock {
   bool enabled = false;
+  bool goes_by_defaults = false;  // else the node's name takes the place of "local"
   std::string node_id = "local";
   std::string node_name = "local";
   std::string region, zone;
@@ -32,7 +33,6 @@ struct ClusterBlock {
   std::optional<size_t> expected_nodes{};
   std::vector<crypto::Secret> psks;  // none: derived from the master key
   cluster::JournalConfig journal;
-  bool goes_by_defaults = false;  // else the node's name takes the place of "local"
 };
 
 struct ServerBlock {

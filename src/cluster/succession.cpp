@@ -112,9 +112,10 @@ runtime::Task<Result<void>> Succession::appoint(NodeId member) {
 }
 
 runtime::Task<Result<Bytes>> Succession::answer(NodeId from, Bytes question) {
-  const auto asked = static_cast<Question>(question.empty() ? 0 : question.front());
-  if (asked < Question::take_over || asked > Question::as_survivor)
+  const uint8_t code = question.empty() ? 0 : question.front();
+  if (code < static_cast<uint8_t>(Question::take_over) || code > static_cast<uint8_t>(Question::as_survivor))
     co_return Error(Code::protocol, "unknown question", Side::peer);
+  const auto asked = static_cast<Question>(code);
   if (asked != Question::take_over) co_return give_way(from, asked);
   co_return co_await take_over();
 }

@@ -28,6 +28,7 @@ std::optional<ServerProcess> find_server(const std::string& socket) {
   if (socket.empty() || socket.size() >= sizeof address.sun_path) return std::nullopt;
   socket.copy(address.sun_path, socket.size());
   const Fd link(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  if (link.get() < 0) return std::nullopt;
   ServerProcess server;
   socklen_t ids_bytes = sizeof server.ids, groups_bytes = kMaxServerGroups * sizeof(gid_t);
   if (::connect(link.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||

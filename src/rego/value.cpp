@@ -149,10 +149,12 @@ const Value* Value::find(const Value& key) const {
     return is_inside ? &content_->items[static_cast<size_t>(key.as_integer())] : nullptr;
   }
   if (!is_collection()) return nullptr;
-  const std::vector<Value>& keys = kind_ == Kind::object ? content_->keys : content_->items;
+  const auto* content = content_.get();
+  KITH_CHECK(content != nullptr);
+  const std::vector<Value>& keys = kind_ == Kind::object ? content->keys : content->items;
   const auto place = std::lower_bound(keys.begin(), keys.end(), key);
   if (place == keys.end() || *place != key) return nullptr;
-  return &content_->items[static_cast<size_t>(place - keys.begin())];
+  return &content->items[static_cast<size_t>(place - keys.begin())];
 }
 
 json::value Value::to_json() const {

@@ -156,8 +156,9 @@ class Restoring {
   void describe_file() {
     reply_["dry_run"] = options_.is_dry_run;
     reply_["since"] = json::array();
-    if (!made()) return;
-    reply_["created_at"] = format_rfc3339(*made());
+    const std::optional<WallTime> made_at = made();
+    if (!made_at) return;
+    reply_["created_at"] = format_rfc3339(*made_at);
     for (const char* key : {"holds", "missing_nodes"})
       if (const json::value* value = find(file_->manifest(), key)) reply_[key] = *value;
   }

@@ -237,8 +237,8 @@ class Inference {
   CacheSlot cache_;
   const bool explains_cache_ = cache_.is_questioned();
   bool is_admitted_ = false;
-  Reply reply_;
   bool has_history_ = false;
+  Reply reply_;
   JsonIndex whole_;                         // from the scan, until history_ takes it or the call is made
   std::unique_ptr<History> history_;        // of body(), until the call
   std::unique_ptr<BackgroundStart> start_;  // of a background response that goes on
