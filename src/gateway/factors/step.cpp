@@ -53,6 +53,7 @@ CeremonyStep::Done CeremonyStep::load_user() {
   const auto* provider = identity::find_settings(context_.routes.config.connectors, provider_of(user));
   if (provider == nullptr || !provider->second_factor) co_return ended_ceremony();
   page_.settings = provider->second_factor.get();
+  // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): the constructor binds it, and each node has the store
   KITH_CO_TRY(page_.factors, codes_.store.list(owner_of(user)));
   // As for a token, which is not refused for want of the factor that is yet to come.
   const WallTime made = std::min(first_proof(ceremony_), factor_time(user).value_or(WallTime::max()));
