@@ -578,6 +578,8 @@ void Journal::end_snapshot() {
 }
 
 runtime::Task<bool> Journal::close(MonoTime deadline) {
+  const bool was_failing = !failing_.empty();
+  const uint64_t next_generation = begun_ ? generation_ + 1 : generation_, synced_before = synced_own_seq_;
   // The disk may have been mended since the last try, and only a snapshot makes up for what it has refused.
   for (bool has_tried = false; !whole() && loop_.now() < deadline;) {
     if (!busy_ && !snapshot_) {
@@ -590,6 +592,8 @@ runtime::Task<bool> Journal::close(MonoTime deadline) {
     const MonoTime look_at = std::min(deadline, loop_.now() + kLookAtSnapshot);
     (void)co_await idle_.wait_until(loop_, look_at);
   }
+  const bool has_snapshot =
+      (snapshot_ && snapshot_->ended) || std::ranges::count(older_, path("snapshot", generation_)) > 0;
   sync_wanted_ = true;
   flush();
   while (busy_ || snapshot_) {
@@ -599,6 +603,13 @@ runtime::Task<bool> Journal::close(MonoTime deadline) {
     if (!woken) break;
     sync_wanted_ = true;
     flush();
+  }
+  // The journal of that try tells of a gap, and without its snapshot the next start would end all sessions.
+  // Only a write that revoked() has named is worth that. An empty file reads as one just begun.
+  const bool was_in_vain = was_failing && generation_ == next_generation && !has_snapshot;
+  if (was_in_vain && !busy_ && last_revocation_ <= synced_before) {
+    lane_ = std::make_shared<Lane>();
+    if (auto emptied = disk_.create(path("journal", generation_))) (void)(*emptied)->sync();
   }
   co_return !busy_ && whole() && synced_records_ == noted_.records;
 }

@@ -350,6 +350,8 @@ runtime::Task<void> StateJournal::close() {
   timer_.reset();
   co_await scope_.close();
   if (!journal_) co_return;
+  // Before the journal's last try, which may take the room for it.
+  if (needs_flag() && !has_flag_) has_flag_ = write_flag(true).has_value();
   const bool is_kept = co_await journal_->close(ports_.loop.now() + kCloseTimeout);
   note_progress();
   if (!is_kept && last_end_ > journal_->synced()) lost_ = last_end_;

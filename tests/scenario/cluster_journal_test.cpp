@@ -196,6 +196,39 @@ TEST_F(JournalScenario, AStopRightAfterTheDiskIsMendedLosesNothing) {
   for (int i = 0; i <= 101; ++i) expect_everywhere(i, SessionState::live);
 }
 
+// A node alone, whose disk turns read-only after a hundred logins.
+struct LastTryScenario : JournalScenario {
+  LastTryScenario() : JournalScenario(1) {}
+  void SetUp() override {
+    start_all();
+    for (int i = 0; i < 100; ++i) create(*nodes[0], i, AckLevel::journal);
+    disk(0).failing = true;
+    EXPECT_FALSE(create(*nodes[0], 100, AckLevel::journal).at_level);
+  }
+  void stop_without_room_for_a_snapshot_and_start() {
+    disk(0).failing = false;
+    disk(0).room = disk(0).used() + 5'000;
+    nodes[0]->stop();
+    EXPECT_EQ(nodes[0]->log->count("a snapshot of the journal could not be written"), 1u);
+    disk(0).room = SIZE_MAX;
+    start_again();
+  }
+};
+
+TEST_F(LastTryScenario, ALostLoginEndsNoOtherSession) {
+  stop_without_room_for_a_snapshot_and_start();
+  for (int i = 0; i < 100; ++i) expect_everywhere(i, SessionState::live);
+}
+
+TEST_F(LastTryScenario, ALostRevocationEndsAllSessions) {
+  ClusterNode& node = *nodes[0];
+  const WallTime until = world.wall_now(node.host) + 24h;
+  auto& sessions = node.cluster->sessions();
+  ASSERT_TRUE(run(sessions.mark(node.ports->loop, key_of(500), until, AckLevel::local, world.now() + 5s)));
+  stop_without_room_for_a_snapshot_and_start();
+  for (int i = 0; i < 100; ++i) EXPECT_NE(node.state_of(i), SessionState::live) << i;
+}
+
 TEST_F(JournalScenario, ADiskThatCannotBeWrittenAtTheStartIsNoReasonNotToServe) {
   for (auto& node : nodes) node->host.disk.failing = true;
   start_all();

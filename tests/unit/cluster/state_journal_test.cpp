@@ -35,6 +35,8 @@ class FillableDisk final : public runtime::Disk {
     return real_.open(path);
   }
   Result<std::unique_ptr<runtime::DiskWriter>> create(const std::string& path) override {
+    if (!std::filesystem::exists(path) && free_inodes_-- <= 0)
+      return Error(Code::io, "No space left on device");
     KITH_TRY(auto file, real_.create(path));
     return std::unique_ptr<runtime::DiskWriter>(std::make_unique<File>(std::move(file), is_full_));
   }
@@ -44,6 +46,11 @@ class FillableDisk final : public runtime::Disk {
   Result<void> remove(const std::string& path) override { return real_.remove(path); }
   runtime::Pool& pool() override { return real_.pool(); }
   void set_full(bool is_full) { is_full_ = is_full; }
+  void use_up_inodes() { free_inodes_ = 0; }
+  void make_room_for_one_file() {
+    free_inodes_ = 1;
+    is_full_ = false;
+  }
 
  private:
   class File final : public runtime::DiskWriter {
@@ -63,6 +70,7 @@ class FillableDisk final : public runtime::Disk {
 
   platform::SystemDisk real_;
   std::atomic<bool> is_full_{false};
+  std::atomic<int> free_inodes_{1'000'000};
 };
 
 // One run of a node alone, from its start to its orderly stop.
@@ -94,6 +102,10 @@ struct KeptLife {
     const WallTime until = loop.wall_now() + std::chrono::hours(2);
     const auto written = co_await records.mark(loop, scope, until, state::AckLevel::local, kNever);
     co_return written && written->at_level;
+  }
+  runtime::Task<void> wait_for_its_file() {
+    const bool is_kept = co_await mark(key_numbered(8));
+    EXPECT_TRUE(is_kept);
   }
 };
 
@@ -271,6 +283,35 @@ TEST_F(StateJournalTest, AStopRightAfterTheDiskIsMendedKeepsTheRevocationAndTheO
     EXPECT_EQ(life.state_of(kOtherGrant), SessionState::live);
     co_return;
   });
+}
+
+TEST_F(StateJournalTest, AStopWithoutRoomForASnapshotLosesOnlyTheGrantThatTheDiskRefused) {
+  begin();
+  live([](KeptLife& life) -> runtime::Task<void> {
+    co_await life.wait_for_its_file();
+    life.disk.set_full(true);
+    co_await life.create(key_numbered(9), state::kFirstModeRecord, kAlice);
+    const MonoTime deadline = life.loop.now() + 30s;
+    while (life.journal.is_sound() && life.loop.now() < deadline) co_await runtime::sleep(life.loop, 5ms);
+    life.disk.make_room_for_one_file();
+  });
+  live([](KeptLife& life) -> runtime::Task<void> {
+    EXPECT_FALSE(life.has_ended_all);
+    EXPECT_EQ(life.state_of(kGrant), SessionState::live);
+    EXPECT_NE(life.state_of(key_numbered(9)), SessionState::live);
+    co_return;
+  });
+}
+
+TEST_F(StateJournalTest, AStopWithoutRoomForASnapshotDoesNotUndoARevocation) {
+  begin();
+  live([](KeptLife& life) -> runtime::Task<void> {
+    co_await life.wait_for_its_file();
+    life.disk.use_up_inodes();
+    co_await revoke_on_a_full_disk(life);
+    life.disk.make_room_for_one_file();
+  });
+  expect_all_ended_once();
 }
 
 TEST_F(StateJournalTest, AMemberMakesUpForWhatAFullDiskRefused) {
