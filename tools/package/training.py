@@ -1,7 +1,8 @@
 """python3 -m package.training PROGRAM: the workload from which the packages' program gets its profile.
 
-It is what a cluster mostly does, against the mocks of the tests: proxied requests, tokens, tool calls and calls to
-models. Only the proportions count, so an unoptimized program will do. It shares no input with the benchmarks.
+It is what a cluster mostly does, against the mocks of the tests. Code that it misses is optimized less, so each kind of
+request that comes in numbers belongs here. Only the proportions count, so an unoptimized program will do. It shares no
+input with the benchmarks.
 """
 
 import json
@@ -12,10 +13,10 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from harness import mcp, oidc, process
+from harness import ldap, mcp, oidc, process, resp, saml
 from harness.admin import Api
 from harness.browser import Browser
-from harness.cluster import PASSWORD, Cluster, Node
+from harness.cluster import PASSWORD, Cluster, Node, new_psk
 from harness.mcp_server import LEGACY, MODERN, McpServer, text_result
 from harness.model_gateway import CHAT, CLAUDE, GEMINI, OPENAI, PATHS, simple_request, start_gateway
 from harness.model_provider import Answer, ModelProvider
@@ -38,6 +39,7 @@ result["allowed"] if {
     contains(input.request.oauth.scope, "tickets")
 }
 """
+HOOK = 'function mailbox(api, req) return {["X-Mailbox"] = string.lower(api.session.get("local.email"))} end'
 PROSE = 'The customer wrote: "The parcel has not arrived."\nIt left the depot in Malmö on Monday, and is due today. '
 CODE = 'def total(items):\n\t"""Of the prices, in cents."""\n\treturn sum(item["price"] for item in items)\n\n'
 
@@ -78,6 +80,89 @@ def train_proxy(run: process.Run, kith: pathlib.Path, secure: bool) -> None:
         load(run, 5000, f"{origin}/echo/orders?page=2", headers, None, "-c4", "-m4")
     stop(cluster.nodes)
     upstream.close()
+
+
+def train_edge(run: process.Run, kith: pathlib.Path) -> None:
+    """Forward auth, bearer tokens and hooks."""
+    upstream, idp = Upstream(run.ports.next()), MockProvider(run.ports.next())
+    realm = idp.realm("staff")
+
+    def customize(config: Json, _: Node) -> None:
+        config["http"]["trustedProxies"] = ["127.0.0.1"]
+        config["connectors"].append(realm.connector("staff", "http://localhost:8080", bearerTokens={"enabled": True}))
+        app = config["apps"][0]
+        same = {"headers": app["headers"], "policies": app["policies"]}
+        hook = {"name": "X-Mailbox", "createHeaderSE": {"funcName": "mailbox", "code": HOOK}}
+        by_token = {**app["policies"][-1], "authentication": {"idps": ["staff"]}}
+        config["apps"] += [
+            {**same, "name": "shop", "type": "forwardAuth", "routePatterns": ["shop.test"]},
+            {**app, "name": "mail", "routePatterns": ["/echo/mail"], "headers": [hook]},
+            {**app, "name": "api", "routePatterns": ["/echo/api"], "headers": [], "policies": [by_token]},
+        ]
+
+    cluster = Cluster(run, kith, "a", upstream.url, customize=customize, prefix="edge-").start()
+    browser = Browser(cluster.origin).route(cluster.a.address)
+    browser.login("/echo", "bob", PASSWORD)
+    headers = {**BROWSER, "Cookie": browser.cookies.header("localhost", "/")}
+    original = {"X-Original-URL": "http://shop.test/orders?page=2", "X-Original-Method": "GET"}
+    origin = f"http://localhost:{cluster.a.http_port}"
+    load(run, 10_000, f"{origin}/oauth2/auth", {**headers, **original})
+    load(run, 5000, f"{origin}/echo/mail", headers)
+    load(run, 5000, f"{origin}/echo/api", {"Authorization": f"Bearer {realm.token()}"})
+    stop(cluster.nodes)
+    upstream.close()
+    idp.close()
+
+
+def train_federation(run: process.Run, kith: pathlib.Path) -> None:
+    key, port, service = saml.KeyPair(run, "saml"), run.ports.next(), f"cn=mail,{ldap.BASE}"
+
+    def customize(config: Json, node: Node) -> None:
+        signature = {"certificateFile": str(key.file), "privateKeyFile": str(key.key_file)}
+        config["samlProvider"] = {"issuer": f"http://127.0.0.1:{node.http_port}", "signature": signature}
+        app = {"name": "hr", "type": "saml", "audience": "urn:hr", "consumerServiceURLs": "https://hr.test/saml"}
+        config["apps"] = [{**app, "authentication": {"idps": ["local"]}, "claimsMapping": {"email": "local.email"}}]
+        config["ldapProvider"] = {"uri": f"ldap://127.0.0.1:{port}", "baseDN": ldap.BASE, "connector": "local"}
+        config["ldapProvider"]["serviceAccounts"] = [{"dn": service, "password": PASSWORD}]
+
+    cluster = Cluster(run, kith, "a", customize=customize, prefix="federation-").start()
+    browser = Browser(f"http://127.0.0.1:{cluster.a.http_port}")
+    url = saml.redirect_url(f"{browser.origin}/saml/sso", saml.message("AuthnRequest", "urn:hr"), "/payslips")
+    browser.login(url, "bob", PASSWORD)
+    load(run, 2000, url, {**BROWSER, "Cookie": browser.cookies.header("127.0.0.1", "/")})
+    client = ldap.Client(port)
+    for user in ("alice", "bob") * 2500:
+        client.bind(service, PASSWORD)
+        found = client.search(ldap.BASE, ldap.equal("uid", user), "mail", "memberOf").entries
+        if not found or client.bind(next(iter(found)), PASSWORD) != 0:
+            raise process.Failure(f"{user} cannot log in over LDAP")
+    client.close()
+    stop(cluster.nodes)
+
+
+def train_cache(run: process.Run, kith: pathlib.Path) -> None:
+    """A node takes writes, reads them from its journal again, and gives them to a node that joins."""
+    ports = {name: run.ports.next() for name in "abc"}
+
+    def customize(config: Json, node: Node) -> None:
+        endpoint = {"address": f"127.0.0.1:{ports[node.name]}"}
+        config["caches"] = [{"name": "shop", "type": "cluster", "cluster": {"name": "main"}, "endpoint": endpoint}]
+        folder = run.dir / f"journal-{node.name}"
+        config["clusters"][0]["journal"] = {"directory": str(folder), "keys": {"current": "<journal-key>"}}
+
+    cluster = Cluster(
+        run, kith, "abc", customize=customize, prefix="cache-", secrets={"journal-key": new_psk()}
+    ).start()
+    stop([cluster.c])
+    with resp.Client(("127.0.0.1", ports["a"])) as client:
+        for number in range(10_000):
+            client.ok("SET", f"cart:{number}", PROSE, "EX", 3600)
+            client.ok("GET", f"cart:{number // 2}")
+            client.ok("INCR", f"visits:{number % 100}")
+    stop([cluster.a])
+    cluster.a.start()
+    cluster.c.start()
+    stop(cluster.nodes)
 
 
 def train_provider(run: process.Run, kith: pathlib.Path) -> None:
@@ -235,6 +320,9 @@ def main() -> int:
         try:
             train_proxy(run, kith, secure=False)
             train_proxy(run, kith, secure=True)
+            train_edge(run, kith)
+            train_federation(run, kith)
+            train_cache(run, kith)
             train_provider(run, kith)
             train_mcp(run, kith)
             train_llm(run, kith)
