@@ -73,8 +73,15 @@ if(KITH_PROFILE)
     add_compile_options("SHELL:-mllvm -profile-summary-cutoff-${share}")
     add_link_options(-Wl,-mllvm,-profile-summary-cutoff-${share})
   endforeach()
+  # Most of the program is in no profile, and inlining there adds megabytes. Hot calls keep their own threshold.
+  foreach(threshold inline-threshold=25 inlinehint-threshold=75)
+    add_compile_options("SHELL:-mllvm -${threshold}")
+    add_link_options(-Wl,-mllvm,-${threshold})
+  endforeach()
   # Hot code and cold code each lie together, and what nothing refers to is left out.
   add_link_options(-Wl,--gc-sections,-z,keep-text-section-prefix)
+  # Equal functions become one, unless their addresses could be compared.
+  add_link_options(-Wl,--icf=safe)
   add_link_options(-Wl,--as-needed -Wl,--thinlto-cache-dir=${CMAKE_BINARY_DIR}/lto)
 endif()
 

@@ -87,7 +87,7 @@ def write_tar(
 ) -> pathlib.Path:
     """The same files give the same bytes. Compressed if the name ends in gz."""
     options = ["--sort=name", f"--owner={owner}", f"--group={owner}", "--numeric-owner", f"--mtime=@{release.time}"]
-    options += ["--use-compress-program=gzip -n"] if path.name.endswith("gz") else []
+    options += ["--use-compress-program=gzip -9n"] if path.name.endswith("gz") else []
     run("tar", *options, "-cf", path, "-C", folder, *names)
     return path
 
