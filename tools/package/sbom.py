@@ -73,7 +73,11 @@ def license_texts(packages: set[DebianPackage]) -> str:
         path = pathlib.Path("/usr/share/common-licenses") / name
         if path.exists():
             parts.append(f"======== {path}\n\n{path.read_text()}")
-    head = "The third-party code in this program, with the copyright files of its Debian packages."
+    head = (
+        "The third-party code in this program, with the copyright files of its Debian packages.\n"
+        "Debian has the source of each under the name and version below. To link a changed copy of a library,\n"
+        "install that copy as a Debian package and run ./dev package in Kith's source."
+    )
     return "\n\n".join([head, *parts])
 
 
