@@ -88,7 +88,8 @@ class Strangers(SceneTest):
         token = grants.tokens_of(self.scene, "bob", there)["refresh_token"]
         backup = self.back_up(here)
         self.scene.stop(there, in_order=False)
-        eventually(lambda: here.clusters()[1]["roster"]["reached"] == 1, "b is not missed")
+        # While b is only unreachable, a restore tries to hand its pages to it, and exits with 3.
+        eventually(lambda: "member is gone" in here.process.log_text(), "b is still a member")
         return here, backup, token, here.command("restore", backup).stdout
 
     def test_below_level_0_4_a_region_with_common_rows_takes_a_lost_ones_place_without_a_flag(self):
