@@ -2,6 +2,7 @@
 // node saves it, passes it to the members, and warns of it until somebody runs `kith acknowledge`.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <mutex>
 #include <utility>
@@ -20,6 +21,12 @@ class Incidents {
   void report(const WarningKind& kind, std::string message) const {
     const std::lock_guard lock(queue_->mutex);
     if (queue_->reported.size() < kMaxQueued) queue_->reported.push_back({kind, std::move(message)});
+  }
+
+  bool is_queued(const WarningKind& kind) const {
+    const std::lock_guard lock(queue_->mutex);
+    return std::ranges::any_of(queue_->reported,
+                               [&kind](const Warning& each) { return each.kind.code == kind.code; });
   }
 
   Warnings take() const {

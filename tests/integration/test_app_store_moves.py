@@ -104,6 +104,16 @@ class Moves(StateFolderTest):
             self.running.command("acknowledge", code)
             self.assertNotIn(code, self.kith(self.node, "status").stdout)
 
+    def test_damage_can_be_acknowledged_right_after_the_start_that_finds_it(self):
+        self.node.process.env["KITH_COMPATIBILITY"] = "0.4"
+        self.start()
+        self.revoked_grant()
+        self.node.stop()
+        shutil.rmtree(self.folder(self.node) / "local")
+        self.start()
+        self.running.command("acknowledge", "journal_damaged")
+        self.assertNotIn("journal_damaged", self.kith(self.node, "status").stdout)
+
     def test_nor_does_a_journal_whose_disk_has_refused_a_revocation(self):
         self.start("main", "one")
         tokens = self.grant(self.running, "bob")

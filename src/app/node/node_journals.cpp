@@ -201,8 +201,7 @@ void NodeJournals::report_damage(const metrics::Incidents& incidents) {
   } else if (config_.gateway.compatibility >= Compatibility::v0_4) {
     const std::string place = " It is on the node " + node_name(config_) + ".";
     for (const std::string& damage : describe_damage()) incidents.report(kJournalDamaged, damage + place);
-    // The warning stands in until the node has taken the incident from its queue.
-    timer_ = runtime_.control().call_after(1s, [this] { is_damage_reported_ = true; });
+    damage_reported_to_ = &incidents;
   }
 }
 
@@ -325,7 +324,9 @@ void NodeJournals::add_warnings(metrics::Warnings& out) const {
   for (const std::string& folder : disk_.full_folders())
     out.push_back({kJournalOnReserve, "The disk is full, and a journal draws on its reserve: " + folder});
   if (moves_) moves_->add_warnings(out);
-  if (!is_damage_reported_ && runtime_.control().wall_now() - started_ < kDamageShown)
+  // The warning stands in for the incident until the node has taken that from its queue.
+  const bool is_incident = damage_reported_to_ != nullptr && !damage_reported_to_->is_queued(kJournalDamaged);
+  if (!is_incident && runtime_.control().wall_now() - started_ < kDamageShown)
     for (std::string& damage : describe_damage()) out.push_back({kJournalDamaged, std::move(damage)});
   for (const cluster::StateJournal* journal : state_journals()) {
     if (journal->is_withholding() && journal->has_read_grants())

@@ -73,7 +73,7 @@ class NodeJournals final : public part::Part {
   std::string state_problem_;                             // why the journals have no key
   std::optional<StoreMoves> moves_;                       // none without a state folder
   std::vector<std::string> node_key_problems_;
-  bool is_damage_reported_ = false;  // as an incident
+  const metrics::Incidents* damage_reported_to_ = nullptr;
   runtime::Timer timer_;
 };
 

@@ -62,6 +62,7 @@ void IncidentsPart::serve(admin::RouteTable& table) {
 }
 
 runtime::Task<admin::ControlReply> IncidentsPart::acknowledge(admin::ControlRequest request) {
+  tend();
   const std::string code(request.get("code"));
   if (code.empty() != (request.get("all") == "true"))
     co_return admin::field_failure(400, "code", "give either the code of an incident, or --all (all=true)");
