@@ -44,6 +44,8 @@ Result<std::unique_ptr<ControlPlane>> ControlPlane::open(ControlPlaneConfig conf
   auto store = storage::RowStore::open(std::move(options), ports, log.named("storage"));
   if (!store) return std::move(store).error().within("storage.sqlite.path (SQLITE_PATH)");
   plane->store_ = std::move(*store);
+  for (const RowKind* kind : plane->kinds_.all())
+    if (kind->gives_access) plane->store_->add_access_kind(kind->kind);
   return plane;
 }
 

@@ -13,7 +13,8 @@ inline constexpr std::string_view kAcceptLossCommand = "kith admin storage accep
 inline constexpr std::string_view kLostInBackup = "the restored backup is of a node that had lost them";
 inline constexpr metrics::WarningKind kStateLost{
     "state_lost", metrics::Severity::critical,
-    "Start a member that has the state, restore a backup, or run kith admin storage accept-loss."};
+    "Start a member that has the state, or restore a backup. Otherwise repeat the lost disables and "
+    "deactivations, and run kith admin storage accept-loss."};
 
 class Losses final : public part::Part {
  public:

@@ -62,10 +62,6 @@ class ChangeList {
   size_t bytes_ = 0;
 };
 
-bool is_switched_off(const rows::Row& row) {
-  return !find_bool(state::fields_of(row), "enabled").value_or(true);
-}
-
 }  // namespace
 
 bool takes_access_away(const ControlPlane& plane, const std::vector<rows::RowPtr>& written,
@@ -80,7 +76,7 @@ bool takes_access_away(const ControlPlane& plane, const std::vector<rows::RowPtr
     const rows::RowPtr former = plane.store().find(row->kind, row->id);
     const RowKind* kind = plane.kinds().find(row->kind);
     if (!former || kind == nullptr || !kind->gives_access) return false;
-    return ends(row) || (is_switched_off(*row) && !is_switched_off(*former));
+    return ends(row) || (storage::is_switched_off(*row) && !storage::is_switched_off(*former));
   });
 }
 

@@ -71,6 +71,9 @@ struct ClusterOptions {
   std::string node_label{};                 // what the admin API calls this node; "": its name
   size_t founders = 1;  // nodes, with this one, that have to meet before they begin without a ready member
   std::optional<uint64_t> incarnation{};  // of this start; by default the clock, in Unix milliseconds
+  // Whether it is damage that the disk lacks a member's write which took access away, as it is for this
+  // node's own. It follows the compatibility level, and is called on the control loop.
+  std::function<bool()> guards_members_writes = [] { return false; };
 };
 
 enum class Phase : uint8_t { syncing, ready, draining, left };
@@ -142,6 +145,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   const Leadership& leadership() const { return leadership_; }
   Leadership& leadership() { return leadership_; }
   bool keeps_rows() const { return options_.keeps_rows; }
+  bool guards_members_writes() const { return options_.guards_members_writes(); }
   bool has_ended_sessions_in_doubt() const { return has_ended_in_doubt_; }  // for damage to its journal
   std::optional<size_t> expected_nodes() const { return config_.expected_nodes; }
   const Absences& absences() const { return absences_; }
@@ -266,6 +270,7 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   void become_ready();
   Journal* journal_files() const { return state_journal_ ? state_journal_->files() : journal_.get(); }
   void settle_journal(const Around& around);
+  bool has_lost_revocation() const;
   void end_sessions_in_doubt();
   void tend_readiness();
   std::vector<FormerMembers::Known> read_members();
@@ -280,6 +285,8 @@ class Cluster final : LinkTable::Events, ForwardHub::Links, Discovery::Owner {
   void show_member(const NodeId& node);
   runtime::Task<void> save_members();
   void save_members_last();
+  bool has_missed_revocation(const FormerMembers::Known& node) const;
+  std::function<Result<void>()> members_writer() const;  // for any thread; it blocks
   void note_members_saved(const Result<void>& written);
   void tell_members_gone(NodeId peer);
   void hear_members_gone(NodeId from, ByteView words);

@@ -147,7 +147,8 @@ Result<void> Journal::load(journal::Recovery::Stores stores) {
   }
   for (const auto* files : {&snapshots, &journals})
     for (const auto& [generation, name] : *files) older_.push_back(config_.directory + "/" + name);
-  if (std::ranges::count(*names, kGapName) > 0) {
+  has_found_gap_ = std::ranges::count(*names, kGapName) > 0;
+  if (has_found_gap_) {
     log_.error("the journal lacks revocations", {{"directory", config_.directory}});
     older_.push_back(config_.directory + "/" + std::string(kGapName));
     note_gap();
@@ -277,14 +278,27 @@ void Journal::clipped(const Replica& origin, uint64_t last) {
 }
 
 void Journal::revoked(uint64_t own_seq) {
-  last_revocation_ = own_seq;
+  last_revocation_.own_seq = own_seq;
+  revoked_at_ = loop_.wall_now();
   if (!failing_.empty()) flag_gap();
+}
+
+// It takes a number of its own, since a failing journal counts no records.
+void Journal::member_revoked() {
+  last_revocation_.records = ++noted_.records;
+  revoked_at_ = loop_.wall_now();
+  if (!failing_.empty()) flag_gap();
+}
+
+bool Journal::has_revocation_after(const Mark& mark) const {
+  return last_revocation_.records > mark.records || last_revocation_.own_seq > mark.own_seq;
 }
 
 // At once, so that a crash right after the response finds the file. The next snapshot removes it.
 void Journal::flag_gap() {
   const std::string flag = config_.directory + "/" + std::string(kGapName);
-  if (!listed_ || last_revocation_ <= synced_own_seq_ || std::ranges::count(older_, flag) > 0) return;
+  const bool is_unsaved = has_revocation_after({synced_records_, synced_own_seq_});
+  if (!listed_ || !is_unsaved || std::ranges::count(older_, flag) > 0) return;
   if (disk_.create(flag)) older_.insert(older_.begin(), flag);
 }
 
@@ -579,7 +593,8 @@ void Journal::end_snapshot() {
 
 runtime::Task<bool> Journal::close(MonoTime deadline) {
   const bool was_failing = !failing_.empty();
-  const uint64_t next_generation = begun_ ? generation_ + 1 : generation_, synced_before = synced_own_seq_;
+  const uint64_t next_generation = begun_ ? generation_ + 1 : generation_;
+  const Mark synced_before{synced_records_, synced_own_seq_};
   // The disk may have been mended since the last try, and only a snapshot makes up for what it has refused.
   for (bool has_tried = false; !whole() && loop_.now() < deadline;) {
     if (!busy_ && !snapshot_) {
@@ -605,9 +620,9 @@ runtime::Task<bool> Journal::close(MonoTime deadline) {
     flush();
   }
   // The journal of that try tells of a gap, and without its snapshot the next start would end all sessions.
-  // Only a write that revoked() has named is worth that. An empty file reads as one just begun.
+  // Only a lost revocation is worth that. An empty file reads as one just begun.
   const bool was_in_vain = was_failing && generation_ == next_generation && !has_snapshot;
-  if (was_in_vain && !busy_ && last_revocation_ <= synced_before) {
+  if (was_in_vain && !busy_ && !has_revocation_after(synced_before)) {
     lane_ = std::make_shared<Lane>();
     if (auto emptied = disk_.create(path("journal", generation_))) (void)(*emptied)->sync();
   }

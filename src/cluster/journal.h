@@ -50,6 +50,7 @@ class Journal {
   const journal::MembersRecord* recovered_members() const {
     return summary_.members ? &*summary_.members : nullptr;
   }
+  bool has_found_gap() const { return has_found_gap_; }  // open() has found the file kGapName
   // A snapshot replaces damaged files, and with them the evidence. So there is none before this call, by
   // which the cluster says that it has dealt with the damage.
   void allow_snapshots() { holds_snapshots_ = false; }
@@ -66,6 +67,8 @@ class Journal {
   void adopted(const Replica& origin, const replication::Coverage& coverage);
   void clipped(const Replica& origin, uint64_t last);
   void revoked(uint64_t own_seq);  // if the disk refuses this write, it gets the file kGapName
+  void member_revoked();           // likewise, after the record that has a member's write
+  WallTime revoked_at() const { return revoked_at_; }  // the last time of either
   void settled();
   void members(journal::MembersRecord record);
   // After each round of these: hands on what has gathered.
@@ -118,6 +121,7 @@ class Journal {
   void written_up_to(const Mark& mark, bool synced, const Result<void>& result);
   void fail(const std::string& why);
   void leave_out();
+  bool has_revocation_after(const Mark& mark) const;
   void flag_gap();
   void begin_snapshot(journal::HeadRecord head);
   void run_step(std::function<Result<void>()> step);
@@ -147,7 +151,9 @@ class Journal {
   uint64_t synced_records_ = 0, synced_own_seq_ = 0;
   uint64_t records_to_sync_ = 0;  // by begin_sync()
   bool busy_ = false;  // a job is on its way
-  uint64_t last_revocation_ = 0;
+  Mark last_revocation_;  // a member's by its record, and this node's by its number
+  WallTime revoked_at_{};
+  bool has_found_gap_ = false;
   bool sync_wanted_ = false;
   MonoTime next_sync_{};
   bool lossy_ = false;  // something in our stores is in no file, until a snapshot of this generation is whole

@@ -261,7 +261,10 @@ void StateJournal::note(StoreId store, const store::Key& key, bool is_bulk) {
   const Worth worth = worth_of(state);
   if (worth == Worth::none) return;
   noted_ = journal_->count_write();
-  if (worth == Worth::revokes) last_end_ = noted_;
+  if (worth == Worth::revokes) {
+    last_end_ = noted_;
+    revoked_at_ = ports_.loop.wall_now();
+  }
   if (store == StoreId::mark) {
     const store::Key beside = store::displaced(key);
     if (std::optional<Bytes> held = table_.state_of(store, beside))

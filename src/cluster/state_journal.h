@@ -79,6 +79,7 @@ class StateJournal final : public state::RecordsKeeper, replication::Source {
   bool is_sound() const {
     return journal_ && journal_->whole() && !journal_->has_damaged_files() && !has_flag_;
   }
+  WallTime revoked_at() const { return revoked_at_; }    // of the last write whose loss opens a door
   bool has_ended_all() const { return has_ended_all_; }  // by settle()
   Journal* files() const { return journal_.get(); }      // null: they cannot be used
   uint64_t noted() const { return noted_; }              // as Journal::synced() counts
@@ -126,6 +127,7 @@ class StateJournal final : public state::RecordsKeeper, replication::Source {
   bool is_outdated_ = false;  // while the files are read
   bool has_dropped_grants_ = false;
   bool is_damaged_ = false;  // until settle()
+  WallTime revoked_at_{};
   bool has_ended_all_ = false;
   bool has_read_grants_ = false;
   std::set<store::Key> read_from_the_future_;  // grants, if the clock was behind; constant after open()

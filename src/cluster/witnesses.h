@@ -1,4 +1,4 @@
-// Who can make up for a damaged state journal: a member that has every revocation which this node had.
+// Who can make up for lost revocations: a member that has every revocation which this node had.
 //
 // That is one which was a member when this node stopped, or one which has run on and never missed this node.
 // One that left earlier lacks the last writes, and so may one whose own disk is damaged or empty. Each side

@@ -296,6 +296,11 @@ runtime::Task<Result<void>> Replicator::compare_and_pull(NodeId id) {
   co_return pulled;
 }
 
+std::vector<rows::RowPtr> Replicator::taken_among(const std::vector<rows::RowPtr>& merged) const {
+  if (!cluster_.guards_members_writes()) return {};
+  return store_->taken_among(merged);
+}
+
 runtime::Task<Result<void>> Replicator::run_pull(NodeId id, rows::Pull& pull, bool is_repair) {
   for (;;) {
     std::optional<Bytes> request = pull.next_request();
@@ -305,7 +310,10 @@ runtime::Task<Result<void>> Replicator::run_pull(NodeId id, rows::Pull& pull, bo
     const Result<void> handled = pull.handle_response(response);
     const std::vector<rows::RowPtr> merged = pull.take_merged();
     if (is_repair) repaired_rows_ += merged.size();
-    if (store_ != nullptr) store_->note_merged(merged);
+    if (store_ != nullptr) {
+      store_->note_merged(merged);
+      store_->save_soon(taken_among(merged));
+    }
     if (!handled) co_return handled;
   }
   if (!pull.is_complete()) co_return Error(Code::conflict, "a row changed while it was fetched");
@@ -354,13 +362,15 @@ runtime::Task<Result<Bytes>> Replicator::take_push(NodeId from, rows::Push pushe
     displaced_.note(table_, entry.row);
   }
   rows::Pull pull(table_, std::move(pushed));
-  (void)pull.take_merged();  // they are saved below, and not with the backlog
+  // They are saved below, and not with the backlog.
+  const std::vector<rows::RowPtr> taken = taken_among(pull.take_merged());
   const Result<void> fetched = co_await run_pull(from, pull, false);
   // Also what did not change the table: a pull may have brought it, and then it still waits to be saved.
   std::vector<rows::RowPtr> held;
   for (const auto& [kind, id] : names)
     if (rows::RowPtr row = table_.find(kind, id).row) held.push_back(std::move(row));
-  runtime::Task<Result<void>> saving = guard_.save_pushed ? guard_.save_pushed(held) : store_->save(held);
+  runtime::Task<Result<void>> saving =
+      guard_.save_pushed ? guard_.save_pushed(held) : store_->save(held, taken);
   KITH_CO_TRY_VOID(co_await std::move(saving));
   KITH_CO_TRY_VOID(fetched);
   co_return Bytes();

@@ -108,6 +108,7 @@ class Replicator {
   runtime::Task<Result<void>> run_pull(NodeId id, rows::Pull& pull, bool is_repair);
   runtime::Task<void> push(NodeId id, std::shared_ptr<Spreading> spreading);
   runtime::Task<Result<Bytes>> respond(NodeId from, Bytes message);
+  std::vector<rows::RowPtr> taken_among(const std::vector<rows::RowPtr>& merged) const;
   runtime::Task<Result<Bytes>> take_push(NodeId from, rows::Push pushed);
   runtime::Task<Result<Bytes>> ask(NodeId id, Bytes request);
 

@@ -65,6 +65,12 @@ std::string audit_id_at(uint64_t clock) {
   return hex(bytes);
 }
 
+bool is_switched_off(const rows::Row& row) {
+  // Most rows of a large pull need not be parsed.
+  return row.body.find("false") != std::string::npos &&
+         !find_bool(state::fields_of(row), "enabled").value_or(true);
+}
+
 RowStore::RowStore(Options options, runtime::Ports& ports, Log log)
     : options_(std::move(options)),
       ports_(ports),
@@ -188,6 +194,26 @@ runtime::Task<Result<void>> RowStore::take_away(std::vector<rows::RowPtr> rows, 
   co_return saved;
 }
 
+std::vector<rows::RowPtr> RowStore::taken_among(std::vector<rows::RowPtr> merged) const {
+  std::erase_if(merged, [this](const rows::RowPtr& row) {
+    const uint64_t kind = bit_of(row->kind);
+    if ((kind & options_.guarding_kinds) != 0) return false;
+    return (kind & access_kinds_) == 0 || (row->state == rows::State::live && !is_switched_off(*row));
+  });
+  return merged;
+}
+
+void RowStore::save_soon(std::vector<rows::RowPtr> taken) {
+  if (!taken.empty() && !scope_.stopping()) scope_.spawn(save_taken(std::move(taken)));
+}
+
+// After a failure the backlog has them.
+runtime::Task<void> RowStore::save_taken(std::vector<rows::RowPtr> rows) {
+  const uint64_t kinds = kinds_of(rows);
+  runtime::Task<Result<void>> committing = commit(std::move(rows), std::nullopt, kinds);
+  (void)co_await std::move(committing);
+}
+
 void RowStore::audit_later(AuditEntry entry) {
   if (database_ && unsaved_entries_.size() < kMaxUnsavedEntries) unsaved_entries_.push_back(std::move(entry));
 }
@@ -208,7 +234,11 @@ void RowStore::note_merged(const std::vector<rows::RowPtr>& merged) {
 }
 
 runtime::Task<Result<void>> RowStore::save(std::vector<rows::RowPtr> rows) {
-  runtime::Task<Result<void>> committing = commit(rows, std::nullopt);
+  return save(std::move(rows), {});
+}
+
+runtime::Task<Result<void>> RowStore::save(std::vector<rows::RowPtr> rows, std::vector<rows::RowPtr> taken) {
+  runtime::Task<Result<void>> committing = commit(rows, std::nullopt, kinds_of(taken));
   Result<void> saved = co_await std::move(committing);
   if (!saved) unsaved_.insert(unsaved_.end(), rows.begin(), rows.end());
   co_return saved;

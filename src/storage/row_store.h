@@ -24,6 +24,7 @@ inline std::string sealed_name(std::string_view field) { return "sealed_" + std:
 crypto::Secret sealing_key_of(const crypto::Secret& master_key);
 // The beginning of an audit entry's id. clock: Unix milliseconds << 16, plus a counter.
 std::string audit_id_at(uint64_t clock);
+bool is_switched_off(const rows::Row& row);
 
 class RowStore final : public state::Rows {
  public:
@@ -74,10 +75,17 @@ class RowStore final : public state::Rows {
   void audit_later(AuditEntry entry);  // of a change that has happened, and that write() has failed for
   // Of rows that were merged into the table: saves them soon.
   void note_merged(const std::vector<rows::RowPtr>& merged);
+  // Those of a member's rows that may take access away. They are to be saved as by take_away(): at once,
+  // with the reserve, and so that a start which lacks them shuts their kinds.
+  std::vector<rows::RowPtr> taken_among(std::vector<rows::RowPtr> merged) const;
+  void save_soon(std::vector<rows::RowPtr> taken);  // in that way, after note_merged()
+  // To end a row of this kind, or to switch it off, takes access away.
+  void add_access_kind(rows::Kind kind) { access_kinds_ |= bit_of(kind); }
   // As rows::Table::forget, and on the disk. Each substitute has the kind and the id of one of the rows.
   runtime::Task<Result<void>> forget(std::vector<rows::RowPtr> rows, std::vector<rows::RowPtr> substitutes);
   // Saves rows of the table now, ahead of what note_merged has queued.
   runtime::Task<Result<void>> save(std::vector<rows::RowPtr> rows);
+  runtime::Task<Result<void>> save(std::vector<rows::RowPtr> rows, std::vector<rows::RowPtr> taken);
   runtime::Task<Result<void>> flush();  // saves all of that queue now
 
   AuditEntry audit_entry(std::string actor, std::string client_ip, std::string action, std::string target);
@@ -129,6 +137,7 @@ class RowStore final : public state::Rows {
   RowStore(Options options, runtime::Ports& ports, Log log);
   runtime::Task<Result<void>> commit(std::vector<rows::RowPtr> rows, std::optional<AuditEntry> entry,
                                      uint64_t taken_kinds = 0);
+  runtime::Task<void> save_taken(std::vector<rows::RowPtr> rows);
   bool has_backlog() const { return !unsaved_.empty() || !unsaved_entries_.empty(); }
   Result<void> write_on_thread(const Transaction& transaction, WallTime now);
   void make_marker();
@@ -164,6 +173,7 @@ class RowStore final : public state::Rows {
   RowLoss recorded_loss_;    // for the disk, which may lack the rows that made up for a part of it
   int64_t accepted_ms_ = 0;  // of the last loss that was accepted, which a member may still report
   std::atomic<uint64_t> shut_kinds_{0};
+  uint64_t access_kinds_ = 0;
   size_t pending_syncs_ = 0;
   bool needs_checkpoint_ = false;
   bool was_written_ = false;  // since the start

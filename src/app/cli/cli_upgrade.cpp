@@ -42,6 +42,10 @@ BehaviorChanges changes_of_commands(const Config& config) {
   note(Compatibility::v0_4, "kith run",
        "a deleted state folder or journal counts as damage if it held revocations or disabled users",
        "to empty it on purpose, also delete the files PATH.has-*");
+  note(
+      Compatibility::v0_4, "kith run",
+      "a member's revocation, deactivation or change of a user that a full disk has refused counts as damage",
+      "make room before the node stops, or start it beside a member");
   note(Compatibility::v0_4, "kith config show", "a URL's query is masked unless the node's file holds it",
        "read it from its variable, or from kith config get");
   if (!config.control_plane.enabled) return changes;

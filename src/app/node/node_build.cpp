@@ -76,6 +76,7 @@ Result<void> Node::build_clusters() {
         .node_label = plane_ ? plane_->node_id() : std::string(),
     };
     options.incarnation = incarnation;
+    options.guards_members_writes = [this] { return config_.gateway.compatibility >= Compatibility::v0_4; };
     options.founders = identity_->founders_of(entry);
     Log log = log_.named(several ? "cluster " + entry.name : "cluster");
     KITH_TRY(auto opened, cluster::Cluster::open(journals_.with_node_key(entry), std::move(options), ports,

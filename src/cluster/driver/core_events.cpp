@@ -101,9 +101,13 @@ void Cluster::note_merge(const store::Key& key, store::Merged merged) {
 
 void Cluster::on_event(replication::Event event) {
   WallTime now = agreed_now();
+  const auto guard = [this](store::Merged merged) {
+    if (journal_ && merged == store::Merged::marked && guards_members_writes()) journal_->member_revoked();
+  };
   if (auto* apply = std::get_if<replication::Apply>(&event)) {
     const store::Merged merged = tables_.apply(apply->op, now);
     if (state_journal_ && is_news(apply->op.store, merged)) state_journal_->note(apply->op);
+    guard(merged);
     note_merge(apply->op.key, merged);
   } else if (auto* logged = std::get_if<replication::Logged>(&event)) {
     journal_->logged(logged->record);
@@ -113,6 +117,7 @@ void Cluster::on_event(replication::Event event) {
       state_journal_->note(state->entry.store, state->entry.key, !state->pulled);
     note_merge(state->entry.key, merged);
     if (journal_) journal_->state(state->entry, state->pulled);
+    guard(merged);
   } else if (auto* adopted = std::get_if<replication::Adopted>(&event)) {
     if (journal_) journal_->adopted(adopted->origin, adopted->coverage);
   } else if (auto* clipped = std::get_if<replication::Clipped>(&event)) {

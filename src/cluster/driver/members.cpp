@@ -18,6 +18,10 @@ constexpr auto kShownWhenLeft = std::chrono::hours(72);  // as long as a departe
 constexpr Duration kListMayBeLate = 1s;
 constexpr uint32_t kMembersFileMode = 0600;
 
+std::string gone_flag(const std::string& members_file, const NodeId& node) {
+  return members_file + ".gone-" + node.hex();
+}
+
 std::optional<Witnesses::Testimony> testimony_in(ByteView words) {
   const auto parsed = parse_json(as_text(words), {.max_bytes = FormerMembers::kMaxBytes});
   const json::object* said = parsed ? parsed->if_object() : nullptr;
@@ -49,7 +53,9 @@ std::vector<FormerMembers::Known> Cluster::read_members() {
 FormerMembers Cluster::recover_members() {
   const std::vector<FormerMembers::Known> saved = read_members();
   for (const FormerMembers::Known& one : saved)
-    if (one.fate == FormerMembers::Fate::member) witnesses_.note_member_at_stop(one.member);
+    if (one.fate == FormerMembers::Fate::member &&
+        !ports_.files.exists(gone_flag(options_.members_file, one.member.id)))
+      witnesses_.note_member_at_stop(one.member);
   std::vector<FormerMembers::Member> awaited;
   if (const journal::MembersRecord* record = journal_ ? journal_->recovered_members() : nullptr) {
     awaited = record->members;
@@ -137,12 +143,37 @@ void Cluster::show_member(const NodeId& node) {
                         one->fate == Fate::former ? now : one->since});
 }
 
+// Or may have: only a node that left in order has said when it went.
+bool Cluster::has_missed_revocation(const FormerMembers::Known& node) const {
+  if (node.fate != FormerMembers::Fate::left) return node.fate != FormerMembers::Fate::member;
+  return (journal_ && node.since <= journal_->revoked_at()) ||
+         (state_journal_ && node.since <= state_journal_->revoked_at());
+}
+
+// A full disk keeps the former list, by which a member that has gone since would pass for a witness of later
+// revocations. It still takes an empty file that says otherwise.
+std::function<Result<void>()> Cluster::members_writer() const {
+  const std::vector<FormerMembers::Known> nodes = former_.all();
+  std::map<NodeId, bool> missed;
+  if (options_.disk != nullptr)
+    for (const FormerMembers::Known& one : nodes)
+      missed[one.member.id] = guards_members_writes() && has_missed_revocation(one);
+  return [this, text = FormerMembers::encode(nodes), missed = std::move(missed)] {
+    Result<void> written = ports_.files.write(options_.members_file, as_text(text), kMembersFileMode);
+    for (const auto& [node, has_missed] : missed) {
+      const std::string flag = gone_flag(options_.members_file, node);
+      const bool is_wanted = has_missed && !written;
+      if (is_wanted == ports_.files.exists(flag)) continue;
+      (void)(is_wanted ? ports_.files.write(flag, "", kMembersFileMode) : options_.disk->remove(flag));
+    }
+    return written;
+  };
+}
+
 runtime::Task<void> Cluster::save_members() {
   members_file_.is_stale = false;
   members_file_.next_save = kNever;
-  const std::function<Result<void>()> write = [this, text = FormerMembers::encode(former_.all())] {
-    return ports_.files.write(options_.members_file, as_text(text), kMembersFileMode);
-  };
+  const std::function<Result<void>()> write = members_writer();
   runtime::Pool& pool = options_.disk != nullptr ? options_.disk->pool() : ports_.pool;
   const auto written = co_await runtime::run_in_pool<Result<void>>(ports_.loop, pool, write);
   const bool is_saved = written && written->has_value();
@@ -154,8 +185,7 @@ runtime::Task<void> Cluster::save_members() {
 // When nothing else of the cluster runs any more, so it may block.
 void Cluster::save_members_last() {
   if (options_.members_file.empty() || (!members_file_.is_stale && former_.take_news().empty())) return;
-  const Bytes text = FormerMembers::encode(former_.all());
-  note_members_saved(ports_.files.write(options_.members_file, as_text(text), kMembersFileMode));
+  note_members_saved(members_writer()());
 }
 
 void Cluster::note_members_saved(const Result<void>& written) {

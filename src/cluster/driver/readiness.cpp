@@ -165,8 +165,10 @@ void Cluster::settle_journal(const Around& around) {
   }
   lacks_former_majority_ = former_.lacks_majority();
   degraded_ = degraded_ || former_.has_missing();
-  if (state_journal_) {
+  // Disks of one size run full together, so a member's may lack the same revocation.
+  if (state_journal_ || has_lost_revocation())
     has_witness = replication_.caught_up() && witnesses_.has_one(around.linked, found_running_);
+  if (state_journal_) {
     if (auto mark = state_journal_->settle(has_witness)) {
       note_merge(mark->key, store::Merged::marked);
       writes_.append(*std::move(mark));
@@ -176,6 +178,10 @@ void Cluster::settle_journal(const Around& around) {
   if (gaps_.is_damaged() && !has_witness) end_sessions_in_doubt();
   gaps_ = {};
   if (journal_) journal_->allow_snapshots();
+}
+
+bool Cluster::has_lost_revocation() const {
+  return journal_ && journal_->has_found_gap() && guards_members_writes();
 }
 
 void Cluster::end_sessions_in_doubt() {
@@ -190,13 +196,14 @@ void Cluster::end_sessions_in_doubt() {
     }
   }
   // A bearer token is in no table, so only a mark can make up for one that was lost.
-  const auto token_age =
-      std::chrono::duration_cast<std::chrono::milliseconds>(options_.state_journal.token_age);
-  const bool takes_tokens = token_age.count() > 0;
-  if (in_doubt.empty() && !takes_tokens) return;
+  // The same holds for a session that only a member's disk has, since that member will trust this node.
+  const auto mark_age = std::chrono::duration_cast<std::chrono::milliseconds>(std::max(
+      options_.state_journal.token_age, has_lost_revocation() ? options_.cookie_memory : Duration(0)));
+  const bool needs_mark = mark_age.count() > 0;
+  if (in_doubt.empty() && !needs_mark) return;
   has_ended_in_doubt_ = true;
-  if (in_doubt.size() > kMaxEndedOneByOne || takes_tokens) {
-    writes_.append(table_.mark(store::everybody(), std::max(last_expiry, now + token_age), now));
+  if (in_doubt.size() > kMaxEndedOneByOne || needs_mark) {
+    writes_.append(table_.mark(store::everybody(), std::max(last_expiry, now + mark_age), now));
   } else {
     for (const store::Key& key : in_doubt)
       writes_.append(table_.revoke(key, store::EndReason::unknown, now, now));

@@ -85,6 +85,7 @@ ScimService::ScimService(admin::ControlPlane& plane)
       control_(plane.ports().loop),
       log_(plane.log().named("scim")),
       directory_(plane.store().table()) {
+  for (const rows::Kind kind : kKinds) plane.store().add_access_kind(kind);
   directory_.catch_up();
 }
 
