@@ -2,6 +2,7 @@
 
 import resource
 
+from drill.features.auth_keys import chat
 from regions_scene import SceneTest, eventually, provision, sees, set_active
 from test_storage_full_disk import limit_files
 
@@ -130,3 +131,11 @@ class FullDisks(SceneTest):
         self.assertEqual(self.lists(c, self.kept), 200)
         self.assertNotIn("was damaged", c.warnings())
         self.assertTrue(self.scene.log_in(c, "cy"))
+
+    def test_the_members_hear_of_usage_that_a_stop_loses(self):
+        a, _, c = self.open("0.3")
+        self.fill(c)
+        self.assertEqual(chat(c, self.kept["value"]), 200)
+        eventually(lambda: "llm_usage_failing" in str(c.api("GET", "/status")), "c writes its usage")
+        self.scene.stop(c)
+        self.assertIn("reports lack the usage that the disk of c has refused", a.warnings())

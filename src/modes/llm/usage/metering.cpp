@@ -85,6 +85,7 @@ runtime::Task<void> Metering::leave(MonoTime deadline) {
       has_share ? loop_.now() + 2 * kLongestLeave : std::min(deadline, loop_.now() + kLongestLeave);
   co_await quotas_->leave(until);
   co_await copies_.leave();
+  co_await copies_.report_unwritten();
 }
 
 runtime::Task<void> Metering::stop() {

@@ -372,6 +372,14 @@ runtime::Task<void> UsageCopies::leave() {
   log_.warn("leaving although no member has all of this node's usage: keep its disk, and start it again");
 }
 
+runtime::Task<void> UsageCopies::report_unwritten() {
+  if (usage_.is_failing()) co_await usage_.flush();
+  if (!usage_.is_failing()) co_return;
+  std::string message = "reports lack the usage that the disk of " + plane_.node_id();
+  message.append(" has refused between ").append(format_rfc3339(usage_.failing_since()));
+  plane_.incidents().report(kUsageCutShort, message.append(" and its stop"));
+}
+
 runtime::Task<void> UsageCopies::stop() { return scope_.close(); }
 
 void UsageCopies::add_warnings(metrics::Warnings& out) const {

@@ -49,7 +49,8 @@ class UsageCopies {
   runtime::Task<std::string> next_orphan(std::string after);
 
   void start();
-  runtime::Task<void> leave();  // waits for a member to fetch what only this node has
+  runtime::Task<void> leave();             // waits for a member to fetch what only this node has
+  runtime::Task<void> report_unwritten();  // while the members can still hear of what a stop will lose
   runtime::Task<void> stop();
   void add_warnings(metrics::Warnings& out) const;
 

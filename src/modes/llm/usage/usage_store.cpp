@@ -1,5 +1,6 @@
 #include "modes/llm/usage/usage_store.h"
 
+#include "base/text.h"
 #include "storage/scrub.h"
 
 namespace kith::modes::llm {
@@ -41,6 +42,8 @@ runtime::Task<void> UsageStore::roll_up() {
 runtime::Task<void> UsageStore::stop() {
   co_await scope_.close();
   co_await flush();
+  if (is_failing_)
+    log_.error("the usage that waited in memory is lost", {{"since", format_rfc3339(failing_since_)}});
 }
 
 void UsageStore::record(const RequestRecord& record) {
@@ -85,9 +88,11 @@ runtime::Task<void> UsageStore::flush() {
   runtime::Task<Result<bool>> writing =
       on_writer([this, now = loop_.wall_now()] { return write_buffer(now); });
   const Result<bool> written = co_await std::move(writing);
-  if (!written && !is_failing_)
+  if (!written && !is_failing_) {
+    failing_since_ = loop_.wall_now();
     log_.error("usage cannot be written: it waits in memory, and is dropped beyond 32 MiB",
                {{"error", written.error().message()}});
+  }
   if (written && is_failing_) log_.info("usage is written again");
   is_failing_ = !written;
 }

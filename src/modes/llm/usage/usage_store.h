@@ -23,6 +23,7 @@ class UsageStore {
   runtime::Task<void> stop();  // writes what is left
 
   void record(const RequestRecord& record);
+  runtime::Task<void> flush();  // happens by itself several times a second
   void set_retention(Retention retention);
 
   // Calls `read` with the file's path on another thread, once all that was recorded has been written.
@@ -39,6 +40,7 @@ class UsageStore {
   runtime::Task<Result<bool>> transact(storage::SideFile::Work work);
   const storage::SideFile& file() const { return file_.file(); }
   bool is_failing() const { return is_failing_; }
+  WallTime failing_since() const { return failing_since_; }
   std::optional<Retention> retention() const { return retention_; }
 
   void collect(metrics::Samples& out) const;
@@ -46,7 +48,6 @@ class UsageStore {
  private:
   runtime::Task<void> write_loop();
   runtime::Task<void> roll_up();
-  runtime::Task<void> flush();
   Result<bool> write_buffer(WallTime now);
   runtime::Task<Result<bool>> on_writer(std::function<Result<bool>()> job);
 
@@ -60,6 +61,7 @@ class UsageStore {
   std::atomic<bool> has_records_{false};
   std::optional<Retention> retention_;  // unknown while no mode records
   MonoTime next_expiry_{};
+  WallTime failing_since_{};
   bool is_failing_ = false, is_repricing_ = false;
   platform::ThreadPool writer_, reader_, summer_;  // end before what they use
   runtime::Scope scope_;
