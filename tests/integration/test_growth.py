@@ -34,6 +34,8 @@ class Growth(ProcessTest):
                 node.api.call("POST", "/configuration/apply", {"text": json.dumps(self.configuration(f"v{number}"))})
         # settle() would list all users, and the allocator keeps the memory of so large a response.
         wait_until(lambda: all(node.api.digests() == nodes[0].api.digests() for node in nodes[1:]), 60, "equal rows")
+        # Until a node empties them, its write-ahead logs have up to 4 MB, whatever the number of rounds.
+        wait_until(lambda: not any(log.stat().st_size for log in self.run_.dir.rglob("*.db-wal")), 60, "empty logs")
         return [(node.process.resident_bytes(), self.bytes_on_disk(node)) for node in nodes]
 
     def bytes_on_disk(self, node):
