@@ -196,6 +196,14 @@ class Tenants(ReloadTest):
         self.start_with()
         self.assert_only_the_first_stays(["corp"], self.enter("ann", tid="corp"), self.enter("bob"))
 
+    def test_an_imported_admin_token_keeps_its_tenant(self):
+        self.start_with()
+        users = self.enter("ann", tid="one"), self.enter("bob", tid="two")
+        file = self.run_.path("rows.jsonl", self.kith("admin", "export").stdout)
+        done = self.kith("admin", "import", file, "--overwrite")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assert_only_the_first_stays(["one"], *users)
+
     def test_a_first_list_shuts_out_those_who_came_in_without_one(self):
         self.start_with(type="google")
         self.assert_only_the_first_stays(
