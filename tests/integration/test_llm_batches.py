@@ -314,6 +314,18 @@ class Money(ObjectsTest):
         self.assertEqual(self.start(file_id).status, 200)
         self.assertIn(b"of $1 is exceeded", self.assert_refused(self.start(file_id), 429).body)
 
+    def test_a_batch_with_headers_in_latin_1_keeps_its_owner_and_its_charge(self):
+        key = self.key()
+        file_id = self.id_of(self.upload(lines(short()), key=key))
+        body = {"input_file_id": file_id, "endpoint": "/v1/chat/completions", "completion_window": "24h"}
+        headers = {"X-Kith-End-User": "Jos\xe9", "X-Kith-Tags": "caf\xe9", "X-Kith-User-Path": self.path + "/\xe9"}
+        batch_id = self.id_of(self.send("POST", BATCHES, body, key, headers))
+        self.west.finish(batch_id)
+        self.get(f"{BATCHES}/{batch_id}", key)
+        self.assertEqual(self.charged(), [(20, ANSWER_COST)])
+        self.assertAlmostEqual(self.spent(), ANSWER_COST)
+        self.assertEqual(self.admin.call("POST", "/import", self.admin.send("GET", "/export").body)["written"], 0)
+
     def test_the_maximum_of_a_running_batch_reaches_no_threshold(self):
         def alerts():
             entries = self.admin.get("/audit/log?search=budget.threshold_reached")["entries"]

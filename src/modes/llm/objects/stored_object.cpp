@@ -4,6 +4,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "base/json_index.h"
+#include "base/json_text.h"
 #include "base/text.h"
 #include "base/text_search.h"
 #include "modes/llm/prices/biller.h"
@@ -28,15 +29,20 @@ json::object fields_of_terms(const BatchTerms& terms) {
           {"route", terms.route}};
 }
 
+// Many clients send headers in Latin-1, and one such byte would make the whole row unreadable.
+std::string storable_label(std::string_view text) { return unescape(escape(text)); }
+
 json::object fields_of_charge(const BatchCharge& charge) {
+  json::array tags;
+  for (const std::string& tag : charge.tags) tags.emplace_back(storable_label(tag));
   return {{"amount", charge.amount},
-          {"end_user", charge.end_user},
+          {"end_user", storable_label(charge.end_user)},
           {"is_booked", charge.is_booked},
           {"key_id", charge.key_id},
           {"records_usage", charge.records_usage},
-          {"tags", json::array(charge.tags.begin(), charge.tags.end())},
+          {"tags", std::move(tags)},
           {"tenant", charge.tenant},
-          {"user_path", charge.user_path},
+          {"user_path", storable_label(charge.user_path)},
           {"windows", json::array(charge.windows.begin(), charge.windows.end())}};
 }
 
