@@ -34,6 +34,7 @@ def rotate_provider_key(world: World) -> None:
     need(world.can_reload)
     keys = world.settings["oidcProvider"]["jwks"]
     keys.append({"privateKey": new_signing_key(world)}) if len(keys) == 1 else keys.pop(0)
+    world.notes["rotated provider key"] = True
     world.reload_all()
 
 

@@ -29,8 +29,9 @@ def answer_leak(world: World, via: Node) -> None:
     done = via.command("roots", "replace", "--now")
     write = world.write(Store.USERS, via, done.returncode == 0)  # the roots lie beside the users
     world.model.sweep(of("session"), write)
-    # rotate-keys.md: the list of former signing keys ends too, since a thief of the roots could forge it.
-    world.model.doubt(of("MCP account", "certificate", "ID token"), until=write)
+    world.model.doubt(of("MCP account", "certificate"), until=write)
+    if "rotated provider key" in world.notes:  # rotate-keys.md: a thief could forge the list of former keys
+        world.model.doubt(of("ID token"), until=write)
     if leaked:
         if not world.has_old_node:  # which keeps it, however long the drill waits
             is_soon_replaced(world, leaked)  # if not, the next check says so
