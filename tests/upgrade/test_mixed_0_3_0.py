@@ -247,6 +247,11 @@ class LimitsBesideRelease030(unittest.TestCase):
             wait_until(lambda: new.admin.send("POST", "/import", row).status == 200, 60, "the old node is away", 0.5)
             applied = new.admin.send("POST", "/apply", {"aliases": {"capped": dict(writes)["/aliases/capped"]}})
             self.assertIn(b"needs release 0.4.0", applied.body)
+            old.start(scene.released_program())
+            wait_until(lambda: new.admin.call("PUT", "/budgets/plain/daily", {"amount": 1})["confirmed"], 60, "a link")
+            old.process.stop()
+            wait_until(lambda: '"left"' in new.admin.send("GET", "/cluster/nodes").body.decode(), 60, "it has left")
+            self.assertIn(b"needs release 0.4.0", new.admin.send("PUT", *writes[0]).body)
             old.start(program())
             for path, body in writes:
                 wait_until(lambda path=path, body=body: new.admin.send("PUT", path, body).status == 200, 60, path, 0.5)
