@@ -4,6 +4,8 @@
 
 #include "state/local_records.h"
 #include "state/misdated.h"
+#include "store/dated_ahead.h"
+#include "store/session_table.h"
 
 namespace kith::state {
 namespace {
@@ -11,7 +13,6 @@ namespace {
 constexpr Duration kWatchedLookup = 2s;  // for a store in Redis to respond
 // Redis does not say how long a mark is needed. One that it still has by then is copied again.
 constexpr auto kCopiedMarkLife = std::chrono::hours(30 * 24);
-constexpr auto kMostInherited = std::chrono::minutes(5);       // that the members' clocks may differ by
 constexpr auto kNotedDateLife = std::chrono::hours(365 * 24);  // to outlast the grants that it stands for
 
 // A level of the sessions' cluster may ask for a journal that the events cluster does not have.
@@ -24,12 +25,28 @@ std::chrono::milliseconds allowance_between(SessionStore& sessions, SessionStore
   return GlobalRevocations::kClockAllowance;
 }
 
+// The stamp of the latest mark that concerns a record, whether it holds or waits.
+WallTime last_stamp_on(const SessionKey& key, const SessionRecord& record, store::SessionTable& table) {
+  std::vector<store::Key> scopes = record.scopes;
+  scopes.insert(scopes.end(), {store::everybody(), key});
+  uint64_t stamp = 0;
+  for (const store::Key& scope : scopes)
+    if (const std::optional<Bytes> state = table.state_of(replication::StoreId::mark, scope))
+      stamp = std::max(stamp, store::Mark::decode(*state).value_or(store::Mark()).hlc);
+  return from_unix_ms(replication::hlc_ms(stamp));
+}
+
 }  // namespace
 
 bool GlobalRevocations::is_revoked(const SessionKey& key, const SessionLookup& found, WallTime now) {
   if (found.state != SessionState::live || !found.record) return false;
-  WallTime marked = marks_.marked_at(found.record->scopes, now);
-  if (inner().is_elsewhere()) marked = std::max(marked, marks_.marked_at({&key, 1}, now));
+  const auto marked_by = [&](WallTime time) {
+    const WallTime of_scopes = marks_.marked_at(found.record->scopes, time);
+    return inner().is_elsewhere() ? std::max(of_scopes, marks_.marked_at({&key, 1}, time)) : of_scopes;
+  };
+  WallTime marked = marked_by(now);
+  if (store::is_dated_ahead(found.record->created, marked, now))
+    marked = marked_by(std::min(found.record->expires, last_stamp_on(key, *found.record, *marks_.table())));
   return marked != WallTime() && found.record->created <= marked + allowance_between(inner(), marks_);
 }
 
@@ -56,7 +73,7 @@ SessionDecorator::Written GlobalRevocations::create(runtime::Loop& here, Session
                                                     AckLevel level, MonoTime deadline) {
   const WallTime marked = marks_.marked_at(record.scopes, here.wall_now());
   // A grant has its session's date, and the search for misdated records goes by the times of writes.
-  if (record.created > here.wall_now() + kMostInherited) record.created = here.wall_now();
+  if (record.created > here.wall_now() + store::kToleratedAhead) record.created = here.wall_now();
   record.created = std::max(record.created, marked + allowance_between(inner(), marks_) + 1ms);
   Written creating = inner().create(here, key, std::move(record), level, deadline);
   const bool is_followed_elsewhere = inner().is_elsewhere() && local_table(marks_) == nullptr;

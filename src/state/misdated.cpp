@@ -5,12 +5,14 @@
 
 #include "crypto/hash.h"
 #include "runtime/sync.h"
+#include "store/dated_ahead.h"
 #include "store/session_table.h"
 
 namespace kith::state {
 namespace {
 
-constexpr auto kTolerated = std::chrono::minutes(5);  // that the members' clocks may differ by
+using store::kToleratedAhead;
+
 // A search reads the whole store, so the next one waits for this many times as long as it took.
 constexpr int kRest = 50;
 constexpr Duration kLongestRest = 1min;
@@ -21,15 +23,15 @@ constexpr Duration kRedisPatience = 2s;  // for a store in Redis to respond
 runtime::Task<Result<std::vector<SessionListing>>> find_misdated(runtime::Loop& here, SessionStore& store,
                                                                  WallTime now, std::stop_token stop) {
   std::vector<SessionListing> found;
-  if (!store.may_hold_later_than(now + kTolerated)) co_return found;
+  if (!store.may_hold_later_than(now + kToleratedAhead)) co_return found;
   if (store.is_elsewhere()) {
     std::vector<store::Key> scopes(1, latest_date_scope());
     auto looking = store.look_marked(here, std::move(scopes), here.now() + kRedisPatience);
     KITH_CO_TRY(const WallTime latest, co_await std::move(looking));
-    if (latest + kDateNotedEvery <= now + kTolerated) co_return found;
+    if (latest + kDateNotedEvery <= now + kToleratedAhead) co_return found;
   }
   const SessionStore::Seen take = [&found, &stop, now](SessionListing& each) {
-    if (each.view.state == SessionState::live && each.view.record->created > now + kTolerated)
+    if (each.view.state == SessionState::live && each.view.record->created > now + kToleratedAhead)
       found.push_back(std::move(each));
     return stop.stop_requested() ? SessionStore::Walk::enough : SessionStore::Walk::on;
   };
@@ -148,7 +150,7 @@ runtime::Task<bool> MisdatedFollower::end_marked(SessionStore& store, const std:
   for (const SessionListing& each : *found) {
     if (scope_.stopping()) break;
     const SessionRecord& record = *each.view.record;
-    if (record.created <= *now + kTolerated) continue;
+    if (record.created <= *now + kToleratedAhead) continue;
     // A login after a mark is dated just after that, also if the mark is ahead.
     if (!is_under(new_marks, record) || record.created <= marks_.marked_at(record.scopes, *now) + 1s)
       continue;

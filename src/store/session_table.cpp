@@ -4,6 +4,7 @@
 
 #include "crypto/hash.h"
 #include "store/content_sum.h"
+#include "store/dated_ahead.h"
 #include "store/displaced_marks.h"
 #include "store/shared_grants.h"
 #include "store/shares.h"
@@ -21,6 +22,16 @@ namespace {
 Error no_room_in(const SessionTable& table) {
   const std::string keys = table.is_of_cluster() ? " (session.store.cluster.capacity or maxMemoryMiB)" : "";
   return Error(Code::limit, "the session store is full" + keys);
+}
+
+// Only for answers, and never made a tombstone: the mark may be misdated, and this clock slow as well.
+bool is_marked_ahead(const Marks& marks, const SessionEntry& entry, WallTime now) {
+  if (entry.created_by.hlc == 0 || entry.record->created <= now) return false;
+  const SessionRecord& record = *entry.record;
+  // One of the two can be ahead in a new record: a grant has its session's date, and a stamp follows others.
+  const WallTime made = std::min(record.created, from_unix_ms(replication::hlc_ms(entry.created_by.hlc)));
+  return is_dated_ahead(made, from_unix_ms(replication::hlc_ms(marks.latest(record.scopes, now))), now) &&
+         marks.latest(record.scopes, record.expires) >= entry.created_by.hlc;
 }
 
 }  // namespace
@@ -43,7 +54,8 @@ SessionView SessionTable::get(const Key& key, WallTime now) const {
 SessionView SessionTable::view_of(const SessionEntry& entry, WallTime now) const {
   if (entry.ended) return {.state = SessionState::ended, .reason = entry.reason};
   if (!entry.known()) return {};
-  if (is_marked(entry, now)) return {.state = SessionState::ended, .reason = EndReason::administrator};
+  if (is_marked(entry, now) || is_marked_ahead(marks_, entry, now))
+    return {.state = SessionState::ended, .reason = EndReason::administrator};
   if (has_expired(*entry.record, limits_.idle_timeout, now))
     return {.state = SessionState::ended, .expired = true};
   return {.state = SessionState::live, .record = entry.record};
@@ -68,7 +80,7 @@ bool SessionTable::is_revoked(const Key& key, WallTime now) const {
   const Shard& home = shard(key);
   std::lock_guard lock(home.mutex);
   const SessionEntry* entry = home.entries.find(key);
-  return entry != nullptr && (entry->ended || is_marked(*entry, now));
+  return entry != nullptr && (entry->ended || is_marked(*entry, now) || is_marked_ahead(marks_, *entry, now));
 }
 
 Op SessionTable::originate(SessionOp kind, const Key& key, uint64_t hlc, int64_t expires_ms,

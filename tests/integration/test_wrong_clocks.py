@@ -1,4 +1,4 @@
-"""A revocation holds although a clock was far ahead, at a login or at a start."""
+"""A revocation holds although a clock was far ahead, at a login or at a start, or is set far back."""
 
 import json
 import subprocess
@@ -203,6 +203,37 @@ class LoginWhileAhead(ClockTest):
         self.assertTrue(self.holds(login)[1])
 
 
+class SetBack(ClockTest):
+    def revoke_and_set_back(self, shape, count):
+        self.start(shape, count)
+        self.revoked, self.other = self.log_in("bob"), self.log_in("alice")
+        self.revoke("bob", self.provider.nodes[-1])
+        self.later = self.log_in("bob")
+        self.clock.set(-30 * DAY)
+        self.assert_only_the_revoked_is_over()
+
+    def assert_only_the_revoked_is_over(self):
+        self.assertEqual(self.holds(self.revoked), [False, False])
+        self.assertEqual(self.holds(self.other) + self.holds(self.later), [True] * 4)
+
+    def test_a_single_node_keeps_a_revocation(self):
+        self.revoke_and_set_back(alone, 1)
+
+    def test_so_does_one_of_two_members(self):
+        self.revoke_and_set_back(in_one_cluster, 2)
+
+    def test_and_a_member_with_other_sessions(self):
+        self.revoke_and_set_back(with_local_sessions, 2)
+
+    def test_and_another_region(self):
+        self.revoke_and_set_back(as_regions, 2)
+
+    def test_and_a_node_that_starts_with_that_clock(self):
+        self.revoke_and_set_back(with_journal, 1)
+        self.start_again(-30 * DAY)
+        self.assert_only_the_revoked_is_over()
+
+
 class BearerTest(ClockTest):
     def setUp(self):
         super().setUp()
@@ -244,6 +275,16 @@ class RevocationAfterALoginAhead(BearerTest):
 
     def test_and_in_a_cluster(self):
         self.refuses_only_earlier_tokens(in_one_cluster)
+
+
+class BearerAfterASetBack(BearerTest):
+    def test_a_revoked_token_that_was_verified_before_stays_refused(self):
+        self.start_with_app(alone)
+        token = self.realm.token(sub="robot")
+        self.assertEqual({self.status_of(token) for _ in range(8)}, {200})  # each worker remembers it
+        self.revoke("robot")
+        self.clock.set(-30 * DAY)
+        self.assertEqual({self.status_of(token) for _ in range(8)}, {401})
 
 
 class StartAhead(BearerTest):

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstring>
 
+#include "store/dated_ahead.h"
+
 namespace kith::gateway {
 namespace {
 
@@ -46,6 +48,7 @@ std::shared_ptr<const VerifiedToken> TokenMemo::find(std::string_view text, size
   }
   std::shared_ptr<const VerifiedToken> token = found->second;
   if (token->app != app || now >= token->verify_again || !is_same_token(token->text, text)) return nullptr;
+  if (token->issued > now + store::kToleratedAhead) return nullptr;  // the clock has been set back
   if (is_older) note(token);
   return token;
 }

@@ -331,6 +331,39 @@ TEST(Marks, OfTheFarFutureUndoNoOtherInAnyOrder) {
   }
 }
 
+TEST(Marks, HoldWhenTheClockIsSetBackByDays) {
+  for (const auto back : {48 * kHour, 72 * kHour, 9000 * kHour}) {
+    SessionTable table(idle_hour(), node(1));
+    const WallTime wrong = kNow - back;
+    ASSERT_TRUE(table.create(key(1), record_of({}), kNow));
+    table.mark(everybody(), kNow + 9 * kHour, kNow);
+    ASSERT_TRUE(table.create(key(2), record_of({}), kNow));
+    ASSERT_TRUE(table.create(key(3), record_of({}, wrong), wrong));
+    ASSERT_TRUE(table.create(key(4), record_of({}), wrong));
+    EXPECT_TRUE(table.is_revoked(key(1), wrong));
+    EXPECT_FALSE(table.is_revoked(key(2), wrong)) << "a login after the mark";
+    EXPECT_FALSE(table.is_revoked(key(3), wrong)) << "a new login";
+    EXPECT_FALSE(table.is_revoked(key(4), wrong)) << "a new grant with the date of its session";
+  }
+}
+
+TEST(Marks, OfTheFarFutureSpareALoginThatFollowsANearerOne) {
+  SessionTable table(idle_hour(), node(1)), fast(idle_hour(), node(2));
+  const WallTime near = kNow + 24 * kHour, far = kNow + 72 * kHour;
+  table.apply(fast.mark(key(100), far, near), kNow);
+  table.apply(fast.mark(everybody(), far + 9 * kHour, far), kNow);
+  ASSERT_TRUE(table.create(key(1), record_of({key(100)}, near + 1s), kNow));
+  EXPECT_FALSE(table.is_revoked(key(1), kNow));
+}
+
+TEST(Marks, OfTheFarFutureEndNothingForGoodAtASlowNode) {
+  SessionTable table(idle_hour(), node(1)), fast(idle_hour(), node(2));
+  table.apply(fast.mark(everybody(), kNow + 60 * kHour, kNow + 50 * kHour), kNow);
+  ASSERT_TRUE(table.create(key(1), record_of({}), kNow));
+  table.sweep(kNow - kHour, SessionTable::kShards);
+  EXPECT_EQ(table.get(key(1), kNow).state, SessionState::live);
+}
+
 TEST(Marks, TravelAsTheEndOfASessionToWhoDoesNotKnowThem) {
   SessionTable origin(idle_hour(), node(1)), puller(idle_hour(), node(2)), joiner(idle_hour(), node(3));
   ASSERT_TRUE(origin.create(key(1), record_of({key(100)}), kNow));

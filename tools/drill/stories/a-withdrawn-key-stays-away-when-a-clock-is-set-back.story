@@ -1,0 +1,5 @@
+topology active-active
+get-id-token ann a
+withdraw-provider-keys a
+die-unattended a
+set-clock c back
