@@ -17,7 +17,8 @@ Result<void> SideFile::attempt(const Work& work) {
     connection_.reset();
     KITH_TRY_VOID(open_and_migrate(path_, schema_, connection_));
     KITH_TRY_VOID(execute(connection_.get(), pragmas_));
-    is_ready_ = true;
+    // On a read-only disk SQLite falls back to reading, and that connection never writes again.
+    is_ready_ = sqlite3_db_readonly(connection_.get(), "main") == 0;
   }
   sqlite3* connection = connection_.get();
   KITH_TRY_VOID(execute(connection, "BEGIN IMMEDIATE"));

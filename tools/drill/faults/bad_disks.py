@@ -29,14 +29,24 @@ def fill_disk(world: World, via: Node) -> None:
     via.disk_fault = "full"
 
 
+def _restart_read_only(world: World, node: Node, in_order: bool) -> None:
+    need(not node.disk_fault)
+    world.stop(node, in_order=in_order)
+    run_tool(["mount", "-o", "remount,ro", node.disk])
+    node.disk_fault = "read-only"
+    world.start(node)
+
+
 @part.act()
 def make_read_only(world: World, via: Node) -> None:
     """{via} is restarted on a disk that is mounted read-only."""
-    need(not via.disk_fault)
-    world.stop(via)
-    run_tool(["mount", "-o", "remount,ro", via.disk])
-    via.disk_fault = "read-only"
-    world.start(via)
+    _restart_read_only(world, via, in_order=True)
+
+
+@part.act(weight=0.5)
+def kill_and_make_read_only(world: World, via: Node) -> None:
+    """{via} is killed, and starts on a disk that is mounted read-only."""
+    _restart_read_only(world, via, in_order=False)
 
 
 def _make_writable(node: Node) -> None:

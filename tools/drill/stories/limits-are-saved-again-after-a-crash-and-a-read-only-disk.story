@@ -1,0 +1,5 @@
+topology one-node
+spend a
+kill-and-make-read-only a
+repair-disk a
+spend a
