@@ -282,6 +282,19 @@ TEST(QuotaScenarios, AClockThatIsAheadAndPassesTheEndOfAWindowRefillsNoLimit) {
   });
 }
 
+TEST(QuotaScenarios, AStopThatLosesMessagesBesideADeadVoterLeavesTheTwoAQuorum) {
+  sim::for_each_seed([](uint64_t seed) {
+    QuotaWorld quota(seed, 3);
+    quota.crash(1);
+    quota.loss_per_mille = 150;
+    quota.leave(0);
+    quota.world.run_for(2s);
+    quota.loss_per_mille = 0;
+    quota.start(0);
+    EXPECT_EQ(quota.burst({0, 2}, 10, quota.window(24h), 25), 10U);
+  });
+}
+
 void disturb(QuotaWorld& quota, bool wipes) {
   sim::Random& random = quota.world.random();
   const size_t index = random.below(quota.nodes.size());

@@ -62,7 +62,9 @@ runtime::Task<void> Quotas::leave(MonoTime deadline) {
     std::vector<VoterId> unseated;
     for (const auto& [voter, seat] : roster.seats())
       if (voter != sync_.voter() && is_voting(voter) && !others.contains(voter)) unseated.push_back(voter);
-    if (unseated.empty() && is_voting(sync_.voter())) unseated.push_back(sync_.voter());
+    // Only once the silent seats are out: with both pending, not even this node's return gives a quorum.
+    others.insert(sync_.voter());
+    if (roster.is_unanimous(others) && is_voting(sync_.voter())) unseated.push_back(sync_.voter());
     for (const VoterId voter : unseated) advance(voter, Role::leaving);
     co_await commit_changes(deadline);
   }
