@@ -348,6 +348,8 @@ class ReloadDuringTheWait(AgentTest):
     def test_below_level_0_4_a_restart_waits_for_the_account(self):
         self.reload(json.dumps({**self.next, "compatibility": "0.3"}))
         with self.waiting_call("typed_echo") as (waiting, answer), concurrent.futures.ThreadPoolExecutor(1) as pool:
+            # A restart stops accepting at once beside a request that has just begun, and the user could not answer.
+            self.assertFalse(concurrent.futures.wait([waiting], timeout=1).done)
             restart = pool.submit(self.provider.command, "restart")
             self.nodes[0].wait_status("draining")
             self.assertFalse(concurrent.futures.wait([waiting], timeout=1).done)
