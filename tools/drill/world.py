@@ -284,6 +284,7 @@ class World:
 
     def restart_in_place(self, node: Node) -> None:
         kept = self.model.known_to(node, Store.SESSIONS) if self.scope(Store.SESSIONS) is Scope.NODE else []
+        was_old = node.is_old
         self.write_config(node)
         done = node.try_command("restart", "--timeout", SETTLING_SECONDS)
         if done.returncode == 0 or "restarted" in done.stdout:
@@ -294,6 +295,8 @@ class World:
         if done.returncode != 0:
             raise Refused(f"kith restart: exit status {done.returncode}: {done.stdout}{done.stderr[:400]}")
         if node.state() == "wrong_configuration":
+            if was_old:
+                self.circumstances.add("previous-release")  # the program that ends decides what is checked
             raise Broken("health", "hot restart", f"kith restart exited with 0, and {node} has stopped serving")
 
     def _note_stop(self, node: Node, in_order: bool) -> None:
@@ -322,9 +325,11 @@ class World:
 
     def any_serving(self) -> Node:
         """For a hook that runs while the nodes are healthy."""
-        if not soon(lambda: any(node.is_ready for node in self.nodes)):
-            raise Broken("health", "readiness", "no node serves")
-        return next((node for node in self.nodes if node.is_ready), self.nodes[0])
+        try:
+            found: Node = wait_until(lambda: next((n for n in self.nodes if n.is_ready), None), SETTLING_SECONDS, "")
+        except Failure:
+            raise Broken("health", "readiness", "no node serves") from None
+        return found
 
     # ---- Links
 

@@ -59,9 +59,16 @@ def spend(world: World, at: Node) -> None:
 
 @part.hook
 def recover(world: World) -> None:
-    at = world.any_serving()
-    budget = make_budget(world, at)
-    if not soon(lambda: is_billed(world, budget.key, at), 15):
-        at.api("POST", "/limits/voters/drop-unreachable")  # llm-limits.md: if a majority is gone for good
-        if not soon(lambda: is_billed(world, budget.key, at)):
-            raise Broken("health", "strict limits", f"a call under a new budget gets {chat(at, budget.key)} at {at}")
+    budget = make_budget(world, world.any_serving())
+
+    def is_served() -> Optional[bool]:
+        return is_billed(world, budget.key, world.any_serving())  # the lead may move meanwhile
+
+    if soon(is_served, 15):
+        return
+    world.any_serving().api("POST", "/limits/voters/drop-unreachable")  # llm-limits.md: if a majority is gone for good
+    if not soon(is_served):
+        at = world.any_serving()
+        seen = f"a call under a new budget gets {chat(at, budget.key)} at {at}"
+        views = [f"{node} is {node.state()}: {node.api('GET', '/limits/voters')}" for node in world.nodes]
+        raise Broken("health", "strict limits", "\n".join([seen, *views]))

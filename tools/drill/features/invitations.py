@@ -8,7 +8,7 @@ from harness.cluster import PASSWORD, password_hash
 
 from ..model import Fact, Store, of
 from ..node import ORIGIN, Node, verdict
-from ..parts import Part
+from ..parts import Part, Refused
 from ..world import World
 
 # Release 0.3.0 refuses the key.
@@ -47,7 +47,12 @@ def invite(world: World, proof: str, via: Node) -> None:
 def end_invitation(world: World, command: str, via: Node) -> None:
     """The operator runs `kith users {command}` for an invited user at {via}."""
     held = world.held(of("own link", "own password"), via)
-    world.take(held, world.write(Store.USERS, via, via.command("users", command, held.data).returncode == 0))
+    try:
+        done = via.command("users", command, held.data)
+    except Refused as refusal:
+        held.doubted |= "sessions were not ended" in str(refusal)  # the step before that one has taken effect
+        raise
+    world.take(held, world.write(Store.USERS, via, done.returncode == 0))
 
 
 @part.act(weight=0.3)

@@ -10,7 +10,7 @@ part = Part()
 
 def note_overwrite(world: World) -> None:
     """`--overwrite` turns edits of rows back, SCIM's too. It brings back no key or token, and enables no user."""
-    world.model.drop(of("group", "leaver's group", "stored provider", "other configuration"))
+    world.model.drop(of("group", "leaver's group", "stored provider", "approved tool", "other configuration"))
     if "scim" in world.parts:
         world.notes["scim"].clear()
         world.leavers.update(USERS)
