@@ -316,6 +316,8 @@ runtime::Task<void> Cluster::leave(MonoTime deadline) {
   links_.stop_listening();
   membership_.set_state(membership::State::left, ports_.loop.now());
   pump();
+  // The last acknowledgement resumes this inside a pump, which has yet to send that this node has left.
+  if (pumping_) co_await runtime::sleep(ports_.loop, 0ns);
   links_.say_goodbye();
   co_await runtime::sleep(ports_.loop, 50ms);  // the last words leave the socket buffers
   log_.info("left the cluster", {{"handed_over", handed_over}});

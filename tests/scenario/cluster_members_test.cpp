@@ -69,6 +69,14 @@ TEST_F(AbsentMembers, ANodeThatWasDownLearnsWhoHasLeftAndWhoWasGivenUp) {
   EXPECT_FALSE(a.cluster->absences().nodes().contains(lost));
 }
 
+TEST_F(AbsentMembers, AreNotThoseWhoseLeaveWaitedForAnAcknowledgement) {
+  start_three();
+  create(c, 1, state::AckLevel::local);
+  stop(c);
+  for (const ClusterNode* node : {&a, &b})
+    EXPECT_EQ(to_string(node->cluster->former_members().gone().at(0).fate), "left") << node->name;
+}
+
 TEST_F(AbsentMembers, ANodeWithANewIdTakesThePlaceOfItsName) {
   c.customize = [](cluster::ClusterConfig& config) { config.node_key_file.clear(); };
   start_three();
