@@ -80,6 +80,10 @@ void Cluster::note_members() {
   for (const NodeId& node : news) {
     show_member(node);
     members_file_.is_stale = true;
+    // A new key waits for a crashed node only while that may return.
+    const FormerMembers::Known* one = former_.find(node);
+    if (one != nullptr && one->fate != FormerMembers::Fate::member && !one->is_absent())
+      keys_.rotation().member_gone(node, true, ports_.loop.now());
   }
   if (former_.size() <= kSmallCluster) record_members();
 }

@@ -1,0 +1,4 @@
+topology init
+log-in ann b
+forget a
+rotate-mesh-key
