@@ -228,8 +228,14 @@ class World:
         for node in nodes:
             self.write_config(node)
             node.process.start()
-            node.is_running, node.is_old = True, is_previous_release(node.program)
-            self.model.started(node)
+            node.is_running = True
+            self._note_start(node)
+
+    def _note_start(self, node: Node) -> None:
+        node.is_old = is_previous_release(node.program)
+        if node.disk_fault:
+            self.circumstances.add("unsaved-start")
+        self.model.started(node)
 
     def stop(self, node: Node, in_order: bool = True) -> None:
         if in_order and not node.is_paused:
@@ -289,8 +295,7 @@ class World:
         done = node.try_command("restart", "--timeout", SETTLING_SECONDS)
         if done.returncode == 0 or "restarted" in done.stdout:
             self._note_stop(node, in_order=True)
-            node.is_old = is_previous_release(node.program)
-            self.model.started(node)
+            self._note_start(node)
             self.model.learn(node, kept)  # upgrade.md: the local store is handed over in memory
         if done.returncode != 0:
             raise Refused(f"kith restart: exit status {done.returncode}: {done.stdout}{done.stderr[:400]}")

@@ -1,0 +1,3 @@
+topology regions
+set-clock b back
+make-read-only b
