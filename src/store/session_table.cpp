@@ -24,9 +24,10 @@ Error no_room_in(const SessionTable& table) {
   return Error(Code::limit, "the session store is full" + keys);
 }
 
-// Only for answers, and never made a tombstone: the mark may be misdated, and this clock slow as well.
+// Only for lookups. It makes no tombstone, since the mark may be misdated and this clock slow as well. Lists
+// keep the record, so that the next revocation finds it and ends it for good (state/misdated.h).
 bool is_marked_ahead(const Marks& marks, const SessionEntry& entry, WallTime now) {
-  if (entry.created_by.hlc == 0 || entry.record->created <= now) return false;
+  if (entry.ended || entry.created_by.hlc == 0 || entry.record->created <= now) return false;
   const SessionRecord& record = *entry.record;
   // One of the two can be ahead in a new record: a grant has its session's date, and a stamp follows others.
   const WallTime made = std::min(record.created, from_unix_ms(replication::hlc_ms(entry.created_by.hlc)));
@@ -48,14 +49,15 @@ SessionView SessionTable::get(const Key& key, WallTime now) const {
   const Shard& home = shard(key);
   std::lock_guard lock(home.mutex);
   const SessionEntry* entry = home.entries.find(key);
+  if (entry != nullptr && is_marked_ahead(marks_, *entry, now))
+    return {.state = SessionState::ended, .reason = EndReason::administrator};
   return entry == nullptr ? SessionView{} : view_of(*entry, now);
 }
 
 SessionView SessionTable::view_of(const SessionEntry& entry, WallTime now) const {
   if (entry.ended) return {.state = SessionState::ended, .reason = entry.reason};
   if (!entry.known()) return {};
-  if (is_marked(entry, now) || is_marked_ahead(marks_, entry, now))
-    return {.state = SessionState::ended, .reason = EndReason::administrator};
+  if (is_marked(entry, now)) return {.state = SessionState::ended, .reason = EndReason::administrator};
   if (has_expired(*entry.record, limits_.idle_timeout, now))
     return {.state = SessionState::ended, .expired = true};
   return {.state = SessionState::live, .record = entry.record};

@@ -341,6 +341,8 @@ TEST(Marks, HoldWhenTheClockIsSetBackByDays) {
     ASSERT_TRUE(table.create(key(3), record_of({}, wrong), wrong));
     ASSERT_TRUE(table.create(key(4), record_of({}), wrong));
     EXPECT_TRUE(table.is_revoked(key(1), wrong));
+    EXPECT_EQ(table.get(key(1), wrong).state, SessionState::ended);
+    EXPECT_EQ(table.list(1, wrong).at(0).view.state, SessionState::live) << "for the next revocation to find";
     EXPECT_FALSE(table.is_revoked(key(2), wrong)) << "a login after the mark";
     EXPECT_FALSE(table.is_revoked(key(3), wrong)) << "a new login";
     EXPECT_FALSE(table.is_revoked(key(4), wrong)) << "a new grant with the date of its session";
