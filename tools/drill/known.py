@@ -133,13 +133,7 @@ KNOWN = [
         circumstances=["previous-release", "clock-ahead"],
         earlier=["replace-roots"],
     ),
-    Known(
-        "a-wrong-clock-and-a-bad-disk-keep-a-node-out",
-        ["health"],
-        ["membership"],
-        circumstances=["wrong-clock", "unsaved-start"],
-        words=" is left",
-    ),
+    Known("a-wrong-clock-and-a-bad-disk-keep-a-node-out", ["health"], ["membership"], circumstances=["misdated-start"]),
     Known("a-wrong-clock-drops-a-login", ["given"], ["session"], circumstances=["previous-release", "misread"]),
     Known(
         "a-wrong-clock-drops-a-logout",

@@ -84,6 +84,8 @@ class Node:
         self.is_old = False  # its last start or hot restart was with the previous release
         self.disk_fault = ""  # "full" or "read-only"
         self.lacks_secret = self.has_wrong_clock = self.is_ahead = False
+        self.had_wrong_clock = False
+        self.has_misdated_start = False  # after that, it has started on a disk that could not save the incarnation
         self.unjoined: set[Scope] = set()  # it began with an empty disk, and has not met these members since
         self._is_unsaved = False  # it has met them, but its disk was faulty
         self.identity = 0  # counts its empty disks

@@ -38,6 +38,7 @@ class Finding:
     # misread: the node's clock was ahead when it got the write, or loaded it from its disk. clock-ahead: in this step.
     # full-disk, read-only-disk, dated-ahead, origin-stopped, origin-replaced: what befell the node that made it.
     # previous-release: a node has that release now, or had it when the write was made.
+    # misdated-start: a node has left that has started on a bad disk since its clock was wrong.
     # two-nodes-gone, all-disks-lost, wrong-clock: what has happened earlier in the story.
     circumstances: frozenset[str]
     topology: str

@@ -233,8 +233,7 @@ class World:
 
     def _note_start(self, node: Node) -> None:
         node.is_old = is_previous_release(node.program)
-        if node.disk_fault:
-            self.circumstances.add("unsaved-start")
+        node.has_misdated_start |= bool(node.disk_fault) and node.had_wrong_clock
         self.model.started(node)
 
     def stop(self, node: Node, in_order: bool = True) -> None:
@@ -406,6 +405,8 @@ class World:
             if any(self._is_alone(node, scope) for scope in node.unjoined):  # it may wait for its members
                 soon(lambda: self._has_settled(node), ELECTION_SECONDS)
             elif not soon(lambda: self._has_settled(node), self.settling_seconds):
+                if any(each.has_misdated_start and each.state() == "left" for each in self.nodes):
+                    self.circumstances.add("misdated-start")
                 states = ", ".join(f"{each} is {each.state() or 'away'}" for each in self.nodes)
                 raise Broken("health", "membership", f"{node} is not ready with the members that it reaches: {states}")
         if links - self._links and not soon(self._rows_agree, self.settling_seconds):

@@ -26,6 +26,7 @@ def set_clock(world: World, via: Node, how: str) -> None:
     need(not any(node.has_wrong_clock for node in world.nodes))
     world.notes[f"clock of {via}"].set(SHIFTS[how])
     via.has_wrong_clock, via.is_ahead = True, how == "ahead"
+    via.had_wrong_clock = True
     world.circumstances.add("wrong-clock")
     if not world.is_misled(via) and not soon(lambda: via.state() == "wrong_clock"):
         raise Broken("warning", "wrong clock", f"{via} says {via.state()!r}")
