@@ -80,8 +80,11 @@ class WithRecordedData(LevelTest):
         node.start()
         status, running = self.check(node)
         self.assertEqual(
-            (status, running["from"], running["from_source"], running["changes"]), (0, "0.4.0", "node", [])
+            (status, running["from"], running["from_source"], running["changes"]), (0, "0.5.0", "node", [])
         )
+        for release in ("0.4.0", "0.5.0"):
+            status, named = self.check(node, "--from", release)
+            self.assertEqual((status, named["from"], named["to"]), (0, release, "0.5.0"))
         self.assertEqual(self.check(node, "--from", "0.2.0")[1]["changes"], report["changes"])
         node.extra = {"workers": "many"}
         node.write_config()

@@ -65,6 +65,12 @@ struct Installation {
   Compatibility level = Compatibility::v0_3;
   Config::LevelSource level_source = Config::LevelSource::decided;
   std::vector<StoredRow> rows;
+  // As the node or the flag gives it. Releases that share the newest level differ only by this.
+  std::string stated_version;
+
+  std::string release_text() const {
+    return release == kNewestLevel && !stated_version.empty() ? stated_version : release_name(release);
+  }
 };
 
 Result<std::vector<StoredRow>> rows_of_node(Shell& shell, const std::string& socket) {
@@ -126,9 +132,11 @@ void take_level_of_node(Shell& shell, const std::string& socket, Installation& f
 
 Result<void> look_at_node(Shell& shell, const std::string& socket, const json::object& members,
                           Installation& found) {
-  const std::optional<Compatibility> release = release_of(find_string(members, "version"));
+  const std::string_view software = find_string(members, "version");
+  const std::optional<Compatibility> release = release_of(software);
   if (!release) return Error(Code::protocol, "the node does not say its version");
   found.release = *release;
+  found.stated_version = software.substr(software.find_first_of("0123456789"));
   found.known_by = "node";
   if (*release < kNewestLevel) {
     if (*release == Compatibility::v0_3 && found.decision.origin == Origin::unknown)
@@ -169,6 +177,7 @@ Result<Installation> look_at_installation(Shell& shell, const UpgradeOptions& op
   }
   if (const std::optional<Compatibility> given = release_of(options.from)) {
     found.release = *given;
+    found.stated_version = options.from;
     found.known_by = "flag";
   }
   found.may_look_new = found.release == Compatibility::v0_2 && found.known_by != "assumed" &&
@@ -177,7 +186,7 @@ Result<Installation> look_at_installation(Shell& shell, const UpgradeOptions& op
 }
 
 std::string heading_of_upgrade(const Installation& found, const json::object& level) {
-  std::string text = "From release " + release_name(found.release);
+  std::string text = "From release " + found.release_text();
   if (found.known_by == "node") text += ", which the node runs,";
   if (found.known_by == "data") text += ", which has written the data,";
   text.append(" to ").append(version()).append(".\n");
@@ -216,7 +225,7 @@ int check_upgrade(Shell& shell, const UpgradeOptions& options, const Loaded& loa
   const int status = !loaded.ok() ? kFailed : changes.empty() ? kDone : kHasChanges;
   if (options.as_json) {
     json::object report;
-    report["from"] = release_name(found->release);
+    report["from"] = found->release_text();
     report["from_source"] = found->known_by;
     report["to"] = version();
     report["compatibility"] = level;
