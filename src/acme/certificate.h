@@ -1,9 +1,14 @@
-// One certificate that an ACME authority issues and renews, as one node holds it
-// (docs/decisions/0065-acme.md).
+// One certificate that an ACME authority issues and renews, as one node holds it.
 //
 // Each node keeps it in memory and in its state folder. The cluster's cache is only where the nodes meet:
 // each looks there once a second, takes a newer certificate, and puts its own there if that is the newest. So
 // nothing is lost when the cache evicts, or when the keys that seal it change. On the control loop.
+//
+// An order is shared before any challenge is answered, so any node can continue it, which a separate ACME
+// client could not. A node without a certificate is ready with a self-signed one, or a load balancer would
+// keep the challenge from all nodes. A certificate lists its predecessors, since an authority may backdate
+// its start. After a leak the account is replaced and not rekeyed, because a thief could change the key
+// first.
 #pragma once
 
 #include <functional>

@@ -1,6 +1,9 @@
 // What a mode adds to a node: parts, kinds of rows, routes, its share of the OpenAPI document, a status and
-// commands (docs/decisions/0041-extensions.md). Its ModeType points to one, which lasts as long as the
-// program.
+// commands. Its ModeType points to one, which lasts as long as the program.
+//
+// The admin API may not see a mode, so the mode links `admin`. The rule that checks a write and the rule that
+// a request obeys are then one piece of code. A node stores and replicates an unknown kind by its number, so
+// nodes with different modes form one cluster.
 #pragma once
 
 #include <span>

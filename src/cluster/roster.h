@@ -2,6 +2,9 @@
 //
 // A node comes off the roster when it leaves in order, when it is forgotten, or when another node takes its
 // name (former_members.h). Whoever needs a majority, a confirmation by all, or a release on all asks here.
+//
+// The lease and the limits keep their own voters, and remove those that are off the roster. One set of voters
+// for all purposes would need new wire formats, so that old and new nodes could not vote together.
 #pragma once
 
 #include <string>

@@ -5,6 +5,10 @@
 // Idea: the same files with states alone. They claim no write, so they may leave out what they like, and a
 // table without a cluster can have them too. What is read goes into the node's own log, from where every
 // member has it before it is ready.
+//
+// Nobody chose this journal, so its damage never stops a start: one revocation ends all earlier grants. Its
+// key lies in the folder, since a key derived from configured ones would put the revocations at risk in each
+// rotation.
 #pragma once
 
 #include <atomic>

@@ -1,5 +1,11 @@
 // What the user records know of a directory's ids, for a connector that has to tell a name that has gone to
-// another person from a directory whose ids have changed (docs/decisions/0080-changed-ids.md).
+// another person from a directory whose ids have changed.
+//
+// Problem: a subject follows its user's immutable id, but a directory that is rebuilt has new ids for
+// everybody.
+// Idea: a reused name changes one id and a rebuild changes most, so the connector looks at other users. All
+// known users get their new ids at once. Former ids stay valid, since another server may still give them. In
+// doubt, access is refused.
 #pragma once
 
 #include <span>

@@ -1,5 +1,8 @@
-// Users of Kith's own, as a connector of the type local sees them (docs/decisions/0098-own-users.md). A
-// service of the node, for any loop.
+// Users of Kith's own, as a connector of the type local sees them. A service of the node, for any loop.
+//
+// As users of that connector they share its form, its limits on guesses and its second factors. A subject has
+// a random suffix, since two sides of a partition may give one name to two people. An administrator passes
+// the link for a password on, because mail would be one more way to take over an account.
 #pragma once
 
 #include <optional>

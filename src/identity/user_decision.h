@@ -1,5 +1,5 @@
 // Whether a user is still let in, and with which claims: what goes into Users::decide, and what comes out
-// (docs/decisions/0082-one-decision.md).
+// (docs/decisions/0052-users.md).
 #pragma once
 
 #include <optional>

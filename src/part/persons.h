@@ -1,4 +1,4 @@
-// The people whom an erasure or an export concerns (docs/decisions/0097-erasure.md).
+// The people whom an erasure or an export concerns (users/erasure/erasure.h).
 //
 // Problem: a node that was away, or that restores a backup, has to erase people whose names nobody keeps.
 // Idea: a part is not told any name. It goes through what it holds, and asks whose each piece is.

@@ -1,5 +1,8 @@
 // A subset of Rego, the policy language of the Open Policy Agent (docs/reference/rego.md). What is accepted
 // has the value that OPA 1.x gives it, and all else is refused when it is compiled. No IO and no clock.
+//
+// The evaluator is our own: Debian has none in C or C++, and OPA's WebAssembly needs `opa` for every change
+// of a policy. The tests compare it with `opa eval`.
 #pragma once
 
 #include <initializer_list>

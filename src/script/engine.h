@@ -4,6 +4,9 @@
 // Each run has an interpreter to itself, whose memory is therefore its own. It starts with empty globals and
 // executes the whole script anew. All that outlives it in the interpreter is read-only, so the next run sees
 // nothing of it.
+//
+// Lua is linked as C++, so that its errors run our destructors. Its patterns are translated to RE2, because
+// Lua's matcher backtracks inside one instruction, where no time slice can stop it.
 #pragma once
 
 #include <memory>

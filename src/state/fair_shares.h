@@ -1,5 +1,5 @@
-// How writers and the status reach the fair shares of a store (docs/decisions/0116-fair-shares.md). Redis
-// decides about its own memory, so nothing here applies to it.
+// How writers and the status reach the fair shares of a store (store/shares.h). Redis decides about its own
+// memory, so nothing here applies to it.
 #pragma once
 
 #include <memory>

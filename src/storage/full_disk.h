@@ -1,5 +1,5 @@
-// What lets a write that takes access away outlive a full disk (docs/decisions/0088-taking-access-away.md).
-// Every call blocks, and one thread at a time makes them.
+// What lets a write that takes access away outlive a full disk (docs/decisions/0048-damage.md). Every call
+// blocks, and one thread at a time makes them.
 #pragma once
 
 #include <atomic>

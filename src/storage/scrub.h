@@ -1,4 +1,4 @@
-// Removes former copies of rows from a SQLite file, after an erasure (docs/decisions/0097-erasure.md).
+// Removes former copies of rows from a SQLite file, after an erasure (users/erasure/erasure.h).
 //
 // Problem: when SQLite moves a row to another page, a copy can stay in the unallocated space of the first.
 // secure_delete misses that copy. VACUUM needs room for the file twice over, and stops all writes meanwhile.

@@ -1,4 +1,4 @@
-// Whose entry goes when a store needs room (docs/decisions/0116-fair-shares.md).
+// Whose entry goes when a store needs room (store/shares.h).
 //
 // The least recently used entry goes, unless another holder has far more than that entry's. Then the largest
 // holder loses its own least recently used entry. Not thread-safe.

@@ -2,7 +2,7 @@
 //
 // Every node evicts by itself, so it has to read the holder from the entry. These values are stored in pieces
 // that share a tag, which earlier releases take as any number. The tag carries the holder, so nothing is
-// added to what nodes send each other (docs/decisions/0116-fair-shares.md).
+// added to what nodes send each other (store/shares.h).
 #pragma once
 
 #include <list>

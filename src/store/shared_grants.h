@@ -1,8 +1,11 @@
-// What the grants of one user have in common, held once (docs/decisions/0119-shared-grants.md).
+// What the grants of one user have in common, held once.
 //
 // Problem: each grant repeats its user's claims, identities and scopes, which are four fifths of its bytes.
 // Idea: a user's first grant becomes a base, and each grant is held as a delta against it (delta.h). Every
 // byte comes back as it was, so nothing outside the map of sessions can tell.
+//
+// Older nodes read the same records, so a grant cannot refer to a second record, and limits count the whole
+// grant. A base serves one user, so nobody else's grant keeps an erased person's claims in memory.
 //
 // Thread-safe.
 #pragma once

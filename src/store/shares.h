@@ -1,9 +1,12 @@
-// Fair shares of a table that evicts nothing (docs/decisions/0116-fair-shares.md).
+// Fair shares of a table that evicts nothing.
 //
 // Problem: one script can fill the table, and then nobody can log in.
 // Idea: anybody may use the table up to its limit. Beyond the limit lies a reserve, which is only for those
 // who hold less than is left of it (dynamic thresholds: Choudhury and Hahne, 1998). What each scope holds is
 // estimated by a count-min sketch, whose size does not depend on the number of users.
+//
+// A fixed quota would refuse a service account that needs the whole capacity. Grants are never evicted,
+// because the largest holder may be a company's most important job.
 //
 // Thread-safe.
 #pragma once

@@ -1,5 +1,5 @@
 // The part of UserRecords that decides whether a user is still let in, and with which claims
-// (docs/decisions/0082-one-decision.md). Statuses, SCIM and changed passwords are inputs to nothing else.
+// (docs/decisions/0052-users.md). Statuses, SCIM and changed passwords are inputs to nothing else.
 
 #include <algorithm>
 

@@ -1,10 +1,13 @@
-// Which of the versions that a node holds is current, and which have lost (docs/decisions/0086-lineage.md).
-// No IO.
+// Which of the versions that a node holds is current, and which have lost. No IO.
 //
 // Problem: rows with one number replace each other by their clocks, and the highest number may be a
 // stranger's. Idea: each version also has a row under its hash, which nothing replaces. The highest rank is
 // current, so nodes with the same rows agree, in whatever order those came. The numbered rows are mended to
 // follow.
+//
+// A majority saves a proposal first, so a commit that died with its node overrules nothing. A line that all
+// expected nodes began beats every earlier one, so an old disk cannot undo a recovery from a total loss.
+// Otherwise the older cluster wins, since the younger may be an empty node that served alone.
 #pragma once
 
 #include "rows/table.h"

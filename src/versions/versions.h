@@ -1,8 +1,12 @@
-// Keeps a node on the current version of its cluster's configuration (docs/decisions/0070-versions.md).
+// Keeps a node on the current version of its cluster's configuration.
 //
 // The versions are rows of the control plane, so they are saved, replicated and backed up as those are.
 // lineage.h says which one is current, and agreement.h how one is added. On the control loop, unless a method
 // says otherwise.
+//
+// What needs a restart stays in the node's file, so no version can cut a node off from the members that bring
+// the next. A node that cannot run the current version serves nobody, since its former policies may admit too
+// many.
 #pragma once
 
 #include <atomic>

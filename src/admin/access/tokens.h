@@ -1,6 +1,9 @@
 // Admin tokens: what scripts use in place of the master key (docs/guides/teams.md, docs/formats/access.md). A
 // token is a row that has its hash alone, and that can only be revoked. It is never stronger than who made
 // it, neither then nor later: each use judges its maker again.
+//
+// A token cannot be edited, so no edit races with a revocation. Tokens nest one level, so one look at the
+// parent tells whether a revocation reaches a token.
 #pragma once
 
 #include "admin/control_plane.h"

@@ -1,9 +1,14 @@
-// The backups of a cluster as one node serves them (docs/decisions/0049-backups.md). On the control loop.
+// The backups of a cluster as one node serves them. On the control loop.
 //
 // Problem: a cluster's state is spread over its members, and a recovery needs all of it in one file.
 // Idea: each sort of state is a BackupPart, whose merge is idempotent. The node that is asked pulls every
 // member's pages into a copy of its database, and a restore hands each page back to where it came from.
 // backups.cpp has what members ask each other, making.cpp and restoring.cpp the two directions.
+//
+// Members are read one after another, so a backup is not of one moment. What restricts access is not
+// encrypted, so that revocations and spending survive the loss of every key. Sessions stay out, since
+// restoring one could undo a logout. The schedule needs no leader, because the default failover mode elects
+// none.
 #pragma once
 
 #include "admin/backup/folder.h"

@@ -1,6 +1,5 @@
 // Whether the versions of the configuration in an import or a backup are taken. No member has checked them,
-// so they never replace a version that the cluster has applied (docs/decisions/0086-lineage.md). On the
-// control loop.
+// so they never replace a version that the cluster has applied (versions/lineage.h). On the control loop.
 #pragma once
 
 #include "admin/api/row_plan.h"

@@ -1,5 +1,5 @@
 // The journals and keys that a node keeps in its state folder without being configured to, and what it says
-// when it cannot (docs/decisions/0046-state-folder.md).
+// when it cannot (cluster/state_journal.h).
 #pragma once
 
 #include "admin/control_plane.h"

@@ -1,9 +1,13 @@
-// Carries grants and their ends from one store into another, where one of the two is Redis
-// (docs/decisions/0110-moves-with-redis.md). On the control loop.
+// Carries grants and their ends from one store into another, where one of the two is Redis. On the control
+// loop.
 //
 // Problem: Redis has no versions to merge by, and each node repeats the move while clients go on. Idea: an
 // end always follows, a record follows where the target has none, and a grant that differs in the two is
 // ended.
+//
+// The older of two copies would accept a used refresh token. For a day, a receipt shows that the target has
+// had the very same copy, and the grant then stays. A receipt is a tombstone whose key is the SHA-256 of
+// `kith moved record 1`, the record's key and its body.
 #pragma once
 
 #include <stop_token>

@@ -1,5 +1,5 @@
 // Revocations and grants follow the operator's change of a store, a journal or a cluster's name
-// (docs/decisions/0088-taking-access-away.md).
+// (docs/decisions/0048-damage.md).
 //
 // Problem: each store has files of its own, so a node that starts with another one has forgotten what it
 // revoked. Idea: the state folder notes where that state is. A start that finds it elsewhere merges the

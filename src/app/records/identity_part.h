@@ -1,5 +1,9 @@
-// Gives a node the identity of its cluster, and remembers which clusters it has been part of
-// (docs/decisions/0085-cluster-identity.md).
+// Gives a node the identity of its cluster, and remembers which clusters it has been part of.
+//
+// Problem: an empty node that reaches nobody would take itself for the cluster, and admit disabled users.
+// Idea: a bootstrap needs all expected nodes, since two replaced nodes of three are a majority that knows
+// nothing. Clusters that meet merge, because a refusal would keep each side's revocations from the other. The
+// identity is a file and no row, so that it can tell of a database's loss.
 #pragma once
 
 #include <atomic>

@@ -1,4 +1,4 @@
-// Watches how full the shared stores are, and who holds them (docs/decisions/0116-fair-shares.md).
+// Watches how full the shared stores are, and who holds them (store/shares.h).
 #pragma once
 
 #include <memory>

@@ -2,8 +2,8 @@
 //
 // A node that starts takes the state of the others first. When there is nobody older, all found the cluster
 // together; when nobody answers at all, it founds it alone. It does not while those who answer refuse it
-// (links/rejections.h), nor before it has waited for the members that its disk names (former_members.h).
-// A new node that expects others never founds without them (docs/decisions/0085-cluster-identity.md).
+// (links/rejections.h), nor before it has waited for the members that its disk names (former_members.h). A
+// new node that expects others never founds without them (app/records/identity_part.h).
 #include <algorithm>
 
 #include "cluster/cluster.h"

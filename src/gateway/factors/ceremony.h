@@ -2,7 +2,10 @@
 // sealed in their forms, so any node takes the next step and no half-made session exists.
 //
 // Its pages are on the login host, to which passkeys belong. It ends at the host where it began, and only in
-// the browser that has its transaction's cookie (docs/decisions/0100-second-factors.md).
+// the browser that has its transaction's cookie.
+//
+// Only the exact origin is accepted. Browsers let every subdomain use a parent's relying party ID, so a
+// proxied application could otherwise obtain an assertion.
 #pragma once
 
 #include "gateway/session/sealer.h"

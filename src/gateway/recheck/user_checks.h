@@ -3,6 +3,10 @@
 // into identity::Users::decide.
 //
 // A stored session keeps the claims of its login. The present ones are laid over it as it is used.
+//
+// Writing the claims into the session would race with the refresh of a rotating token. A check is due on use,
+// so its cost follows the active users and not the size of the directory. The first request after a pause
+// waits for the check, or an idle session would get one request through after its user has left.
 #pragma once
 
 #include "gateway/context.h"

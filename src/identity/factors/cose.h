@@ -1,4 +1,7 @@
 // The CBOR maps of WebAuthn, and the public keys in them (RFC 8949, RFC 9053, RFC 8812).
+//
+// The reader is our own. Debian has no static archive of libcbor or libfido2, and nlohmann-json refuses the
+// integer keys of a COSE key.
 #pragma once
 
 #include <map>

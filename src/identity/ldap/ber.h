@@ -1,4 +1,8 @@
 // The Basic Encoding Rules as LDAP restricts them (RFC 4511 section 5.1), over OpenLDAP's liblber.
+//
+// We do not link libldap. It blocks, it would bypass our TLS profiles and resolver, and it brings a dozen
+// libraries that the static program cannot carry. The price is our own parsers for DNs and filters, and no
+// SASL or Kerberos.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,7 @@
 // Encrypted elements (saml-core section 6; XML Encryption 1.1): AES under a key that RSA-OAEP transports.
 // RSA PKCS#1 v1.5 and Triple DES are refused. For pool threads.
+//
+// This calls OpenSSL directly, because xmlsec 1.2.37 lacks RSA-OAEP with SHA-256.
 #pragma once
 
 #include <string>

@@ -1,5 +1,9 @@
 // Enveloped XML signatures as SAML profiles them (saml-core section 5.4), made and verified by xmlsec, and
 // the signatures of the redirect binding. For pool threads.
+//
+// Signature wrapping needs a difference between what is verified and what is read. So the shape of a
+// signature is checked before xmlsec sees it, and the identity is parsed again from the bytes that xmlsec
+// digested.
 #pragma once
 
 #include <string>

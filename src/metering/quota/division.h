@@ -5,6 +5,9 @@
 // that nobody has used yet. A side that needs more draws it from another side's voters (shares.cpp).
 // The sides never change while the limits are divided: the limits become whole, and are divided anew.
 // Source: Barbará and Garcia-Molina, "The demarcation protocol" (1994).
+//
+// Rejected: shares by past use leave a standby region nothing when it takes over. A witness in a third place
+// keeps only one side going. Writing a share off by time lets a long partition exceed a budget.
 #pragma once
 
 #include <algorithm>

@@ -4,6 +4,10 @@
 // last heard of. That cover includes the next kCoveredSeconds of each call. So a call that has reserved more
 // than its cover is ended when the voters that could give this life up have not heard from it for kLength.
 // Source: Gray and Cheriton, "Leases" (1989).
+//
+// Only a call's whole reservation is a true bound, but with a large max_tokens one crash would then cost most
+// of a budget. A quorum confirms the cover too, or a node could spend one reservation repeatedly between two
+// reports.
 #pragma once
 
 #include <atomic>

@@ -7,6 +7,10 @@
 // Source: O'Neil, "The escrow transactional method" (1986); Attiya, Bar-Noy and Dolev (1995) for the quorums.
 // Where the limits are divided among regions, the quorum is one of the claimant's region (division.h).
 //
+// Rejected: the leader's lease is off by default, and its voters are not on disk. With a fixed share for each
+// node, a third of every budget would be unusable while one of three nodes is down. Budgets do not read
+// usage, which may be off, expired or on a lost node.
+//
 // Everything runs on one loop, unless a method says otherwise.
 #pragma once
 

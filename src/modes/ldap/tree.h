@@ -1,5 +1,8 @@
 // The entries of all users and groups, with an equality index on every attribute, so that the cost of a
 // login does not depend on their number.
+//
+// Translating filters for each kind of connector would give each its own gaps. A snapshot evaluates every
+// filter in the same way, and makes a paging cookie a position that any node understands.
 #pragma once
 
 #include <map>

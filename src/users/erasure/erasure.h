@@ -1,8 +1,12 @@
-// Erases people and exports their data (docs/decisions/0097-erasure.md). On the control loop.
+// Erases people and exports their data. On the control loop.
 //
 // Problem: a person's data lies in many stores on many nodes, and some nodes are away or restored later.
 // Idea: an erasure only writes a marker. Each node sweeps its own stores by all markers, whenever something
 // may have brought data back. erasure.cpp has the sweep, erasing.cpp the act, and exporting.cpp the export.
+//
+// A marker has keyed hashes, since a list of erased names would be personal data itself. A name is erased
+// only up to the time of the erasure, because a newcomer may get it. An erasure lifts no disable, or a
+// retention period would let every disabled user back in.
 #pragma once
 
 #include "identity/login_log.h"

@@ -1,4 +1,4 @@
-// The part of Directory that says who a login is at the provider (docs/decisions/0054-scim.md).
+// The part of Directory that says who a login is at the provider (users/scim/service.h).
 
 #include <algorithm>
 

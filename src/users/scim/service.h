@@ -1,8 +1,13 @@
 // SCIM on one node: serves the endpoint, tells the request path what the provider has said of a login, and
-// has the user records follow that (docs/decisions/0054-scim.md).
+// has the user records follow that.
 //
 // Requests take turns on the control loop, so each sees what the one before has written. Their parsing and
 // searching runs in the pool.
+//
+// Activity and each membership are rows of their own, so a large group changes by one row and concurrent
+// edits undo nothing. The first match links a login to a user, since matching by name each time would hand a
+// leaver's groups to the name's next holder. Somebody whom the provider has not mentioned is admitted,
+// because provisioning lags.
 #pragma once
 
 #include <deque>

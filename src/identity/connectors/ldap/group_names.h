@@ -3,6 +3,9 @@
 //
 // Groups that share a name go by their DNs. One of them keeps the name if it is also its sAMAccountName,
 // which a domain gives out once.
+//
+// Always using DNs would break the rules that are written with short names. A user's own groups do not show
+// their namesakes, so each login searches for those.
 #pragma once
 
 #include <set>

@@ -1,6 +1,9 @@
 // What the name of a member says about its value, in a body of any dialect. Guardrails read each string that
-// is not known to be structure (docs/decisions/0076-guardrails.md). The names are those of OpenAI's and
-// Anthropic's SDKs, and of the recorded traffic of servers that speak their dialects.
+// is not known to be structure. The names are those of OpenAI's and Anthropic's SDKs, and of the recorded
+// traffic of servers that speak their dialects.
+//
+// Providers add fields faster than Kith is released. A list of the fields with text would let each new one
+// pass unread, whereas a name that this list lacks only costs a needless check.
 #pragma once
 
 #include <string>

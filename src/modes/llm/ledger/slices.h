@@ -2,6 +2,9 @@
 // has nothing more for it. Reasoning can be hidden, so that is judged by the time, and by the text only where
 // the text is faster. Each slice is an ordinary hold of the quota table, which joins the call's own.
 // Source: RFC 8506, section 5 (session-based credit control).
+//
+// Reserving a call's maximum refuses honest calls, and reserving a usual amount lets the bill pass the
+// budget. Only those streams are sliced whose provider stops billing when the connection closes.
 #pragma once
 
 #include "modes/llm/ledger/ledger.h"

@@ -1,6 +1,10 @@
 // Finds a model's price: that of the updated catalog, else of the built-in one, overridden field by field by
 // the `pricing` of the model's row and then by a price row. Of each kind, the row for "model" applies before
 // the one for "provider/model".
+//
+// An updated list is a row for each provider, so it needs no replication of its own. Every node fetches by
+// itself and writes only what differs, so the schedule needs no leader. For a single update the command
+// fetches, so that the admin API cannot make a node call an address.
 #pragma once
 
 #include <map>

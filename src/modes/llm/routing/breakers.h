@@ -5,6 +5,10 @@
 // healthy provider has no entry, so nothing is written for it. Of two changes that nodes make at the same
 // moment one may be lost, which costs one more failed call. While a breaker is half open, one request in the
 // cluster is the probe: the one whose claim of an id comes first.
+//
+// Many servers respond to a bad request with 500, so failures are counted for each caller, or one caller
+// could open the breaker for all. An open breaker makes a provider the last resort, since a refusal would
+// turn a fault of half a second into an outage.
 #pragma once
 
 #include "base/log.h"

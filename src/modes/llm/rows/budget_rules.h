@@ -1,5 +1,9 @@
 // What a budget can say beyond its amount: which models it covers, whether each end user has that amount, and
-// which model serves once it is spent. Release 0.3.0 knows none of it (docs/decisions/0081-budget-rules.md).
+// which model serves once it is spent. Release 0.3.0 knows none of it.
+//
+// Such a budget is a row of the usual kind with `name:NAME` at the end of its path, so resets, alerts and
+// backups need nothing new. It goes by the model that is called, since a caller can avoid an alias. Only a
+// header names the end user, because not every API has a body that Kith reads.
 #pragma once
 
 #include <map>

@@ -1,6 +1,7 @@
 // The body of a request that brings a file or a batch. With llm.uploadSizeLimit a large one waits on the
-// disk, since all of it has to be checked before the provider gets any
-// (docs/decisions/0118-large-inputs.md).
+// disk, since all of it has to be checked before the provider gets any.
+//
+// The file is then mapped, so that one parser serves uploads of all sizes.
 #pragma once
 
 #include "modes/llm/ledger/batch_lines.h"

@@ -1,6 +1,10 @@
 // What a model takes at one server: its APIs, its limits and its quirks. The built-in rules (built_in.cpp)
 // and then the operator's apply in their order, each on top of those before it.
 // docs/reference/llm-models.md says what Kith does about each trait.
+//
+// Code asks for a trait, never for a model's name. Learning from a provider's 400 would cost a call for each
+// fault and depend on its wording. A message is fitted in the same way in every turn, because prompt caches
+// need that.
 #pragma once
 
 #include <array>

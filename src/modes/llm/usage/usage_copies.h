@@ -1,8 +1,11 @@
-// Usage outlives the node that has recorded it (docs/decisions/0090-records.md). On the control loop.
+// Usage outlives the node that has recorded it. On the control loop.
 //
 // Problem: usage is the sum over all nodes. If a member took over a node's records, they would count twice
 // when that node returns. Idea: records never change their owner. Members keep copies of each node's book,
 // and a report reads each book once: at its node if that answers, and otherwise in the best copy.
+//
+// The number of copies is fixed, or each node would write the whole cluster's traffic. Copies stay in their
+// region, because logs name people.
 #pragma once
 
 #include "admin/control_plane.h"

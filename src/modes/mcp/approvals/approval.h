@@ -6,6 +6,9 @@
 // same call finds it without any state of the client's. It holds a single-use code from the start. The call
 // that runs spends the code, and so does a refusal. A request that the cache loses is only asked again.
 // Bytes: docs/formats/mcp-accounts.md.
+//
+// The person approves on Kith's page, since a form in the client would be filled in by the program to be
+// checked.
 #pragma once
 
 #include "modes/mcp/sealed_cache.h"

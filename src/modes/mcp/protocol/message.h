@@ -1,5 +1,9 @@
 // JSON-RPC 2.0 messages as the Model Context Protocol uses them, and the protocol's revisions. In the
 // specification's words, revisions with `initialize` and sessions are legacy, and later ones are modern.
+//
+// Messages are checked and edited as text, because a tree would cost most of a call's time and respell
+// numbers. A member that routing or policy reads may occur only once, so that a server reads what the policy
+// read.
 #pragma once
 
 #include <string>

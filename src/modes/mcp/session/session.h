@@ -1,6 +1,9 @@
 // Sessions of the legacy revisions. One lives in the memory of the node that began it, and owns a session at
 // each server. Its requests may come in on any loop, and are served there: all that they share is behind a
 // short lock.
+//
+// Open streams and running requests cannot be merged, so a session is not replicated. Its id names the owner,
+// and other nodes forward to it. When the owner dies, the client gets 404 and initializes again.
 #pragma once
 
 #include <atomic>

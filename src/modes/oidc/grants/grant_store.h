@@ -7,6 +7,9 @@
 //
 // A record counts as created when its session was. So a late signal that ends a session also ends what was
 // issued for it while the signal was on its way.
+//
+// A logout ends offline tokens too, although Back-Channel Logout 1.0 suggests keeping them. A user who logs
+// out of a shared computer expects that nothing is left.
 #pragma once
 
 #include "modes/oidc/grants/grant.h"

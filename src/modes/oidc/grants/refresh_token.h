@@ -6,6 +6,9 @@
 // family's secret, its generation, and a tag over both that is made with a salt. The grant holds the salt and
 // a hash of the secret: neither a copy of the store nor an old token is enough to make a token. The grant
 // also notes the newest generation, so every older token is recognised as a reuse, however old it is.
+//
+// Single-use codes would decide a rotation exactly, but they last only a day, in the memory of three nodes.
+// The price of a derived successor is that each side of a partition accepts a token once.
 #pragma once
 
 #include "modes/oidc/grants/grant.h"

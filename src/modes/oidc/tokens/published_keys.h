@@ -6,6 +6,9 @@
 // Idea: the public keys are one sealed record beside the grants. Lists merge, and each node writes again what
 // a concurrent write has dropped. A revocation of everybody ends the record as it ends all tokens, and the
 // next one begins empty: that is how a leaked key is withdrawn. Bytes: docs/formats/oidc-provider.md.
+//
+// The list is no row, since rows need a master key, and no cache entry, since a cache may evict. A removed
+// key stays valid for its tokens, because refusing the reload would block the response to a leak.
 #pragma once
 
 #include <map>

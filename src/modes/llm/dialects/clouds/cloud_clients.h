@@ -1,5 +1,9 @@
 // The requests of clients of Bedrock's, Vertex AI's and Azure's own APIs, which have the model in the path.
 // Each becomes a request in one of the gateway's dialects.
+//
+// Limits, guardrails and fallbacks then need no knowledge of these APIs. Converse travels as Messages, whose
+// blocks and events match one to one. AWS signatures cannot be checked, because Kith stores only hashes of
+// keys.
 #pragma once
 
 #include "modes/llm/dialects/request.h"

@@ -1,6 +1,10 @@
 // Bedrock and Vertex AI serve the dialects in envelopes of their own. A request is made and fitted in its
 // dialect first, and wrapped last; a response is unwrapped first. So the rest of the gateway sees Messages
 // for Claude, Gemini's dialect at Vertex AI, and chat for Bedrock's Converse.
+//
+// Claude gets Anthropic's own body at Bedrock, since Converse would lose its newer features. Only known
+// fields and betas are sent, because the clouds refuse others. There is no passthrough: the node's identity
+// opens far more than models, and such calls could not be metered.
 #pragma once
 
 #include "modes/llm/dialects/translate/translation.h"

@@ -1,5 +1,9 @@
 // Files and batches, as OpenAI and Anthropic have them. They lie at a provider under its own ids. The gateway
-// keeps a row for each, which says whose it is (docs/decisions/0059-files-and-batches.md).
+// keeps a row for each, which says whose it is.
+//
+// A batch's file is checked at the upload, since the provider already has the text when the batch starts.
+// Budgets are charged the maximum at the start, because a reservation would end with its node's process. The
+// rest comes back as a row that raises the limit, which can be written twice without harm.
 #pragma once
 
 #include "modes/llm/serving/objects/object_call.h"
