@@ -10,6 +10,7 @@ from harness.cluster import new_psk, password_hash
 from harness.testing import program
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+WHOLE_CONFIGURATION = re.compile(r"```yaml\n((?:version|compatibility):.*?)```", re.S)
 
 
 class Documentation(unittest.TestCase):
@@ -43,7 +44,7 @@ class Documentation(unittest.TestCase):
                 shutil.copy(ROOT / "tests" / "config" / "tls" / name, folder)
             (pathlib.Path(folder) / "front.key").chmod(0o600)
             for page in [ROOT / "README.md", *sorted((ROOT / "docs").glob("**/*.md"))]:
-                for number, block in enumerate(re.findall(r"```yaml\n(version:.*?)```", page.read_text(), re.S)):
+                for number, block in enumerate(WHOLE_CONFIGURATION.findall(page.read_text())):
                     path = pathlib.Path(folder) / f"{page.stem}-{number}.yaml"
                     path.write_text(block)
                     self.validate(path)
@@ -53,11 +54,10 @@ class Documentation(unittest.TestCase):
     def test_the_steps_of_the_readme_work_as_they_are_written(self):
         page = (ROOT / "README.md").read_text()
         steps = re.search(r"```sh\n(umask.*?)```", page, re.S).group(1)
-        running = ("kith run", "kith members")  # the node, and what asks it
-        steps = "".join(line for line in steps.splitlines(True) if not line.startswith(running))
+        steps = "".join(line for line in steps.splitlines(True) if not line.startswith("kith run"))
         self.assertIn("kith validate", steps)
         with tempfile.TemporaryDirectory() as folder:
-            (pathlib.Path(folder) / "kith.yaml").write_text(re.search(r"```yaml\n(version:.*?)```", page, re.S).group(1))
+            (pathlib.Path(folder) / "kith.yaml").write_text(WHOLE_CONFIGURATION.search(page).group(1))
             env = {"PATH": f"{program().parent.resolve()}:/usr/bin:/bin", "CLIENT_SECRET": "from the provider"}
             done = subprocess.run(["sh", "-e", "-c", steps], cwd=folder, env=env, capture_output=True, text=True, timeout=30)
         self.assertEqual((done.returncode, done.stdout), (0, "configuration is valid\n"), done.stderr)
