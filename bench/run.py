@@ -9,7 +9,7 @@ measured and how), TITLES, which has a reader's words for each row's name, and m
 goal is the ratio ours / peer that we want to reach; a row with a "limit" has an absolute goal in its unit instead. The peers run in the same run on the same machine,
 in turns with ours. Written: bench/results/NAME.json, bench/results/NAME.svg, and NAME's part of
 docs/benchmarks.md. How something grows is told with bench.point() and becomes NAME-growth.json and NAME-growth.svg.
-The page shows the docstring up to a line "Details:".
+The page shows the docstring up to a line "Details:". Goals are printed after a run, and are not on the page.
 
 --rewrite: writes the page and the charts from the stored results, and measures nothing.
 
@@ -108,7 +108,8 @@ def has_peer(row: dict) -> bool:
 
 
 def plot(title, rows, titles):
-    """Two bars for each row, each pair scaled by its larger one. Plain SVG."""
+    """Two bars for each row that has a peer, each pair scaled by its larger one. Plain SVG."""
+    rows = [row for row in rows if has_peer(row)]
     height = 54 + 62 * len(rows)
     parts = [f'<svg xmlns="http://www.w3.org/2000/svg" width="760" height="{height}" viewBox="0 0 760 {height}" '
              'font-family="system-ui, sans-serif" font-size="13">'
@@ -118,11 +119,7 @@ def plot(title, rows, titles):
         top = 50 + 62 * index
         parts.append(f'<text x="16" y="{top + 10}" fill="#333">{_xml(titles[row["name"]])} ({_xml(row["unit"])}, '
                      f'{row["better"]} is better)</text>')
-        bars = [("kith", row["ours"], "#2f4fd0")]
-        if has_peer(row):
-            bars.append((row["peer_name"], row["peer"], "#9aa4b8"))
-        elif row.get("limit") is not None:
-            bars.append(("the goal", row["limit"], "#9aa4b8"))
+        bars = [("kith", row["ours"], "#2f4fd0"), (row["peer_name"], row["peer"], "#9aa4b8")]
         largest = max(value for _, value, _ in bars) or 1
         for line, (who, value, colour) in enumerate(bars):
             y = top + 17 + 18 * line
@@ -163,26 +160,28 @@ def require_titles(results: dict[str, list[dict]]) -> None:
 
 
 def draw(folder: pathlib.Path, name: str, rows: list[dict]) -> None:
-    (folder / f"{name}.svg").write_text(plot(headline(name), rows, benchmark(name).TITLES))
+    chart = folder / f"{name}.svg"
+    if any(map(has_peer, rows)):
+        chart.write_text(plot(headline(name), rows, benchmark(name).TITLES))
+    else:
+        chart.unlink(missing_ok=True)
     if (curves := folder / f"{name}-growth.json").exists():
         curves.with_suffix(".svg").write_text(growth.plot(json.loads(curves.read_text()), number))
 
 
 def table(rows: list[dict], titles: dict[str, str]) -> list[str]:
-    """A figure that has several peers stands once, and so does its absolute goal. Empty columns are left out."""
+    """A figure that has several peers stands once. Empty columns are left out."""
     lines, above = [], None
     for row in rows:
         figure = titles[row["name"]], amount(row["ours"], row["unit"])
         is_repeated, above = figure == above, figure
-        peer = ratio = aim = ""
+        peer = ratio = ""
         if has_peer(row):
             peer = f"{number(row['peer'])} ({row['peer_name']})"
             if row["ratio"] is not None:
                 ratio = str(row["ratio"]) if row["ratio"] < 10 else number(row["ratio"])
-        if reached(row) != "–" and not (is_repeated and row.get("limit") is not None):
-            aim = goal(row) if reached(row) == "yes" else f"{goal(row)}, **missed**"
-        lines.append([*(("", "") if is_repeated else figure), peer, ratio, aim])
-    head = [["Figure", "Kith", "Peer", "Ratio", "Goal"], ["---", "---:", "---", "---:", "---"]]
+        lines.append([*(("", "") if is_repeated else figure), peer, ratio])
+    head = [["Figure", "Kith", "Peer", "Ratio"], ["---", "---:", "---", "---:"]]
     columns = [column for column in zip(*head, *lines) if any(column[len(head) :])]
     written = ["|" + "".join(f" {cell} |" if cell else " |" for cell in line) for line in zip(*columns)]
     return [written[0], written[1].replace(" ", ""), *written[2:]]
@@ -197,7 +196,9 @@ def part(name: str, rows: list[dict], usual_origin: str) -> str:
     lines = [f"## {headline(name).partition(':')[0]}", "", method, ""]
     if origin(rows) != usual_origin:
         lines += [f"This part was measured {origin(rows)}.", ""]
-    lines += [*table(rows, benchmark(name).TITLES), "", f"![Bar chart](../bench/results/{name}.svg)", ""]
+    lines += [*table(rows, benchmark(name).TITLES), ""]
+    if any(map(has_peer, rows)):
+        lines += [f"![Bar chart](../bench/results/{name}.svg)", ""]
     if (RESULTS / f"{name}-growth.json").exists():
         lines += [f"![Growth curves](../bench/results/{name}-growth.svg)", ""]
     return "\n".join([*lines, f"`./dev bench {name}` runs [bench_{name}.py](../bench/bench_{name}.py)."])

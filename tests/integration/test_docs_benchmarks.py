@@ -56,6 +56,11 @@ class BenchmarksPage(unittest.TestCase):
         page, _ = self.rewrite()
         part = page.partition("<!-- regions -->")[2].partition("<!-- end of regions -->")[0]
         self.assertRegex(part, r"This part was measured on \S+ at commit 0123456789ab")
-        self.assertRegex(part, r"\| Proxied request, p99 \| 7 ms \| .* \| 2 \| ≤ 1.2, \*\*missed\*\* \|")
+        self.assertRegex(part, r"\| Proxied request, p99 \| 7 ms \| .* \| 2 \|\n")
         self.assertEqual(page.count("0123456789ab"), 1)
         self.assertIn("Unless a part says otherwise, its figures were measured", page)
+
+    def test_the_page_and_the_charts_show_no_goal(self):
+        page, _ = self.rewrite()
+        for text in (page, *(chart.read_text() for chart in self.results.glob("*.svg"))):
+            self.assertNotRegex(text, r"(?i)goal|missed|[≤≥]")
