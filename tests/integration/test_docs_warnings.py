@@ -1,27 +1,37 @@
-"""The troubleshooting page has each kind of warning that the source declares, and no other."""
+"""The reference has each kind of warning and each metric that the source declares, and no other."""
 
-import pathlib
 import re
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-DECLARATION = re.compile(r'[({]\s*"([^"]*)",\s*(?:metrics::)?Severity::(warning|critical),\s*"')
-ROW = re.compile(r"^\| `([^`]*)` \| (\w+) \| .+ \| .+ \|$", re.MULTILINE)
+from docs.generate import REFERENCE, ROOT
+from docs.warning_codes import declared
+
+SOURCE = ROOT / "src"
+# A metric is made by one of these calls or by the gateway's table of counters, or has a standard name.
+METRIC = re.compile(
+    r'(?:\b(?:counter|gauge|histogram|by|raise)\((?:\w+,)?|\{&Counters::\w+,|(?="gen_ai_client))\s*"(?:kith_)?([a-z_]+)"'
+)
 
 
-def declared():
-    sources = [path for path in (ROOT / "src").rglob("*") if path.suffix in (".h", ".cpp")]
-    return sorted(kind for path in sources for kind in DECLARATION.findall(path.read_text()))
+def source_text():
+    return "".join(path.read_text() for path in SOURCE.rglob("*") if path.suffix in (".h", ".cpp"))
 
 
 class WarningCodes(unittest.TestCase):
-    def test_the_page_has_a_row_for_each_code_with_its_severity(self):
-        section = (ROOT / "docs/troubleshooting.md").read_text().split("\n## Warnings\n")[1].split("\n## ")[0]
-        self.assertIn(("restart_needed", "warning"), declared())
-        self.assertEqual(sorted(ROW.findall(section)), declared())
+    def test_the_page_has_a_row_for_each_code_under_its_severity(self):
+        sections = (REFERENCE / "warnings.md").read_text().split("\n## Severity ")[1:]
+        rows = [(code, text.split("`")[1]) for text in sections for code in re.findall(r"^\| `(\w+)` \|", text, re.M)]
+        self.assertIn(("restart_needed", "warning", "Run kith restart."), declared(SOURCE))
+        self.assertEqual(sorted(rows), [(kind.code, kind.severity) for kind in declared(SOURCE)])
 
     def test_a_code_is_declared_once_and_in_snake_case(self):
-        codes = [code for code, _ in declared()]
+        codes = [kind.code for kind in declared(SOURCE)]
         self.assertEqual(codes, sorted(set(codes)))
         for code in codes:
             self.assertRegex(code, r"^[a-z][a-z0-9]*(_[a-z0-9]+)+$")
+
+
+class Metrics(unittest.TestCase):
+    def test_the_page_lists_the_metrics_of_the_source(self):
+        table = (REFERENCE / "metrics.md").read_text().split("| Topic | Metrics |")[1].split("\n\n")[0]
+        self.assertEqual(set(re.findall(r"`(\w+)[{`]", table)), set(METRIC.findall(source_text())))

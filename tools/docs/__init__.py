@@ -1,1 +1,1 @@
-"""Builds the manual's site from docs/ (./dev docs). keys.py, which writes the key reference, is a script of its own."""
+"""Builds the manual's site from docs/ (./dev docs). generate.py and words.py are commands of their own."""

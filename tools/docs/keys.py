@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
-"""Rewrites the key reference from a program's own table of keys: keys.py PROGRAM [FOLDER].
+"""The pages of the key reference, from the one table that `kith config schema -o markdown` prints.
 
-`kith config schema -o markdown` prints one table. This splits it by block into the pages of docs/reference/keys.
+The table is split by top-level block. What it repeats is on one page, shared.md (shared_keys.py).
 """
 
 import pathlib
@@ -10,10 +9,18 @@ import subprocess
 import sys
 from typing import NamedTuple
 
-FOLDER = pathlib.Path(__file__).resolve().parents[2] / "docs" / "reference" / "keys"
-LEGEND = "`[]` stands for an item of a list and `<name>` for a name of your choice."
-NOTICE = "<!-- Written by tools/docs/keys.py. Change the key in the code, and run that. -->"
+from .shared_keys import Key, Shared, tree
+
+EXAMPLES = pathlib.Path(__file__).resolve().parent / "examples"  # NAME.yaml for each page
 TYPED_LISTS = ("apps", "caches", "connectors")
+SHARED = "shared.md"
+HEAD = ["| Key | Value | Meaning |", "|---|---|---|"]
+# Explanations of values that the table repeats dozens of times. The index has them.
+HINTS = {
+    "a duration": " such as 30s, 5m or 1h30m",
+    "a hook": ": {funcName, file or code, metadata}",
+    "an absolute URL": " such as https://apps.example.test/path",
+}
 
 
 class Page(NamedTuple):
@@ -71,46 +78,65 @@ def split_by_block(rows: list[str]) -> dict[str, list[str]]:
     return blocks
 
 
+def narrowed(row: str) -> str:
+    """Puts the default below the value, so that the meaning stays in view on a small screen."""
+    key, value, default, meaning = row.split(" | ", 3)
+    for kind, hint in HINTS.items():
+        value = value.replace(kind + hint, kind)
+    if default:
+        value += "<br>**required**" if default == "required" else f"<br>Default: {default}"
+    return f"{key} | {value} | {meaning}"
+
+
 def label(block: str) -> str:
     return " of the type ".join(f"`{part}`" for part in block.split(":"))
 
 
-def page_text(page: Page, head: list[str], blocks: dict[str, list[str]]) -> str:
-    lines = [f"# Keys: {page.title}", "", NOTICE, ""]
-    lines += [f"{LEGEND} See also the [guide](../../guides/{page.guide}.md) and [all blocks](README.md)."]
-    single = [blocks[block][0] for block in page.blocks.split() if len(blocks[block]) == 1]
+def page_text(name: str, blocks: dict[str, list[Key]], shared: Shared) -> str:
+    page = PAGES[name]
+    lines = [f"# Keys: {page.title}", "<!-- search: configuration reference -->", ""]
+    lines += [f"See also the [guide](../../guides/{page.guide}.md) and [all keys](README.md)."]
+    if name != "unsupported":
+        lines += ["", "```yaml", (EXAMPLES / f"{name}.yaml").read_text().rstrip(), "```"]
+    sections = [block for block in page.blocks.split() if len(blocks[block]) > 1 or blocks[block][0].children]
+    single = [row for block in page.blocks.split() if block not in sections for row in shared.rows(block, SHARED)]
     if single:
-        lines += ["", *head, *single]
-    for block in page.blocks.split():
-        if len(blocks[block]) > 1:
-            lines += ["", f"## {label(block)}", "", *head, *blocks[block]]
+        lines += ["", *HEAD, *single]
+    for block in sections:
+        lines += ["", f"## {label(block)}", "", *HEAD, *shared.rows(block, SHARED)]
+        if names := ", ".join(f"`{key.name}`" for key in shared.common_keys(block)):
+            lines += ["", f"This type also has these [common keys]({SHARED}#{block.partition(':')[0]}): {names}."]
+    return "\n".join(lines) + "\n"
+
+
+def shared_text(shared: Shared) -> str:
+    lines = ["# Keys: Shared blocks", "<!-- search: configuration reference -->", ""]
+    lines += ["These keys occur in several places. The [page of each block or type](README.md) links to those it has."]
+    for title, rows in shared.sections():
+        lines += ["", f"## {title}", "", *HEAD, *rows]
     return "\n".join(lines) + "\n"
 
 
 def index_text() -> str:
-    lines = ["# All keys", "", NOTICE, "", "[Configuration](../configuration.md) has the syntax of the file.", ""]
+    lines = ["# All configuration keys", "<!-- search: configuration reference, options, settings, schema -->", ""]
+    lines += ["[Configuration](../configuration.md) has the syntax of the file."]
+    lines += ["In a key, `[]` stands for an item of a list and `<name>` for a name of your choice."]
+    lines += ["In an example, `<corp.secret>` refers to a [secret](../../guides/secrets.md). A value may be:", ""]
+    lines += [*(f"- {kind}{hint}" for kind, hint in HINTS.items()), ""]
     lines += ["| Page | Blocks |", "|---|---|"]
     for name, page in PAGES.items():
         lines.append(f"| [{page.title}]({name}.md) | {', '.join(map(label, page.blocks.split()))} |")
+    lines.append(f"| [Shared blocks]({SHARED}) | What occurs in several places, such as `policies` |")
     return "\n".join(lines) + "\n"
 
 
-def rewrite(program: str, folder: pathlib.Path) -> None:
+def texts(program: str) -> dict[str, str]:
+    """Each page by its file's name."""
     table = subprocess.check_output([program, "config", "schema", "-o", "markdown"], text=True, timeout=60).splitlines()
-    head, blocks = table[:2], split_by_block(table[2:])
+    blocks = {block: tree([narrowed(row) for row in rows]) for block, rows in split_by_block(table[2:]).items()}
     differing = set(blocks) ^ {block for page in PAGES.values() for block in page.blocks.split()}
     if differing:
         sys.exit(f"PAGES of {__file__} and the program differ in these blocks: {', '.join(sorted(differing))}")
-    texts = {"README.md": index_text()} | {f"{name}.md": page_text(page, head, blocks) for name, page in PAGES.items()}
-    folder.mkdir(exist_ok=True)
-    for path in folder.glob("*.md"):
-        if path.name not in texts and NOTICE in path.read_text():
-            path.unlink()
-    for name, text in texts.items():
-        (folder / name).write_text(text)
-
-
-if __name__ == "__main__":
-    if len(sys.argv) not in (2, 3) or sys.argv[1].startswith("-"):
-        sys.exit(__doc__)
-    rewrite(sys.argv[1], pathlib.Path(sys.argv[2]) if len(sys.argv) == 3 else FOLDER)
+    shared = Shared(blocks)
+    found = {f"{name}.md": page_text(name, blocks, shared) for name in PAGES}
+    return found | {"README.md": index_text(), SHARED: shared_text(shared)}

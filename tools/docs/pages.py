@@ -8,6 +8,18 @@ CODE_SPAN = re.compile(r"`[^`\n]*`")
 # A code span is matched so that a link inside it is passed over. Group 1 is the target of a link within the repository.
 LINK = re.compile(rf"{CODE_SPAN.pattern}|\]\((?![a-z]+:)([^)\s]+)\)")
 HEADING = re.compile(r"^#+ +(.*)$", re.M)
+GENERATED = "<!-- generated: do not edit -->"
+SEARCH_LINE = re.compile(r"^<!-- search: (.*?) *-->$", re.M)
+
+
+def is_generated(text: str) -> bool:
+    return text.startswith(GENERATED)
+
+
+def search_words(text: str) -> str:
+    """What people type to find this page, as its author has listed it below the title."""
+    line = SEARCH_LINE.search(prose(text))
+    return line[1] if line else ""
 
 
 def prose(text: str) -> str:

@@ -1,0 +1,4 @@
+compatibility: "0.4"
+connectors:
+  - {name: staff, type: local, enabled: true, users: [{username: ann, passwordHash: <demo.ann>}]}
+account: {host: account.example.com, authentication: {idps: [staff]}}

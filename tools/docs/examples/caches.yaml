@@ -1,0 +1,6 @@
+compatibility: "0.4"
+caches:
+  - name: shared
+    type: redis
+    redis: {addresses: ["redis.internal:6379"]}
+    encryption: {keys: {current: <cache.psk>}}

@@ -1,0 +1,2 @@
+compatibility: "0.4"
+hooks: {maxMemoryMiB: 32}

@@ -1,0 +1,8 @@
+compatibility: "0.4"
+connectors:
+  - name: github
+    type: github
+    oauthClientID: kith
+    oauthClientSecret: <github.secret>
+    oauthLoginRedirect: {urls: [https://app.example.com/github/callback]}
+    organizations: [acme]

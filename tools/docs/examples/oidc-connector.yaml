@@ -1,0 +1,8 @@
+compatibility: "0.4"
+connectors:
+  - name: corp
+    type: oidc
+    oidcWellKnownURL: https://idp.example.com/.well-known/openid-configuration
+    oauthClientID: kith
+    oauthClientSecret: <corp.secret>
+    oauthLoginRedirect: {urls: [https://id.example.com/oidc/callback]}

@@ -1,0 +1,12 @@
+compatibility: "0.4"
+connectors:
+  - {name: staff, type: local, enabled: true, users: [{username: ann, passwordHash: <demo.ann>}]}
+oidcProvider:
+  discovery: {issuer: https://id.example.com}
+apps:
+  - name: wiki
+    type: oidc
+    clientID: wiki
+    credentials: {secrets: [<wiki.secret>]}
+    redirectURLs: [https://wiki.example.com/callback]
+    authentication: {idps: [staff]}

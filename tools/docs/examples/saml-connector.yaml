@@ -1,0 +1,7 @@
+compatibility: "0.4"
+connectors:
+  - name: corp
+    type: saml
+    samlMetadataURL: https://idp.example.com/metadata
+    samlEntityID: https://apps.example.com
+    samlConsumerServiceURL: https://apps.example.com/saml/acs

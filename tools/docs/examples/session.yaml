@@ -1,0 +1,3 @@
+compatibility: "0.4"
+session:
+  lifetime: {maxTimeout: 8h, idleTimeout: 30m}

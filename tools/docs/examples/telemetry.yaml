@@ -1,0 +1,5 @@
+compatibility: "0.4"
+server: {master_key: <master.psk>}
+telemetry:
+  audit:
+    otlp: {endpoint: "https://collector.example.com:4318"}

@@ -1,0 +1,7 @@
+compatibility: "0.4"
+connectors:
+  - name: ci
+    type: workload
+    issuer: https://token.actions.githubusercontent.com
+    audiences: [https://api.example.com]
+    subjects: ["repo:acme/shop:ref:refs/heads/main"]
