@@ -5,7 +5,7 @@ import pathlib
 import tempfile
 import unittest
 
-from docs import check, dialect, navigation, sources
+from docs import check, dialect, navigation, search, sources
 from docs.__main__ import MKDOCS, ROOT, build
 from harness.tiers import slow
 
@@ -88,6 +88,16 @@ class Links(Tree):
         self.write("docs/guides/a.md", "# A\n\n## Another name\n")
         problem = "repository/CHANGELOG.html: the link to ../guides/a.html#what---light-sees leads to no heading"
         self.assertEqual(build(self.root, site), [problem])
+
+
+class Search(Tree):
+    def test_a_page_gets_its_search_words_and_title_as_tags_and_formats_are_left_out(self):
+        self.write("docs/guides/a.md", "# Log in\n<!-- search: SSO, Azure AD -->\n")
+        locations = ["guides/a.html", "guides/a.html#log-in", "formats/journal.html", "decisions/0001.html#why"]
+        index = {"config": {"separator": r"[\s,]+"}, "docs": [{"location": location} for location in locations]}
+        tags = ["sso", "azure", "ad", "log", "in", "sso", "sso", "sso"]
+        expected = [{"location": locations[0], "tags": tags}, {"location": locations[1]}]
+        self.assertEqual(search.prepared(index, self.root)["docs"], expected)
 
 
 class Dialect(unittest.TestCase):

@@ -32,7 +32,7 @@ def build(root: pathlib.Path, site: pathlib.Path) -> list[str]:
     if done.returncode:
         return [f"mkdocs failed:\n{done.stdout}{done.stderr}"]
     (site / "404.html").unlink()  # its links work only at the root of a web server
-    search.write_scripts(site)
+    search.write_scripts(site, root)
     return check.problems(site)
 
 
