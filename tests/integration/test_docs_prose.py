@@ -1,0 +1,49 @@
+"""The manual stays short, and describes only the newest behavior. `python3 -m tools.docs.words` prints the counts."""
+
+import re
+import unittest
+
+from docs import words
+from docs.pages import prose
+
+MAY_NAME_RELEASES = (
+    "docs/upgrading/",
+    "docs/formats/",
+    "docs/decisions/",
+    "docs/reference/keys/",
+    "docs/releasing.md",
+    # Pages on upgrades whose paths the program or the packages name.
+    "docs/compatibility.md",
+    "docs/guides/upgrade.md",
+    "docs/reference/mixed-versions.md",
+    "CHANGELOG.md",
+)
+LEVEL_OR_OLD_RELEASE = re.compile(
+    r"\b(?:levels?|releases?|Kith)\s+(?:of\s+|before\s+)?`?0\.\d\b|(?<![\w.])0\.[1-3]\.0\b(?!\.\d)", re.I
+)
+
+
+def mentions(text):
+    return LEVEL_OR_OLD_RELEASE.findall(re.sub(r"\]\([^)]*\)", "]", prose(text)))
+
+
+class Prose(unittest.TestCase):
+    maxDiff = None
+
+    def test_a_level_or_release_is_told_from_other_numbers_and_from_code(self):
+        text = "Below level 0.4, as in 0.3.0. It takes 0.3 s at 10.0.1.0 or 0.0.0.0.\n```\n# level 0.2\n```\n"
+        self.assertEqual(mentions(text), ["level 0.4", "0.3.0"])
+
+    def test_only_the_pages_on_upgrades_name_a_level_or_an_old_release(self):
+        found = {
+            name: mentions(text)
+            for name, text in words.markdown().items()
+            if name.startswith(words.FOR_USERS) and not name.startswith(MAY_NAME_RELEASES)
+        }
+        self.assertEqual({name: named for name, named in found.items() if named}, {})
+
+    def test_all_markdown_stays_within_its_cap(self):
+        self.assertLessEqual(sum(part.total() for part in words.count().values()), words.MAX_WORDS)
+
+    def test_what_is_written_by_hand_for_users_stays_within_its_cap(self):
+        self.assertLessEqual(words.count()[words.USERS].total(), words.MAX_WORDS_FOR_USERS)
