@@ -9,7 +9,8 @@ from docs.warning_codes import declared
 SOURCE = ROOT / "src"
 # A metric is made by one of these calls or by the gateway's table of counters, or has a standard name.
 METRIC = re.compile(
-    r'(?:\b(?:counter|gauge|histogram|by|raise)\((?:\w+,)?|\{&Counters::\w+,|(?="gen_ai_client))\s*"(?:kith_)?([a-z_]+)"'
+    r'(?:\b(?:counter|gauge|histogram|by|raise)\((?:\w+,)?|\{&Counters::\w+,|(?="gen_ai_client))'
+    r'\s*"(?:kith_)?([a-z_]+)"'
 )
 
 
