@@ -1,4 +1,4 @@
-# At a tag: builds the release, signs it and publishes it (docs/compatibility.md, "Making a release").
+# At a tag: builds the release, signs it and publishes it (docs/releasing.md).
 name: Release
 
 on:

@@ -1,4 +1,4 @@
-// The compatibility level says whose behavior holds where two releases conflict (docs/compatibility.md).
+// The compatibility level says whose behavior holds where two releases conflict (docs/upgrading/README.md).
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // What needs attention on a node. `kith status` and the dashboard show warnings, and kith_warnings counts
 // them. Each is derived from the present state, so it ends when its cause does.
 //
-// To add one, declare its kind beside the code that finds it, and give it a row in docs/troubleshooting.md.
+// To add one, declare its kind beside the code that finds it, and generate docs/reference/warnings.md anew.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The key `compatibility` and its variable (docs/compatibility.md).
+// The key `compatibility` and its variable (docs/upgrading/README.md).
 #pragma once
 
 #include <optional>

@@ -15,7 +15,7 @@ std::string node_name(const Config& config);
 // finish, writes are handed over, the clusters are left; returns 0. A second one stops at once: returns
 // 128 + signal. Returns 1 when the node cannot start; the log says why.
 //
-// On SIGUSR2 it drains in the same way, and the program starts anew in this process: docs/guides/upgrade.md.
+// On SIGUSR2 it drains in the same way, and the program starts anew in this process: docs/upgrading/README.md.
 // The source says how. Then this does not return.
 //
 // On SIGHUP the configuration is loaded anew from source, and takes effect but for what changes.h says; when

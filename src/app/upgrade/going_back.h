@@ -1,5 +1,5 @@
 // What a restart into an earlier release would lose, and whether it may go on
-// (docs/reference/mixed-versions.md#going-back). No IO.
+// (docs/upgrading/README.md#rollback). No IO.
 #pragma once
 
 #include "app/configuration/compatibility.h"

@@ -1,4 +1,4 @@
-// What has changed for the LLM gateway of a file, for `kith upgrade check` (docs/compatibility.md).
+// What has changed for the LLM gateway of a file, for `kith upgrade check` (docs/upgrading/README.md).
 #pragma once
 
 #include "modes/llm/config.h"
