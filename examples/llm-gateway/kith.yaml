@@ -8,6 +8,8 @@
 #     -d '{"model": "demo/stand-in", "messages": [{"role": "user", "content": "Hello"}]}'
 #   N=1 kith admin aliases put fast target_model=demo/stand-in -c kith.yaml
 
+compatibility: "0.4"
+
 control:
   socket: "kith{{ env.N }}.sock"
 
