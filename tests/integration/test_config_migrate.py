@@ -1,4 +1,7 @@
-"""`kith config migrate`: the old forms of Maverics become a configuration that decides as they did."""
+"""`kith config migrate`: the old forms of Maverics become a configuration that decides as they did.
+
+An appgateway without an upstream gets http://none.invalid, so whatever its hooks do not answer gets 502.
+"""
 
 import json
 import subprocess

@@ -12,10 +12,6 @@ MAY_NAME_RELEASES = (
     "docs/decisions/",
     "docs/reference/keys/",
     "docs/releasing.md",
-    # Pages on upgrades whose paths the program or the packages name.
-    "docs/compatibility.md",
-    "docs/guides/upgrade.md",
-    "docs/reference/mixed-versions.md",
     "CHANGELOG.md",
 )
 LEVEL_OR_OLD_RELEASE = re.compile(

@@ -1,4 +1,9 @@
-"""Failover from an OpenID provider to a SAML provider to local users, and back."""
+"""Failover from an OpenID provider to a SAML provider to local users, and back.
+
+After failedLoginThreshold failed logins, the node redeems the code kith-health-check or searches for that user. No
+response, a 5xx, a 429 or a refused client makes the connector unhealthy until this probe passes. What a browser
+reports never decides.
+"""
 
 import re
 import urllib.request

@@ -1,4 +1,7 @@
-"""Logins at GitHub and at a plain OAuth 2.0 provider, and how their users are checked again."""
+"""Logins at GitHub and at a plain OAuth 2.0 provider, and how their users are checked again.
+
+With baseURL, GitHub's API is below /api/v3. For a host under ghe.com, it is at that host with "api." in front.
+"""
 
 import copy
 import json

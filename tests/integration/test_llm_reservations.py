@@ -1,4 +1,8 @@
-"""What a call holds of a budget: slices, waiting for room, lowered limits, fallbacks and clients that leave."""
+"""What a call holds of a budget: slices, waiting for room, lowered limits, fallbacks and clients that leave.
+
+A fallback reserves only when it is about to be called. One that does not fit a budget or has no price is passed over,
+and logged as `fallback skipped`.
+"""
 
 import json
 import signal

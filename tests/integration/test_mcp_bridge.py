@@ -1,4 +1,8 @@
-"""A REST API as MCP tools."""
+"""A REST API as MCP tools.
+
+A response body becomes the embedded resource `kith:response`, in base64, unless it is UTF-8, is declared as Latin-1 or
+Windows-1252, or is an image or audio.
+"""
 
 import http.server
 import json

@@ -97,7 +97,7 @@ class Checker:
     @staticmethod
     def _is_excused(expected: Expectation, node: Node) -> bool:
         if expected.works:
-            # state-folder.md: after a stop of all, a degraded node holds grants back.
+            # failures.md: after a stop of all, a degraded node holds grants back.
             is_grant = expected.write is not None and expected.write.store is Store.GRANTS
             return not node.is_ready or (is_grant and node.is_degraded())
         return bool(expected.unless and expected.unless.is_told(node))

@@ -179,7 +179,7 @@ class Node:
             self._is_unsaved = any(each["code"] == "cluster_join_unsaved" for each in details)
 
     def unjoined_on_disk(self) -> set[Scope]:
-        """identity.md: a node records all of its clusters together, once it has saved their state."""
+        """formats/identity.md: a node records all of its clusters together, once it has saved their state."""
         is_empty = (self.unjoined or self._is_unsaved) and not self.is_old
         return {Scope.SITE, Scope.ALL} if is_empty else set(self.unjoined)
 

@@ -185,7 +185,7 @@ class World:
         if scope in origin.unjoined:
             write.circumstances.add("written-alone")
         if store is Store.REVOCATIONS and self.is_misled(origin):
-            # sessions.md: the clock decides what a revocation covers, so it may miss earlier things or hit later ones.
+            # failures.md: the clock decides what a revocation covers, so it may miss earlier things or hit later ones.
             write.is_misdated = True
             self.model.doubt_for_good(lambda fact: bool(fact.user))
         self.model.writes.append(write)
@@ -193,7 +193,7 @@ class World:
 
     def _can_save(self, node: Node, store: Store) -> bool:
         if node.disk_fault == "full":
-            # state-folder.md: these are always kept, or else the next start fails closed.
+            # failures.md: these are always kept, or else the next start fails closed.
             return store in (Store.REVOCATIONS, Store.USERS)
         return not node.disk_fault and (store is not Store.SESSIONS or self.has_journal)
 
@@ -295,7 +295,7 @@ class World:
         if done.returncode == 0 or "restarted" in done.stdout:
             self._note_stop(node, in_order=True)
             self._note_start(node)
-            self.model.learn(node, kept)  # upgrade.md: the local store is handed over in memory
+            self.model.learn(node, kept)  # upgrading/README.md: sessions survive a hot restart
         if done.returncode != 0:
             raise Refused(f"kith restart: exit status {done.returncode}: {done.stdout}{done.stderr[:400]}")
         if node.state() == "wrong_configuration":
@@ -306,7 +306,7 @@ class World:
     def _note_stop(self, node: Node, in_order: bool) -> None:
         self.model.stopped(node, lambda store: in_order and self._can_save(node, store))
         if node.disk_fault == "full":
-            self.model.doubt_for_good(lambda fact: bool(fact.user))  # state-folder.md: that counts as damage
+            self.model.doubt_for_good(lambda fact: bool(fact.user))  # failures.md: that counts as damage
         node.unjoined = node.unjoined_on_disk()
         node.left_behind = node.met & set(self.reachable(node))
         node.met.clear()
@@ -353,7 +353,7 @@ class World:
         return all(node.answers for node in self.nodes) and not any(faults)
 
     def is_misled(self, node: Node) -> bool:
-        """Its clock is wrong, and it takes two other members to tell it so (sessions.md)."""
+        """Its clock is wrong, and it takes two other members to tell it so (failures.md)."""
         return node.has_wrong_clock and node.is_running and len(self.reachable(node, Scope.SITE)) < 2
 
     def note_clocks(self) -> None:

@@ -66,7 +66,7 @@ def repair_disk(world: World, node: Node) -> None:
     """The operator repairs the disk of {node}."""
     need(node.disk_fault and not node.is_paused)
     _make_writable(node)
-    # state-folder.md: when the disk recovers, it gets what it missed.
+    # failures.md: when the disk recovers, it gets what it missed.
     if node.is_running and not soon(lambda: _has_recovered(node), world.settling_seconds):
         raise Broken("health", f"{node.disk_fault} disk", f"{node} still says: {node.warnings()}")
     node.disk_fault = ""

@@ -32,7 +32,7 @@ def make_budget(world: World, via: Node) -> Budget:
 
 def is_billed(world: World, key: str, node: Node, **headers: str) -> Optional[bool]:
     if node.has_wrong_clock and not world.members(node, Scope.SITE):
-        return None  # llm-limits.md: a single node counts in the period that its clock shows
+        return None  # failures.md: a single node counts in the period that its clock shows
     before = len(world.notes["models"].requests)
     status = chat(node, key, "mock", **headers)
     return True if len(world.notes["models"].requests) > before else False if status in (401, 429) else None

@@ -79,6 +79,6 @@ def reuse_name(world: World, at: Node) -> None:
     def has_group(node: Node) -> Optional[bool]:
         return try_login(world, "bob", node, "/admins", subject="newcomer")[0]
 
-    # scim.md: another person who comes under that name gets none of the groups.
+    # reference/scim.md: another person who comes under that name gets none of the groups.
     world.model.drop(of("login", "group", user="bob"))
     world.take(Fact("leaver's group", has_group), world.write(Store.ROWS, at))

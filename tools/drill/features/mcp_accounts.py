@@ -33,7 +33,7 @@ def prepare(world: World) -> None:
 
 @part.hook
 def configure(world: World, node: Node, config: Json) -> None:
-    # topologies.md: a node without this setting misses the shared accounts, so stories with 0.3.0 leave it off.
+    # upgrading/0.4.md: this is to be set only after the upgrade, so stories with 0.3.0 leave it off.
     if "releases" in world.parts and "share" in config.get("events", {}):
         config["events"]["share"] = {key: on for key, on in config["events"]["share"].items() if key != "mcpAccounts"}
 

@@ -1,4 +1,4 @@
-"""Between regions travel "revocations, and nothing of a session" (regions.md)."""
+"""Revocations reach every region, while sessions and personal data stay in theirs (guides/regions.md)."""
 
 import json
 

@@ -26,7 +26,7 @@ def revoke(world: World, via: Node, user: str, *words: str) -> Write:
         demand_disk_warning(world, via)
     if not user:
         world.model.doubt(of("MCP account"), until=write)  # mcp-accounts.md: most users have to connect again
-        # It also empties the list of the keys that are no longer configured (reference/oidc-provider.md).
+        # It also empties the list of the keys that are no longer configured (formats/oidc-provider.md).
         world.model.doubt(of("ID token"), until=write)
     return write
 

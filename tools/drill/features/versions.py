@@ -22,7 +22,7 @@ def version_file(world: World, mark: str) -> str:
 
 
 def _change(world: World, via: Node, mark: str, *words: object) -> None:
-    # cluster-configuration.md: a version that a degraded node makes loses to one that it could not see.
+    # formats/configuration.md: a version that a degraded node makes loses to one that it could not see.
     may_lose = via.is_degraded() and not all(write.is_known(via) for _, _, write in world.notes["versions"])
     done = via.command("config", *words)
     write = world.write(Store.ROWS, via, done.returncode == 0)
@@ -90,7 +90,7 @@ def roll_back(world: World, via: Node) -> None:
 @part.hook
 def recover(world: World) -> None:
     via, path = world.nodes[0], version_file(world, "last")
-    # cluster-configuration.md: `kith forget` gives up a node that is gone for good.
+    # dead-nodes.md: `kith forget` gives up a node that is gone for good.
     for absent in via.clusters()[0]["not_members"] if via.clusters() else []:
         if absent["id"]:
             via.try_command("forget", absent["id"])

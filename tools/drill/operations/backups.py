@@ -28,7 +28,7 @@ def back_up(world: World, via: Node) -> None:
     write_privately(path.with_suffix(".key"), world.secrets.get("storage-key") or world.secrets["master-key"])
     stores = (Store.ROWS, Store.REVOCATIONS, Store.USERS, Store.GRANTS) if is_whole else ()
     kept = [write for write in world.model.known_to(via, *stores) if write.act not in ("the start", "change-domains")]
-    world.notes["backup"] = path, via, kept  # backups.md: it has no certificates
+    world.notes["backup"] = path, via, kept  # guides/backups.md lists no certificates among its contents
 
 
 @part.act(weight=2, how=["merge", "merge", "overwrite"])

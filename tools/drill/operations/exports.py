@@ -42,7 +42,7 @@ def import_rows(world: World, how: str, via: Node) -> None:
 @part.act(most=2)
 def import_from_staging(world: World, via: Node) -> None:
     """The operator imports at {via} what a staging node exports, which has been in use for longer."""
-    # compatibility.md: below level 0.4, an import gives a cluster its first version.
+    # upgrading/README.md: below level 0.4, an import gives a cluster its first version.
     need("versions" not in world.parts or via.api("GET", "/configuration")["current"])
     path = world.run.path("staging.jsonl")
     if not path.exists():

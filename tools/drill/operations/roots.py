@@ -25,7 +25,7 @@ def answer_leak(world: World, via: Node) -> None:
     leaked = served(world, via) if "acme" in world.parts else None
     change_master_key(world)
     world.set_secret("mesh-key")
-    time.sleep(2)  # rotate-keys.md: a node notices a file within about a second
+    time.sleep(2)  # a node notices a file within about a second
     done = via.command("roots", "replace", "--now")
     write = world.write(Store.USERS, via, done.returncode == 0)  # the roots lie beside the users
     world.model.sweep(of("session"), write)
