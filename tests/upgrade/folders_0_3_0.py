@@ -23,6 +23,9 @@ class Scene(scene_0_2_0.Scene):
     def node(self, program, **options):
         return Node(self, program, **options)
 
+    def use(self, node):
+        return use(node)
+
 
 class Node(scene_0_2_0.Node):
     def __init__(self, scene, program, **options):

@@ -178,6 +178,8 @@ class KeptState:
 class KeptFiles(KeptState):
     """For a node that started on the files themselves."""
 
+    restore_query = ""
+
     def test_its_backups_and_its_voters_are_reported_as_before(self):
         self.assert_reports(self.own_reports)
 
@@ -189,5 +191,5 @@ class KeptFiles(KeptState):
     def test_a_backup_restores_a_deleted_row(self):
         path = "/models/lab%2Fstand-in"
         self.node.admin.call("DELETE", path)
-        self.node.admin.call("POST", f"/backups/{self.left['backup']}/restore")
+        self.node.admin.call("POST", f"/backups/{self.left['backup']}/restore{self.restore_query}")
         self.assertEqual(self.node.admin.get(path)["display_name"], ROWS[path]["display_name"])

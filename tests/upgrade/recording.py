@@ -6,7 +6,16 @@ import shutil
 import sys
 import time
 
+from harness import loopback
 from harness.process import run_tool
+from harness.terminal import Terminal
+from scene_0_2_0 import OPENED_AT, ORIGIN, RECORDED_AT
+from surface import missing, surface
+
+# A reserve is half a megabyte that only holds room on the disk. A node makes all of these anew.
+WITHOUT_STATE = ("*lock", "*.reserve", "*-shm")
+# Below this, an audit entry has the names of whatever was changed last.
+CHANGED_FIELDS = ".entries[].changes."
 
 
 def program_of(scene_class):
@@ -29,5 +38,53 @@ def keep(node, left, opened_at: int) -> None:
         sys.exit("The recording took so long that the tests would open it before it was written.")
     for name in scene.state:
         shutil.rmtree(scene.fixture / name, ignore_errors=True)
-        shutil.copytree(node.folder / name, scene.fixture / name, ignore=shutil.ignore_patterns("*lock"))
+        shutil.copytree(node.folder / name, scene.fixture / name, ignore=shutil.ignore_patterns(*WITHOUT_STATE))
+        for file in (scene.fixture / name).rglob("*"):
+            if file.name == "stopped":  # it holds the inode of a lock, which another file may get in a test
+                file.write_text("")
+            elif file.name.endswith("-wal") and file.stat().st_size == 0:
+                file.unlink()
     write(scene.fixture / "left.json", left)
+
+
+def log_in_at_a_terminal(node):
+    """The file that `kith login` leaves."""
+    terminal = Terminal(node.scene.run, node.program)
+    login, url, _ = terminal.begin_login("--browser", f"{ORIGIN}/ai")
+    node.login("grace").open(url)
+    if login.wait_exit(60) != 0:
+        sys.exit(login.tail())
+    return json.loads(terminal.file.read_text())
+
+
+def confine():
+    """So that port 8080 is free, which `kith login` needs."""
+    if why := loopback.confine():
+        sys.exit(f"There is no network namespace to record in: {why}")
+
+
+def record_state(program, scene_class, use):
+    with scene_class(RECORDED_AT) as scene:
+        node = scene.node(program, http_port=8080).start()
+        keep(node, {"logins": log_in_at_a_terminal(node), **use(node)}, OPENED_AT)
+
+
+def record_surface(program, scene_class, use, parts, earlier_scenes):
+    """Without the names that an earlier fixture has."""
+    with scene_class() as scene:
+        node = scene.node(program).start()
+        use(node)
+        offered = surface(node, parts)
+    names = {part: [name for name in offered[part] if CHANGED_FIELDS not in name] for part in offered}
+    for earlier in earlier_scenes:
+        known = earlier.recorded("surface.json")
+        names = missing(names, {part: known.get(part, ()) for part in names})
+    write(scene_class.fixture / "surface.json", names)
+
+
+def record_folder(program, scene_class):
+    with scene_class(int(time.time())) as scene:
+        node, left = scene.prepare(program)
+        left.update(scene.use(node))
+        left["opened at"] = int(time.time()) + 60
+        keep(node, left, left["opened at"])

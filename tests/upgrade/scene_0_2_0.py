@@ -42,6 +42,14 @@ class Scene(contextlib.ExitStack):
     def recorded(cls, name):
         return json.loads((cls.fixture / name).read_text())
 
+    @classmethod
+    def configuration(cls):
+        return cls.fixture / "kith.yaml"
+
+    @staticmethod
+    def password_hash():
+        return password_hash(PASSWORD)
+
     def __init__(self, begins=OPENED_AT):
         super().__init__()
         self.run = self.enter_context(process.Run())
@@ -56,7 +64,7 @@ class Scene(contextlib.ExitStack):
         tools.tool("greet", lambda call: text_result("hello"))
         saml.KeyPair(self.run, "saml", "ec")
         secrets = {name: key_bytes(name).hex() for name in ("mesh", "journal")}
-        secrets.update(master=MASTER_KEY, client=oidc.SECRET, password=password_hash(PASSWORD), **self.more_secrets)
+        secrets.update(master=MASTER_KEY, client=oidc.SECRET, password=self.password_hash(), **self.more_secrets)
         self.secret_file = self.run.path("secrets.yaml", json.dumps({"secrets": secrets}), 0o600)
         self.environment = {"APP_PORT": str(self.app_port), "MCP_PORT": str(self.mcp_port)}
 
@@ -82,7 +90,7 @@ class Node:
         self.scene, self.program, self.name = scene, program, "second" if seed else "first"
         self.folder = scene.run.dir / self.name
         self.folder.mkdir()
-        shutil.copyfile(scene.fixture / "kith.yaml", self.folder / "kith.yaml")
+        shutil.copyfile(scene.configuration(), self.folder / "kith.yaml")
         if not seed:
             write_node_key(self.folder / "node.key")
         for name in scene.state if with_state else ():
@@ -116,7 +124,10 @@ class Node:
             is_ready = self.is_ready()
         except OSError:
             return False
-        return is_ready and self.admin.get("/limits/voters")["has_quorum"]
+        return is_ready and self.has_quorum()
+
+    def has_quorum(self):
+        return self.admin.get("/limits/voters")["has_quorum"]
 
     def is_ready(self):
         return Api(self.ports["HTTP"], None).send("GET", "//status").status == 200

@@ -54,9 +54,8 @@ class RedisBesideRelease030(BesideWithRedis, ProcessTest):
     scene_class = Scene
 
 
-@with_the_release
-class BesideRelease030(Beside, unittest.TestCase):
-    scene_class = Scene
+class BesideSince030(Beside):
+    """This and the next two are for a TestCase with a `scene_class`."""
 
     def test_disabling_and_enabling(self):
         for first, second in self.directions:
@@ -81,14 +80,6 @@ class BesideRelease030(Beside, unittest.TestCase):
             keys.append(make_key(self.old))
             self.assertEqual(self.old.admin.get("/users/dave?connector=people")["status"], "active")
             self.assertEqual([statuses(key) for key in keys], [[401, 401]] * (len(keys) - 1) + [[200, 200]])
-
-    def test_the_release_refuses_an_erased_user_and_is_named(self):
-        cookies = cookies_of(self.old.login("heidi"))
-        wait_until(lambda: self.new.admin.send("GET", "/users/heidi").status == 200, 60, "the record")
-        self.assertEqual(self.new.admin.call("DELETE", "/users/heidi")["waiting_for"], [self.old.name])
-        for node in (self.old, self.new):
-            self.assertEqual((node.who(cookies), node.can_log_in("heidi")), (None, False))
-            self.assertNotIn("heidi", str(node.admin.get("/users")))
 
     def test_a_deactivation_by_scim(self):
         for (first, second), name in zip(self.directions, ("frank", "grace")):
@@ -116,12 +107,11 @@ class BesideRelease030(Beside, unittest.TestCase):
             second.ask("restore", file)
 
 
-@with_the_release
-class RootsAndCrashesBesideRelease030(unittest.TestCase):
+class RootsAndCrashesBeside:
     """Each test has a cluster of its own."""
 
     def setUp(self):
-        scene = self.enterContext(Scene())
+        scene = self.enterContext(self.scene_class())
         self.run_, self.old = scene.run, scene.node(scene.released_program()).start()
         self.new = join(self.old, program())
         self.directions = (self.old, self.new), (self.new, self.old)
@@ -162,11 +152,10 @@ class RootsAndCrashesBesideRelease030(unittest.TestCase):
         self.assert_reservations_return(self.new, self.old)
 
 
-@with_the_release
-class LimitsBesideRelease030(unittest.TestCase):
+class LimitsBeside:
     @classmethod
     def setUpClass(cls):
-        scene = cls.enterClassContext(Scene())
+        scene = cls.enterClassContext(cls.scene_class())
         cls.run_, cls.old = scene.run, scene.node(scene.released_program()).start()
         cls.new = join(cls.old, program())
         cls.directions = (cls.old, cls.new), (cls.new, cls.old)
@@ -222,6 +211,48 @@ class LimitsBesideRelease030(unittest.TestCase):
                 lambda: succeeded(node.gateway(key, "GET", "/kith/limits"))["budgets"][0]["spent"] == 0.04, 60, "all"
             )
 
+    def test_a_batch_that_one_has_charged_is_refunded_by_the_other(self):
+        for first, second in self.directions:
+            path = f"/batch-{first.name}"
+            key = self.key(first, path, 1)
+            batch = start_batch(first, key)
+            self.assert_spent(path, most := first.spent(f"{path}/daily"))
+            first.scene.models.finish(batch)
+            wait_until(lambda: second.gateway(key, "GET", f"/batches/{batch}").status == 200, 60, "the batch is known")
+            self.assertGreater(most, 0)
+            self.assert_spent(path, most / 5)  # it has written 20 of at most 100 tokens
+
+    def test_usage_by_end_user_has_the_calls_of_both(self):
+        key = self.key(self.old, "/labelled")
+        for node in (self.old, self.new):
+            succeeded(node.call_vendor(key, user="ann"))
+        for node in (self.old, self.new):
+            path = "/usage/summary?end_user=ann"
+            wait_until(lambda: node.admin.get(path)["total_requests"] == 2, 60, lambda: node.admin.get(path))
+
+
+@with_the_release
+class BesideRelease030(BesideSince030, unittest.TestCase):
+    scene_class = Scene
+
+    def test_the_release_refuses_an_erased_user_and_is_named(self):
+        cookies = cookies_of(self.old.login("heidi"))
+        wait_until(lambda: self.new.admin.send("GET", "/users/heidi").status == 200, 60, "the record")
+        self.assertEqual(self.new.admin.call("DELETE", "/users/heidi")["waiting_for"], [self.old.name])
+        for node in (self.old, self.new):
+            self.assertEqual((node.who(cookies), node.can_log_in("heidi")), (None, False))
+            self.assertNotIn("heidi", str(node.admin.get("/users")))
+
+
+@with_the_release
+class RootsAndCrashesBesideRelease030(RootsAndCrashesBeside, unittest.TestCase):
+    scene_class = Scene
+
+
+@with_the_release
+class LimitsBesideRelease030(LimitsBeside, unittest.TestCase):
+    scene_class = Scene
+
     def test_a_time_zone_a_persons_amount_and_the_rules_of_budgets_wait_until_the_release_is_gone(self):
         with Scene() as scene:
             old = scene.node(scene.released_program()).start()
@@ -255,22 +286,3 @@ class LimitsBesideRelease030(unittest.TestCase):
             old.start(program())
             for path, body in writes:
                 wait_until(lambda path=path, body=body: new.admin.send("PUT", path, body).status == 200, 60, path, 0.5)
-
-    def test_a_batch_that_one_has_charged_is_refunded_by_the_other(self):
-        for first, second in self.directions:
-            path = f"/batch-{first.name}"
-            key = self.key(first, path, 1)
-            batch = start_batch(first, key)
-            self.assert_spent(path, most := first.spent(f"{path}/daily"))
-            first.scene.models.finish(batch)
-            wait_until(lambda: second.gateway(key, "GET", f"/batches/{batch}").status == 200, 60, "the batch is known")
-            self.assertGreater(most, 0)
-            self.assert_spent(path, most / 5)  # it has written 20 of at most 100 tokens
-
-    def test_usage_by_end_user_has_the_calls_of_both(self):
-        key = self.key(self.old, "/labelled")
-        for node in (self.old, self.new):
-            succeeded(node.call_vendor(key, user="ann"))
-        for node in (self.old, self.new):
-            path = "/usage/summary?end_user=ann"
-            wait_until(lambda: node.admin.get(path)["total_requests"] == 2, 60, lambda: node.admin.get(path))

@@ -18,6 +18,7 @@ PRICES = [
         ],
     }
 ]
+CALLS = 13  # of models, which fill() makes
 IMPORTED_KEY = "a-key-of-another-gateway"
 NEW_REPORTS = [
     *"/users /teams /tokens /mcp-keys /failovers /configuration /configuration/versions/1 /roots".split(),
@@ -160,7 +161,7 @@ def run_batches(node):
     return {"key": key, "cost": cost, "running": running, "files": succeeded(node.gateway(key, "GET", "/files"))}
 
 
-def use(node):
+def fill(node):
     left = {"before the new roots": replace_roots(node), **use_0_2_0.use(node)}
     node.admin.call("POST", "/prices/update", PRICES)
     node.admin.call("PUT", "/failovers/either", {"connector": "people"})
@@ -170,7 +171,16 @@ def use(node):
     dave = left["dave"] = cookies_of(node.login("dave"))
     connect_accounts(node, dave)
     left.update({"personal keys": make_personal_keys(node, dave), "limited": spend(node), "batches": run_batches(node)})
-    wait_for_usage(node, 13)
+    wait_for_usage(node, CALLS)
+    return left
+
+
+def conclude(node, left, more_reports=()):
+    """Adds what has to be read when nothing changes any more."""
     left["whole backup"] = node.admin.call("POST", "/backups")["name"]
-    left["reports"] = reports(node, [*left["reports"], *NEW_REPORTS])
+    left["reports"] = reports(node, [*left["reports"], *NEW_REPORTS, *more_reports])
     return {**left, "export": exported_rows(node), "peers": node.scene.peers()}
+
+
+def use(node):
+    return conclude(node, fill(node))
