@@ -4,7 +4,6 @@ import json
 import unittest
 
 import folders_0_3_0
-import scene_0_2_0
 from harness import oidc
 from harness.model_provider import TEXT
 from harness.process import wait_until
@@ -15,7 +14,7 @@ from kept_0_3_0 import KeptFiles, KeptInBackups, KeptInRows
 from scene_0_2_0 import ORIGIN
 from scene_0_3_0 import Scene
 from surface import missing, surface
-from surface_0_3_0 import OF_A_NODE, OF_THE_PROGRAM
+from surface_0_3_0 import OF_A_NODE
 from takeover import FromTheFiles
 from use_0_2_0 import exported_rows, import_rows, reports, succeeded
 from use_0_3_0 import use
@@ -35,10 +34,11 @@ class AnEmptyNode:
     """For a TestCase whose tests share a node that is filled from a file."""
 
     maxDiff = None
+    scene_class = Scene
 
     @classmethod
     def setUpClass(cls):
-        scene = cls.enterClassContext(Scene())
+        scene = cls.enterClassContext(cls.scene_class())
         cls.run_, cls.left, cls.node = scene.run, scene.recorded("left.json"), scene.node(program()).start()
         scene.remind_peers()
         cls.fill()
@@ -58,7 +58,7 @@ class AnExportOfRelease030(AnEmptyNode, KeptInRows, unittest.TestCase):
 class ABackupOfRelease030(AnEmptyNode, KeptInBackups, unittest.TestCase):
     @classmethod
     def fill(cls):
-        cls.node.ask("restore", str(Scene.fixture / f"data/kith.db.backups/{cls.left['whole backup']}.db"))
+        cls.node.ask("restore", str(cls.scene_class.fixture / f"data/kith.db.backups/{cls.left['whole backup']}.db"))
         cls.reports = reports(cls.node, [path for path in cls.left["reports"] if path.startswith("/usage/")])
 
     def test_usage_is_reported_as_before(self):
@@ -145,12 +145,6 @@ class TheSurfaceOfRelease030(unittest.TestCase):
     def setUp(self):
         scene = self.enterContext(Scene())
         self.run_, self.node = scene.run, scene.node(program())
-
-    def test_the_program_has_every_key_default_command_and_flag_since_0_2_0(self):
-        offered = surface(self.node, OF_THE_PROGRAM)
-        self.assertEqual(
-            [missing(one.recorded("surface.json"), offered) for one in (scene_0_2_0.Scene, Scene)], [{}, {}]
-        )
 
     def test_a_fresh_node_takes_the_same_requests_and_offers_every_name(self):
         use(self.node.start())

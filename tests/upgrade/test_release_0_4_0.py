@@ -1,0 +1,87 @@
+"""Today's program opens the state that release 0.4.0 left, and offers all that it offered."""
+
+import unittest
+
+import folders_0_4_0
+import scene_0_2_0
+import scene_0_3_0
+import test_release_0_3_0 as earlier
+from harness.process import wait_until
+from harness.testing import program
+from kept_0_2_0 import as_far_as
+from kept_0_4_0 import KeptFiles, KeptInBackups, KeptInRows
+from scene_0_4_0 import Scene
+from surface import missing, surface
+from surface_0_4_0 import OF_A_NODE, OF_THE_PROGRAM
+from use_0_4_0 import use
+
+VERSION_KINDS = ("27", "36")
+NO_BACKUPS = "this node keeps rows, and no backup is scheduled"
+
+
+class TheStateOfRelease040(KeptFiles, earlier.TheStateOfRelease030):
+    pass
+
+
+class AnExportOfRelease040(KeptInRows, earlier.AnExportOfRelease030):
+    """At level 0.4 an import leaves the versions of the configuration out, so one is applied."""
+
+    @classmethod
+    def fill(cls):
+        super().fill()
+        cls.node.apply("/echo/applied")
+
+    def test_every_row_is_imported(self):
+        own = {"cluster_id": self.node.status()["cluster_id"]}
+        known = [row | own for row in self.left["export"] if row["kind"] not in VERSION_KINDS]
+        self.assertEqual(as_far_as(known, self.export), known)
+
+    test_the_version_that_was_rolled_back_to_runs = None
+
+
+class ABackupOfRelease040(KeptInBackups, earlier.ABackupOfRelease030):
+    pass
+
+
+class ANodeOfRelease040WithoutACluster(earlier.ANodeOfRelease030WithoutACluster):
+    scene_class, warnings = folders_0_4_0.Alone, [NO_BACKUPS, *earlier.ANodeOfRelease030WithoutACluster.warnings]
+
+
+class AClusterOfRelease040ThatHasLostAMember(earlier.KeptFolder, unittest.TestCase):
+    scene_class, warnings = folders_0_4_0.Bereft, [NO_BACKUPS]
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.roster = cls.node.roster()
+        cls.early_reply = cls.web.post("/oauth2/introspect", token=cls.tokens["live"]["access_token"])
+        cls.node.ask("forget", "second")
+        wait_until(lambda: cls.web.userinfo(cls.tokens["live"]["access_token"]).status != 503, 60, "grants are served")
+
+    def test_grants_wait_for_the_member_until_it_is_forgotten(self):
+        self.assertEqual(self.early_reply.status, 503)
+
+    def test_it_keeps_the_clusters_id_and_the_crashed_member_on_its_roster(self):
+        self.assertEqual(sorted(self.left["roster"]), ["first", "second"])
+        self.assertEqual(self.roster, self.left["roster"])
+        self.assertEqual(self.node.status()["cluster_id"], self.left["cluster id"])
+
+    def test_it_reports_the_crashed_members_usage_from_its_copy(self):
+        entries = self.node.admin.get("/usage/log")["entries"]
+        self.assertEqual([entry["node_id"] for entry in entries if entry["model"] == "stand-in"], ["second"])
+
+
+class TheSurfaceOfRelease040(unittest.TestCase):
+    maxDiff = None
+
+    def setUp(self):
+        scene = self.enterContext(Scene())
+        self.run_, self.node = scene.run, scene.node(program())
+
+    def test_the_program_has_every_key_default_command_and_flag_since_0_2_0(self):
+        offered, scenes = surface(self.node, OF_THE_PROGRAM), (scene_0_2_0.Scene, scene_0_3_0.Scene, Scene)
+        self.assertEqual([missing(one.recorded("surface.json"), offered) for one in scenes], [{}, {}, {}])
+
+    def test_a_fresh_node_takes_the_same_requests_and_offers_every_name(self):
+        use(self.node.start())
+        self.assertEqual(missing(Scene.recorded("surface.json"), surface(self.node, OF_A_NODE)), {})
