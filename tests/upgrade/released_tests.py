@@ -20,8 +20,11 @@ sys.path.insert(0, str(ROOT / "tools"))
 
 from harness import loopback, peers  # noqa: E402
 
-COMMITS = {"0.2.0": "65ed2af8", "0.3.0": "8335f0d5"}
-DEFAULT_LEVELS_RELEASE = "0.3.0"  # its users set no level, so its tests get none
+COMMITS = {"0.2.0": "65ed2af8", "0.3.0": "8335f0d5", "0.4.0": "9d47d724"}
+# Later releases know the levels: their tests expect the default one, and set another where they need it.
+LEVELS = {"0.2.0": "0.2"}
+# These run none of today's programs, only the release's own tools. ./dev does not install its linters.
+OF_ITS_TOOLS = ("test_lint.py", "test_dev_*.py", "test_drill_model.py")
 KINDS = ("corrected", "reworded", "added")
 Results = list[dict[str, Any]]
 
@@ -68,21 +71,30 @@ def unpack(release: str) -> pathlib.Path:
             sys.exit(f"this clone lacks the commit {COMMITS[release]}: run git fetch --unshallow")
         subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
         complete.touch()
-    # It runs none of today's programs, only the release's linters, which ./dev does not install.
-    (folder / "tests" / "integration" / "test_lint.py").unlink(missing_ok=True)
+    for pattern in OF_ITS_TOOLS:
+        for file in (folder / "tests" / "integration").glob(pattern):
+            file.unlink()
     for each in peers.npm_folders(folder / "tests" / "integration"):
         peers.npm_install(each)
     return folder
 
 
-def run(folder: pathlib.Path, release: str, options: list[str]) -> Results:
+def runner_of(folder: pathlib.Path, programs: pathlib.Path, jobs: int) -> list[str]:
+    """The command for all of a release's tests but the heavy ones. Since 0.4.0 they run with pytest."""
+    if (folder / "tests" / "run.py").exists():
+        return [sys.executable, "tests/run.py", "--tier", "default", "--bin", str(programs), "--jobs", str(jobs)]
+    # The first python3 on the path may lack Debian's pytest.
+    command = ["/usr/bin/python3", "-m", "pytest", "-q", "--no-summary", "-m", "not heavy", f"--bin={programs}"]
+    return [*command, "-n", str(jobs if jobs > 1 else 0)]
+
+
+def run(folder: pathlib.Path, release: str, command: list[str]) -> Results:
     file = folder / "results.json"
     file.unlink(missing_ok=True)
-    command = [sys.executable, "tests/run.py", "--tier", "default", "--results", str(file), *options]
     environment = {name: value for name, value in os.environ.items() if not name.startswith(("KITH_", "PYTHONPATH"))}
-    if release != DEFAULT_LEVELS_RELEASE:
-        environment["KITH_COMPATIBILITY"] = release.rpartition(".")[0]
-    subprocess.run([*command, "tests/integration"], cwd=folder, env=environment)
+    if release in LEVELS:
+        environment["KITH_COMPATIBILITY"] = LEVELS[release]
+    subprocess.run([*command, f"--results={file}", "tests/integration"], cwd=folder, env=environment)
     if not file.exists():
         return [{"name": "the runner left no results", "verdict": "FAILED", "seconds": 0}]
     return list(json.loads(file.read_text()))
@@ -101,10 +113,10 @@ def main() -> int:
     folder = unpack(chosen.release)
     loopback.confine_or_say_so()
 
-    options = ["--bin", str(chosen.bin.resolve()), "--jobs", str(chosen.jobs)]
+    command = runner_of(folder, chosen.bin.resolve(), chosen.jobs)
     results: Results = []
     for selection in [["-k", word] for word in chosen.k] if chosen.k else [[]]:
-        results += run(folder, chosen.release, options + selection)
+        results += run(folder, chosen.release, command + selection)
     judged = judge(results, reasons)
     if chosen.results:
         chosen.results.write_text(json.dumps([{**one, "name": f"{chosen.release} {one['name']}"} for one in judged]))
