@@ -5,6 +5,7 @@ list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(Options)   # language level, warnings, hardening, sanitizers
 include(Libraries) # the borrowed libraries, each looked up once
 include(Commit)    # kith_commit()
+include(Units)     # kith_units()
 include(Rooms)     # kith_room(), kith_mode()
 include(Tests)     # kith_test(), kith_fuzzer()
 if(KITH_UNITY AND NOT KITH_FUZZ)

@@ -1,4 +1,4 @@
-# Precompiled headers. Without the optimizer, reading headers is two thirds of a batch's time.
+# Precompiled headers. Without the optimizer, reading headers is two thirds of a unit's time.
 #
 # Targets share a header when they see the same rooms and have the same flags. A target gets only headers of rooms that
 # it links, so the rules between rooms still hold. The preset `files` has none, and shows what a file fails to include.
@@ -10,11 +10,14 @@ set(kith_headers_base
   base/result.h)
 set(kith_headers_http ${kith_headers_base} runtime/ports.h http/exchange.h)
 set(kith_headers_gateway ${kith_headers_http})
-# ./dev test upgrade builds earlier releases with this file too, and 0.1.0 has no modes.
-if(EXISTS ${CMAKE_SOURCE_DIR}/src/gateway/mode.h)
+# ./dev test upgrade builds the releases 0.1.0 and 0.2.0 with this file too, and they lack some of these headers.
+if(EXISTS ${CMAKE_SOURCE_DIR}/cmake/Units.cmake)
   # No header with a block of the configuration belongs here: each new key would rebuild all targets above the gateway.
-  list(APPEND kith_headers_gateway base/json.h base/log.h config/schema.h http/client/client.h metrics/cells.h
-       net/stream_server.h runtime/scope.h runtime/sync.h state/session_store.h state/stores.h)
+  list(APPEND kith_headers_gateway base/json.h base/log.h base/utf8.h config/schema.h gateway/answers.h gateway/context.h
+       gateway/mode.h http/client/client.h identity/connector.h metrics/cells.h net/stream_server.h runtime/scope.h
+       runtime/sync.h state/session_store.h state/stores.h)
+  set(kith_headers_admin ${kith_headers_gateway} admin/control_plane.h admin/extension.h gateway/gateway.h
+      gateway/token_issuer.h identity/users.h)
 endif()
 # CMake also names the header itself, in a form whose absolute path ccache hashes: another clone would miss the cache.
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
@@ -65,8 +68,8 @@ function(kith_precompile target)
   if(NOT kith_flags IN_LIST links)
     return()
   endif()
-  foreach(room gateway http base)
-    if(kith_${room} IN_LIST links)
+  foreach(room admin gateway http base)
+    if(kith_${room} IN_LIST links AND kith_headers_${room})
       set(name headers_${room})
       set(headers ${kith_headers_${room}})
       set(flags kith_flags)

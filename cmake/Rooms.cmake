@@ -1,45 +1,11 @@
 # A room is one folder of src/, one static library, one namespace, one test program.
 
-# kith_batches(OUT FOLDER PREFIX SOURCE...): unity batches of the sources under FOLDER, which are included as
-# PREFIX/..., each of one folder and of at most 8 files. Most of a file's time goes into its headers, which a batch
-# reads once. CMake's own batches name absolute paths, so another clone would miss the compiler cache.
-function(kith_batches out folder prefix)
-  set(groups "")
-  foreach(source ${ARGN})
-    file(RELATIVE_PATH path ${folder} ${source})
-    cmake_path(GET path PARENT_PATH group)
-    # Tables of keys open the namespace config, which other files must not see.
-    if(path MATCHES "(^|/)(keys|check)(_[a-z_]+)?\\.cpp$")
-      set(group keys)
-    endif()
-    string(MAKE_C_IDENTIFIER "${prefix}/${group}" group)
-    list(APPEND groups ${group})
-    list(APPEND members_${group} ${path})
-  endforeach()
-  list(REMOVE_DUPLICATES groups)
-  set(batches "")
-  foreach(group ${groups})
-    list(LENGTH members_${group} count)
-    math(EXPR size "(${count} - 1) / ((${count} + 7) / 8) + 1")
-    math(EXPR last "${count} - 1")
-    foreach(first RANGE 0 ${last} ${size})
-      list(SUBLIST members_${group} ${first} ${size} members)
-      list(TRANSFORM members REPLACE ".+" "#include \"${prefix}/\\0\"\n")
-      string(JOIN "" text ${members})
-      set(batch ${CMAKE_CURRENT_BINARY_DIR}/batch_${group}_${first}.cpp)
-      file(CONFIGURE OUTPUT ${batch} CONTENT "${text}")
-      list(APPEND batches ${batch})
-    endforeach()
-  endforeach()
-  set(${out} ${batches} PARENT_SCOPE)
-endfunction()
-
 # kith_room(NAME [PATH path] [ROOMS room...] [LIBS public...] [PRIVATE_LIBS lib...] [ALONE file...])
 #   PATH          what its headers are included as, where that is not NAME: modes/proxy
 #   ROOMS         rooms it may include; they are passed on to whoever links this one
 #   LIBS          borrowed libraries its headers need
 #   PRIVATE_LIBS  borrowed libraries only its .cpp files need
-#   ALONE         files that stay out of the unity batches, for flags of their own or private names that clash
+#   ALONE         files that stay out of the units, for flags of their own or private names that clash with a header's
 # A room's headers are seen through a directory that holds a link to this room alone, so
 # including a room that is not linked fails to compile.
 function(kith_room name)
@@ -56,11 +22,14 @@ function(kith_room name)
   cmake_path(GET ARG_PATH PARENT_PATH above)
   file(MAKE_DIRECTORY ${door}/${above})
   file(CREATE_LINK ${ARG_SOURCE_DIR} ${door}/${ARG_PATH} SYMBOLIC)
-  if(KITH_UNITY AND sources)
-    list(TRANSFORM ARG_ALONE PREPEND ${ARG_SOURCE_DIR}/)
-    list(REMOVE_ITEM sources ${ARG_ALONE} "")
-    kith_batches(sources ${ARG_SOURCE_DIR} ${ARG_PATH} ${sources})
+  list(TRANSFORM ARG_ALONE PREPEND ${ARG_SOURCE_DIR}/)
+  set(joined ${sources})
+  list(REMOVE_ITEM joined ${ARG_ALONE} "")
+  if(joined AND KITH_UNITY)
+    kith_units(sources ${ARG_SOURCE_DIR} ${ARG_PATH} ${joined})
     list(APPEND sources ${ARG_ALONE})
+  elseif(joined)
+    kith_divide(units ${joined}) # for clang-tidy
   endif()
 
   list(TRANSFORM ARG_ROOMS PREPEND kith_ OUTPUT_VARIABLE rooms)

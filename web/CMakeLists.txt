@@ -6,6 +6,13 @@ if(KITH_DASHBOARD)
   endif()
 endif()
 
+# For tests and fuzzers that link the admin room and no list of modes.
+file(CONFIGURE OUTPUT no_dashboard_files.cpp CONTENT "#include \"dashboard_files.h\"
+std::span<const kith::admin::DashboardFile> kith::admin::dashboard_files() { return {}; }
+")
+add_library(kith_no_dashboard STATIC EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/no_dashboard_files.cpp)
+target_include_directories(kith_no_dashboard PRIVATE ${CMAKE_SOURCE_DIR}/src/admin)
+
 # kith_dashboard(LIST mode...): adds the dashboard, with the pages of these modes, to the library of kith_mode_list(LIST)
 # as C++ constants (src/admin/dashboard_files.h).
 function(kith_dashboard list)
@@ -18,10 +25,7 @@ function(kith_dashboard list)
       DEPENDS ${inputs} ${web}/build.js ${web}/bundle.js ${web}/package.json ${web}/package-lock.json ${web}/tsconfig.json
       COMMENT "Bundling the dashboard of ${list}" VERBATIM)
   else()
-    set(embedded ${CMAKE_CURRENT_BINARY_DIR}/no_dashboard_files.cpp)
-    file(CONFIGURE OUTPUT ${embedded} CONTENT "#include \"dashboard_files.h\"
-std::span<const kith::admin::DashboardFile> kith::admin::dashboard_files() { return {}; }
-")
+    set(embedded ${CMAKE_BINARY_DIR}/web/no_dashboard_files.cpp)
   endif()
   add_library(kith_${list}_dashboard OBJECT ${embedded})
   target_include_directories(kith_${list}_dashboard PRIVATE ${CMAKE_SOURCE_DIR}/src/admin)

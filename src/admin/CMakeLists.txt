@@ -16,5 +16,5 @@ endfunction()
 
 # Only a whole program defines the files that dashboard.cpp serves.
 kith_room(admin ROOMS gateway cluster redis storage
-  PRIVATE_LIBS PkgConfig::sqlite3 ${re2_LINK_LIBRARIES} ALONE event_control.cpp dashboard.cpp)
+  PRIVATE_LIBS PkgConfig::sqlite3 ${re2_LINK_LIBRARIES})
 kith_openapi(kith_admin kith::admin api/openapi.yaml)

@@ -6,4 +6,5 @@
 # would control the number of signed writes. A strict limit has a home that lends parts of the remainder. A
 # leader would stop requests during elections, and fixed shares would refuse too early. Password limits are not
 # strict, since refusing the right user while a node is down is worse than a few more guesses.
-kith_room(cluster ROOMS base crypto runtime metrics membership lease once mesh replication journal store state http ALONE services/shared_counters.cpp)
+kith_room(cluster ROOMS base crypto runtime metrics membership lease once mesh replication journal store state http
+          ALONE check.cpp keys.cpp)

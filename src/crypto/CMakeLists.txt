@@ -1,1 +1,1 @@
-kith_room(crypto ROOMS base LIBS OpenSSL::Crypto OpenSSL::SSL PkgConfig::argon2 PkgConfig::crypt ALONE aead.cpp)
+kith_room(crypto ROOMS base LIBS OpenSSL::Crypto OpenSSL::SSL PkgConfig::argon2 PkgConfig::crypt)

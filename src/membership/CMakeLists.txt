@@ -9,4 +9,4 @@
 # - Accusations are withdrawn with backoff. They must accumulate, or a lossy node would never be removed.
 # - A silent link is dialed again after 3 s, because TCP's own backoff reaches two minutes.
 # - The view's hash is a sum, so a change costs constant time. The next change reveals a crafted collision.
-kith_room(membership ROOMS base crypto ALONE record.cpp)
+kith_room(membership ROOMS base crypto)

@@ -9,4 +9,4 @@
 # Foreign ids, such as a SAML assertion's, name no group, so their home decides and each side of a partition
 # accepts one once. A single flight is a numbered turn without a majority, since a token refresh must continue
 # in a minority.
-kith_room(once ROOMS base crypto ALONE messages.cpp)
+kith_room(once ROOMS base crypto)

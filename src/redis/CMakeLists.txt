@@ -7,4 +7,4 @@
 # no logout, which would send everybody to the provider at once. A user's sessions are revoked by a new random
 # generation: a list would have to survive every crash, a timestamp suffers from clock skew, and a counter
 # restarts after an eviction. Open streams poll, because Redis pub/sub delivers at most once.
-kith_room(redis ROOMS base crypto runtime resp store state net cluster http ALONE server/pubsub.cpp)
+kith_room(redis ROOMS base crypto runtime resp store state net cluster http ALONE check.cpp client/redis_connection.cpp)

@@ -6,4 +6,4 @@
 # record, so batching needs no timer. Any change here must keep records whole.
 # Rejected: a Merkle tree for each batch lets a single write be relayed, which is never needed. A hash chain
 # leaves a dead node's last writes unproven. A MAC for each receiver is useless to a node that joins later.
-kith_room(replication ROOMS base crypto ALONE receive.cpp)
+kith_room(replication ROOMS base crypto)

@@ -1,1 +1,1 @@
-kith_room(store ROOMS base crypto replication ALONE session_map.cpp)
+kith_room(store ROOMS base crypto replication)
