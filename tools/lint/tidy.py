@@ -1,6 +1,6 @@
 """clang-tidy, made cheap.
 
-Nearly all of its time goes into the headers of libraries, so the files of a folder are checked as one translation unit.
+Nearly all of its time goes into the headers of libraries, so the files are checked in the large units of the build.
 A clean result is remembered in the user's cache with the hash of every file that was read, and holds in any clone.
 """
 
@@ -38,16 +38,31 @@ def file_hash(path: str) -> str:
     return hashlib.sha256(pathlib.Path(path).read_bytes()).hexdigest() if os.path.isfile(path) else ""
 
 
-def batches(names: list[str]) -> list[list[str]]:
+def units_of(build: pathlib.Path) -> dict[str, str]:
+    """For each source that the build joins with others, a name of its unit (cmake/Units.cmake)."""
+    listing = build / "units.txt"
+    lines = listing.read_text().splitlines() if listing.exists() else []
+    return {relative(name): line for line in lines for name in line.split(";")}
+
+
+def batches(names: list[str], units: dict[str, str]) -> list[list[str]]:
+    """A header joins a unit with a source of its folder. What is in no unit goes with the rest of its folder."""
+    beside = {os.path.dirname(name): units[name] for name in names if name in units and not KEY_TABLE.search(name)}
     groups: dict[str, list[str]] = {}
     for name in sorted(names, key=lambda name: (name.endswith(".cpp"), bool(KEY_TABLE.search(name)), name)):
-        groups.setdefault(name if PROGRAM.search(name) else os.path.dirname(name), []).append(name)
+        folder = os.path.dirname(name)
+        if name.endswith(".cpp"):
+            group = units.get(name) or (name if PROGRAM.search(name) else folder)
+        else:
+            group = units.get(name.removesuffix(".h") + ".cpp", beside.get(folder, folder))
+        groups.setdefault(group, []).append(name)
     return sorted(groups.values(), key=len, reverse=True)
 
 
 class Tidy:
     def __init__(self, build: pathlib.Path, analyzer: bool) -> None:
         self._flags = flags_by_file(build)
+        self._units = units_of(build)
         self._options = ["--quiet", "--config-file=.clang-tidy", "--header-filter=.*"]
         self._options += ["--checks=-*,clang-analyzer-*"] if analyzer else []
         program = os.path.realpath(f"/usr/bin/{CLANG_TIDY}")
@@ -56,7 +71,7 @@ class Tidy:
     def run(self, names: list[str]) -> list[str]:
         """The findings in these files, each with its notes."""
         with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-            return [finding for findings in pool.map(self._check, batches(names)) for finding in findings]
+            return [finding for findings in pool.map(self._check, batches(names, self._units)) for finding in findings]
 
     def _flags_of(self, batch: list[str]) -> list[str]:
         """A header, or a file that this build leaves out, takes the flags of the nearest file that it has."""
