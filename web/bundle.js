@@ -1,12 +1,12 @@
 // Bundles the dashboard. Packages and bundles are kept in the user's cache under a hash of their inputs, so that
 // all build folders and clones share them, and npm runs only when the lock file has changed.
-import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import fs from "node:fs";
 import { createRequire } from "node:module";
 import os from "node:os";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
+import { installLocked } from "../tools/dev/npm.mjs";
 
 const HERE = path.dirname(fileURLToPath(import.meta.url));
 const CACHE = path.join(process.env.XDG_CACHE_HOME || path.join(os.homedir(), ".cache"), "kith", "dashboard");
@@ -37,22 +37,20 @@ function cached(name, fill) {
   if (fs.existsSync(entry)) return entry;
   fs.mkdirSync(CACHE, { recursive: true });
   const draft = fs.mkdtempSync(path.join(CACHE, "draft-"));
+  process.on("exit", () => fs.rmSync(draft, { recursive: true, force: true }));
   try {
     fill(draft);
     fs.renameSync(draft, entry);
   } catch (error) {
     if (!fs.existsSync(entry)) throw error;
-  } finally {
-    fs.rmSync(draft, { recursive: true, force: true });
   }
   return entry;
 }
 
-function installPackages() {
+export function installPackages() {
   return cached(`packages-${process.arch}-${hashOfInputs(PACKAGE_FILES)}`, (folder) => {
     copyInputs(PACKAGE_FILES, folder);
-    const options = ["--omit=dev", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"];
-    execFileSync("npm", ["ci", "--loglevel=error", ...options], { cwd: folder, stdio: "inherit" });
+    installLocked(folder, ["--omit=dev", "--ignore-scripts"], "the dashboard's npm packages");
   });
 }
 

@@ -7,12 +7,15 @@ import os
 import pathlib
 import re
 import shutil
+import subprocess
 import sys
 import unittest
 from typing import Iterator
 
 from .loopback import installing
 from .process import Failure, run_tool
+
+NPM = pathlib.Path(__file__).resolve().parents[1] / "dev" / "npm.mjs"
 
 
 def cache_folder(name: str) -> pathlib.Path:
@@ -68,15 +71,21 @@ def npm_install(folder: pathlib.Path) -> None:
     with exclusively(folder):
         if stamp.exists() and stamp.read_text() == wanted:
             return
-        if not shutil.which("npm"):
-            raise Failure(f"npm is needed to install {folder}")
-        options = ["--no-audit", "--no-fund", "--prefer-offline", "--omit-lockfile-registry-resolved"]
+        if not shutil.which("node"):
+            raise Failure(f"Node.js and npm are needed to install {folder}")
         with installing():
-            run_tool(["npm", "ci", "--prefix", folder, "--loglevel=error", *options], timeout=900)
+            command = ["node", str(NPM), str(folder), "--omit-lockfile-registry-resolved"]
+            done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=900)
+        if done.returncode:
+            raise Failure(done.stderr.strip())
         stamp.parent.mkdir(exist_ok=True)
         stamp.write_text(wanted)
 
 
 if __name__ == "__main__":
-    for argument in sys.argv[1:]:
-        npm_install(pathlib.Path(argument))
+    try:
+        for argument in sys.argv[1:]:
+            for each in npm_folders(pathlib.Path(argument)):
+                npm_install(each)
+    except Failure as problem:
+        sys.exit(str(problem))
