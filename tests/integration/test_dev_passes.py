@@ -53,7 +53,7 @@ class Passes(ProcessTest):
     def test_a_pass_of_the_first_tier_holds_for_the_options_that_it_gives_the_sanitizers(self):
         self.run_.path("tools").symlink_to(ROOT / "tools")
         self.run_.path("build").mkdir()
-        self.run_.path("build/debug").symlink_to(self.run_.dir)
+        self.run_.path("build/quick").symlink_to(self.run_.dir)
 
         def is_cached(change=""):
             script = f"""cd {self.run_.dir} && root=$PWD results=$PWD part=scenarios && say() {{ :; }}

@@ -243,6 +243,20 @@ class Runner(ProcessTest):
         for marks, names in chosen.items():
             self.assertEqual(list(self.verdicts(tests, "-m", marks)), names)
 
+    def test_the_shares_for_the_sanitizers_hold_each_test_once_and_keep_a_class_that_shares_nodes_whole(self):
+        tests = """
+            class Together(Shared):
+                prepare = classmethod(id)
+                def test_one(self): pass
+                def test_two(self): pass
+            class Apart(unittest.TestCase):
+                locals().update({f"test_{number}": lambda self: None for number in range(20)})
+            """
+        shares = [list(self.verdicts(tests, "-m", "sanitized", f"--sanitize={share}")) for share in ("1/2", "2/2")]
+        self.assertCountEqual(shares[0] + shares[1], ["one", "two", *map(str, range(20))])
+        self.assertEqual("one" in shares[0], "two" in shares[0])
+        self.assertEqual(len(self.verdicts(tests, "-m", "sanitized", "--sanitize=small,1/2")), 22, "by its room")
+
 
 class LongClasses(unittest.TestCase):
     def test_each_listed_class_exists_and_is_of_the_second_tier(self):

@@ -4,13 +4,27 @@
 # The same compile in another clone is a hit in the compiler cache.
 export CCACHE_BASEDIR="$root" CCACHE_NOHASHDIR=1
 
+# What stands before a long command: nothing, or idle.py in the parts of ./dev test that run beside others.
+priority=()
+# The files that are compiled alone and not in their large units, divided by semicolons (cmake/Units.cmake).
+edited_files=""
+
+# For the commands of daily editing. A further edit of a file that differs from the last commit then costs seconds.
+keep_edited_files_apart() {
+  edited_files="$({ git diff --name-only HEAD -- '*.cpp' && git ls-files -o --exclude-standard -- '*.cpp'; } 2>/dev/null |
+    paste -sd ';')" || true
+  # After a wide change the large units are faster.
+  (($(tr -cd ';' <<<"$edited_files" | wc -c) < 20)) || edited_files=""
+}
+
 # configure_preset PRESET
 configure_preset() {
   local preset="$1" log="build/$1/configure.txt" tests=OFF
   installed libgtest-dev && tests=ON
-  [[ "$preset" =~ ^(arm64|fuzz|quick|training) ]] && tests=OFF
+  [[ "$preset" =~ ^(arm64|fuzz|training) || "$PWD" != "$root" ]] && tests=OFF
+  [[ ! -f web/fetch.js ]] || node web/fetch.js || exit
   mkdir -p "build/$preset"
-  if ! cmake --preset "$preset" -DKITH_TESTS="$tests" >"$log" 2>&1; then
+  if ! cmake --preset "$preset" -DKITH_TESTS="$tests" -DKITH_EDITED="$edited_files" >"$log" 2>&1; then
     cat "$log" >&2
     command -v apt-get >/dev/null ||
       say "the build needs these libraries with their headers, by Debian's names: ${library_packages[*]}" >&2
@@ -23,18 +37,31 @@ configure_preset() {
   fi
 }
 
+# drop_stale_headers PRESET: apt dates an upgraded header by its package, which ninja may take for unchanged. Clang then
+# refuses the precompiled headers that hold it.
+drop_stale_headers() {
+  local header
+  for header in "build/$1"/CMakeFiles/headers_*.dir/*.[pg]ch; do
+    [[ -f "$header" ]] || continue
+    # shellcheck disable=SC2016 # the inner shell expands it
+    [[ -z "$(ninja -C "build/$1" -t deps "${header#build/"$1"/}" | sed -n 's|^ *\(/usr/\)|\1|p' |
+      xargs -r sh -c 'find "$@" -cnewer "$0"' "$header" 2>&1)" ]] || rm "$header"
+  done
+}
+
 # build_preset PRESET TARGET...
 build_preset() {
   local preset="$1" started=$SECONDS
   shift
+  local build=("${priority[@]}" cmake --build "build/$preset" --target "$@" --parallel "$(nproc)")
   say "building ${*} ($preset)"
   configure_preset "$preset"
+  drop_stale_headers "$preset"
   # `|| return`: the caller may have switched off `set -e` by testing our result.
   if [[ -t 1 ]]; then
-    NINJA_STATUS="    [%f/%t] " cmake --build "build/$preset" --target "$@" --parallel "$(nproc)" || return
+    NINJA_STATUS="    [%f/%t] " "${build[@]}" || return
   else
-    NINJA_STATUS="[%f/%t] " cmake --build "build/$preset" --target "$@" --parallel "$(nproc)" 2>&1 | condense ||
-      return
+    NINJA_STATUS="[%f/%t] " "${build[@]}" 2>&1 | condense || return
   fi
   say "built in $((SECONDS - started)) s"
 }
@@ -96,7 +123,7 @@ build_released() {
   mkdir -p "$folder"
   git archive "$commit" | tar -x -C "$folder" --exclude=fuzz/corpus || return
   cp CMakePresets.json "$folder" || return
-  echo "include(\"$root/cmake/Precompile.cmake\")" >>"$folder/CMakeLists.txt"
+  [[ -f "$folder/cmake/Precompile.cmake" ]] || echo "include(\"$root/cmake/Precompile.cmake\")" >>"$folder/CMakeLists.txt"
   say "the release at $commit"
   (cd "$folder" && CCACHE_BASEDIR="$folder" KITH_COMMIT="$commit" CXXFLAGS=-w build_preset quick kith)
 }

@@ -11,7 +11,7 @@ need_drill_packages() {
     nft=nftables cc=gcc libc6-dev
 }
 
-need_quick_build() { need_packages "to build" "${build_packages[@]}" "${quick_packages[@]}"; }
+need_quick_build() { need_packages "to build" "${build_packages[@]}"; }
 
 cmd_drill() {
   local options=() previous="${!drill_previous:-}" commit="${released_commits[$drill_previous]}"

@@ -8,11 +8,10 @@
     libboost1.81-dev libboost-json1.81-dev libssl-dev zlib1g-dev libyaml-cpp-dev libspdlog-dev libcli11-dev libsqlite3-dev
     liblua5.4-dev libxml2-dev libxmlsec1-dev libqrcodegen-dev
     libcjose-dev libldap-dev libjansson-dev libc-ares-dev libnghttp2-dev liburing-dev libre2-dev)
-  build_packages=(g++ cmake=cmake ninja=ninja-build ccache=ccache ld.lld=lld pkg-config=pkg-config node=nodejs npm=npm
-    "${library_packages[@]}")
-  # For the builds without the optimizer, where it takes a third of g++'s time (docs/decisions/0044-builds.md).
-  quick_packages=(clang++-19=clang-19)
-  unit_packages=("${quick_packages[@]}" libclang-rt-19-dev llvm-symbolizer-19=llvm-19
+  # Clang is the compiler, and uses the C++ library of g++ (docs/decisions/0044-builds.md).
+  build_packages=(clang++-19=clang-19 g++ cmake=cmake ninja=ninja-build ccache=ccache ld.lld=lld pkg-config=pkg-config
+    node=nodejs npm=npm "${library_packages[@]}")
+  unit_packages=(libclang-rt-19-dev llvm-symbolizer-19=llvm-19
     python3=python3 libgtest-dev libgmock-dev tzdata redis-server=redis-server redis-cli=redis-tools node-llhttp)
   runner_packages=(git=git python3-pytest python3-pytest-xdist python3-pytest-timeout python3-cryptography)
   saml_packages=(xmlsec1=xmlsec1 xmllint=libxml2-utils opensaml-schemas xmltooling-schemas)
@@ -21,7 +20,7 @@
     node=nodejs npm=npm nginx=nginx-light apache2=apache2-bin caddy=caddy gunicorn=gunicorn wrk=wrk
     promtool=prometheus lua5.4=lua5.4 systemd-analyze=systemd faketime=faketime pebble=pebble oathtool=oathtool
     "${saml_packages[@]}")
-  tuning_packages=("${quick_packages[@]}" libclang-rt-19-dev llvm-profdata-19=llvm-19 ld.lld-19=lld-19
+  tuning_packages=(libclang-rt-19-dev llvm-profdata-19=llvm-19 ld.lld-19=lld-19
     python3=python3 openssl=openssl h2load=nghttp2-client)
   package_packages=("${tuning_packages[@]}" dpkg-dev binutils xz-utils liblzma-dev)
   netns_packages=(python3=python3 ip=iproute2 nft=nftables vde_switch=vde-switch wirefilter=vde-wirefilter)
@@ -78,8 +77,12 @@ need_packages() {
   explain_boost "${missing[@]}"
   say "installing what is missing $why: ${missing[*]}"
   as_root bash -s -- "${missing[@]}" <"$root/tools/dev/install.sh" ||
-    die "apt-get could not install: ${missing[*]}"
+    die "apt-get could not install ${missing[*]}, for the reason above. Check that \`apt-get update\` works here;" \
+      "behind a proxy it needs Acquire::http::Proxy in /etc/apt/apt.conf."
 }
+
+# need_npm FOLDER...: the packages of each package-lock.json at or below these folders. The failure names its cause.
+need_npm() { PYTHONPATH=tools python3 -m harness.peers "$@" || exit; }
 
 # need_unpacked PACKAGE...: the files of each package in build/peers/PACKAGE, without its scripts and dependencies.
 need_unpacked() {

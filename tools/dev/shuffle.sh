@@ -21,7 +21,7 @@ cmd_shuffle() {
   ((rounds)) || die "--rounds needs at least 1"
   prepare_results shuffle
   need_slow_peers
-  build_preset debug "${process_programs[@]}"
+  build_preset quick "${process_programs[@]}"
   unset "${!released_commits[@]}"
   while ((${#compilers[@]} < load)); do
     compile_while $$ &
@@ -29,7 +29,7 @@ cmd_shuffle() {
   done
   for ((round = 1; round <= rounds; ++round, ++seed)); do
     say "round $round of $rounds; this order again: ./dev shuffle --rounds 1 --seed $seed --load $load ${chosen[*]@Q}"
-    run_part_as "round$round" run_processes debug "not heavy" --shuffle "$seed" "${chosen[@]}" || true
+    run_part_as "round$round" run_processes quick "not heavy" --shuffle "$seed" "${chosen[@]}" || true
   done
   ((load == 0)) || kill "${compilers[@]}"
   python3 tools/dev/summary.py "$results" "$((SECONDS - started))" 0

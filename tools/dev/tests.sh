@@ -2,18 +2,19 @@
 # ./dev test: a tier is a row of parts. Each part leaves its tests' results in build/test/WORD, and summary.py adds them up.
 
 # The hashes of the tree and of the test programs that last passed the whole first tier.
-last_pass="$root/build/debug/last-pass.json"
-further_parts=(lint docs analyzer files sanitized tsan worlds integration netns e2e upgrade packages drill)
+last_pass="$root/build/quick/last-pass.json"
+further_parts=(lint docs analyzer files sanitized gcc tsan worlds integration netns e2e upgrade packages drill)
 tsan_programs=(runtime_tests platform_tests state_tests net_tests http_tests cluster_tests redis_tests gateway_tests
   conformance_tests)
 process_folders=(tests/integration tests/e2e tests/upgrade)
 process_programs=(kith kith-toy kith-demo-app kith-bench-state)
 # The releases that today's nodes have to form a cluster with, by the variable that names each one's program.
-declare -A released_commits=([KITH_OLD_BIN]=4699c553 [KITH_0_2_0_BIN]=65ed2af8 [KITH_0_3_0_BIN]=8335f0d5)
-# What stands before a long command: nothing, or idle.py in the parts that run beside others.
-priority=()
-# The first tier runs each scenario with 3 seeds. The second adds the next 7, and 2 that it draws.
+declare -A released_commits=([KITH_OLD_BIN]=4699c553 [KITH_0_2_0_BIN]=65ed2af8 [KITH_0_3_0_BIN]=8335f0d5
+  [KITH_0_4_0_BIN]=9d47d724)
+# The first tier runs the quick scenarios with one seed. The second runs all with sanitizers: 3 seeds, the next 7, and
+# 2 that it draws. Each of these rounds gives a large scenario at least one seed.
 first_seeds=3 further_seeds=7 new_seeds=2
+long_scenarios='MembershipLarge.*:Sizes/*/32Nodes:Sizes/*/16To16:Rotating.TenTimes*:*InsiderThatLies*:DiscoverySeeds.*'
 # For the C++ tests. A remembered pass holds only for the options that it ran with.
 sanitizer_options=(UBSAN_OPTIONS=print_stacktrace=1 TSAN_OPTIONS=halt_on_error=1
   "ASAN_OPTIONS=detect_stack_use_after_return=1:handle_sigill=1:malloc_context_size=3${ASAN_OPTIONS:+:$ASAN_OPTIONS}")
@@ -35,15 +36,16 @@ cmd_test() {
     die "$chosen is no room of src/ or src/modes/, and no part (all slow changed unit processes ${further_parts[*]})"
   fi
   prepare_results "${chosen:-first}"
+  [[ -z "$room" && "$chosen" != changed ]] || keep_edited_files_apart
   if [[ "$chosen" == changed && ! -f "$last_pass" ]]; then
     say "./dev test has not passed in this clone yet, so everything runs"
     chosen=""
   fi
   case "${room:+room}$chosen" in
-    "") budget_minutes=30 && tier_first ;;
-    slow) need_slow_peers && if run_part build; then tier_slow; fi ;;
+    "") budget_minutes=25 && tier_first ;;
+    slow) tier_slow ;;
     all)
-      budget_minutes=150 && tier_first && need_slow_peers && tier_slow
+      budget_minutes=150 && need_slow_peers && tier_first && tier_slow
       for part in "${further_parts[@]}"; do run_part "$part" || true; done
       ;;
     changed) tier_changed ;;
@@ -70,20 +72,33 @@ tier_first() {
   need_peers
   changes files "$results/tree.txt" # before the build, so that what is edited meanwhile does not count as tested
   run_part build || return 0
-  changes record "$results/tree.txt" build/debug >"$results/record.txt"
+  changes record "$results/tree.txt" build/quick >"$results/record.txt"
   run_beside "unit processes" scenarios || return 0
   # A run that these variables have narrowed is no whole pass.
   [[ -n "${GTEST_FILTER:-}${KITH_SIM_SEEDS:-}${KITH_SIM_SEED:-}${KITH_SIM_AFTER:-}${PYTEST_ADDOPTS:-}" ]] ||
     mv "$results/record.txt" "$last_pass"
 }
 
-tier_slow() { run_beside slow seeds || true; }
+# The process tests wait for much of their time, which the build with sanitizers and the scenarios use.
+tier_slow() {
+  local sanitize
+  need_slow_peers
+  changes files "$results/tree.txt"
+  sanitize="$(PYTHONPATH=tools python3 tools/dev/sanitize.py choose "$results/tree.txt")"
+  say "with sanitizers, of the process tests: ${sanitize//,/, }"
+  run_part programs || return 0
+  run_beside slow sanitizers || true
+  grep -qx 'sanitizers [0-9]* 0' "$results/parts.txt" || return 0
+  run_beside "share checked" seeds || return 0
+  [[ -n "${PYTEST_ADDOPTS:-}${KITH_WITH_SANITIZERS:-}" ]] ||
+    PYTHONPATH=tools python3 tools/dev/sanitize.py keep "$results/tree.txt"
+}
 
 tier_changed() {
   local first=() beside=() files
   need_peers
   run_part build || return 0
-  chosen_ctests="$(changes ctest "$last_pass" build/debug)"
+  chosen_ctests="$(changes ctest "$last_pass" build/quick)"
   files="$(changes processes "$last_pass")"
   mapfile -t chosen_processes < <(printf %s "$files")
   say "the changes since $(date -r "$last_pass" '+%F %R') reach ${#chosen_processes[@]} files of process tests"
@@ -103,7 +118,7 @@ tier_changed() {
 has_slow_tests() { (($#)) && "$python" -m pytest --collect-only -m slow "$@" >/dev/null; }
 
 has_ctests() {
-  [[ -n "$chosen_ctests" && "$(ctest --test-dir build/debug -N -R "$chosen_ctests" "$@")" != *"Total Tests: 0"* ]]
+  [[ -n "$chosen_ctests" && "$(ctest --test-dir build/quick -N -R "$chosen_ctests" "$@")" != *"Total Tests: 0"* ]]
 }
 
 # run_beside "PART..." "PART...": the second row runs on the CPU time that the first leaves, and prints at the end. It is
@@ -160,23 +175,24 @@ run_ctest() {
   }
 }
 
-# run_scenarios NAME: the chosen scenarios, apart from those that have passed with the same program and seeds.
+# run_scenarios NAME PRESET: the chosen scenarios, apart from those that have passed with the same program and seeds.
 run_scenarios() {
   local out="$results/$part.$1" pending status=0
   pending="$(env "${sanitizer_options[@]}" PYTHONPATH=tools \
-    python3 tools/dev/passes.py recall build/debug "$chosen_ctests" "$out")" || return
+    python3 tools/dev/passes.py recall "build/$2" "$chosen_ctests" "$out")" || return
   [[ -n "$pending" ]] || return 0
-  run_ctest "$1" debug -R "$pending" || status=1
+  run_ctest "$1" "$2" -R "$pending" || status=1
   PYTHONPATH=tools python3 tools/dev/passes.py keep "$out" || status=1
   return "$status"
 }
 
-# run_processes PRESET MARKS [ARGUMENT of pytest]...: they wait for much of their time, so two run on each core. With
-# more, sanitized nodes starve until their peers take them for hung. Returns 5 if no test has these marks.
+# run_processes PRESET MARKS [ARGUMENT of pytest]...: they wait for much of their time, so several run on each core. With
+# more, nodes starve until their peers take them for hung. Returns 5 if no test has these marks.
 run_processes() {
-  local preset="$1" marks="$2" jobs=$((2 * $(nproc)))
+  local preset="$1" marks="$2" jobs=$((4 * $(nproc)))
+  [[ "$preset" != debug ]] || jobs=$((jobs / 2))
   shift 2
-  jobs="${KITH_JOBS:-$((jobs < 12 ? jobs : 12))}"
+  jobs="${KITH_JOBS:-$((jobs < 16 ? jobs : 16))}"
   [[ "$marks" != heavy && "$jobs" != 1 ]] || jobs=0
   # pytest handles Ctrl-C and exits, after which bash would go on with the next part or round.
   trap 'trap - INT && kill -INT "$BASHPID"' INT
@@ -196,13 +212,17 @@ run_all_processes() {
   [[ "$light $heavy" =~ ^(0\ [05]|5\ 0)$ ]]
 }
 
-need_peers() { need_packages "for the integration tests" "${integration_packages[@]}"; }
+need_peers() {
+  need_packages "for the integration tests" "${integration_packages[@]}"
+  need_npm tests/integration
+}
 
 need_slow_peers() {
   need_peers
   need_packages "for the slow tests" "${e2e_packages[@]}" "${lint_packages[@]}" "${docs_packages[@]}"
   need_unpacked "${e2e_unpacked[@]}"
   need_drill_packages # its fixed stories are skipped without them
+  need_npm tests/e2e tools/lint web
 }
 
 # ---- One room
@@ -211,42 +231,55 @@ part_room() {
   local name="$room" targets=("${process_programs[@]}") status=0
   [[ -d "src/modes/$room" ]] && name="mode_$room"
   need_slow_peers
-  configure_preset debug
-  ninja -C build/debug -t query "tests_of_$name" >/dev/null 2>&1 && targets+=("tests_of_$name")
-  build_preset debug "${targets[@]}" || return
-  if [[ "${targets[-1]}" == "tests_of_$name" ]]; then run_ctest unit debug -L "^room\\.$name\$" || status=1; fi
-  if_any run_processes debug "not heavy" --room "$room" || status=1
+  configure_preset quick
+  ninja -C build/quick -t query "tests_of_$name" >/dev/null 2>&1 && targets+=("tests_of_$name")
+  build_preset quick "${targets[@]}" || return
+  if [[ "${targets[-1]}" == "tests_of_$name" ]]; then run_ctest unit quick -L "^room\\.$name\$" || status=1; fi
+  if_any run_processes quick "not heavy" --room "$room" || status=1
   return "$status"
 }
 
-# ---- The first tier: one build, with the address and undefined-behaviour sanitizers
+# ---- The first tier, on the demo's build
 
-part_build() { build_preset debug all "${process_programs[@]}"; }
+part_build() { build_preset quick all "${process_programs[@]}"; }
 
-part_programs() { need_peers && build_preset debug "${process_programs[@]}"; }
+part_programs() { need_peers && build_preset quick "${process_programs[@]}"; }
 
-part_unit() { run_ctest unit debug -R "$chosen_ctests" -LE scenario; }
+part_unit() { run_ctest unit quick -R "$chosen_ctests" -LE scenario; }
 
-part_scenarios() { KITH_SIM_SEEDS="${KITH_SIM_SEEDS:-$first_seeds}" run_scenarios first; }
+part_scenarios() {
+  GTEST_FILTER="${GTEST_FILTER:--$long_scenarios}" KITH_SIM_SEEDS="${KITH_SIM_SEEDS:-1}" run_scenarios first quick
+}
 
 part_processes() {
   unset "${!released_commits[@]}"
   # What has changed may reach only tests of the other tiers.
   local allow=()
   [[ "$chosen" != changed ]] || allow=(if_any)
-  "${allow[@]}" run_processes debug "not slow and not heavy" "${chosen_processes[@]}"
+  "${allow[@]}" run_processes quick "not slow and not heavy" "${chosen_processes[@]}"
 }
 
-# ---- The second tier, on the same build
+# ---- The second tier: the other process tests, and a build with the address and undefined-behaviour sanitizers
 
+# A test that runs with sanitizers in this tier need not run without them too.
 part_slow() {
   unset "${!released_commits[@]}"
-  run_processes debug slow "${chosen_slow[@]}"
+  run_processes quick "slow and not sanitized" --sanitize="${sanitize:-}" "${chosen_slow[@]}"
 }
+
+part_sanitizers() { build_preset debug all "${process_programs[@]}"; }
+
+part_share() {
+  unset "${!released_commits[@]}"
+  run_processes debug "sanitized and not heavy" --sanitize="$sanitize"
+}
+
+part_checked() { run_ctest unit debug -LE scenario; }
 
 part_seeds() {
   local status=0 after="${KITH_SIM_AFTER:-$((1000 + SRANDOM % 1000000))}"
-  KITH_SIM_AFTER=$first_seeds KITH_SIM_SEEDS=$further_seeds run_scenarios further || status=1
+  KITH_SIM_AFTER=0 KITH_SIM_SEEDS=$first_seeds run_scenarios first debug || status=1
+  KITH_SIM_AFTER=$first_seeds KITH_SIM_SEEDS=$further_seeds run_scenarios further debug || status=1
   say "new seeds: those after $after, scaled for each scenario; the same again: KITH_SIM_AFTER=$after ./dev test slow"
   KITH_SIM_AFTER=$after KITH_SIM_SEEDS=$new_seeds run_ctest new debug -L scenario || status=1
   return "$status"
@@ -266,15 +299,20 @@ part_files() {
   PYTHONPATH=tools python3 -m lint.syntax build/files
 }
 
-# g++ makes ./dev build, and its coroutines have faults that clang's have not (src/runtime/task.h).
 part_sanitized() {
-  local status=0
   need_slow_peers
-  build_preset sanitized all "${process_programs[@]}" || return
-  run_ctest unit sanitized || status=1
+  build_preset debug "${process_programs[@]}" || return
   unset "${!released_commits[@]}"
-  run_processes sanitized "not heavy" || status=1
-  return "$status"
+  run_processes debug "not heavy"
+}
+
+# A plain `cmake -B build` takes g++, whose coroutines have faults that Clang's have not (src/runtime/task.h).
+# The preset makes each warning an error.
+part_gcc() {
+  need_peers
+  build_preset gcc "${process_programs[@]}" || return
+  unset "${!released_commits[@]}"
+  run_processes gcc "not slow and not heavy"
 }
 
 part_tsan() {
@@ -346,7 +384,7 @@ part_upgrade() {
   build_tuned "${process_programs[@]}" || return
   local status=0 release
   run_all_processes tests/upgrade || status=1
-  for release in 0.2.0 0.3.0; do
+  for release in 0.2.0 0.3.0 0.4.0; do
     say "the process tests of release $release, with build/tuned/kith"
     python3 tests/upgrade/released_tests.py "$release" --bin build/tuned --results "$results/$part.$release.json" ||
       status=1

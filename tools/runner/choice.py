@@ -1,9 +1,11 @@
 """Which tests run, in which order, and which stay together on one worker."""
 
+import functools
 import pathlib
 import random
 import re
 import unittest
+import zlib
 
 import pytest
 
@@ -17,6 +19,13 @@ HEAVY_TIMEOUT_SECONDS = 3600
 def pytest_addoption(parser: pytest.Parser) -> None:
     group = parser.getgroup("kith")
     group.addoption("--room", help="only the files of this room (tests/rooms.txt)")
+    group.addoption(
+        "--sanitize",
+        type=lambda text: text.split(",") if text else [],
+        default=[],
+        metavar="ROOM,K/N",
+        help="mark as sanitized the tests of these rooms, and the Kth of N equal shares of all tests",
+    )
     group.addoption("--shuffle", type=int, metavar="SEED", help="a random order, also within each class")
 
 
@@ -54,6 +63,18 @@ def mark_tier(item: pytest.Function) -> None:
         item.add_marker(pytest.mark.timeout(HEAVY_TIMEOUT_SECONDS))
 
 
+def is_chosen(name: str, file: pathlib.Path, choice: str) -> bool:
+    """By a room or a share. The name is the same for the tests that share nodes, which would otherwise start twice."""
+    if share := re.fullmatch(r"([1-9]\d*)/([1-9]\d*)", choice):
+        return zlib.crc32(name.encode()) % int(share[2]) == int(share[1]) - 1
+    return is_in_room(file, choice)
+
+
+@functools.cache
+def is_in_room(file: pathlib.Path, room: str) -> bool:
+    return is_of_room(file, room, tiers.TESTS)
+
+
 # First, because -m reads the tiers' marks and xdist reads the groups. Each worker has to arrive at the same order.
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Function]) -> None:
@@ -64,6 +85,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Func
         if shares_nodes(item.cls):
             name = name.rpartition("::")[0]
             item.add_marker(pytest.mark.xdist_group(name))
+        if any(is_chosen(name, item.path, choice) for choice in config.getoption("sanitize")):
+            item.add_marker("sanitized")
         by_name.setdefault(name, []).append(item)
     groups = list(by_name.values())
     if (seed := config.getoption("shuffle")) is not None:

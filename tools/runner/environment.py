@@ -23,9 +23,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.getgroup("kith").addoption(
         "--bin",
         type=pathlib.Path,
-        default=ROOT / "build" / "debug",
+        default=ROOT / "build" / "quick",
         metavar="FOLDER",
-        help="the folder of the program kith (default: build/debug)",
+        help="the folder of the program kith (default: build/quick)",
     )
 
 
