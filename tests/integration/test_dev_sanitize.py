@@ -37,6 +37,13 @@ class Choice(ProcessTest):
         self.commit("src/modes/llm/serving/call.cpp", "docs/page.md")
         self.assertEqual(self.sanitize("choose")[:-1], ["llm"])
 
+    def test_on_a_new_machine_all_commits_count_that_the_upstream_branch_lacks(self):
+        self.call("git", "branch", "published")
+        self.call("git", "branch", "--set-upstream-to=published")
+        self.commit("src/http/head.cpp")
+        self.commit("docs/page.md")
+        self.assertEqual(self.sanitize("choose")[:-1], ["http"])
+
     def test_a_room_is_chosen_until_it_has_passed_as_it_is(self):
         self.sanitize("keep")
         self.commit("src/http/head.cpp")

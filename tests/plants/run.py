@@ -79,7 +79,7 @@ def main():
     if not plants:
         sys.exit(f"plants: none is named {options.word}")
     refresh()
-    must("cmake", "--preset", "release", "-DKITH_TESTS=ON")
+    must("cmake", "--fresh", "--preset", "release", "-DKITH_TESTS=ON")
     for program in {program_of(plant) for plant in plants}:
         build(program)
         shutil.copy2(program, sound(program))

@@ -20,7 +20,7 @@ keep_edited_files_apart() {
 # configure_preset PRESET
 configure_preset() {
   local preset="$1" log="build/$1/configure.txt" tests=OFF
-  installed libgtest-dev && tests=ON
+  installed libgtest-dev && installed libgmock-dev && tests=ON
   [[ "$preset" =~ ^(arm64|fuzz|training) || "$PWD" != "$root" ]] && tests=OFF
   [[ ! -f web/fetch.js ]] || node web/fetch.js || exit
   mkdir -p "build/$preset"

@@ -4,8 +4,8 @@
     sanitize.py keep TREE     remembers that the rooms of this tree have passed
 
 A room has changed if it has not passed with these contents on this machine. Where nothing has passed yet, it has
-changed if the last commit or the work since then touches it. The share goes round with the number of commits, so that
-two runs of one commit choose alike. KITH_WITH_SANITIZERS replaces the whole choice.
+changed if the commits that the upstream branch lacks touch it, or else the last commit. The share goes round with the
+number of commits, so that two runs of one commit choose alike. KITH_WITH_SANITIZERS replaces the whole choice.
 """
 
 import hashlib
@@ -40,7 +40,15 @@ def passes(tree: pathlib.Path) -> dict[str, pathlib.Path]:
 def changed_rooms(tree: pathlib.Path) -> list[str]:
     if any(cache_folder("sanitized").iterdir()):
         return [room for room, file in passes(tree).items() if not file.exists()]
-    return sorted({room[1] for name in git("diff", "--name-only", "HEAD^").split("\n") if (room := ROOM.match(name))})
+    base = git("merge-base", "HEAD^", "@{upstream}").strip() or "HEAD^"
+    return sorted({room[1] for name in git("diff", "--name-only", base).split("\n") if (room := ROOM.match(name))})
+
+
+def turn() -> int:
+    """A shallow clone always has the same number of commits, so there the commit's hash stands in."""
+    if git("rev-parse", "--is-shallow-repository").strip() == "true":
+        return int(git("rev-parse", "HEAD"), 16)
+    return int(git("rev-list", "--count", "HEAD") or 0)
 
 
 def main(command: str, tree: pathlib.Path) -> None:
@@ -48,7 +56,7 @@ def main(command: str, tree: pathlib.Path) -> None:
         for file in passes(tree).values():
             file.touch()
         return
-    share = int(git("rev-list", "--count", "HEAD") or 0) % SHARES + 1
+    share = turn() % SHARES + 1
     print(os.environ.get("KITH_WITH_SANITIZERS") or ",".join([*changed_rooms(tree), f"{share}/{SHARES}"]))
 
 

@@ -190,7 +190,7 @@ run_scenarios() {
 # more, nodes starve until their peers take them for hung. Returns 5 if no test has these marks.
 run_processes() {
   local preset="$1" marks="$2" jobs=$((4 * $(nproc)))
-  [[ "$preset" != debug ]] || jobs=$((jobs / 2))
+  [[ "$preset" != debug && "$preset" != sanitized ]] || jobs=$((jobs / 2))
   shift 2
   jobs="${KITH_JOBS:-$((jobs < 16 ? jobs : 16))}"
   [[ "$marks" != heavy && "$jobs" != 1 ]] || jobs=0
@@ -299,21 +299,19 @@ part_files() {
   PYTHONPATH=tools python3 -m lint.syntax build/files
 }
 
+# A plain `cmake -B build` takes g++, whose coroutines have faults that Clang's have not (src/runtime/task.h).
 part_sanitized() {
+  local status=0
   need_slow_peers
-  build_preset debug "${process_programs[@]}" || return
+  build_preset sanitized all "${process_programs[@]}" || return
+  run_ctest unit sanitized || status=1
   unset "${!released_commits[@]}"
-  run_processes debug "not heavy"
+  run_processes sanitized "not heavy" || status=1
+  return "$status"
 }
 
-# A plain `cmake -B build` takes g++, whose coroutines have faults that Clang's have not (src/runtime/task.h).
-# The preset makes each warning an error.
-part_gcc() {
-  need_peers
-  build_preset gcc "${process_programs[@]}" || return
-  unset "${!released_commits[@]}"
-  run_processes gcc "not slow and not heavy"
-}
+# Some warnings of g++ come from its optimizer. The preset makes each an error.
+part_gcc() { build_preset gcc kith; }
 
 part_tsan() {
   build_preset tsan "${tsan_programs[@]}" || return
