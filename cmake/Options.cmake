@@ -1,6 +1,6 @@
 # Language level, warnings, hardening and sanitizers, once for the whole tree.
 
-# A plain `cmake -B build` makes what the preset release makes, and needs no GoogleTest.
+# A plain `cmake -B build` makes what the preset release makes, but with the default compiler, and needs no GoogleTest.
 if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "the type of build" FORCE)
   set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1" CACHE STRING "the flags of a release build" FORCE)
@@ -12,6 +12,7 @@ option(KITH_UNITY "compile the files of a room in large units" ON)
 set(KITH_EDITED "" CACHE STRING "files that are being edited, from the top folder; each is compiled alone")
 option(KITH_PLAIN_SCENARIOS "compile the code of scenarios without sanitizers; the rooms keep theirs" OFF)
 set(KITH_OPTIMIZED_ROOMS "" CACHE STRING "rooms that are optimized in a build that is otherwise not")
+option(KITH_HARDENING "protect the stack and the control flow; without the optimizer that is a tenth of a build" ON)
 option(KITH_WERROR "treat warnings as errors" OFF)
 set(KITH_SANITIZE "" CACHE STRING "sanitizers, as given to -fsanitize=")
 set(KITH_PROFILE "" CACHE FILEPATH "counts of a training run, by which Clang optimizes")
@@ -106,7 +107,7 @@ if(KITH_SANITIZE)
   if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
     add_compile_options(-fno-sanitize=function) # clang 14: coroutines fail in the assembler with it
   endif()
-elseif(NOT KITH_FUZZ)
+elseif(KITH_HARDENING AND NOT KITH_FUZZ)
   add_compile_options(-fstack-protector-strong -fstack-clash-protection)
   # Control-flow protection has another flag on each architecture, and the others' are errors.
   if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|amd64|AMD64)$")
