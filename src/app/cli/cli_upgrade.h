@@ -1,4 +1,5 @@
-// kith upgrade check: what an upgrade to this program changes for one installation (docs/upgrading/README.md).
+// kith upgrade check: what an upgrade to this program changes for one installation
+// (docs/upgrading/README.md).
 #pragma once
 
 #include "app/cli/cli.h"
