@@ -16,6 +16,10 @@
 #include "part/group.h"
 #include "rows/table.h"
 
+namespace kith::config {
+struct LevelRule;
+}
+
 namespace kith::admin {
 
 class ControlPlane;
@@ -28,14 +32,21 @@ struct StatusRoute {
   std::string_view operation, summary;  // for the OpenAPI document
 };
 
-// Stored rows that releases treat differently.
+using RowFilter = bool (*)(std::string_view id, const json::object& fields);  // null: all rows of the kind
+
+// Stored rows that a rule of config/level_table.h concerns.
 struct RowChange {
   rows::Kind kind;
-  bool (*concerns)(std::string_view id, const json::object& fields);  // null: all rows of the kind
-  Compatibility release;                                              // that brought the change
+  RowFilter concerns;
+  const config::LevelRule* rule;
+};
+
+// Stored rows that an earlier release ignores or refuses.
+struct NewerRows {
+  rows::Kind kind;
+  RowFilter concerns;
+  Release release;  // the first that knows them
   std::string_view message;
-  std::string_view remedy{};
-  bool follows_level = false;
 };
 
 struct Extension {
@@ -58,7 +69,7 @@ struct Extension {
   std::vector<std::string_view> other_resources{};  // of `kith admin`, beside the paths of its kinds
   std::span<const RowChange> changed_rows{};        // of `kinds`, for `kith upgrade check`
   // For a restart into a release before the change. Each message says what that one does: "ignores notes".
-  std::span<const RowChange> newer_rows{};
+  std::span<const NewerRows> newer_rows{};
   // The versions that take these people out of a table's rows. It filters restores and imports, on any
   // thread.
   std::vector<rows::RowPtr> (*erased_rows)(const ControlPlane& plane, const rows::Table& table,

@@ -47,7 +47,7 @@ struct Surroundings {
   // Changes when the file, or a file of the folder, is written or replaced. Empty: nothing is watched.
   std::function<std::string(const std::string& path)> stamp = nullptr;
   Overlay overlay{};
-  Compatibility compatibility = Compatibility::v0_3;  // while a Reader decodes: the level in force
+  Compatibility compatibility = kDefaultLevel;  // while a Reader decodes: the level in force
 };
 
 inline constexpr const char* kExposed =

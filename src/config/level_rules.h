@@ -1,0 +1,45 @@
+// Problem: where two releases conflict, the code, the notices and the manual all have to agree on what each
+// compatibility level changes.
+// Idea: each change is a named row of level_table.h. Code asks by that name, and the compiler checks it.
+//
+//   if (config::holds("private_responses", config.compatibility)) ...
+#pragma once
+
+#include <string_view>
+
+#include "base/compatibility.h"
+#include "config/level_table.h"
+
+namespace kith::config {
+
+// A row of the table, by its name. A name that the table lacks does not compile.
+class RuleName {
+ public:
+  consteval RuleName(const char* name) {  // NOLINT(google-explicit-constructor)
+    while (kLevelRules[index_].name != name) ++index_;
+  }
+  constexpr const LevelRule& rule() const { return kLevelRules[index_]; }
+
+ private:
+  size_t index_ = 0;
+};
+
+constexpr bool holds(const LevelRule& rule, Compatibility level) {
+  return rule.scope == RuleScope::every_level || release_of_level(level) >= rule.release;
+}
+constexpr bool holds(RuleName name, Compatibility level) { return holds(name.rule(), level); }
+
+// The lowest level at which a rule holds, and the highest at which it does not. For code that compares both
+// behaviors.
+constexpr Compatibility level_with(RuleName name) { return level_of_release(name.rule().release); }
+constexpr Compatibility level_without(RuleName name) {
+  return static_cast<Compatibility>(static_cast<int>(name.rule().release) - 1);
+}
+
+// The rule's notice for the key at `path`. A `detail`, such as the names concerned, follows the notice.
+BehaviorChange change_by(const LevelRule& rule, std::string path, std::string_view detail = "");
+inline BehaviorChange change_by(RuleName name, std::string path, std::string_view detail = "") {
+  return change_by(name.rule(), std::move(path), detail);
+}
+
+}  // namespace kith::config
