@@ -10,7 +10,10 @@ namespace kith::app {
 namespace {
 
 std::vector<std::pair<std::string, Compatibility>> level_names() {
-  return {{"0.2", Compatibility::v0_2}, {"0.3", Compatibility::v0_3}, {"0.4", Compatibility::v0_4}};
+  return {{"0.2", Compatibility::v0_2},
+          {"0.3", Compatibility::v0_3},
+          {"0.4", Compatibility::v0_4},
+          {"0.5", Compatibility::v0_5}};
 }
 
 // A key without a value counts as missing.
@@ -32,7 +35,11 @@ std::string level_variable(const config::Surroundings& around) {
 
 std::string level_name(Compatibility level) { return level_names().at(static_cast<size_t>(level)).first; }
 
-std::string release_name(Compatibility level) { return level_name(level) + ".0"; }
+std::string release_name(Release release) { return level_name(level_of_release(release)) + ".0"; }
+
+std::string level_line(Compatibility level) {
+  return std::string(kLevelKey) + ": \"" + level_name(level) + "\"";
+}
 
 std::optional<Compatibility> level_named(std::string_view name) {
   for (const auto& [known, level] : level_names())

@@ -10,10 +10,10 @@ namespace kith::app {
 
 inline constexpr const char* kLevelKey = "compatibility";
 inline constexpr const char* kLevelVariable = "KITH_COMPATIBILITY";
-inline constexpr Compatibility kNewestLevel = Compatibility::v0_4;
 
-std::string level_name(Compatibility level);    // "0.3"
-std::string release_name(Compatibility level);  // "0.3.0"
+std::string level_name(Compatibility level);  // "0.3"
+std::string release_name(Release release);    // "0.3.0"
+std::string level_line(Compatibility level);  // as it stands in a file: compatibility: "0.3"
 std::optional<Compatibility> level_named(std::string_view name);
 std::string_view level_source_name(Config::LevelSource source);
 

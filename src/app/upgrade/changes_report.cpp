@@ -18,26 +18,48 @@ std::string reason_of_level(Config::LevelSource source, const Decision& decision
     case Config::LevelSource::version: return "set in the cluster's version of the configuration";
     case Config::LevelSource::decided: break;
   }
-  if (const std::optional<Compatibility> release = decision.former_release())
+  if (const std::optional<Release> release = decision.former_release())
     return "decided, since the installation comes from release " + release_name(*release);
   return "the default, since nothing shows an earlier release";
 }
 
+bool is_in_force_at(const BehaviorChange& change, Compatibility level) {
+  return !change.level || release_of_level(level) >= release_of_level(*change.level);
+}
+
+// A rule that was given back, as its release's users at a lower level meet it.
+BehaviorChange as_return(BehaviorChange change) {
+  const Compatibility level = level_of_release(change.release);
+  change.message = "below level " + level_name(level) +
+                   " the behavior of 0.3.0 returns, and this no longer holds: " + change.message;
+  change.remedy = "to keep the behavior of " + release_name(change.release) + ", set " + level_line(level) +
+                  (change.path.empty() ? "" : ", or choose it by its key after the upgrade");
+  change.release = Release::v0_5;
+  change.level.reset();
+  return change;
+}
+
+std::string scope_text(const BehaviorChange& change) {
+  if (change.level) return " (from level " + level_name(*change.level) + " on)";
+  return change.is_return ? "" : " (at every level)";
+}
+
 }  // namespace
 
-BehaviorChanges changes_since(Compatibility release, Compatibility level,
-                              std::span<const BehaviorChange> all) {
+BehaviorChanges changes_since(Release release, Compatibility level, std::span<const BehaviorChange> all) {
   BehaviorChanges chosen;
-  for (const BehaviorChange& change : all)
-    if (change.release > release && (!change.follows_level || change.release <= level))
-      chosen.push_back(change);
+  for (const BehaviorChange& change : all) {
+    const bool is_in_force = is_in_force_at(change, level);
+    if (is_in_force && change.release > release) chosen.push_back(change);
+    if (!is_in_force && change.is_return && change.release == release) chosen.push_back(as_return(change));
+  }
   return chosen;
 }
 
 BehaviorChanges changes_above(Compatibility level, std::span<const BehaviorChange> all) {
   BehaviorChanges chosen;
   for (const BehaviorChange& change : all)
-    if (change.follows_level && change.release > level) chosen.push_back(change);
+    if (!is_in_force_at(change, level)) chosen.push_back(change);
   std::stable_sort(chosen.begin(), chosen.end(), [](const BehaviorChange& one, const BehaviorChange& other) {
     return one.release < other.release;
   });
@@ -48,8 +70,9 @@ json::array changes_as_json(std::span<const BehaviorChange> changes) {
   json::array list;
   for (const BehaviorChange& change : changes) {
     json::object one;
+    one["rule"] = change.rule;
     one["release"] = release_name(change.release);
-    one["level"] = change.follows_level ? json::value(level_name(change.release)) : json::value();
+    one["level"] = change.level ? json::value(level_name(*change.level)) : json::value();
     one["path"] = config::as_utf8(change.path);
     one["message"] = config::as_utf8(change.message);
     one["remedy"] = config::as_utf8(change.remedy);
@@ -62,9 +85,7 @@ std::string changes_as_text(std::span<const BehaviorChange> changes) {
   std::string text;
   for (const BehaviorChange& change : changes) {
     text.append("- ").append(change.path.empty() ? "" : printable(change.path) + ": ");
-    text.append(printable(change.message, kMaxChangeText));
-    text.append(change.follows_level ? " (from level " + level_name(change.release) + " on)\n"
-                                     : " (at every level)\n");
+    text.append(printable(change.message, kMaxChangeText)).append(scope_text(change)).append("\n");
     if (!change.remedy.empty())
       text.append("  Remedy: ").append(printable(change.remedy, kMaxChangeText)).append("\n");
   }

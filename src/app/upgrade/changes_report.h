@@ -10,9 +10,9 @@ namespace kith::app {
 
 using BehaviorChanges = std::vector<BehaviorChange>;
 
-// What is different at this level for somebody who comes from that release.
-BehaviorChanges changes_since(Compatibility release, Compatibility level,
-                              std::span<const BehaviorChange> all);
+// What is different at this level for somebody who comes from that release. That includes what the release
+// did at every level, and this one does only at a higher level.
+BehaviorChanges changes_since(Release release, Compatibility level, std::span<const BehaviorChange> all);
 // What only a higher level would change.
 BehaviorChanges changes_above(Compatibility level, std::span<const BehaviorChange> all);
 

@@ -27,10 +27,10 @@ struct RestartWish {
 };
 
 struct RestartVerdict {
-  std::vector<std::string> warnings;     // a sentence for each loss
-  std::string refusal;                   // with the warnings in it; "": the node restarts
-  bool needs_force = false;              // otherwise a refused wish only has to be repeated
-  Compatibility release = kNewestLevel;  // of the program that is to run
+  std::vector<std::string> warnings;  // a sentence for each loss
+  std::string refusal;                // with the warnings in it; "": the node restarts
+  bool needs_force = false;           // otherwise a refused wish only has to be repeated
+  Release release = kThisRelease;     // of the program that is to run
 };
 
 class WayBack {
@@ -38,7 +38,7 @@ class WayBack {
   static constexpr Duration kRepeatWithin = 10min;
 
   // release: of the program that is to run.
-  RestartVerdict judge(Compatibility release, const NewerState& state, RestartWish wish, MonoTime now);
+  RestartVerdict judge(Release release, const NewerState& state, RestartWish wish, MonoTime now);
 
  private:
   std::vector<std::string> shown_;  // in the last refusal that asked for a repetition

@@ -12,8 +12,8 @@ constexpr std::array<std::string_view, 5> kOriginNames = {"unknown", "alone", "f
 
 }  // namespace
 
-std::optional<Compatibility> Decision::former_release() const {
-  return origin >= Origin::release_0_2 ? std::optional(level()) : std::nullopt;
+std::optional<Release> Decision::former_release() const {
+  return origin >= Origin::release_0_2 ? std::optional(release_of_level(level())) : std::nullopt;
 }
 
 json::object Decision::to_json() const {
@@ -31,19 +31,20 @@ std::optional<Decision> Decision::of(const json::object& fields) {
   return Decision{named, *settled && named != Origin::unknown};
 }
 
-std::optional<Compatibility> release_of(std::string_view software) {
+std::optional<Release> release_of(std::string_view software) {
   if (software.starts_with("kith/") || software.starts_with("kith ")) software.remove_prefix(5);
   const std::vector<std::string_view> numbers = split(software, '.');
   if (numbers.size() < 2) return std::nullopt;
   const std::optional<uint64_t> first = parse_u64(numbers[0]), second = parse_u64(numbers[1]);
   if (!first || !second) return std::nullopt;
-  if (*first > 0 || *second > 3) return Compatibility::v0_4;
-  return *second == 3 ? Compatibility::v0_3 : Compatibility::v0_2;
+  if (*first > 0 || *second > 4) return kThisRelease;
+  if (*second == 4) return Release::v0_4;
+  return *second == 3 ? Release::v0_3 : Release::v0_2;
 }
 
-Decision shown_by(Compatibility release) {
-  if (release == Compatibility::v0_2) return {Origin::release_0_2};
-  return {release == Compatibility::v0_3 ? Origin::release_0_3 : Origin::unknown};
+Decision shown_by(Release release) {
+  if (release == Release::v0_2) return {Origin::release_0_2};
+  return {release == Release::v0_3 ? Origin::release_0_3 : Origin::unknown};
 }
 
 Decision decide(const Decision& own, std::span<const Decision> members) {

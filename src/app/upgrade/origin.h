@@ -15,6 +15,9 @@
 
 namespace kith::app {
 
+// From this release on, a node stores its decision and tells its level.
+inline constexpr Release kFirstReleaseWithLevels = Release::v0_4;
+
 // Of two, the later one knows more.
 enum class Origin : uint8_t {
   unknown,
@@ -29,10 +32,10 @@ struct Decision {
   bool is_settled = false;
 
   Compatibility level() const {
-    return origin == Origin::release_0_2 ? Compatibility::v0_2 : Compatibility::v0_3;
+    return origin == Origin::release_0_2 ? level_of_release(Release::v0_2) : kDefaultLevel;
   }
-  // The release that ran before this program; nullopt for a new installation.
-  std::optional<Compatibility> former_release() const;
+  // The release that ran before any that decides; nullopt for an installation that began with 0.4.0 or later.
+  std::optional<Release> former_release() const;
 
   json::object to_json() const;
   static std::optional<Decision> of(const json::object& fields);
@@ -41,10 +44,10 @@ struct Decision {
 
 // Of "0.3.0", "kith/0.3.0" or "kith 0.3.0 (commit ...)". Release 0.2.0 calls itself 0.1.0, and every release
 // after this one counts as this one. nullopt: the text has no version.
-std::optional<Compatibility> release_of(std::string_view software);
+std::optional<Release> release_of(std::string_view software);
 
 // What a member of an earlier release shows by running, since it says nothing.
-Decision shown_by(Compatibility release);
+Decision shown_by(Release release);
 
 // The settled decision of a node that has heard these members.
 Decision decide(const Decision& own, std::span<const Decision> members);

@@ -24,6 +24,6 @@ std::map<rows::Kind, std::string> changed_kinds();
 BehaviorChanges changes_of_rows(std::span<const StoredRow> stored);
 
 // What an earlier release would do with these rows: a clause for each, that follows "release 0.3.0".
-std::vector<std::string> rows_ignored_by(Compatibility release, const rows::Table& table);
+std::vector<std::string> rows_ignored_by(Release release, const rows::Table& table);
 
 }  // namespace kith::app
