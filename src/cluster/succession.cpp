@@ -131,7 +131,7 @@ runtime::Task<Result<Bytes>> Succession::take_over() {
   while (!lease.leads(loop.now()) && loop.now() < deadline && !cluster_.scope().stopping()) {
     const std::optional<NodeId> leader = lease.leader(loop.now());
     if (leader && loop.now() >= next_question) {
-      next_question = loop.now() + kAskLeaderAgain / 2;
+      next_question = loop.now() + kSuccessionTick;
       (void)co_await ask(*leader, Question::as_appointed);  // the lease shows what came of it
     }
     (void)co_await runtime::sleep(loop, kLookForLease);

@@ -28,7 +28,10 @@ int64_t Core::own_turn() const {
 bool Core::hand_over(const NodeId& to, MonoTime now) {
   begin(now);
   const auto is_named = [&to](const Candidate& one) { return one.id == to && one.ready; };
-  const bool can = leading_ && to != self_ && std::any_of(view_.begin(), view_.end(), is_named);
+  // A voter that has just started grants nothing. This node may lead without it, as the only voter or by the
+  // former voters, but a successor would find no majority.
+  const bool would_win = leading_ && now_ >= withhold_until_ && now_ < held_until(*voters_);
+  const bool can = would_win && to != self_ && std::any_of(view_.begin(), view_.end(), is_named);
   if (can) {
     handover_ = {self_, to, now_ + config_.handover()};
     stand_down(to);

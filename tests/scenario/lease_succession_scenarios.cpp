@@ -40,6 +40,29 @@ TEST(LeaseSuccession, AnyMemberGetsTheLeaseThatIsHandedToIt) {
   });
 }
 
+TEST(LeaseSuccession, AHandoverWaitsUntilVotersThatHaveJustStartedCanGrant) {
+  for_each_seed([](uint64_t seed) {
+    World world(seed);
+    LeaseWorld leases(world, 3, {});
+    leases.start(leases[0]);
+    ASSERT_TRUE(leases.run_until_led(10s)) << leases.describe();
+    world.run_for(world.random().between(0s, 2s));
+    leases.start(leases[1]);
+    leases.start(leases[2]);
+    world.run_for(world.random().between(0s, 3s));
+    for (int attempt = 0; attempt < 200 && (leases.leaders().empty() || is_led_by(leases, 0)); ++attempt) {
+      const bool was_led = is_led_by(leases, 0);
+      hand_lease_to(leases, 2);
+      if (was_led && !is_led_by(leases, 0)) break;
+      world.run_for(50ms);
+    }
+    world.run_for(500ms);
+    EXPECT_EQ(leases.leaders().size(), 1u) << leases.describe();
+    EXPECT_FALSE(is_led_by(leases, 0)) << leases.describe();
+    EXPECT_EQ(leases.violations(), std::vector<std::string>());
+  });
+}
+
 TEST(LeaseSuccession, HandoversThatAreLostOrMeetACrashLeaveOneLeader) {
   for_each_seed([](uint64_t seed) {
     World world(seed);
