@@ -31,6 +31,13 @@ std::string level_variable(const config::Surroundings& around) {
   return std::string(config::trim_space(value));
 }
 
+// A file that cannot be read gives an empty text, which is no level.
+std::string installed_level(const std::string& path, runtime::Files& files) {
+  constexpr size_t kMaxLevelBytes = 64;
+  const std::string text = files.read(path, kMaxLevelBytes).value_or("");
+  return std::string(config::trim_space(text));
+}
+
 }  // namespace
 
 std::string level_name(Compatibility level) { return level_names().at(static_cast<size_t>(level)).first; }
@@ -49,6 +56,7 @@ std::optional<Compatibility> level_named(std::string_view name) {
 
 std::string_view level_source_name(Config::LevelSource source) {
   switch (source) {
+    case Config::LevelSource::installation: return "installation";
     case Config::LevelSource::variable: return "variable";
     case Config::LevelSource::file: return "file";
     case Config::LevelSource::version: return "version";
@@ -61,7 +69,8 @@ config::Key<Config> compatibility_key() {
   const config::Keys<gateway::GatewayConfig> keys = {
       config::key(kLevelKey, &gateway::GatewayConfig::compatibility, config::choice(level_names()),
                   "The release whose behavior holds where releases conflict. Without the key, the variable "
-                  "KITH_COMPATIBILITY sets it. Without both, it is 0.2 for an installation that comes "
+                  "KITH_COMPATIBILITY sets it, or else the file compatibility-level beside the "
+                  "configuration. Without these, it is 0.2 for an installation that comes "
                   "directly from release 0.2.0, and 0.3 for any other.")};
   return config::of(&Config::gateway, keys).front();
 }
@@ -81,6 +90,13 @@ Overrides take_overlay_and_level(config::Node& root, const config::Surroundings&
     entry = config::Entry{kLevelKey, {}, {config::Node::Kind::scalar, {}, variable, {}, {}}};
     config.level_source = Config::LevelSource::variable;
     overrides[kLevelKey] = kLevelVariable;
+  }
+  if (const std::string path = around.directory + "/" + kInstalledLevelFile;
+      !entry && root.kind == config::Node::Kind::map && around.files->exists(path)) {
+    const std::string installed = installed_level(path, *around.files);
+    entry = config::Entry{kLevelKey, {}, {config::Node::Kind::scalar, {}, installed, {}, {}}};
+    config.level_source = Config::LevelSource::installation;
+    overrides[kLevelKey] = path;
   }
   config.gateway.compatibility = around.compatibility;
   if (!entry) return overrides;

@@ -13,6 +13,8 @@ constexpr size_t kMaxChangeText = 2000;
 
 std::string reason_of_level(Config::LevelSource source, const Decision& decision) {
   switch (source) {
+    case Config::LevelSource::installation:
+      return std::string("set at the installation, in the file ") + kInstalledLevelFile;
     case Config::LevelSource::variable: return std::string("set by ") + kLevelVariable;
     case Config::LevelSource::file: return "set in the file";
     case Config::LevelSource::version: return "set in the cluster's version of the configuration";

@@ -40,6 +40,31 @@ TEST(CompatibilityLevel, is_the_versions_or_the_files_or_the_variables) {
   EXPECT_EQ(level_with("compatibility: 0.4", "", "compatibility: 0.3"), LevelAndSource(v0_3, From::version));
 }
 
+TEST(CompatibilityLevel, is_the_installations_where_nothing_else_sets_one) {
+  using enum Compatibility;
+  using From = Config::LevelSource;
+  World world;
+  const auto level_of_text = [&world](std::string_view text) {
+    const Loaded loaded = world.load(text);
+    EXPECT_EQ(lines(loaded.problems).find("compatibility"), std::string::npos) << lines(loaded.problems);
+    return LevelAndSource(loaded.config.gateway.compatibility, loaded.config.level_source);
+  };
+  world.files.content["/etc/kith/compatibility-level"] = "0.5\n";
+  EXPECT_EQ(level_of_text("version: 1"), LevelAndSource(v0_5, From::installation));
+  EXPECT_EQ(level_of_text("compatibility: 0.3"), LevelAndSource(v0_3, From::file));
+  world.variables[kLevelVariable] = "0.4";
+  EXPECT_EQ(level_of_text("version: 1"), LevelAndSource(v0_4, From::variable));
+}
+
+TEST(CompatibilityLevel, an_installations_file_without_a_level_is_named) {
+  for (const char* text : {"", "newest"}) {
+    World world;
+    world.files.content["/etc/kith/compatibility-level"] = text;
+    const std::string wrong = lines(world.load("version: 1").problems);
+    EXPECT_NE(wrong.find("error: /etc/kith/compatibility-level: "), std::string::npos) << wrong;
+  }
+}
+
 TEST(CompatibilityLevel, a_variable_that_is_wrong_or_overruled_is_named) {
   World world;
   world.variables[kLevelVariable] = "0.4.0";
