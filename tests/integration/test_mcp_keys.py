@@ -140,6 +140,18 @@ class KeysTest(ProcessTest):
             done = self.kith("validate --format json", PROVIDER, app, compatibility="0.3")
             self.assertEqual("gets the link again" in str(json.loads(done.stdout)["higher_levels"]), is_told)
 
+    def test_a_lower_level_is_told_of_tasks_only_where_callers_can_share_them(self):
+        for kind, policy, is_told in (
+            ("unprotected", None, True),
+            ("unprotected", {"methods": ["tasks/*"], "allowAll": True}, True),
+            ("unprotected", {"tools": ["*"], "allowAll": True}, False),
+            ("oauth", None, False),
+        ):
+            app = mcp.proxy_app("a", "http://127.0.0.1:9/mcp", policy and {"policies": [policy]}, {"type": kind})
+            done = self.kith("validate --format json", PROVIDER, app, compatibility="0.3")
+            changes = str(json.loads(done.stdout)["higher_levels"])
+            self.assertEqual("one credential for all" in changes, is_told, (kind, policy))
+
     def test_mistakes_of_accounts_and_headers_are_named(self):
         def oauth(**keys):
             return {"type": "oauth", "oauth": keys}

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "gateway/client_address.h"
 #include "gateway/router.h"
 #include "identity/keys.h"
@@ -50,9 +51,7 @@ void AccountConfig::check(const gateway::Checks& checks, const std::string& path
                                [](std::string_view one) { return !one.starts_with('/'); });
   };
   if (host.empty() && std::ranges::any_of(checks.gateway.apps, names_a_host)) {
-    reader.note_change({Compatibility::v0_4, false, path + ".host",
-                        "The account page takes /.kith/account on the hosts that apps name too.",
-                        "Give the page a host of its own to leave that path to the apps."});
+    reader.note_change(config::change_by("account_page_on_app_hosts", path + ".host"));
   }
   const auto is_on_host = [this](std::string_view pattern) {
     return host.empty() ||

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "gateway/facade/credentials.h"
 #include "gateway/hooks/keys.h"
 #include "http/keys.h"
@@ -301,10 +302,9 @@ void ProviderConfig::check(const gateway::Checks& checks, const std::string& pat
   if (protocol::fold_case(users_ou) == "groups")
     checks.reader.error_at(path + ".usersOU", "the groups have this name");
   check_users(checks, path + ".connector", *this);
-  checks.reader.note_change(
-      {Compatibility::v0_4, true, path,
-       "A disabled user is in no group, so a service account that is limited to groups does not see them.",
-       "If an application deletes the accounts that it misses, give it a service account without `groups`."});
+  // Otherwise only a user who has bound can search, and a disabled one cannot bind.
+  if (enabled && (allow_anonymous || !service_accounts.empty()))
+    checks.reader.note_change(config::change_by("disabled_users_leave_ldap_groups", path));
   if (!gateway::facade_store_name(cache).empty() &&
       std::ranges::find(checks.caches, cache) == checks.caches.end())
     unknown_name(checks.reader, path + ".cache", "cache", cache, checks.caches);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "identity/connectors/local/local_connector.h"
 #include "modes/ldap/connection.h"
@@ -112,7 +113,7 @@ Result<std::shared_ptr<gateway::ModeFactory>> ProviderConfig::build(const gatewa
   auto factory = std::make_shared<ProviderFactory>();
   Provider& provider = factory->provider;
   provider.config = *this;
-  provider.withholds_groups = setup.gateway.compatibility >= Compatibility::v0_4;
+  provider.withholds_groups = config::holds("disabled_users_leave_ldap_groups", setup.gateway.compatibility);
   provider.registry = former != nullptr ? former->registry : std::make_shared<Registry>();
   KITH_TRY(provider.store, setup.stores.find(gateway::facade_store_name(cache)));
   provider.layout = former != nullptr && has_same_layout(former->config, *this)

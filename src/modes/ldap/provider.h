@@ -81,7 +81,7 @@ struct Provider {
   // The trees lack the users of a continuity connector's member that has not been read yet.
   std::atomic<bool> is_partial{false};
 
-  // From compatibility level 0.4 (standing.h).
+  // By the rule disabled_users_leave_ldap_groups (standing.h).
   bool withholds_groups = false;
   std::atomic<bool> is_followed{false};  // set by the one loop that follows the decision
   std::atomic<bool> is_building{false};  // by one of those two loops

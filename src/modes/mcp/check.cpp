@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "http/keys.h"
 #include "identity/connectors/oidc/config.h"
 #include "modes/mcp/access/rules.h"
@@ -166,6 +167,16 @@ std::optional<Api> check_api(config::Reader& reader, const std::string& path, co
   return *std::move(api);
 }
 
+// Whether callers that the gateway tells apart can ask for tasks at a server that takes them all for one.
+bool may_share_tasks(const gateway::GatewayConfig& gateway, const ServerConfig& server) {
+  const ProviderConfig* provider = find_provider(gateway);
+  if (provider == nullptr || !provider->enabled || !provider->oauth_enabled) return false;
+  if (server.is_bridge() || server.settings.outbound.knows_users()) return false;
+  const std::vector<PolicyConfig>& policies = server.settings.policies;
+  return policies.empty() ||
+         std::ranges::any_of(policies, [](const PolicyConfig& one) { return !one.methods.empty(); });
+}
+
 }  // namespace
 
 void ProviderConfig::check(const gateway::Checks& checks, const std::string& path,
@@ -179,10 +190,12 @@ void ProviderConfig::check(const gateway::Checks& checks, const std::string& pat
     reader.error_at(path + ".transports", "two endpoints have the same path");
   check_endpoints(checks, path, *this);
   if (sessions_enabled && !reader.has(path + ".offeredRevision")) {
-    reader.note_change({Compatibility::v0_3, true, path + ".offeredRevision",
-                        "in front of a server with sessions, a client's first server/discover is refused",
-                        "set offeredRevision: latest if a client knows only the revision 2026-07-28"});
+    reader.note_change(config::change_by("mcp_revision_of_servers", path + ".offeredRevision"));
   }
+  if (sessions_enabled || sse_enabled)
+    reader.note_change(
+        config::change_by("mcp_session_reserve", path + ".transports.stream.session.capacity"));
+  if (oauth_enabled && may_keep_rows(checks)) reader.note_change(config::change_by("mcp_key_makers", path));
   check_outward_names(checks, path, *this);
   check_call_limits(reader, path + ".rateLimits", rate_limits);
   if (!checks.clusters.empty() && !checks.gateway.http.routing.enabled && (sessions_enabled || sse_enabled))
@@ -216,11 +229,10 @@ void ServerConfig::check(const gateway::Checks& checks, const std::string& path,
     check_approval(checks, config::item(inbound + ".policies", i) + ".approval", settings.policies[i],
                    std::span(settings.policies).first(i));
   if (std::ranges::any_of(settings.policies, [](const PolicyConfig& one) { return !one.scopes.empty(); })) {
-    reader.note_change(
-        {Compatibility::v0_3, true, inbound + ".policies",
-         "clients are told to ask for the policies' scopes, and see a tool that lacks only a scope",
-         "set scopesSupported, and hide a tool by a rule on token.scope"});
+    reader.note_change(config::change_by("mcp_policy_scopes", inbound + ".policies"));
   }
+  if (may_share_tasks(checks.gateway, *this))
+    reader.note_change(config::change_by("mcp_tasks_bound_to_caller", path));
   if (settings.opa.is_set()) gateway::check_opa(checks, inbound + ".opa", settings.opa);
   check_outbound(checks, path + ".authorization.outbound", settings.outbound);
   check_call_limits(reader, path + ".rateLimits", settings.rate_limits);
@@ -234,10 +246,7 @@ void ServerConfig::check(const gateway::Checks& checks, const std::string& path,
   std::optional<Api> api;
   if (is_bridge()) {
     api = check_api(reader, path + ".openapi", settings, app.name);
-    reader.note_change({Compatibility::v0_3, true, path + ".openapi",
-                        "uploads, operations with the styles label and matrix, and without a policy also "
-                        "operations without an id become tools",
-                        "name the tools in authorization.inbound.policies, in place of a *"});
+    reader.note_change(config::change_by("bridge_takes_all_forms", path + ".openapi"));
   }
   for (const NameProblem& problem :
        find_name_problems(settings, settings.prefix_for(app.name), api ? &*api : nullptr))

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "modes/mcp/accounts/addresses.h"
 #include "modes/mcp/bridge/openapi.h"
@@ -108,6 +109,17 @@ Result<Api> ServerSettings::read_api(std::string_view document, const std::strin
   options.takes_all_forms = takes_all_forms;
   options.has_base_url = !url.empty();
   return read_openapi(document, options);
+}
+
+void ProviderConfig::take_defaults(Compatibility level) {
+  always_offers_modern = !config::holds("mcp_revision_of_servers", level);
+  shows_policy_scopes = config::holds("mcp_policy_scopes", level);
+  has_session_reserve = config::holds("mcp_session_reserve", level);
+}
+
+void ServerConfig::take_defaults(Compatibility level) {
+  settings.takes_all_forms = config::holds("bridge_takes_all_forms", level);
+  settings.outbound.oauth.prefers_document = config::holds("mcp_metadata_document", level);
 }
 
 }  // namespace kith::modes::mcp

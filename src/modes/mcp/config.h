@@ -95,11 +95,7 @@ struct ProviderConfig final : gateway::ModeConfig {
   ProviderConfig for_endpoint(size_t index) const;
 
   std::string_view type() const override { return kType; }
-  void take_defaults(Compatibility level) override {
-    always_offers_modern = level == Compatibility::v0_2;
-    shows_policy_scopes = level > Compatibility::v0_2;
-    has_session_reserve = level >= Compatibility::v0_4;
-  }
+  void take_defaults(Compatibility level) override;
   void check(const gateway::Checks& checks, const std::string& path,
              const gateway::AppConfig& app) const override;
   bool needs_policies() const override { return false; }
@@ -180,10 +176,7 @@ struct ServerConfig : gateway::ModeConfig {
   ServerSettings settings;
 
   bool has_user_accounts() const override { return settings.outbound.is_per_user(); }
-  void take_defaults(Compatibility level) override {
-    settings.takes_all_forms = level > Compatibility::v0_2;
-    settings.outbound.oauth.prefers_document = level >= Compatibility::v0_4;
-  }
+  void take_defaults(Compatibility level) override;
   void check(const gateway::Checks& checks, const std::string& path,
              const gateway::AppConfig& app) const override;
   bool needs_policies() const override { return false; }

@@ -202,7 +202,7 @@ Codec<std::vector<CallLimitConfig>> call_limits() {
 }
 
 gateway::ModeType mode_type() {
-  static const admin::RowChange agent_keys{agent_key_kinds().front().kind, nullptr, Compatibility::v0_3,
+  static const admin::NewerRows agent_keys{agent_key_kinds().front().kind, nullptr, Release::v0_3,
                                            "refuses MCP keys"};
   static const admin::RowKind kinds[] = {agent_key_kinds().front(), tool_pin_kind()};
   static const admin::Extension extension{

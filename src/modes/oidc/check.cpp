@@ -3,6 +3,7 @@
 #include <set>
 
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "gateway/keys.h"
 #include "gateway/login/gaps.h"
 #include "http/keys.h"
@@ -132,15 +133,11 @@ void check_scopes_and_audiences(const gateway::Checks& checks, const std::string
 
 void note_client_changes(config::Reader& reader, const std::string& path, const ClientConfig& client) {
   if (client.uses_redirects() && !reader.has(path + ".voluntaryACR")) {
-    reader.note_change({Compatibility::v0_3, true, path + ".voluntaryACR",
-                        "a login that is of none of the client's acr_values is refused",
-                        "set voluntaryACR: true if the client sends acr_values only as a wish"});
+    reader.note_change(config::change_by("binding_acr_values", path + ".voluntaryACR"));
   }
   for (const auto& [name, mapping] : client.claims) {
     if (!mapping.is_bare || name == "sub" || is_standard_claim(name)) continue;
-    reader.note_change({Compatibility::v0_3, true, (path + ".claimsMapping.").append(name),
-                        "a number, true or false of the identity provider keeps its type, and is no text",
-                        "put the claim between {{ and }} if the client reads it as a text"});
+    reader.note_change(config::change_by("typed_mapped_claims", (path + ".claimsMapping.").append(name)));
   }
 }
 
@@ -217,16 +214,11 @@ void ProviderConfig::check(const gateway::Checks& checks, const std::string& pat
   check_urls(reader, path + ".discovery", *this);
   check_signing_keys(reader, path + ".jwks", keys);
   if (!keys.empty()) {
-    reader.note_change({Compatibility::v0_3, true, path + ".jwks",
-                        "a key that is removed stays valid until its tokens have expired",
-                        "after a leak, also run kith sessions revoke --everybody"});
+    reader.note_change(config::change_by("removed_keys_stay_valid", path + ".jwks"));
   }
-  reader.note_change({Compatibility::v0_4, true, path,
-                      "after the store of authorization codes was full, each user gets 60 codes a minute",
-                      "give scripts that need more the grant client_credentials"});
-  reader.note_change({Compatibility::v0_4, true, path,
-                      "another person's login in a browser ends the former person's tokens, as a logout does",
-                      "give clients that hold several accounts refreshToken.outlivesLogout"});
+  reader.note_change(config::change_by("revoked_token_shares", path));
+  reader.note_change(config::change_by("code_rations", path));
+  reader.note_change(config::change_by("displaced_logins_end", path));
   if (!cache.empty() && cache != kLocalCache && !contains(checks.caches, cache))
     config::unknown_name(reader, path + ".cache", "cache", cache, checks.caches);
   const bool has_private_key =

@@ -1,5 +1,6 @@
 #include "modes/oidc/config.h"
 
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "modes/oidc/uris.h"
 
@@ -120,6 +121,11 @@ Result<std::string> ClientConfig::id_for_logins() const {
 bool ClientConfig::has_users() const {
   return uses_redirects() || allows(GrantType::password) || allows(GrantType::device_code) ||
          allows(GrantType::jwt_bearer);
+}
+
+void ClientConfig::take_defaults(Compatibility level) {
+  voluntary_acr = !config::holds("binding_acr_values", level);
+  keeps_claim_types = config::holds("typed_mapped_claims", level);
 }
 
 }  // namespace kith::modes::oidc

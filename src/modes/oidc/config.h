@@ -207,10 +207,7 @@ struct ClientConfig final : gateway::ModeConfig, gateway::ListedApp, gateway::OA
   Result<std::string> id_for_logins() const override;
 
   std::string_view type() const override { return "oidc"; }
-  void take_defaults(Compatibility level) override {
-    voluntary_acr = level == Compatibility::v0_2;
-    keeps_claim_types = level > Compatibility::v0_2;
-  }
+  void take_defaults(Compatibility level) override;
   void check(const gateway::Checks& checks, const std::string& path,
              const gateway::AppConfig& app) const override;
   bool needs_policies() const override { return false; }

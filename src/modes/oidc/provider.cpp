@@ -3,6 +3,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "modes/oidc/grants/user_claims.h"
 #include "modes/oidc/uris.h"
@@ -210,8 +211,9 @@ Result<std::shared_ptr<const Provider>> make_provider(const ProviderConfig& conf
   if (session.ack != state::AckLevel::local) provider->ack = session.ack;
   provider->session_lifetime = provider->longest_signed = session.max_timeout;
   provider->longest_grant = kGrantMargin;
-  provider->ends_displaced_logins = setup.gateway.compatibility >= Compatibility::v0_4;
-  provider->keeps_removed_keys = setup.gateway.compatibility > Compatibility::v0_2;
+  provider->ends_displaced_logins = config::holds("displaced_logins_end", setup.gateway.compatibility);
+  provider->limits_revoked_tokens = config::holds("revoked_token_shares", setup.gateway.compatibility);
+  provider->keeps_removed_keys = config::holds("removed_keys_stay_valid", setup.gateway.compatibility);
   provider->algorithms = {config.default_algorithm()};
   for (const auto& [endpoint, text] : config.served_urls()) {
     KITH_TRY(const http::Url url, http::parse_url(text));

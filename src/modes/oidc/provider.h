@@ -50,6 +50,7 @@ struct Provider {
   Duration session_lifetime{};
   Duration longest_grant{};            // that any client gets
   bool keeps_removed_keys = true;      // of `jwks`, until their tokens have expired
+  bool limits_revoked_tokens = true;   // of each holder, in a full store
   bool ends_displaced_logins = false;  // another person's login in a browser counts as a logout
   Duration longest_token{};            // that is signed
   Duration longest_signed{};  // how long a signed token may come back: as a credential, or as a logout hint

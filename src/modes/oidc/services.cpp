@@ -1,5 +1,6 @@
 #include "modes/oidc/services.h"
 
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "gateway/recheck/user_checks.h"
 #include "gateway/tls_profile.h"
@@ -37,7 +38,7 @@ Services::Services(const gateway::ModeServices& services, const Provider& provid
       position_keys(secrets, "kith oidc position 1"),
       log(node.log.named("oidc")),
       signer(provider, state.keys, *secrets, sealer, loop, *state.signing_pool, log),
-      may_ration_codes(services.routes.config.compatibility >= Compatibility::v0_4) {
+      may_ration_codes(config::holds("code_rations", services.routes.config.compatibility)) {
   user_checks.refreshes().keep_logins_in(provider.store->records, provider.longest_grant);
 }
 

@@ -64,7 +64,7 @@ class Services {
   std::map<std::string, std::unique_ptr<identity::Cached<jose::KeySet>>, std::less<>>
       client_keys;  // of jwksURL
   ClientDocuments documents;
-  const bool may_ration_codes;                     // from the compatibility level 0.4
+  const bool may_ration_codes;                     // by the rule code_rations
   MonoTime rations_codes_until = MonoTime::min();  // since their store was full
 
   MonoTime deadline() const { return loop.now() + kStoreTimeout; }

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "gateway/keys.h"
 #include "http/keys.h"
 #include "identity/authentication.h"
@@ -200,14 +201,15 @@ void ServiceProviderConfig::check(const gateway::Checks& checks, const std::stri
   check_name_at_failover(checks, path + ".nameID.format", *this);
   check_context_class(checks, path + ".authnContextClassRef", *this);
   if (const std::string key = path + ".ignoreRequestedAuthnContext"; !checks.reader.has(key)) {
-    checks.reader.note_change(
-        {Compatibility::v0_3, true, key,
-         "a login that does not meet the application's RequestedAuthnContext is refused",
-         "set ignoreRequestedAuthnContext: true if the application works with any login"});
+    checks.reader.note_change(config::change_by("binding_authn_context", key));
   }
   http::check_tls_reference(checks.reader, checks.gateway.tls, path + ".metadata.tls", metadata_tls);
   if (!checks.gateway.blocks.contains(ProviderConfig::kType))
     checks.reader.error_at(path + ".type", "an app of this type needs the top-level key samlProvider");
+}
+
+void ServiceProviderConfig::take_defaults(Compatibility level) {
+  ignores_requested_context = !config::holds("binding_authn_context", level);
 }
 
 }  // namespace kith::modes::saml

@@ -100,9 +100,7 @@ struct ServiceProviderConfig final : gateway::ModeConfig, gateway::ListedApp {
   Listing listing() const override { return {login_url, &policy, has_authorization}; }
 
   std::string_view type() const override { return "saml"; }
-  void take_defaults(Compatibility level) override {
-    ignores_requested_context = level == Compatibility::v0_2;
-  }
+  void take_defaults(Compatibility level) override;
   void check(const gateway::Checks& checks, const std::string& path,
              const gateway::AppConfig& app) const override;
   bool needs_policies() const override { return false; }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/level_rules.h"
 #include "gateway/answers.h"
 #include "gateway/attributes/attributes.h"
 #include "gateway/config.h"
@@ -249,7 +250,7 @@ class SignOn {
     if (!context_class) return Error(Code::denied, "a hook has changed the login", Side::client);
     statement.context_class = *std::move(context_class);
     auto restriction = identity::saml::proxy_restriction_of(user.claims);
-    const bool is_heeded = context_.routes.config.compatibility >= Compatibility::v0_4;
+    const bool is_heeded = config::holds("proxy_restriction", context_.routes.config.compatibility);
     if (restriction && !restriction->allows(registration_->entity_id)) {
       constexpr const char* kRestricted = "the identity provider's ProxyRestriction forbids this assertion";
       if (is_heeded) return Error(Code::denied, kRestricted, Side::client);

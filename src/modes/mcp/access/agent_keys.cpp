@@ -6,6 +6,7 @@
 #include "admin/api/kinds.h"
 #include "admin/control_plane.h"
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "crypto/hash.h"
 #include "gateway/config.h"
 #include "identity/jose/strict_json.h"
@@ -91,7 +92,7 @@ admin::FieldCheck prepare_agent_key(admin::Draft& draft) {
   }
   // A node of an earlier release cannot import a key that has this field.
   if (draft.caller != nullptr && draft.caller->person && draft.routes &&
-      draft.routes->config.compatibility >= Compatibility::v0_4)
+      config::holds("mcp_key_makers", draft.routes->config.compatibility))
     draft.fields["created_by"] = admin::maker_name(*draft.caller);
   const std::string value = std::string(kAgentKeyPrefix) + runtime::random_text(draft.entropy),
                     hash = key_hash(value);

@@ -1,5 +1,6 @@
 #include "modes/mcp/access/task_owners.h"
 
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "modes/mcp/protocol/marks.h"
 #include "modes/mcp/sealed_cache.h"
@@ -18,7 +19,9 @@ bool needs_notes(const Call& call, const App& app) {
 }
 
 // Earlier releases let one caller hand a task to another, and list tasks that began elsewhere.
-bool is_strict(const Call& call) { return call.services.routes.config.compatibility >= Compatibility::v0_4; }
+bool is_strict(const Call& call) {
+  return config::holds("mcp_tasks_bound_to_caller", call.services.routes.config.compatibility);
+}
 
 // Such as a monitor. Its policies can only mean the tasks of others, and an id gets it no result.
 bool only_lists(const Call& call, const App& app) {

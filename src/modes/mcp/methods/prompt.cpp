@@ -1,5 +1,6 @@
 #include "modes/mcp/methods/prompt.h"
 
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "identity/connector.h"
 #include "modes/mcp/access/admission.h"
@@ -214,7 +215,9 @@ Task<void> take_prompt_answer(Call& call) {
   for (const MonoTime end = services.loop.now() + kPromptPatience; services.loop.now() < end;) {
     const std::string mark = co_await connection_mark(services, *owner, *app);
     if (mark != before) co_return;
-    if (services.routes.config.compatibility >= Compatibility::v0_4 && is_node_draining(call)) co_return;
+    if (config::holds("drain_ends_account_wait", services.routes.config.compatibility) &&
+        is_node_draining(call))
+      co_return;
     const bool has_slept = co_await runtime::sleep(services.loop, kPromptPoll, stop);
     if (!has_slept) co_return;
   }

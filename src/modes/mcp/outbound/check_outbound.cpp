@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "gateway/upstream/headers.h"
 #include "http/chars.h"
 #include "http/keys.h"
@@ -211,14 +212,10 @@ void check_outbound(const gateway::Checks& checks, const std::string& path, cons
     check_managing_idp(checks, path + ".enterpriseManaged", outbound);
   if (outbound.type == Type::oauth && outbound.oauth.client_id.empty() &&
       !reader.has(path + ".oauth.preferMetadataDocument")) {
-    reader.note_change({Compatibility::v0_4, true, path + ".oauth.preferMetadataDocument",
-                        "an authorization server that takes metadata documents has to fetch Kith's",
-                        "set preferMetadataDocument: false if it cannot reach Kith"});
+    reader.note_change(config::change_by("mcp_metadata_document", path + ".oauth.preferMetadataDocument"));
   }
   if (outbound.is_per_user()) {
-    reader.note_change({Compatibility::v0_4, true, path + ".type",
-                        "a call that waits for its user's account gets the link again when its node drains",
-                        "have the client repeat the call"});
+    reader.note_change(config::change_by("drain_ends_account_wait", path + ".type"));
   }
   if (outbound.type == Type::token_exchange) check_exchange(checks, path + ".tokenExchange", outbound);
   if (outbound.type == Type::credential) check_credential(reader, path + ".credential", outbound);

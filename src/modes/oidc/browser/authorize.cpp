@@ -2,6 +2,7 @@
 
 #include <boost/json/serialize.hpp>
 
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "gateway/login/context_class.h"
 #include "gateway/login/login.h"
@@ -259,9 +260,9 @@ class Authorizer {
     login.return_url = login.failure_url = own_target();
     login.interactive = true;
     // Some providers refuse select_account, and a new login lets the user choose at all of them.
-    const bool chooses =
-        contains(request_.prompts, "select_account") &&
-        (user.identity != nullptr || context_.routes.config.compatibility >= Compatibility::v0_4);
+    const bool chooses = contains(request_.prompts, "select_account") &&
+                         (user.identity != nullptr || config::holds("select_account_without_session",
+                                                                    context_.routes.config.compatibility));
     const bool is_for_another = chooses || (user.identity != nullptr && !is_hinted_user(*user.identity));
     if (contains(request_.prompts, "login") || is_for_another) login.options.prompt = identity::Prompt::login;
     login.options.max_age = request_.max_age;

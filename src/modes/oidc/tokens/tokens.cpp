@@ -74,7 +74,8 @@ Task<Result<json::object>> issue_access_token(Services& services, const Issuance
   const WallTime now = services.loop.wall_now();
   const Client& client = issuance.client;
   const std::string holder = token_holder(services, client.id(), stored);
-  KITH_CO_TRY_VOID(state::admit_token(services.provider.store->records, holder, now));
+  if (services.provider.limits_revoked_tokens)
+    KITH_CO_TRY_VOID(state::admit_token(services.provider.store->records, holder, now));
   json::object claims = access_claims(services, client, stored, terms, now);
   const User* user = stored.grant.authorization.user ? &*stored.grant.authorization.user : nullptr;
   // An opaque token has no room for them, and gets the present ones when it is introspected.
