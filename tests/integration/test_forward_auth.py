@@ -108,12 +108,19 @@ class Endpoints(AppsTest):
         form, html = "/.kith/login?state=a", {"Accept": "text/html"}
         for answer in (
             self.traefik("wiki", form, **html),
+            self.traefik("wiki", "/.kith/login?kith_login=a", **html),
             self.envoy("wiki", form, method="POST", **html),
             self.ask("wiki", "/oauth2/start", headers={"X-Auth-Request-Redirect": form, **html}),
         ):
             self.assertEqual(answer.status, 403)
             self.assertIn("The proxy demands a login for /.kith/login", answer.text)
         self.assertEqual(self.envoy("plain", form).status, 200, "a public form is passed on")
+
+    def test_a_page_at_the_path_of_the_login_form_leads_to_a_login(self):
+        for page in ("/.kith/login", "/.kith/login?next=%2F", "/.kith/login?code=invitation"):
+            self.assertEqual(self.traefik("wiki", page, **HTML).status, 302, page)
+            start = self.ask("wiki", "/oauth2/start", headers={"X-Auth-Request-Redirect": page, **HTML})
+            self.assertEqual(start.status, 302, page)
 
     def test_a_proxy_that_guards_the_start_of_a_login_is_told_to_pass_it_on(self):
         for ask in (self.traefik, self.nginx, self.envoy):
@@ -281,6 +288,13 @@ class WholeGateway(AppsTest):
         )
         self.assertRegex(envoy.get(callback).header("Location"), "/page$")
         self.assertEqual(envoy.get("/.kith/ext-authz/page").status, 200)
+
+    def test_the_form_of_a_connector_that_the_policy_does_not_name_is_no_loop(self):
+        page, headers = "/.kith/login?state=a&code=b", {"Host": "all.test", **HTML}
+        for target in (f"/.kith/ext-authz{page}", f"/oauth2/start?rd={page}"):
+            answer = send(self.cluster.a.address, "GET", target, headers)
+            self.assertEqual(answer.status, 302, target)
+            self.assertIn("client_id=", answer.header("Location"))
 
     def browser(self):
         browser = Browser("http://all.test").route(self.cluster.a.address)

@@ -48,10 +48,11 @@ class LoginFlow {
   runtime::Task<void> sign_in(RequestContext& context, identity::Identity user, std::string return_url,
                               bool wants_passkey);
 
+  static constexpr std::string_view kTicketParameter = "kith_login";
+
  private:
   friend class FactorFlow;
 
-  static constexpr std::string_view kTicketParameter = "kith_login";
   // Marks a transaction that began although the session had an identity of its connector.
   static constexpr const char* kReplacesIdentity = "kith.replaces";
   // Holds the ticket of a login whose provider takes only a short state.

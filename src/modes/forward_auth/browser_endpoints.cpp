@@ -83,8 +83,7 @@ runtime::Task<void> start_login(gateway::RequestContext& context, const gateway:
   const gateway::Verdict verdict =
       app ? gateway::judge_request(*app, *then, context.claims()) : gateway::Verdict();
   if (verdict.decision == gateway::Decision::login) {
-    // Each step of a login has a query, which a bookmark of the form lacks.
-    if (then->target.has_query && callbacks.find_login(*then) != nullptr)
+    if (callbacks.find_login_step(*then, verdict.policy->idps) != nullptr)
       return report_login_path(context, node, then->target.path);
     request.connectors = verdict.policy->idps;
     gateway::add_factor_demand(*verdict.policy, request);

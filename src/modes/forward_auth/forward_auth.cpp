@@ -105,12 +105,20 @@ bool has_disguised_header(const http::Headers& headers, const Named& of_the_app)
 constexpr std::string_view kDisguisedHeader =
     "a header of the request is one of the app's in another spelling";
 
-// Whether the request would be refused for want of an app, or be sent to log in.
-bool is_turned_away(const RequestContext& context) {
-  if (context.app == nullptr) return true;
-  if (context.app->has_policy_hooks || context.request().headers.find("Authorization")) return false;
-  return gateway::judge_request(*context.app, context.request(), context.claims()).decision ==
-         gateway::Decision::login;
+// The policy that would send the request to log in, or null. It needs an app.
+const gateway::PolicyConfig* policy_demanding_login(const RequestContext& context) {
+  if (context.app->has_policy_hooks || context.request().headers.find("Authorization")) return nullptr;
+  const gateway::Verdict verdict = gateway::judge_request(*context.app, context.request(), context.claims());
+  return verdict.decision == gateway::Decision::login ? verdict.policy : nullptr;
+}
+
+// The connector whose login cannot go on, since this step would be refused for want of an app, or be sent to
+// log in. Otherwise null.
+identity::Connector* find_guarded_login(const RequestContext& context, const gateway::Callbacks& callbacks) {
+  identity::Connector* connector = callbacks.find_login(context.request());
+  if (connector == nullptr || context.app == nullptr) return connector;
+  const gateway::PolicyConfig* policy = policy_demanding_login(context);
+  return policy != nullptr ? callbacks.find_login_step(context.request(), policy->idps) : nullptr;
 }
 
 // A proxy that guards /oauth2/start sends the browser from there to /oauth2/start, with the former as `rd`.
@@ -120,7 +128,7 @@ bool is_start_in_loop(const RequestContext& context) {
     return endpoint.kind == Endpoint::Kind::start && endpoint.path == context.request().target.path;
   };
   return std::ranges::any_of(kEndpoints, is_start) && returns_to_itself(context.request()) &&
-         is_turned_away(context);
+         (context.app == nullptr || policy_demanding_login(context) != nullptr);
 }
 
 class ForwardAuth final : public gateway::Mode {
@@ -210,8 +218,8 @@ std::optional<runtime::Task<void>> ForwardAuth::take_original(RequestContext& co
   if (context.app != nullptr && endpoint.kind == Endpoint::Kind::ext_authz) adjust_to_envoy(context);
   const bool may_be_login = !context.session.live || context.request().target.has_query;
   if (endpoint.kind != Endpoint::Kind::auth_request && may_be_login) {
-    identity::Connector* connector = callbacks_.find_login(context.request());
-    if (connector != nullptr && is_turned_away(context)) return serve_login_path(context, node_, *connector);
+    if (identity::Connector* connector = find_guarded_login(context, callbacks_))
+      return serve_login_path(context, node_, *connector);
   }
   if (is_start_in_loop(context)) return report_login_path(context, node_, context.request().target.path);
   if (context.app == nullptr)
