@@ -5,6 +5,7 @@
 #include <set>
 
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "gateway/assertion/keys.h"
 #include "gateway/attributes/keys.h"
 #include "gateway/hooks/keys.h"
@@ -72,9 +73,7 @@ class AppChecker {
       check_policies(checks_, path, app);
       check_rate_limits(path + ".rateLimits", app.rate_limits);
       if (app.logout_path.empty()) continue;
-      reader_.note_change({Compatibility::v0_3, true, path + ".logoutPath",
-                           "a logout reaches the application first, and deletes the host's other cookies",
-                           "use singleLogout.logoutURL in its place if those cookies have to stay"});
+      reader_.note_change(config::change_by("logout_reaches_application", path + ".logoutPath"));
     }
   }
 

@@ -88,7 +88,7 @@ struct HealthConfig {  // health
 };
 
 struct GatewayConfig {
-  Compatibility compatibility = Compatibility::v0_3;
+  Compatibility compatibility = kDefaultLevel;
   http::HttpConfig http;
   std::vector<http::TlsProfileConfig> tls;
   SessionConfig session;

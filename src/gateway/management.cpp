@@ -2,6 +2,7 @@
 
 #include "gateway/management.h"
 
+#include "config/level_rules.h"
 #include "gateway/answers.h"
 #include "gateway/config.h"
 #include "gateway/gateway.h"
@@ -43,8 +44,8 @@ runtime::Task<void> Gateway::serve_management(RequestContext& context, bool is_t
   const std::string_view after_logout = is_taken ? services_.management->after_logout(context) : "";
   if (after_logout.empty() && needs_expiry_hooks(context)) {
     const bool has_verdict = co_await expire_by_hooks(context);
-    // Release 0.3.0 serves an administrator whatever fails, who may have come to take that hook back.
-    if (!has_verdict && routes_->config.compatibility >= Compatibility::v0_4) {
+    // Without the rule an administrator is served whatever fails, who may have come to take that hook back.
+    if (!has_verdict && config::holds("admin_sessions_need_expiry_hooks", routes_->config.compatibility)) {
       // A key, the dashboard's files and the health need no session. A login would only begin again.
       context.session.live = false;
       context.session.holds = nullptr;

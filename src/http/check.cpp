@@ -4,6 +4,7 @@
 #include <map>
 
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "crypto/ocsp.h"
 #include "crypto/tls.h"
 #include "http/keys.h"
@@ -141,9 +142,7 @@ void note_client_rechecks(config::Reader& reader, const std::vector<TlsProfileCo
   const auto found = std::ranges::find(profiles, name, &TlsProfileConfig::name);
   if (found == profiles.end() || found->profile.client_ca_pem.empty() || !found->profile.client_crls.empty())
     return;
-  reader.note_change({Compatibility::v0_4, true, path,
-                      "A change of the client CAs ends the open connections whose certificates they refuse.",
-                      "Keep the old CA in clientCAFiles until its clients have new certificates."});
+  reader.note_change(config::change_by("rechecked_client_certificates", path));
 }
 
 }  // namespace kith::http

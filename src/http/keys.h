@@ -23,7 +23,7 @@ const TlsProfileConfig* check_tls_reference(config::Reader& reader,
 // Likewise for a listener, whose profile needs a certificate.
 void check_server_tls(config::Reader& reader, const std::vector<TlsProfileConfig>& profiles,
                       const std::string& path, const std::string& name);
-// For a listener that is not HTTP: notes what level 0.4 changes for its open connections.
+// For a listener that is not HTTP: notes the rule rechecked_client_certificates, if it applies.
 void note_client_rechecks(config::Reader& reader, const std::vector<TlsProfileConfig>& profiles,
                           const std::string& path, const std::string& name);
 

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "http/keys.h"
 
 namespace kith::http {
@@ -176,13 +177,7 @@ void check_acme(config::Reader& reader, const std::string& profile_path, const A
   if (acme.directory.starts_with("http:"))
     reader.warn_at(path + ".directory", "without HTTPS anybody on the way can pose as the authority");
   check_acme_challenge(reader, path, acme, http);
-  reader.note_change({Compatibility::v0_4, false, path,
-                      "`kith roots replace --now` replaces the certificate and the account, also if it ran "
-                      "before the upgrade",
-                      acme.external_key_id.empty()
-                          ? "If a CAA record names the account, name the new one there."
-                          : "If the authority takes a binding only once, give externalAccount a new key for "
-                            "the new account."});
+  reader.note_change(config::change_by("roots_replace_acme_account", path));
 }
 
 }  // namespace kith::http

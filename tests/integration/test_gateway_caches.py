@@ -50,3 +50,4 @@ class SharedCaches(ProcessTest):
         command = [program(), "upgrade", "check", "-c", node.config_file]
         done = subprocess.run(command, capture_output=True, text=True, timeout=60, env=node.process.env)
         self.assertEqual(done.stdout.count("marks responses to users as private"), 1, done.stdout + done.stderr)
+        self.assertEqual(done.stdout.count("passes no question of forward auth on"), 1, done.stdout)

@@ -22,7 +22,7 @@ inline std::string_view facade_store_name(std::string_view cache) {
   return cache == "local_default" ? "" : cache;
 }
 
-// From compatibility level 0.4: the scopes of the login in hex, by which a search knows of a disable.
+// The scopes of the login in hex, by which a search knows of a disable (disabled_users_leave_ldap_groups).
 inline constexpr std::string_view kFacadeScopesClaim = "kith.scopes";
 
 struct FacadeUser {

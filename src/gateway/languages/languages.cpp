@@ -6,6 +6,7 @@
 #include "base/html.h"
 #include "base/json.h"
 #include "base/text.h"
+#include "config/level_rules.h"
 
 namespace kith::gateway {
 
@@ -56,7 +57,8 @@ std::string_view preferred(const PagesConfig& pages, std::string_view accepted) 
 // A site of release 0.3.0 has English pages, which its templates and its tests may rely on.
 std::string_view chosen_language(const GatewayConfig& config, std::string_view accepted) {
   const PagesConfig& pages = config.pages;
-  if (pages.language.empty() && pages.translations.empty() && config.compatibility < Compatibility::v0_4)
+  if (pages.language.empty() && pages.translations.empty() &&
+      !config::holds("browser_language", config.compatibility))
     return "en";
   if (pages.language.empty() || pages.language == kBrowsersLanguage) return preferred(pages, accepted);
   return pages.language;

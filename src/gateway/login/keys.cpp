@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "config/typing.h"
 #include "gateway/client_address.h"
 #include "gateway/languages/languages.h"
@@ -179,9 +180,7 @@ config::Keys<PagesConfig> pages_keys() {
 void check_logins(const Checks& checks) {
   const GatewayConfig& gateway = checks.gateway;
   if (!gateway.connectors.empty() && gateway.pages.language.empty() && gateway.pages.translations.empty()) {
-    checks.reader.note_change({Compatibility::v0_4, true, "pages.language",
-                               "Login pages follow the browser's language.",
-                               "Set it to en to keep them English."});
+    checks.reader.note_change(config::change_by("browser_language", "pages.language"));
   }
   if (!gateway.pages.language.empty() && gateway.pages.language != kBrowsersLanguage &&
       !has_language(gateway.pages, gateway.pages.language))

@@ -7,6 +7,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "gateway/login/return_target.h"
 #include "gateway/logout/logout.h"
@@ -82,7 +83,7 @@ void end_application_cookies(const RequestContext& context, http::ResponseHead& 
 }
 
 bool involves_application(const RequestContext& context) {
-  return context.routes.config.compatibility > Compatibility::v0_2;
+  return config::holds("logout_reaches_application", context.routes.config.compatibility);
 }
 
 bool LogoutFlow::reaches_application(const RequestContext& context) {

@@ -119,7 +119,7 @@ bool is_from_script(const http::RequestHead& request);
 
 // Deletes the request's cookies that are not ours, for an application that has not heard of the logout.
 void end_application_cookies(const RequestContext& context, http::ResponseHead& head);
-// False at the compatibility level 0.2, where Kith answers each logout by itself, and ends only its own cookies.
+// The rule logout_reaches_application. Without it Kith answers each logout, and ends only its own cookies.
 bool involves_application(const RequestContext& context);
 // answer_navigation() for a step of a logout, which a provider or an application may run in a frame.
 runtime::Task<void> answer_logout_step(RequestContext& context, const identity::Navigation& to,

@@ -1,5 +1,6 @@
 #include "gateway/relay/upstream.h"
 
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "gateway/hooks/phases.h"
 #include "gateway/policy/access.h"
@@ -288,7 +289,7 @@ runtime::Task<void> Upstream::relay(RequestContext& context, http::ClientRespons
   head.status = response.head().status;
   head.headers = client_headers(response.head().headers, context.routes.cookies, mount_of(context),
                                 context.pool->config.http2);
-  if (context.routes.config.compatibility >= Compatibility::v0_4)
+  if (config::holds("private_responses", context.routes.config.compatibility))
     keep_from_shared_caches(context, head.headers);
   head.content_length = response.head().content_length;
   if (context.app->config.modify_response) {

@@ -1,8 +1,10 @@
 #include "gateway/signals/keys.h"
 
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "gateway/assertion/keys.h"
 #include "gateway/client_address.h"
+#include "gateway/session/signal_scopes.h"
 #include "gateway/signals/security_event.h"
 #include "http/keys.h"
 #include "identity/connectors.h"
@@ -166,6 +168,11 @@ void check_receiver(const Checks& checks, const std::string& path, const Receive
   check_delivery(checks, path, receiver);
 }
 
+bool takes_bearer_tokens(const identity::ConnectorConfig& connector) {
+  const auto* oidc = dynamic_cast<const identity::OidcConnectorConfig*>(connector.get());
+  return oidc != nullptr && oidc->bearer_tokens.enabled;
+}
+
 }  // namespace
 
 std::string SignalReceiverConfig::push_path() const {
@@ -206,6 +213,8 @@ void check_signals(const Checks& checks) {
     check_receiver(checks, path, receiver);
     if (receiver.delivery == ReceiverConfig::Delivery::push) take(receiver.push_path(), path + ".pushURL");
   }
+  if (receives_signals(gateway) && std::ranges::any_of(gateway.connectors, takes_bearer_tokens))
+    checks.reader.note_change(config::change_by("signals_reach_renamed_users", "connectors"));
 }
 
 }  // namespace kith::gateway

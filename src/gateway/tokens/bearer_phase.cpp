@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "gateway/answers.h"
 #include "gateway/config.h"
 #include "gateway/session/provisioned.h"
@@ -187,8 +188,9 @@ runtime::Task<Result<std::shared_ptr<const VerifiedToken>>> BearerPhase::ask_con
     const identity::Identity& user = found->identity;
     add_bearer_scopes(token->scopes, user);
     // A signal has the provider's name for the user, which a rename or a reuse makes differ from the subject.
-    // A disable of the name's former holder then ends earlier tokens too, which release 0.3.0 spares.
-    if (routes_.receives_signals && routes_.config.compatibility >= Compatibility::v0_4 &&
+    // A disable of the name's former holder then ends earlier tokens too, so this needs its level.
+    if (routes_.receives_signals &&
+        config::holds("signals_reach_renamed_users", routes_.config.compatibility) &&
         provider_subject(user) != user.subject)
       token->scopes.push_back(scope_of(provider_of(user), provider_subject(user)));
     token->body.identities.push_back(std::move(found->identity));

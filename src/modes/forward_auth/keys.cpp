@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "config/level_rules.h"
 #include "modes/forward_auth/config.h"
 
 namespace kith::modes::forward_auth {
@@ -29,10 +30,7 @@ void ForwardAuthConfig::check(const gateway::Checks& checks, const std::string& 
   if (checks.gateway.http.trusted_proxies.empty())
     checks.reader.error_at(path,
                            "forward auth needs the address of the proxy that asks in http.trustedProxies");
-  checks.reader.note_change({Compatibility::v0_4, true, path,
-                             "/oauth2/start gives 403 to a logged-in browser that asks for one URL six times "
-                             "in quick succession.",
-                             "Have a page that reloads itself open that URL directly."});
+  checks.reader.note_change(config::change_by("start_loop_refusal", path));
   auto fits_every_host = [](const std::string& pattern) { return pattern.starts_with('/'); };
   const bool others_name_hosts =
       std::ranges::any_of(checks.gateway.apps, [&](const gateway::AppConfig& other) {

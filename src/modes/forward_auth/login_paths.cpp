@@ -1,6 +1,7 @@
 #include "modes/forward_auth/login_paths.h"
 
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "crypto/hash.h"
 #include "gateway/answers.h"
 #include "gateway/config.h"
@@ -47,9 +48,9 @@ runtime::Task<void> send_back(gateway::RequestContext& context, const gateway::S
   const std::string of_url = hex(crypto::sha256(as_bytes(url))).substr(0, 8);
   const std::string_view value = http::find_cookie(context.request().headers, name).value.value_or("");
   const uint64_t rounds = value.starts_with(of_url) ? parse_u64(value.substr(of_url.size())).value_or(0) : 0;
-  if (rounds >= kMaxRounds && context.routes.config.compatibility >= Compatibility::v0_4)
+  if (rounds >= kMaxRounds && config::holds("start_loop_refusal", context.routes.config.compatibility))
     return report_proxy_fault(context, node, gateway::kProxyWithholdsCookies);
-  // A person or a script may open one link as often, which release 0.3.0 allows.
+  // A person or a script may open one link as often, so without the rule this is only logged.
   if (rounds == kMaxRounds) log_proxy_fault(context, node, gateway::kProxyWithholdsCookies);
   return gateway::answer_redirect(context, 302, std::move(url),
                                   {jar.set_short(name, of_url + std::to_string(rounds + 1), kRoundLifetime)});

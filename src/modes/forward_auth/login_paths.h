@@ -14,7 +14,7 @@ runtime::Task<void> report_login_path(gateway::RequestContext& context, const ga
 
 // Sends a user who is logged in back to a URL that needs a login. A proxy that asks without the cookies sends
 // them here again at once, so a short-lived cookie counts the rounds, and the last one is reported.
-// Below level 0.4 it is only logged.
+// Without the rule start_loop_refusal it is only logged.
 runtime::Task<void> send_back(gateway::RequestContext& context, const gateway::Services& node,
                               std::string url);
 

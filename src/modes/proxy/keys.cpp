@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "gateway/attributes/keys.h"
 #include "gateway/facade/credentials.h"
 #include "gateway/keys.h"
@@ -97,6 +98,22 @@ void check_upstream_login(const gateway::Checks& checks, const std::string& path
     reader.error_at(path + ".type", "basic sets the header Authorization, which headers sets too");
 }
 
+bool is_proxy(const gateway::AppConfig& app) {
+  return dynamic_cast<const ProxyConfig*>(app.mode.get()) != nullptr;
+}
+
+bool has_protected_pages(const gateway::AppConfig& app) {
+  return is_proxy(app) && !std::ranges::all_of(app.policies, &gateway::PolicyConfig::is_public);
+}
+
+// Once for all proxy apps.
+void note_changes(const gateway::Checks& checks) {
+  BehaviorChange caching = config::change_by("private_responses", "apps");
+  if (std::ranges::none_of(checks.gateway.apps, has_protected_pages)) caching.risk.clear();
+  checks.reader.note_change(std::move(caching));
+  checks.reader.note_change(config::change_by("proxy_refuses_forward_auth", "apps"));
+}
+
 }  // namespace
 
 gateway::ModeType mode_type() {
@@ -117,14 +134,8 @@ void ProxyConfig::check(const gateway::Checks& checks, const std::string& path,
                         const gateway::AppConfig& app) const {
   gateway::check_upstream(checks, path, upstream);
   if (upstream_login) check_upstream_login(checks, path + ".upstreamLogin", app, *upstream_login);
-  const auto first = std::ranges::find_if(checks.gateway.apps, [](const gateway::AppConfig& other) {
-    return dynamic_cast<const ProxyConfig*>(other.mode.get()) != nullptr;
-  });
-  if (first != checks.gateway.apps.end() && &*first == &app) {
-    checks.reader.note_change({Compatibility::v0_4, true, "apps",
-                               "the proxy marks responses to users as private, so a CDN does not store them",
-                               "give what everybody may see a public policy, and have it sent as public"});
-  }
+  const auto first = std::ranges::find_if(checks.gateway.apps, is_proxy);
+  if (first != checks.gateway.apps.end() && &*first == &app) note_changes(checks);
 }
 
 }  // namespace kith::modes::proxy

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/level_rules.h"
 #include "gateway/answers.h"
 #include "gateway/config.h"
 #include "gateway/mode.h"
@@ -29,7 +30,7 @@ bool names_another_path(const http::RequestHead& request) {
 // A proxy in front goes on asking when its forwardAuth app is gone, and takes every 2xx for a yes.
 bool is_forward_auth_question(const gateway::RequestContext& context) {
   // The application may be the product whose paths these are, or another Kith.
-  if (context.routes.config.compatibility < Compatibility::v0_4) return false;
+  if (!config::holds("proxy_refuses_forward_auth", context.routes.config.compatibility)) return false;
   const std::string& path = context.request().target.path;
   const auto is_under = [&path](std::string_view prefix) {
     return gateway::path_under(path, prefix, gateway::Case::counts);

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "base/utf8.h"
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "gateway/hooks/hooks.h"
 #include "gateway/policy/access.h"
@@ -97,7 +98,7 @@ Result<gateway::FacadeUser> UpstreamLogin::user_of(const gateway::RequestContext
     const auto values = rendered.is_list ? rendered.list : std::span(&rendered.text, 1);
     if (rendered.complete) user.claims[claim] = {{values.begin(), values.end()}, true};
   }
-  if (context.routes.config.compatibility >= Compatibility::v0_4) {
+  if (config::holds("disabled_users_leave_ldap_groups", context.routes.config.compatibility)) {
     for (const store::Key& scope : user.scopes)
       user.claims[std::string(gateway::kFacadeScopesClaim)].values.push_back(scope.hex());
   }
