@@ -296,7 +296,7 @@ Result<AwsCredentials> find_aws_credentials(const config::Surroundings& around, 
   // No installation relies on the former order where that gave no identity.
   if (!follows_sdks(around) &&
       (!choice.profile.empty() || !choice.role_arn.empty() || !choose_aws_source(around)))
-    return find_aws_credentials(at_level(around, Compatibility::v0_4), region, choice);
+    return find_aws_credentials(at_level(around, kLevelOfSdks), region, choice);
   KITH_TRY(const AwsSource source,
            choice.profile.empty() ? choose_aws_source(around) : named_aws_source(around, choice.profile));
   KITH_TRY(AwsCredentials found, from_source(around, region, source));
@@ -309,8 +309,8 @@ Result<AwsCredentials> find_aws_credentials(const config::Surroundings& around, 
 }
 
 std::string aws_identity_change(const config::Surroundings& around) {
-  const Result<AwsSource> former = choose_aws_source(at_level(around, Compatibility::v0_3));
-  const Result<AwsSource> next = choose_aws_source(at_level(around, Compatibility::v0_4));
+  const Result<AwsSource> former = choose_aws_source(at_level(around, kLevelBeforeSdks));
+  const Result<AwsSource> next = choose_aws_source(at_level(around, kLevelOfSdks));
   if (!former) return "";
   if (!next)
     return "the identity at AWS no longer comes from " + former->name() + ", since " + next.error().message();

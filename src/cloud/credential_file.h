@@ -4,13 +4,17 @@
 #include <string>
 #include <vector>
 
+#include "config/level_rules.h"
 #include "config/secrets.h"
 
 namespace kith::cloud {
 
-// Below this level a node keeps the identity that release 0.3.0 chose.
+inline constexpr Compatibility kLevelOfSdks = config::level_with("cloud_identity_as_sdks");
+inline constexpr Compatibility kLevelBeforeSdks = config::level_without("cloud_identity_as_sdks");
+
+// Otherwise a node keeps the identity that release 0.3.0 chose.
 inline bool follows_sdks(const config::Surroundings& around) {
-  return around.compatibility >= Compatibility::v0_4;
+  return config::holds("cloud_identity_as_sdks", around.compatibility);
 }
 
 inline config::Surroundings at_level(config::Surroundings around, Compatibility level) {

@@ -38,7 +38,7 @@ Result<AwsCredentials> aws_credentials_for_google(const config::Surroundings& ar
   for (const char* name : {"AWS_ACCESS_KEY_ID", "AWS_PROFILE", "AWS_WEB_IDENTITY_TOKEN_FILE",
                            "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI"})
     if (!around.env(name).value_or("").empty())
-      return find_aws_credentials(at_level(around, Compatibility::v0_4), region);
+      return find_aws_credentials(at_level(around, kLevelOfSdks), region);
   KITH_TRY(BlockingRequest roles, instance_request(source, "url"));
   return fetch_instance_credentials(std::move(roles));
 }

@@ -288,8 +288,8 @@ Result<AccessToken> fetch_google_token(const config::Surroundings& around, const
 }
 
 std::string google_identity_change(const config::Surroundings& around, const GoogleIdentity& identity) {
-  const std::string path = default_credentials_path(at_level(around, Compatibility::v0_4));
-  if (identity.credentials.empty() && path != default_credentials_path(at_level(around, Compatibility::v0_3)))
+  const std::string path = default_credentials_path(at_level(around, kLevelOfSdks));
+  if (identity.credentials.empty() && path != default_credentials_path(at_level(around, kLevelBeforeSdks)))
     return "the identity at Google Cloud comes from " + (path.empty() ? "the metadata server" : path);
   const std::string project =
       quota_project_of(around, load_credentials(around, identity).value_or(json::object()));

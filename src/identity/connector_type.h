@@ -31,6 +31,8 @@ config::Codec<HealthCheck> health_check_codec();
 config::Codec<std::shared_ptr<const GroupMapping>> group_mapping_codec();
 config::Codec<std::shared_ptr<const ScimSettings>> scim_codec();
 config::Codec<std::shared_ptr<const SecondFactor>> second_factor_codec();
+// Sets the keys of all types whose defaults depend on the level.
+void take_common_defaults(ConnectorSettings& connector, Compatibility level);
 // path: of the connector.
 void check_second_factor(const ConnectorChecks& checks, const std::string& path,
                          const ConnectorSettings& connector);
@@ -93,8 +95,8 @@ ConnectorType connector_type(const std::string& type, const config::Codec<Settin
           {codec.shape,
            [read = codec.read](config::Reader& reader, const config::Node& node, ConnectorConfig& out) {
              auto settings = std::make_shared<Settings>();
-             settings->password_change_ends_logins = reader.around().compatibility >= Compatibility::v0_4;
-             if constexpr (requires(Settings & one) { one.take_defaults(Compatibility::v0_4); })
+             take_common_defaults(*settings, reader.around().compatibility);
+             if constexpr (requires(Settings & one) { one.take_defaults(kDefaultLevel); })
                settings->take_defaults(reader.around().compatibility);
              read(reader, node, *settings);
              out = std::move(settings);

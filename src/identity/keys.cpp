@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "config/level_rules.h"
 #include "identity/connector_type.h"
 #include "identity/connectors/oidc/habits.h"
 
@@ -73,6 +74,10 @@ config::Codec<std::vector<ConnectorConfig>> connectors_codec() {
   };
   tables.erase(std::unique(tables.begin(), tables.end(), is_same), tables.end());
   return config::list(std::move(connector), "a list of connectors");
+}
+
+void take_common_defaults(ConnectorSettings& connector, Compatibility level) {
+  connector.password_change_ends_logins = config::holds("password_change_ends_logins", level);
 }
 
 }  // namespace kith::identity

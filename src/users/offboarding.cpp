@@ -5,6 +5,7 @@
 #include "admin/access/makers.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "identity/ldap/names.h"
 #include "users/user_admin.h"
@@ -117,7 +118,8 @@ runtime::Task<void> UserAdmin::add_remains(const UserRecord& user, json::object&
 bool UserAdmin::is_beyond(const admin::Caller& caller, const UserRecord& user) const {
   if (parts_.plane == nullptr || caller.role != admin::Role::operator_) return false;
   const admin::AdminAccess& access = parts_.plane->config().admin;
-  if (access.operators_disable_admins.value_or(parts_.routes()->config.compatibility < Compatibility::v0_4))
+  const Compatibility level = parts_.routes()->config.compatibility;
+  if (access.operators_disable_admins.value_or(!config::holds("operators_cannot_disable_admins", level)))
     return false;
   if (std::ranges::count(parts_.ways_to(user.connector), access.connector) == 0) return false;
   // A name without a record may be another name of an admin.

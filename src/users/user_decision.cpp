@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "config/level_rules.h"
 #include "identity/authentication.h"
 #include "identity/connectors/oidc/tenants.h"
 #include "identity/factors/proof.h"
@@ -200,7 +201,7 @@ std::optional<UserRecords::Maker> UserRecords::maker(std::string_view connector,
   if (!user) return std::nullopt;
   Maker found{user->is_gone, identity_of(*user), std::move(user->lost_roles)};
   // A role that a hook gives is in no record, and release 0.3.0 let a token keep it.
-  found.has_all_roles = user->is_detailed && level_.load() >= Compatibility::v0_4;
+  found.has_all_roles = user->is_detailed && config::holds("admin_tokens_need_recorded_role", level_.load());
   if (!user->roles.empty()) found.identity.claims[role_claim_] = {std::move(user->roles), true};
   return found;
 }

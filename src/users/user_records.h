@@ -105,7 +105,7 @@ class UserRecords final : public admin::KnownUsers, private identity::DirectoryI
   mutable std::mutex mutex_;                                   // held from reading a row to writing it
   std::atomic<gateway::Provisioning*> provisioning_{nullptr};  // null also when no connector has `scim`
   std::atomic<uint64_t> consulted_{1};
-  std::atomic<Compatibility> level_{Compatibility::v0_3};
+  std::atomic<Compatibility> level_{kDefaultLevel};
   mutable std::mutex connectors_mutex_;  // so that no decision waits for a login
   std::vector<identity::ConnectorConfig> connectors_;
   std::string role_claim_;

@@ -3,6 +3,7 @@
 #include "identity/ldap/keys.h"
 
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "http/keys.h"
 #include "identity/connector_type.h"
 #include "identity/connectors/ldap/config.h"
@@ -155,17 +156,9 @@ Keys<LdapConnectorConfig> directory_keys() {
 
 void note_directory_changes(config::Reader& reader, const std::string& path,
                             const LdapConnectorConfig& ldap) {
-  if (ldap.id_attribute.empty()) {
-    reader.note_change({Compatibility::v0_3, false, path + ".idAttribute",
-                        "a renamed user keeps their subject, and the next holder of a name gets a new one",
-                        "use the claim username where the present name is needed"});
-  }
-  if (ldap.groups.enabled) {
-    reader.note_change({Compatibility::v0_3, false, path + ".groups",
-                        "where several groups have one name, only members of all of them get that name",
-                        "kith status names such groups and their rules: name a DN there, or narrow "
-                        "groups.baseDN"});
-  }
+  if (ldap.id_attribute.empty())
+    reader.note_change(config::change_by("subjects_follow_directory_ids", path + ".idAttribute"));
+  if (ldap.groups.enabled) reader.note_change(config::change_by("ambiguous_group_names", path + ".groups"));
 }
 
 }  // namespace

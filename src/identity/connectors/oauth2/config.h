@@ -40,7 +40,7 @@ struct OauthConnectorConfig final : ConnectorSettings {
   bool rechecks = true;                             // recheck.enabled
   Duration recheck_interval = 5min;                 // recheck.interval
 
-  void take_defaults(Compatibility level) { accepts_partial_groups = level < Compatibility::v0_4; }
+  void take_defaults(Compatibility level);
   bool is_github() const { return type == "github"; }
   // As they follow from the type. GitHub's userinfo is the root of its API.
   oidc::Endpoints effective_endpoints() const;

@@ -2,6 +2,7 @@
 
 #include "http/keys.h"
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "identity/connector_type.h"
 #include "identity/connectors/oauth2/config.h"
 #include "identity/oidc/flow.h"
@@ -141,6 +142,10 @@ std::string OauthConnectorConfig::effective_issuer() const {
   return issuer.empty() ? http::parse_url(effective_endpoints().authorization)->origin() : issuer;
 }
 
+void OauthConnectorConfig::take_defaults(Compatibility level) {
+  accepts_partial_groups = !config::holds("partial_github_groups_pass_no_rule", level);
+}
+
 void OauthConnectorConfig::check_keys(const ConnectorChecks& checks, const std::string& path) const {
   config::Reader& reader = checks.reader;
   http::check_tls_reference(reader, checks.profiles, path + ".tls", tls);
@@ -154,12 +159,8 @@ void OauthConnectorConfig::check_keys(const ConnectorChecks& checks, const std::
       reader.error_at((path + ".claimsMapping.").append(claim), "this claim is set by kith itself");
   }
   if (reader.failed(path)) return;
-  if (const std::string partial = path + ".acceptPartialGroups"; is_github() && !reader.has(partial)) {
-    reader.note_change(
-        {Compatibility::v0_4, true, partial,
-         "When GitHub hides some of a user's organizations, that user passes no rule on groups.",
-         "Set it to true if no rule bars a group."});
-  }
+  if (const std::string partial = path + ".acceptPartialGroups"; is_github() && !reader.has(partial))
+    reader.note_change(config::change_by("partial_github_groups_pass_no_rule", partial));
   if (is_github() && organizations.empty() && oauth2::without_closing_slash(base_url) == "https://github.com")
     reader.warn_at(path, "without `organizations` anybody with a GitHub account can log in");
   if (trusts_unverified_email && oauth2::without_closing_slash(base_url) == "https://github.com")

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "http/keys.h"
 #include "identity/connector_type.h"
 #include "identity/connectors/oidc/provider.h"
@@ -135,11 +136,8 @@ void OidcConnectorConfig::check_keys(const ConnectorChecks& checks, const std::s
     reader.error_at(path + ".oauthLoginRedirect.urls", "expected at least one URL, found none");
   }
   warn_of_surprises(*this, reader, path);
-  if (reader.has("oidcProvider") && !reader.has(path + ".assumeFreshLogin")) {
-    reader.note_change({Compatibility::v0_3, true, path + ".assumeFreshLogin",
-                        "a client's max_age fails if this provider sends no auth_time",
-                        "set assumeFreshLogin: true for such a provider"});
-  }
+  if (reader.has("oidcProvider") && !reader.has(path + ".assumeFreshLogin"))
+    reader.note_change(config::change_by("max_age_needs_auth_time", path + ".assumeFreshLogin"));
 }
 
 // Scopes that are given are believed, since many providers send groups without being asked.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "http/keys.h"
 #include "identity/connector_type.h"
 #include "identity/connectors/oidc/client_assertion.h"
@@ -307,7 +308,7 @@ std::vector<ConnectorType> connector_types() {
   };
   Codec<Oidc> codec = make_codec(true);
   codec.read = [read = codec.read, make_codec](config::Reader& reader, const config::Node& node, Oidc& out) {
-    out.assume_fresh_login = reader.around().compatibility == Compatibility::v0_2;
+    out.assume_fresh_login = !config::holds("max_age_needs_auth_time", reader.around().compatibility);
     if (std::ranges::count(node.entries, std::string_view("apiToken"), &Entry::key) > 0)
       return make_codec(false).read(reader, node, out);
     read(reader, node, out);
