@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "config/reader.h"
 #include "http/keys.h"
 #include "identity/config.h"
@@ -15,48 +16,28 @@
 namespace kith::identity {
 namespace {
 
-// How release 0.4.0 treats a connector's users differently, for `kith upgrade check`.
-// path: of the connector.
+// The rules of the compatibility levels that concern a connector's users. path: of the connector.
 void note_user_changes(config::Reader& reader, const ConnectorSettings& connector, const std::string& path) {
   const std::string password_key = path + ".passwordChangeEndsLogins";
   const bool has_passwords = connector.has_directory() && connector.type != "continuity";
-  if ((has_passwords || reader.has("signals.receivers")) && !reader.has(password_key)) {
-    reader.note_change({Compatibility::v0_4, true, password_key,
-                        "A changed password ends the user's older sessions, tokens and keys. A directory's "
-                        "earlier changes count too.",
-                        "Set it to false to keep them."});
-  }
-  if (connector.type == "saml" && reader.has("samlProvider")) {
-    reader.note_change({Compatibility::v0_4, true, path,
-                        "A ProxyRestriction of this provider limits the assertions of samlProvider.",
-                        "If the log warns of one, have the provider lift it."});
-  }
-  if (!connector.has_directory() && connector.has_logins() && reader.has("oidcProvider")) {
-    reader.note_change(
-        {Compatibility::v0_4, true, path,
-         "A client's prompt=select_account asks this provider for a new login, also for a user "
-         "who has no session at Kith.",
-         "Have the client send no prompt if its users need not choose an account."});
-  }
+  if ((has_passwords || reader.has("signals.receivers")) && !reader.has(password_key))
+    reader.note_change(config::change_by("password_change_ends_logins", password_key));
+  if (connector.type == "saml" && reader.has("samlProvider"))
+    reader.note_change(config::change_by("proxy_restriction", path));
+  if (!connector.has_directory() && connector.has_logins() && reader.has("oidcProvider"))
+    reader.note_change(config::change_by("select_account_without_session", path));
   if (!connector.scim) return;
-  if (const std::string key = path + ".scim.removalsBindLaterLogins"; !reader.has(key)) {
-    reader.note_change(
-        {Compatibility::v0_4, true, key,
-         "A removal from a group binds only earlier logins. A later login that lists the group "
-         "has it.",
-         "Set it to true if you remove users by SCIM whose logins still list the group."});
-  }
-  if (const std::string key = path + ".scim.rehireNeedsExternalId"; !reader.has(key)) {
-    reader.note_change({Compatibility::v0_4, true, key,
-                        "A deleted user stays out when SCIM sends a new user of that name, unless externalId "
-                        "shows the same person.",
-                        "Run `kith users readmit` for a person who has come back, or set it to false."});
-  }
-  if (const std::string key = path + ".scim.putClearsMembers"; !reader.has(key)) {
-    reader.note_change({Compatibility::v0_4, true, key,
-                        "A PUT of a group that has no members and changes nothing else empties the group.",
-                        "Set it to false if your provider repeats groups without their members."});
-  }
+  if (const std::string key = path + ".scim.removalsBindLaterLogins"; !reader.has(key))
+    reader.note_change(config::change_by("scim_removals_bind_earlier_logins", key));
+  if (const std::string key = path + ".scim.rehireNeedsExternalId"; !reader.has(key))
+    reader.note_change(config::change_by("rehire_needs_external_id", key));
+  if (const std::string key = path + ".scim.putClearsMembers"; !reader.has(key))
+    reader.note_change(config::change_by("scim_put_clears_members", key));
+  if (const std::string key = path + ".scim.listProvisioned"; !reader.has(key))
+    reader.note_change(config::change_by("users_list_provisioned", key));
+  // A node has other regions only through a further cluster.
+  if (reader.has("events.cluster") || reader.has(config::item("clusters", 1)))
+    reader.note_change(config::change_by("scim_links_across_regions", path + ".scim"));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "identity/connector_type.h"
 #include "identity/scim_settings.h"
 
@@ -106,14 +107,19 @@ Codec<std::shared_ptr<const ScimSettings>> make_scim_codec() {
            "It is true by default from compatibility level 0.4."),
        key("putClearsMembers", &S::put_clears_members, flag(),
            "A PUT of a group that has no members and changes nothing else empties the group. It is true by "
-           "default from compatibility level 0.4.")});
+           "default from compatibility level 0.4."),
+       key("listProvisioned", &S::lists_provisioned, flag(),
+           "GET /users and `kith users` include people who have never logged in. Otherwise only their id or "
+           "the status `provisioned` finds them. It is true by default from compatibility level 0.4.")});
   return {codec.shape,
           [read = codec.read](config::Reader& reader, const Node& node, std::shared_ptr<const S>& out) {
             auto settings = std::make_shared<S>();
-            settings->put_clears_members = reader.around().compatibility >= Compatibility::v0_4;
-            settings->removals_bind_later_logins = reader.around().compatibility < Compatibility::v0_4;
-            settings->rehire_needs_external_id = reader.around().compatibility >= Compatibility::v0_4;
-            settings->links_across_regions = reader.around().compatibility >= Compatibility::v0_4;
+            const Compatibility level = reader.around().compatibility;
+            settings->put_clears_members = config::holds("scim_put_clears_members", level);
+            settings->removals_bind_later_logins = !config::holds("scim_removals_bind_earlier_logins", level);
+            settings->rehire_needs_external_id = config::holds("rehire_needs_external_id", level);
+            settings->links_across_regions = config::holds("scim_links_across_regions", level);
+            settings->lists_provisioned = config::holds("users_list_provisioned", level);
             read(reader, node, *settings);
             out = std::move(settings);
           },

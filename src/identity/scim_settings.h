@@ -20,6 +20,7 @@ struct ScimSettings {
   bool put_clears_members = false;
   bool removals_bind_later_logins = true;
   bool rehire_needs_external_id = false;
+  bool lists_provisioned = false;
   bool links_across_regions = false;  // by the compatibility level alone
 };
 

@@ -56,7 +56,12 @@ const identity::ScimSettings* ProvisionedUsers::settings_of(std::string_view con
   return settings != nullptr ? settings->scim.get() : nullptr;
 }
 
-runtime::Task<void> ProvisionedUsers::visit_joiners(std::string connector, std::string text,
+bool ProvisionedUsers::lists_joiners(std::string_view connector) const {
+  const identity::ScimSettings* settings = settings_of(connector);
+  return settings != nullptr && settings->lists_provisioned;
+}
+
+runtime::Task<void> ProvisionedUsers::visit_joiners(std::string connector, std::string text, Joiners which,
                                                     Visitor visitor) const {
   if (plane_ == nullptr) co_return;
   const std::shared_ptr<const gateway::Routes> routes = plane_->routes();
@@ -64,6 +69,7 @@ runtime::Task<void> ProvisionedUsers::visit_joiners(std::string connector, std::
   const std::string word = text.substr(0, text.find(' '));
   for (const identity::ConnectorConfig& each : routes->config.connectors) {
     if ((!connector.empty() && each->name != connector) || settings_of(each->name) == nullptr) continue;
+    if (which == Joiners::listed && !lists_joiners(each->name)) continue;
     const std::vector<scim::Entry> users = scim::service_of(*plane_)->directory().unlinked(each->name);
     for (size_t i = 0; i < users.size(); ++i) {
       if (i % kJoinersPerTurn == kJoinersPerTurn - 1)

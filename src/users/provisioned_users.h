@@ -14,8 +14,12 @@ class ProvisionedUsers {
 
   // An active user of SCIM that no login is linked to, as a record under the name that a login would bring.
   using Visitor = std::function<void(UserRecord user)>;
+  enum class Joiners : uint8_t { all, listed };
   // connector: "" = any. It may skip who lacks `text`, whose case is folded.
-  runtime::Task<void> visit_joiners(std::string connector, std::string text, Visitor visitor) const;
+  runtime::Task<void> visit_joiners(std::string connector, std::string text, Joiners which,
+                                    Visitor visitor) const;
+  // Whether this connector's joiners count as users for a reader who has not asked for them.
+  bool lists_joiners(std::string_view connector) const;
   struct Holder {
     UserRecord joiner;    // as it is shown before a login
     std::string subject;  // that it is linked to, or was until a change that shows no other person; or ""

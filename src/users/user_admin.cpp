@@ -291,7 +291,7 @@ runtime::Task<Result<UserAdmin::Target>> UserAdmin::find_target(std::string user
       found.push_back({its_connector, subject, "", subject});
   }
   if (found.empty()) {
-    runtime::Task<std::vector<UserRecord>> finding = find_joiners(connector, key ? "" : user);
+    runtime::Task<std::vector<UserRecord>> finding = find_joiners(connector, key ? "" : user, Joiners::all);
     found = co_await std::move(finding);
     const std::string name = fold_case(user);
     std::erase_if(found, [&](const UserRecord& one) {

@@ -79,6 +79,7 @@ class UserAdmin final : public UserControl {
     std::map<std::string, json::value> mcp_accounts;             // by app
     json::array missing_nodes;
   };
+  using Joiners = ProvisionedUsers::Joiners;
   using Visitor = std::function<void(UserRecord user)>;
   struct Search {
     std::string connector, text;  // "": any. The text is folded.
@@ -92,7 +93,7 @@ class UserAdmin final : public UserControl {
   runtime::Task<void> offer_records(const Search& search);  // by the index of names; it outlives the task
   void offer_without_record(const std::vector<rows::RowPtr>& statuses, const Search& search) const;
   // Those of SCIM's who have no status either, and whom no record is likely to stand for.
-  runtime::Task<std::vector<UserRecord>> find_joiners(std::string connector, std::string text);
+  runtime::Task<std::vector<UserRecord>> find_joiners(std::string connector, std::string text, Joiners which);
   // Those of this name who are disabled by a status from another region, and have no record here.
   std::vector<UserRecord> find_nameless(const std::string& connector, const std::string& name) const;
   // Whom a name means in any command.
@@ -108,6 +109,8 @@ class UserAdmin final : public UserControl {
   runtime::Task<Result<void>> end_accounts(const UserStatus& status);  // which outlives the task
   bool takes_tokens_of(const std::string& connector) const;            // of its provider, without a login
   json::object view_of(const UserRecord& user) const;
+  // A joiner whose name finds no user to show, since the connector does not list joiners.
+  bool is_unlisted(const Target& target) const;
 
   runtime::Task<admin::ControlReply> list(admin::ControlRequest request);
   runtime::Task<admin::ControlReply> show(admin::ControlRequest request);

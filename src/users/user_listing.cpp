@@ -127,6 +127,12 @@ json::object UserAdmin::view_of(const UserRecord& user) const {
   return view;
 }
 
+// A name that a leaver has had stays known, and means its new holder.
+bool UserAdmin::is_unlisted(const Target& target) const {
+  return target.leavers.empty() && !provisioned_.lists_joiners(target.user.connector) &&
+         find_string(view_of(target.user), "status") == "provisioned";
+}
+
 void UserAdmin::add_role(const UserRecord& user, json::object& view) const {
   if (parts_.plane == nullptr) return;
   const admin::ControlPlane& plane = *parts_.plane;
@@ -151,10 +157,12 @@ bool UserAdmin::is_in_group(const UserRecord& listed, const std::string& folded)
 }
 
 // A login is linked at its next use, so one from before the provider spoke may have a record and no link.
-runtime::Task<std::vector<UserRecord>> UserAdmin::find_joiners(std::string connector, std::string text) {
+runtime::Task<std::vector<UserRecord>> UserAdmin::find_joiners(std::string connector, std::string text,
+                                                               Joiners which) {
   std::vector<UserRecord> joiners;
   Visitor collect = [&joiners](UserRecord user) { joiners.push_back(std::move(user)); };
-  runtime::Task<void> visiting = provisioned_.visit_joiners(connector, fold_case(text), std::move(collect));
+  runtime::Task<void> visiting =
+      provisioned_.visit_joiners(connector, fold_case(text), which, std::move(collect));
   co_await std::move(visiting);
   if (joiners.empty()) co_return joiners;
   std::map<std::pair<std::string, std::string>, const UserRecord*> unseen;
@@ -221,7 +229,9 @@ runtime::Task<admin::ControlReply> UserAdmin::list(admin::ControlRequest request
     if (const std::optional<UserRecord> user = find_by_key(key)) offer(*user);
   std::vector<UserRecord> joiners;
   if (scim.empty() && (wanted.empty() || wanted == "provisioned")) {
-    runtime::Task<std::vector<UserRecord>> finding = find_joiners(connector, search);
+    const Joiners which =
+        !wanted.empty() || request.get("provisioned") == "true" ? Joiners::all : Joiners::listed;
+    runtime::Task<std::vector<UserRecord>> finding = find_joiners(connector, search, which);
     joiners = co_await std::move(finding);
   }
   for (const UserRecord& joiner : joiners)

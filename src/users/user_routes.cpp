@@ -75,6 +75,11 @@ runtime::Task<admin::ControlReply> UserAdmin::show(admin::ControlRequest request
   const Result<Target> target = co_await std::move(finding);
   if (!target) co_return admin::failure_of(target.error());
   const std::string key = user_key(target->user.connector, target->user.subject);
+  if (!parse_user_id(request.argument) && is_unlisted(*target)) {
+    const std::string hint = " who has logged in; the provisioned one has the id " + hex(as_bytes(key));
+    co_return admin::failure_of(
+        Error(Code::not_found, "there is no user " + printable(request.argument) + hint, Side::client));
+  }
   const UserRecord user = find_by_key(key).value_or(target->user);
   json::object question;
   question["connector"] = user.connector;

@@ -15,6 +15,9 @@ class Successions(ScimTest):
     def setUp(self):
         self.admin = Api(self.nodes[0].http_port)
 
+    def listed(self, query):
+        return [(one["username"], one["status"]) for one in self.admin.get(f"/users?{query}")["users"]]
+
     def link(self, name, external_id):
         user = self.add_user(f"{name}@corp.test", externalId=external_id)
         self.enter(f"s-{name}", email=f"{name}@corp.test")
@@ -38,6 +41,23 @@ class Names(Successions):
     def test_below_level_4_a_rehire_comes_back_by_the_name(self):
         self.replace("pat", "e-1", "e-2")
         self.assertEqual(self.groups(self.enter("s-pat", email="pat@corp.test")), "of-pat")
+
+    def test_below_level_4_a_joiner_is_listed_only_on_request(self):
+        name = "nell@corp.test"
+        self.add_user(name)
+        for query in ("status=provisioned", "provisioned=true"):
+            self.assertEqual(self.listed(f"search=nell&{query}"), [(name, "provisioned")])
+        self.assertEqual(self.admin.get("/users?search=nell"), {"users": [], "matched": 0})
+        self.assertNotIn(name, self.kith("users", "list"))
+        printed = self.kith("users", "list", "--status", "provisioned", "--search", name, "-o", "json")
+        [found] = json.loads(printed)["users"]
+        refusal = self.admin.send("GET", f"/users/{name}")
+        self.assertEqual(refusal.status, 404)
+        self.assertIn(found["id"], refusal.body.decode())
+        self.assertIn("status: provisioned", self.kith("users", "show", found["id"]))
+        self.kith("users", "disable", name)
+        self.assertEqual(self.listed("search=nell"), [(name, "disabled")])
+        self.assert_refused("s-nell", email=name)
 
     def test_a_name_means_its_new_holder_before_and_after_the_first_login(self):
         user, name = self.replace("quin", "e-3", "e-4"), "quin@corp.test"
@@ -91,12 +111,17 @@ class Names(Successions):
 
 
 class ImmutableIds(Successions):
-    connectors = {"corp": {"scim": {"token": TOKEN}, "idClaim": "oid"}}
+    connectors = {"corp": {"scim": {"token": TOKEN, "listProvisioned": True}, "idClaim": "oid"}}
 
     @classmethod
     def customize(cls, config, node):
         super().customize(config, node)
         config["server"] = {"master_key": MASTER_KEY}
+
+    def test_a_key_lists_joiners_below_level_4(self):
+        self.add_user("nell@corp.test")
+        self.assertEqual(self.listed("search=nell"), [("nell@corp.test", "provisioned")])
+        self.assertEqual(self.admin.get("/users/nell@corp.test")["status"], "provisioned")
 
     def test_the_erasure_of_a_leaver_whose_subject_is_the_name_does_not_bar_its_new_holder(self):
         name = "una@corp.test"
@@ -124,9 +149,6 @@ class AtLevel4(Successions):
 
     def post(self, browser, path, body=None):
         return browser.request("POST", API + path, json.dumps(body or {}), SCRIPT)
-
-    def listed(self, query):
-        return [(one["username"], one["status"]) for one in self.admin.get(f"/users?{query}")["users"]]
 
     def warnings(self, *words):
         command = [str(part) for part in (program(), "users", *words, "-c", self.nodes[0].config_file)]

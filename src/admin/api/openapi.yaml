@@ -434,6 +434,7 @@ paths:
       parameters:
         - {name: search, in: query, schema: {type: string}}
         - {name: status, in: query, schema: {type: string, enum: [active, disabled, gone, provisioned]}}
+        - {name: provisioned, in: query, description: "Includes provisioned users whatever `scim.listProvisioned` says.", schema: {type: boolean}}
         - {name: group, in: query, description: "The whole name, in any case.", schema: {type: string}}
         - {name: order, in: query, schema: {type: string, enum: [name, active_first]}}
         - {name: scim, in: query, description: "Whether a SCIM user stands for the login.", schema: {type: string, enum: [matched, missing]}}

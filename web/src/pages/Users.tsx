@@ -36,7 +36,13 @@ function UserList() {
   const provisioned = useProvisioned();
   const [query, setQuery] = useState({ search: "", group: "", connector: "", status: "all", offset: 0 });
   const { data, error } = usePoll<{ users: User[]; matched: number }>(
-    withQuery("/users", { ...query, ...filterOf(query.status), order: "active_first", limit: PAGE_SIZE }),
+    withQuery("/users", {
+      ...query,
+      ...filterOf(query.status),
+      provisioned: true,
+      order: "active_first",
+      limit: PAGE_SIZE,
+    }),
     15_000,
   );
   const search = useCallback(
