@@ -24,6 +24,7 @@
 #include "app/configuration/sources.h"
 #include "app/state_folder.h"
 #include "app/upgrade/changes_report.h"
+#include "app/upgrade/level_advice.h"
 #include "app/upgrade/lowered_level.h"
 #include "app/version.h"
 #include "base/text.h"
@@ -114,15 +115,16 @@ class Commands {
     const BehaviorChanges above = changes_above(level, loaded.changes);
     if (options.format == "json") {
       json::object out{{"valid", loaded.ok()}, {"problems", config::to_json(loaded.problems)}};
-      out["compatibility"] = level_as_json(level, loaded.config.level_source, decided_->found.decision);
+      json::object shown = level_as_json(level, loaded.config.level_source, decided_->found.decision);
+      add_risks(shown, level, above);
+      out["compatibility"] = std::move(shown);
       out["higher_levels"] = changes_as_json(above);
       if (loaded.ok()) out["reach"] = report_reach(loaded.config).to_json();
       shell_.out << json::serialize(out) << '\n';
       return loaded.ok() ? kDone : kFailed;
     }
     // Beside the result, which scripts compare.
-    if (loaded.ok() && !above.empty())
-      shell_.err << "A higher compatibility level would change this:\n" << changes_as_text(above);
+    if (loaded.ok()) shell_.err << level_advice(loaded, decided_->found.decision);
     if (loaded.ok()) {
       if (const ReachReport reach = report_reach(loaded.config); !reach.is_plain)
         shell_.err << reach.to_text();
@@ -148,6 +150,8 @@ class Commands {
     shell_.out << (options.show_format == "json" ? json::serialize(shown) + "\n" : config::to_yaml(shown));
     return kDone;
   }
+
+  int upgrade_rules() { return print_rules(shell_); }
 
   int upgrade_check(const Options& options) {
     UpgradeOptions chosen = options.upgrade;
@@ -708,6 +712,8 @@ void declare_upgrade(CLI::App& app, const Declare& command, Options& all, Comman
                     "The node's control socket (default: from the configuration)");
   check->add_flag("--json", all.upgrade.as_json, "The same as -o json");
   add_format(*check, all.format, {"text", "json"});
+  command(*upgrade, "rules", "Print the rules of all compatibility levels as JSON",
+          [&] { return commands.upgrade_rules(); });
 }
 
 void declare_first_steps(CLI::App& app, const Declare& command, Options& all, Commands& commands) {
