@@ -1,0 +1,71 @@
+#include "config/level_defaults.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "config/level_rules.h"
+
+namespace kith::config {
+namespace {
+
+struct BlockAtPath {
+  Node* node;
+  std::string path;  // as problems name it
+};
+
+std::string path_of_member(const std::string& block, std::string_view key) {
+  return (block.empty() ? "" : block + ".").append(key);
+}
+
+std::vector<BlockAtPath> blocks_below(const std::vector<BlockAtPath>& blocks, std::string_view step) {
+  std::vector<BlockAtPath> found;
+  for (const BlockAtPath& block : blocks) {
+    for (Entry& entry : block.node->entries)
+      if (step == "*" || entry.key == step)
+        found.push_back({&entry.value, path_of_member(block.path, entry.key)});
+    for (size_t i = 0; step == "*" && i < block.node->items.size(); ++i)
+      found.push_back({&block.node->items[i], block.path + "[" + std::to_string(i) + "]"});
+  }
+  return found;
+}
+
+Node value_of_default(const LevelDefault& row, Place place) {
+  Problems problems;
+  Node value = parse_yaml(row.value, std::string(row.name), problems).root;
+  KITH_CHECK(problems.empty());
+  value.place = place;
+  return value;
+}
+
+}  // namespace
+
+std::span<const LevelDefault> level_defaults() {
+  static const std::vector<LevelDefault> kRows = {};
+  return kRows;
+}
+
+std::vector<BehaviorChange> apply_level_defaults(Node& root, Compatibility level,
+                                                 std::span<const LevelDefault> table) {
+  std::vector<BehaviorChange> changes;
+  for (const LevelDefault& row : table) {
+    const LevelRule rule = row.rule();
+    const std::vector<std::string_view> steps = split(row.path, '.');
+    const std::string key(steps.back());
+    std::vector<BlockAtPath> blocks{{&root, ""}};
+    for (size_t i = 0; i + 1 < steps.size(); ++i) blocks = blocks_below(blocks, steps[i]);
+    for (const BlockAtPath& block : blocks) {
+      Node& map = *block.node;
+      const Entry* given = map.find(key);
+      if (map.kind != Node::Kind::map || (given != nullptr && given->value.kind != Node::Kind::null))
+        continue;
+      changes.push_back(change_by(rule, path_of_member(block.path, key)));
+      if (!holds(rule, level)) continue;
+      std::erase_if(map.entries, [&key](const Entry& entry) { return entry.key == key; });
+      map.entries.push_back({key, map.place, value_of_default(row, map.place)});
+    }
+  }
+  return changes;
+}
+
+}  // namespace kith::config
