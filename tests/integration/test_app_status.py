@@ -20,8 +20,8 @@ class Status(ProcessTest):
         return subprocess.run(command, capture_output=True, text=True, timeout=60, cwd=self.run_.dir)
 
     def test_status_sums_a_node_up_and_says_what_needs_attention(self):
-        made = self.make_cluster(names=("a", "b")).start()
-        self.login(made)
+        made = self.make_cluster(names=("a", "b"), customize=lambda config, _: config.update(compatibility="0.5"))
+        self.login(made.start())
         wait_until(lambda: "Nothing needs attention." in self.kith(made.a, "status").stdout, 30, "all is well", 0.2)
         done = self.kith(made.a, "status")
         self.assertEqual(done.returncode, 0)

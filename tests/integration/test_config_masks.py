@@ -14,24 +14,30 @@ NOBODY = "http://127.0.0.1:1"
 
 class Shown(ProcessTest):
     def test_what_comes_from_a_secret_is_masked_and_the_rest_stays(self):
-        self.check("0.3", "code=7")
-        self.check("0.4", "***")
+        self.check("0.3")
+        self.check("0.4")
 
-    def test_the_upgrade_check_says_that_level_0_4_masks_queries(self):
-        file = self.run_.path("kith.yaml", json.dumps({"compatibility": "0.3"}), 0o600)
-        command = [program(), "upgrade", "check", "--from", "0.3.0", "--json", "-c", file]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=60)
-        self.assertEqual(done.returncode, 0, done)
-        listed = [(one["path"], one["level"]) for one in json.loads(done.stdout)["higher_levels"]]
-        self.assertIn(("kith config show", "0.4"), listed)
+    def test_the_upgrade_check_names_a_query_that_is_masked_now(self):
+        def changes(level, query):
+            services = {"s": {"url": f"{NOBODY}/in?{query}"}}
+            config = {"compatibility": level, "server": {"master_key": "s3cret" * 6}}
+            file = self.run_.path("kith.yaml", json.dumps(config | {"llm": {"guardrailServices": services}}), 0o600)
+            command = [program(), "upgrade", "check", "--from", "0.4.0", "--json", "-c", file]
+            done = subprocess.run(command, env={"NUMBER": "7"}, capture_output=True, text=True, timeout=60)
+            self.assertIn(done.returncode, (0, 3), done)
+            return [(one["path"], one["level"]) for one in json.loads(done.stdout)["changes"]]
 
-    def check(self, level, query):
+        self.assertIn(("kith config show", None), changes("0.3", "code={{ env.NUMBER }}"))
+        self.assertNotIn(("kith config show", None), changes("0.4", "code={{ env.NUMBER }}"))
+        self.assertNotIn(("kith config show", None), changes("0.3", "version=2"))
+
+    def check(self, level):
         secrets = {"url": f"{NOBODY}/s3cret/", "origin": NOBODY, "key": "s3cret"}
         self.run_.path("secrets.yaml", json.dumps({"secrets": secrets}), 0o600)
         urls = {
             "<url>": f"{NOBODY}/***",
             "<origin>": NOBODY,
-            NOBODY + "/in?code={{ env.NUMBER }}": f"{NOBODY}/in?{query}",
+            NOBODY + "/in?code={{ env.NUMBER }}": f"{NOBODY}/in?***",
             f"{NOBODY}/in?version=2": f"{NOBODY}/in?version=2",
         }
         services = {f"s{number}": {"url": url} for number, url in enumerate(urls)}

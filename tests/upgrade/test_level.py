@@ -82,10 +82,15 @@ class WithRecordedData(LevelTest):
         self.assertEqual(
             (status, running["from"], running["from_source"], running["changes"]), (0, "0.5.0", "node", [])
         )
-        for release in ("0.4.0", "0.5.0"):
-            status, named = self.check(node, "--from", release)
-            self.assertEqual((status, named["from"], named["to"]), (0, release, "0.5.0"))
+        status, named = self.check(node, "--from", "0.5.0")
+        self.assertEqual((status, named["from"], named["to"]), (0, "0.5.0", "0.5.0"))
+        named = self.check(node, "--from", "0.4.0")[1]
+        self.assertEqual(named["from"], "0.4.0")
+        self.assertLessEqual({change["release"] for change in named["changes"]}, {"0.5.0"})
         self.assertEqual(self.check(node, "--from", "0.2.0")[1]["changes"], report["changes"])
+        node.stop()
+        stopped = self.check(node)[1]
+        self.assertEqual((stopped["from"], stopped["from_source"]), ("0.4.0", "data"), "the oldest that it can be")
         node.extra = {"workers": "many"}
         node.write_config()
         self.assertEqual(self.check(node)[0], 1)
@@ -130,6 +135,17 @@ class WithRecordedData(LevelTest):
             self.does(a, "validate")
         self.assertEqual(self.level(a.start()), ("0.3", "file"))
         wait_until(lambda: self.warns_of_levels(b), 60, "the member is back, with its lower level")
+
+    def test_a_rollback_that_lowers_the_level_says_so(self):
+        [node] = self.provider("node").nodes
+        node.extra = {"configuration": {"source": "cluster"}}
+        raised = json.loads(node.start().config_file.read_text()) | {"compatibility": "0.5"}
+        applied = self.does(node, "config", "apply", self.run_.path("raised.yaml", json.dumps(raised)))
+        self.assertEqual((self.level(node), "lowers" in applied.stderr), (("0.5", "version"), False))
+        for flags in (["--dry-run"], []):
+            said = self.does(node, "config", "rollback", *flags).stderr
+            self.assertIn("warning: this lowers the compatibility level from 0.5 to 0.3", said)
+        self.assertEqual(self.level(node), ("0.3", "decided"))
 
     def test_going_back_from_level_0_4_needs_force(self):
         [node] = self.provider("node").nodes

@@ -109,3 +109,20 @@ class TheWayFromRelease040AndBack(LevelTest):
         for installed, version in ((program(), today), (old, "0.4.0")):
             self.assertNotIn("warning", self.does(self.install(node, installed), "restart", using=installed).stderr)
             self.assertEqual((self.status(node)["version"], self.level(node)), (version, ("0.4", "variable")))
+
+    def test_level_0_5_works_beside_the_release_and_bars_the_way_back(self):
+        old = Scene.released_program()
+        a, b, _ = self.provider("cluster").nodes
+        a.extra, b.extra = {"compatibility": "0.4"}, {"compatibility": "0.5"}
+        for node, installed in ((a, old), (b, program())):
+            node.write_config()
+            self.install(node, installed).start()
+        wait_until(lambda: self.warns_of_levels(b), 60, "the newer node has heard the other's level")
+        self.assertEqual([self.status(node)["status"] for node in (a, b)], ["up", "up"])
+        self.assertEqual((self.level(a), self.warns_of_levels(a)), (("0.4", "file"), False))
+
+        refused = self.kith(self.install(b, old), "restart")
+        self.assertEqual((refused.returncode, "compatibility" in refused.stderr), (1, True), refused.stderr)
+        b.extra = a.extra
+        b.write_config()
+        self.assertIn("release 0.4.0 does not know level 0.5", self.kith(b, "restart").stderr)

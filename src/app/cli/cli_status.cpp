@@ -4,6 +4,7 @@
 #include "app/cli/cli_node.h"
 #include "app/cli/cli_table.h"
 #include "app/configuration/changes.h"
+#include "app/upgrade/level_advice.h"
 #include "base/text.h"
 #include "http/message.h"
 
@@ -76,7 +77,8 @@ int NodeCommands::status() {
     row("corrected", corrections_text(*level));
   }
   const json::array& warnings = array_at(*body, "warnings");
-  if (warnings.empty() && exit_status == kDone) out << "Nothing needs attention.\n";
+  const std::string risks = risks_as_text(object_at(*body, "compatibility"));
+  if (warnings.empty() && risks.empty() && exit_status == kDone) out << "Nothing needs attention.\n";
   const json::array& details = array_at(*body, "warning_details");  // a node of release 0.3.0 has none
   for (size_t i = 0; i < warnings.size(); ++i) {
     if (warnings[i].is_string()) out << "warning: " << printable(warnings[i].get_string(), 1200) << '\n';
@@ -85,6 +87,9 @@ int NodeCommands::status() {
           << (status_text(*detail, "severity") == "critical" ? " (critical): " : ": ")
           << status_text(*detail, "remedy") << '\n';
   }
+  out << risks;
+  if (!risks.empty() && !status_text(object_at(*body, "compatibility"), "comes_from").empty())
+    out << "Before that, upgrade all nodes, and read in kith validate what else the level changes.\n";
   return exit_status;
 }
 

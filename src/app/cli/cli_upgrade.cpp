@@ -4,9 +4,12 @@
 
 #include "app/cli/cli_table.h"
 #include "app/configuration/compatibility.h"
+#include "app/configuration/printable.h"
 #include "app/upgrade/changes_report.h"
 #include "app/upgrade/row_changes.h"
 #include "app/version.h"
+#include "config/level_defaults.h"
+#include "config/level_rules.h"
 #include "state/rows.h"
 
 namespace kith::app {
@@ -19,57 +22,40 @@ constexpr size_t kMaxExportLine = 4 << 20;
 // these changes, since `kith validate` would repeat them for every file.
 BehaviorChanges changes_of_commands(const Config& config) {
   BehaviorChanges changes;
-  const auto note = [&changes](Compatibility level, const char* subject, const char* message,
-                               const char* remedy) {
-    changes.push_back({level, true, subject, message, remedy});
+  const auto note = [&changes](config::RuleName rule, const char* subject) {
+    changes.push_back(config::change_by(rule, subject));
   };
-  if (config.clusters_enabled && !config.clusters.empty())
-    note(Compatibility::v0_3, "kith reload", "a new pre-shared key gives no new signing keys",
-         "run kith roots replace after the rotation");
+  if (config.clusters_enabled && !config.clusters.empty()) note("signing_keys_outlive_psk", "kith reload");
   if (config.node.name.empty() && (config.clusters_enabled || config.control_plane.enabled))
-    note(Compatibility::v0_3, "kith run",
-         "a node without a name is called HOST-PORT on an unusual port, and its node_id is that name",
-         "set node.name or cluster.node_id");
-  note(Compatibility::v0_4, "kith restart", "a restart into an earlier release is refused", "add --force");
-  if (config.source == Config::Source::cluster)
-    note(Compatibility::v0_4, "kith restart",
-         "the exit status is 1 if the node comes back with wrong_configuration", "add --force");
-  note(Compatibility::v0_4, "kith validate",
-       "a file that the running node's user could not start with is an error",
-       "let that user read the files that the configuration names");
-  note(Compatibility::v0_4, "kith run", "root cannot start a node in another user's state",
-       "start the node as that user");
-  note(Compatibility::v0_4, "kith run",
-       "a deleted state folder or journal counts as damage if it held revocations or disabled users",
-       "to empty it on purpose, also delete the files PATH.has-*");
-  note(
-      Compatibility::v0_4, "kith run",
-      "a member's revocation, deactivation or change of a user that a full disk has refused counts as damage",
-      "make room before the node stops, or start it beside a member");
-  note(Compatibility::v0_4, "kith config show", "a URL's query is masked unless the node's file holds it",
-       "read it from its variable, or from kith config get");
+    note("host_port_node_name", "kith run");
+  note("going_back_needs_force", "kith restart");
+  if (config.source == Config::Source::cluster) note("restart_exit_status", "kith restart");
+  note("validate_as_service", "kith validate");
+  note("root_start_refused", "kith run");
+  note("journal_damage_incident", "kith status");
   if (!config.control_plane.enabled) return changes;
-  note(Compatibility::v0_4, "kith admin export", "each line has the field cluster_id",
-       "remove the field before an earlier release imports the file");
-  note(Compatibility::v0_4, "admin API", "a restore keeps later edits, as kith restore does",
-       "add overwrite=true to the request to take them back");
+  if (!config.control_plane.storage.backups.is_chosen) note("backup_warning_at_once", "kith status");
+  if (!config.control_plane.storage.cluster.empty()) note("audit_log_handover", "kith run");
+  note("export_cluster_id", "kith admin export");
+  note("restore_keeps_edits", "admin API");
   return changes;
 }
 
 // What the check knows of an installation beside its file.
 struct Installation {
-  Compatibility release = Compatibility::v0_2;
+  Release release = Release::v0_2;
   std::string_view known_by = "assumed";  // or flag, node or data
   Decision decision;
   bool may_look_new = false;  // to a start of this program, although an earlier release runs it
-  Compatibility level = Compatibility::v0_3;
+  Compatibility level = kDefaultLevel;
   Config::LevelSource level_source = Config::LevelSource::decided;
   std::vector<StoredRow> rows;
-  // As the node or the flag gives it. Releases that share the newest level differ only by this.
+  // As the node or the flag gives it. Release 0.2.0 misstates its own.
   std::string stated_version;
 
   std::string release_text() const {
-    return release == kNewestLevel && !stated_version.empty() ? stated_version : release_name(release);
+    return release >= kFirstReleaseWithLevels && !stated_version.empty() ? stated_version
+                                                                         : release_name(release);
   }
 };
 
@@ -133,13 +119,13 @@ void take_level_of_node(Shell& shell, const std::string& socket, Installation& f
 Result<void> look_at_node(Shell& shell, const std::string& socket, const json::object& members,
                           Installation& found) {
   const std::string_view software = find_string(members, "version");
-  const std::optional<Compatibility> release = release_of(software);
+  const std::optional<Release> release = release_of(software);
   if (!release) return Error(Code::protocol, "the node does not say its version");
   found.release = *release;
   found.stated_version = software.substr(software.find_first_of("0123456789"));
   found.known_by = "node";
-  if (*release < kNewestLevel) {
-    if (*release == Compatibility::v0_3 && found.decision.origin == Origin::unknown)
+  if (*release < kFirstReleaseWithLevels) {
+    if (*release == Release::v0_3 && found.decision.origin == Origin::unknown)
       found.decision = shown_by(*release);
     found.decision = decide(found.decision, shown_by_members(members));
     if (found.level_source == Config::LevelSource::decided) found.level = found.decision.level();
@@ -157,7 +143,8 @@ Result<Installation> look_at_installation(Shell& shell, const UpgradeOptions& op
   found.level = config.gateway.compatibility;
   found.level_source = config.level_source;
   if (on_disk.is_stored || on_disk.decision.former_release()) {
-    found.release = on_disk.is_stored ? kNewestLevel : on_disk.decision.level();
+    // Later releases store the same, so this is the oldest that it can be.
+    found.release = on_disk.is_stored ? kFirstReleaseWithLevels : release_of_level(on_disk.decision.level());
     found.known_by = "data";
   }
   std::string socket = options.socket;
@@ -175,12 +162,12 @@ Result<Installation> look_at_installation(Shell& shell, const UpgradeOptions& op
     Result<void> seen = members ? look_at_node(shell, socket, members->body, found) : members.error();
     if (!seen) return std::move(seen).error().within("cannot ask the node at " + socket);
   }
-  if (const std::optional<Compatibility> given = release_of(options.from)) {
+  if (const std::optional<Release> given = release_of(options.from)) {
     found.release = *given;
     found.stated_version = options.from;
     found.known_by = "flag";
   }
-  found.may_look_new = found.release == Compatibility::v0_2 && found.known_by != "assumed" &&
+  found.may_look_new = found.release == Release::v0_2 && found.known_by != "assumed" &&
                        found.level_source == Config::LevelSource::decided && !found.decision.former_release();
   return found;
 }
@@ -192,10 +179,53 @@ std::string heading_of_upgrade(const Installation& found, const json::object& le
   text.append(" to ").append(version()).append(".\n");
   if (found.known_by == "assumed")
     text += "No node runs and no data shows the release, so this is the oldest. --from names another.\n";
+  if (found.known_by == "data" && found.release == kFirstReleaseWithLevels)
+    text += "A later release leaves the same data. --from names another.\n";
   return text + "Compatibility level " + cell(level, "level") + " (" + cell(level, "reason") + ").\n";
 }
 
+// This is advice about the disk, so no row of the table describes it.
+BehaviorChange change_of_unknown_origin() {
+  return {.rule = "unknown_origin",
+          .release = Release::v0_3,
+          .level = kDefaultLevel,
+          .path = kLevelKey,
+          .message =
+              "nothing on the disk shows release 0.2.0, so a start of this program takes the installation "
+              "for a new one",
+          .remedy = std::string("set ") + kLevelVariable +
+                    "=0.2, and stop and start the node, since a hot restart keeps its variables"};
+}
+
+json::object rule_as_json(const config::LevelRule& rule) {
+  json::object shown;
+  shown["rule"] = rule.name;
+  shown["release"] = release_name(rule.release);
+  const bool has_level = rule.scope != config::RuleScope::every_level;
+  shown["level"] = has_level ? json::value(level_name(level_of_release(rule.release))) : json::value();
+  shown["given_back"] = rule.scope == config::RuleScope::given_back;
+  shown["message"] = rule.notice;
+  shown["remedy"] = rule.remedy;
+  shown["risk"] = rule.risk;
+  return shown;
+}
+
 }  // namespace
+
+int print_rules(Shell& shell) {
+  json::array rules;
+  for (const config::LevelRule& rule : config::kLevelRules) rules.push_back(rule_as_json(rule));
+  for (const config::LevelDefault& row : config::level_defaults()) {
+    json::object shown = rule_as_json(row.rule());
+    shown["path"] = row.path;
+    shown["value"] = row.value;
+    rules.push_back(std::move(shown));
+  }
+  json::object report;
+  report["rules"] = std::move(rules);
+  shell.out << json::serialize(report) << '\n';
+  return kDone;
+}
 
 int check_upgrade(Shell& shell, const UpgradeOptions& options, const Loaded& loaded,
                   const FoundDecision& on_disk) {
@@ -211,15 +241,10 @@ int check_upgrade(Shell& shell, const UpgradeOptions& options, const Loaded& loa
   BehaviorChanges all = loaded.changes;
   for (BehaviorChange& change : changes_of_rows(found->rows)) all.push_back(std::move(change));
   for (BehaviorChange& change : changes_of_commands(loaded.config)) all.push_back(std::move(change));
+  if (loaded.ok() && masks_a_query(loaded.config))
+    all.push_back(config::change_by("masked_url_queries", "kith config show"));
   BehaviorChanges changes = changes_since(found->release, found->level, all);
-  if (found->may_look_new)
-    changes.insert(
-        changes.begin(),
-        BehaviorChange{Compatibility::v0_3, true, kLevelKey,
-                       "nothing on the disk shows release 0.2.0, so a start of this program takes "
-                       "the installation for a new one",
-                       std::string("set ") + kLevelVariable +
-                           "=0.2, and stop and start the node, since a hot restart keeps its variables"});
+  if (found->may_look_new) changes.insert(changes.begin(), change_of_unknown_origin());
   const BehaviorChanges above = changes_above(found->level, all);
   const json::object level = level_as_json(found->level, found->level_source, found->decision);
   const int status = !loaded.ok() ? kFailed : changes.empty() ? kDone : kHasChanges;

@@ -19,4 +19,8 @@ struct UpgradeOptions {
 int check_upgrade(Shell& shell, const UpgradeOptions& options, const Loaded& loaded,
                   const FoundDecision& on_disk);
 
+// kith upgrade rules: every rule of the levels and every correction, as JSON. The manual's table is made of
+// it.
+int print_rules(Shell& shell);
+
 }  // namespace kith::app

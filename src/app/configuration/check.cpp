@@ -6,6 +6,7 @@
 #include "app/configuration/reach.h"
 #include "cluster/keys.h"
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "gateway/keys.h"
 #include "http/keys.h"
 #include "identity/keys.h"
@@ -133,11 +134,7 @@ void check_config(const Config& config, config::Reader& reader) {
   const gateway::GatewayConfig& gateway = config.gateway;
   NodeChecker checker(reader, config);
   if (gateway.http.server.max_memory_mib > 0)
-    reader.note_change(
-        {Compatibility::v0_4, true, "http.limits.memoryMiB",
-         "A prompt, an answer, an MCP message or a federation's metadata that cannot fit below the limit is "
-         "refused.",
-         "Leave room for four times the largest prompt or answer, and for twice the metadata."});
+    reader.note_change(config::change_by("memory_limit_refusals", "http.limits.memoryMiB"));
   if (config.clusters_enabled) {
     cluster::check(reader, config.clusters);
     checker.check_cluster_users();

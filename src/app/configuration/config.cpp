@@ -11,6 +11,8 @@
 #include "app/configuration/includes.h"
 #include "app/configuration/keys.h"
 #include "base/text.h"
+#include "config/level_defaults.h"
+#include "config/level_rules.h"
 #include "config/tree_json.h"
 #include "config/typing.h"
 #include "config/yaml_text.h"
@@ -21,31 +23,40 @@ namespace kith::app {
 
 namespace {
 
-// What compatibility level 0.4 changes about founding a cluster and about its versions.
+// What the levels change about founding a cluster and about its versions.
 void note_cluster_changes(const Config& config, config::Reader& reader) {
-  const auto note = [&reader](const char* path, const char* message, const char* remedy) {
-    reader.note_change({Compatibility::v0_4, true, path, message, remedy});
+  const auto note = [&reader](config::RuleName rule, const char* path) {
+    reader.note_change(config::change_by(rule, path));
   };
   if (reader.has("clusters") && !config.features.contains("experimental.clusters"))
-    note("clusters", "The clusters run without the feature experimental.clusters.",
-         "Set that feature to false to keep them off.");
+    note("clusters_without_flag", "clusters");
   const auto goes_by_quorum = [](const cluster::ClusterConfig& one) {
     return !one.disabled && !one.expected_nodes && one.failover.quorum > 1;
   };
   if (std::ranges::any_of(config.clusters, goes_by_quorum))
-    note(config.control_plane.cluster.enabled ? "cluster.quorum" : "clusters",
-         "A node with an empty disk waits for a member, or until a quorum has met.",
-         "Set expectedNodes to the number of nodes, or to 1 to let such a node serve alone.");
+    note("founding_quorum", config.control_plane.cluster.enabled ? "cluster.quorum" : "clusters");
   if (config.gateway.session.store == gateway::SessionConfig::Store::cluster)
-    note("session.store.cluster",
-         "A full session store takes a tenth more than its limits, for users who hold little.",
-         "Allow for that memory, or lower capacity and maxMemoryMiB by a tenth.");
-  if (config.source == Config::Source::cluster)
-    note("configuration.source",
-         "kith config apply refuses a file from kith config get whose version is no longer current. A new "
-         "node whose seeds are silent takes no change. Without expectedNodes, a disk from before a total "
-         "loss no longer overrules what you have applied since.",
-         "Get the current version before each edit, and set expectedNodes.");
+    note("session_reserve", "session.store.cluster");
+  if (config.source != Config::Source::cluster) return;
+  note("stale_files_refused", "configuration.source");
+  const auto lacks_expected_nodes = [&config](const cluster::ClusterConfig& one) {
+    return one.name == config.control_plane.storage.cluster && !one.expected_nodes;
+  };
+  if (std::ranges::any_of(config.clusters, lacks_expected_nodes))
+    note("new_versions_outrank_old_disks", "configuration.source");
+}
+
+// What the levels change about keeping revocations and disabled users.
+void note_state_changes(const Config& config, config::Reader& reader) {
+  if (!config.gateway.connectors.empty()) {
+    reader.note_change(config::change_by("connector_renames_refused", "connectors"));
+    reader.note_change(config::change_by("deleted_state_is_damage", "storage.sqlite.path"));
+  }
+  const auto running = std::ranges::count(config.clusters, false, &cluster::ClusterConfig::disabled);
+  if (running > 0 && !config.gateway.connectors.empty())
+    reader.note_change(config::change_by("refused_writes_are_damage", "storage.sqlite.path"));
+  if (running > 1 && config.control_plane.enabled)
+    reader.note_change(config::change_by("foreign_backups_refused", "storage.backups"));
 }
 
 // Of a map, made where it is missing.
@@ -113,8 +124,10 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
         {config::Severity::error, file, {1, 1}, "", "the configuration is empty", "", "", ""});
   } else if (document.complete) {
     // By the file's own level, so that no version takes a node out of its cluster.
-    loaded.config.clusters_enabled = document.root.find("clusters") != nullptr &&
-                                     level_of_file(document.root, around, secrets) >= Compatibility::v0_4;
+    const Compatibility own_level = level_of_file(document.root, around, secrets);
+    loaded.config.level_without_version = own_level;
+    loaded.config.clusters_enabled =
+        document.root.find("clusters") != nullptr && config::holds("clusters_without_flag", own_level);
     Overrides overrides = take_overlay_and_level(document.root, around, secrets, loaded.config);
     around.compatibility = loaded.config.gateway.compatibility;
     loaded.config.directory = around.directory;
@@ -125,6 +138,9 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
     overrides.merge(take_control_plane_variables(document.root, file, around, loaded.problems));
     prepare_for_modes(document.root, file, around, loaded.problems);
     config::Reader reader(file, around, secrets, loaded.problems);
+    for (BehaviorChange& change :
+         config::apply_level_defaults(document.root, around.compatibility, config::level_defaults()))
+      reader.note_change(std::move(change));
     config_codec().read(reader, document.root, loaded.config);
     complete_control_plane(loaded.config, file, reader);
     for (http::TlsProfileConfig& tls : loaded.config.gateway.tls)
@@ -132,14 +148,17 @@ Loaded load_config(std::string_view text, const std::string& file, const config:
     check_config(loaded.config, reader);
     check_level(loaded.config, reader);
     note_cluster_changes(loaded.config, reader);
+    note_state_changes(loaded.config, reader);
     telemetry::complete(loaded.config.telemetry, reader);
     if (loaded.config.telemetry.audit.is_on() && !loaded.config.control_plane.enabled)
       reader.error_at("telemetry.audit",
                       "only a node with a database has an audit log: set server.master_key");
     blame_variables(overrides, loaded.problems);
     loaded.changes = reader.changes();
-    for (const BehaviorChange& change : loaded.changes)
-      if (!change.follows_level) loaded.config.corrections.push_back(change);
+    for (const BehaviorChange& change : loaded.changes) {
+      if (!change.level) loaded.config.corrections.push_back(change);
+      if (!change.risk.empty()) loaded.config.risks.push_back(change);
+    }
     loaded.config.secrets = reader.secret_digests();
     loaded.config.resolved = reader.resolved_digests();
     loaded.config.overlay_digest = around.overlay.digest;
@@ -176,7 +195,8 @@ std::string events_cluster_name(const Config& config) {
   if (session.store == Store::cluster) {
     if (!of_rows.empty() && of_rows != session.cluster) return of_rows;
     const bool has_tiers = routing.enabled && routing.cluster != session.cluster;
-    return has_tiers && config.gateway.compatibility >= Compatibility::v0_4 ? routing.cluster : "";
+    const bool crosses_tiers = config::holds("revocations_across_tiers", config.gateway.compatibility);
+    return has_tiers && crosses_tiers ? routing.cluster : "";
   }
   if (!of_rows.empty()) return of_rows;
   for (const cluster::ClusterConfig& one : config.clusters)

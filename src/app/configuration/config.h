@@ -45,6 +45,8 @@ struct Config {
   Source source = Source::file;
   LevelSource level_source = LevelSource::decided;
   std::vector<BehaviorChange> corrections;  // that concern this configuration and hold at every level
+  std::vector<BehaviorChange> risks;        // that concern it and have a risk, whatever its level is
+  Compatibility level_without_version = kDefaultLevel;  // by the file, the variable or the decision
   std::string directory;  // where relative paths start
   crypto::Secret text;    // that it was read from, secrets among it perhaps
   config::SecretDigests secrets;

@@ -7,6 +7,7 @@
 #include "admin/keys.h"
 #include "cluster/keys.h"
 #include "config/checks.h"
+#include "config/level_rules.h"
 #include "config/typing.h"
 #include "config/variables.h"
 #include "gateway/provisioning.h"
@@ -90,10 +91,8 @@ void choose_primary(cluster::FailoverConfig& failover, Compatibility level, conf
   if (failover.has_primary() && failover.mode == Mode::single_node)
     reader.error_at("cluster.failover_priority", "needs a leader: set cluster.failover_mode");
   if (!failover.has_primary() && failover.mode == Mode::active_passive) {
-    failover.prefers_first_label = level >= Compatibility::v0_4;
-    reader.note_change({Compatibility::v0_4, true, "cluster.failover_priority",
-                        "the node with the first node_id is the primary, and serves whenever it can",
-                        "name the primary in cluster.failover_priority"});
+    failover.prefers_first_label = config::holds("first_node_is_primary", level);
+    reader.note_change(config::change_by("first_node_is_primary", "cluster.failover_priority"));
   }
   if (!failover.has_primary() && reader.has("cluster.failback"))
     reader.warn_at("cluster.failback", "has no effect without cluster.failover_priority");
@@ -123,11 +122,10 @@ void add_default_cluster(Config& config, config::Reader& reader) {
   const admin::ClusterBlock defaults;
   if (config.node.name.empty() && block.node_name != defaults.node_name) config.node.name = block.node_name;
   if (config.node.name.empty() && block.node_id != defaults.node_id) config.node.name = block.node_id;
-  config.control_plane.cluster.goes_by_defaults = config.gateway.compatibility == Compatibility::v0_2;
+  config.control_plane.cluster.goes_by_defaults =
+      !config::holds("host_port_node_name", config.gateway.compatibility);
   if (block.node_id == defaults.node_id) {
-    reader.note_change({Compatibility::v0_3, true, "cluster.node_id",
-                        "the admin API gives the node's name as its node_id, in place of local",
-                        "set cluster.node_id to a name that you choose"});
+    reader.note_change(config::change_by("host_port_node_name", "cluster.node_id"));
   }
   if (!block.region.empty()) config.node.region = block.region;
   if (!block.zone.empty()) config.node.zone = block.zone;
@@ -152,10 +150,7 @@ void choose_cluster_of_rows(Config& config, config::Reader& reader) {
   if (const auto* chosen = cluster::find_cluster(config.clusters, name))
     config.control_plane.failover = chosen->failover.mode;
   if (!name.empty() && !config.control_plane.storage.usage_copies) {
-    reader.note_change({Compatibility::v0_4, true, "storage.usage_copies",
-                        "Two members copy each node's usage, which then takes three times the disk space. A "
-                        "stop waits up to 15 seconds for them.",
-                        "Set it to 0 to leave each node's usage on its own disk alone."});
+    reader.note_change(config::change_by("usage_copies", "storage.usage_copies"));
   }
 }
 
@@ -163,20 +158,13 @@ void check_admin_connector(const Config& config, config::Reader& reader) {
   const admin::ControlPlaneConfig& plane = config.control_plane;
   if (plane.admin.connector.empty() || reader.failed("connectors")) return;
   if (plane.admin.role_claim != "groups") {
-    reader.note_change(
-        {Compatibility::v0_4, true, "admin.roleClaim",
-         "A person's admin token needs a role that the provider or SCIM gives, and not only a hook.",
-         "Make the tokens of such a person with the master key."});
+    reader.note_change(config::change_by("admin_tokens_need_recorded_role", "admin.roleClaim"));
   }
   if (!plane.admin.operators_disable_admins) {
-    reader.note_change({Compatibility::v0_4, true, "admin.operatorsDisableAdmins",
-                        "An operator cannot disable a user who has the role admin.",
-                        "Set it to true, or give the role admin to whoever offboards administrators."});
+    reader.note_change(config::change_by("operators_cannot_disable_admins", "admin.operatorsDisableAdmins"));
   }
   if (config.gateway.session.eval_max_lifetime || config.gateway.session.eval_idle_timeout) {
-    reader.note_change({Compatibility::v0_4, true, "session.lifetime",
-                        "While an expiry hook fails, the admin API and the dashboard take no session.",
-                        "Use the master key, an admin token or the control socket until it is mended."});
+    reader.note_change(config::change_by("admin_sessions_need_expiry_hooks", "session.lifetime"));
   }
   const auto known = config::names_of(config.gateway.connectors,
                                       [](const auto& one) -> std::string_view { return one->name; });

@@ -1,6 +1,7 @@
 #include "app/configuration/printable.h"
 
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 
 #include "config/schema.h"
 
@@ -29,7 +30,6 @@ std::string printable_setting(const Config& config, const std::string& path, con
   // Slack, Teams and Discord ask for no other credential than a webhook's URL.
   if (is_secret || path.ends_with("Webhook.url") || was_read_as_secret(config, text))
     return masked_after_host(text);
-  if (config.gateway.compatibility < Compatibility::v0_4) return text;
   const size_t query = text.find('?');
   if (query == std::string::npos || config.text.reveal_text().find(text.substr(query)) != std::string::npos)
     return text;
@@ -67,6 +67,11 @@ json::value printable_config(const Config& config) {
   for (auto& member : shown.as_object())
     mask_settings(config, std::string(member.key()), member.value(), false);
   return shown;
+}
+
+bool masks_a_query(const Config& config) {
+  return json::serialize(printable_config(config)).find(std::string("?") + config::kMasked) !=
+         std::string::npos;
 }
 
 }  // namespace kith::app

@@ -7,7 +7,8 @@
 namespace kith::app {
 
 // As show_config(), without the path and query of a URL that is a webhook's or came from the secret provider,
-// any `value` that came from there, and from level 0.4 any query that the file does not hold.
+// any `value` that came from there, and any query that the file does not hold.
 json::value printable_config(const Config& config);
+bool masks_a_query(const Config& config);
 
 }  // namespace kith::app

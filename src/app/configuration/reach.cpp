@@ -4,6 +4,7 @@
 
 #include "cluster/keys.h"
 #include "config/checks.h"
+#include "config/level_rules.h"
 
 namespace kith::app {
 namespace {
@@ -70,17 +71,19 @@ const redis::CacheConfig* meeting_cache(const Config& config) {
 
 Reach reach_of(const Config& config) {
   const ReachConfig& keys = config.reach;
-  const bool is_0_4 = config.gateway.compatibility >= Compatibility::v0_4;
+  const auto holds = [&config](config::RuleName rule) {
+    return config::holds(rule, config.gateway.compatibility);
+  };
   Reach reach;
   if (const redis::CacheConfig* cache = meeting_cache(config);
       cache != nullptr && !cache->redis.encryption.disabled &&
-      keys.shares_by_redis.value_or(is_0_4 || !keys.users_cache.empty()))
+      keys.shares_by_redis.value_or(holds("users_through_redis") || !keys.users_cache.empty()))
     reach.users_cache = cache->name;
   if (!config.clusters_enabled) return reach;
 
   reach.events = events_cluster_name(config);
   std::string home = keys.users_cluster;
-  if (home.empty()) home = is_0_4 ? regional_cluster(config, reach.events) : reach.events;
+  if (home.empty()) home = holds("regional_users") ? regional_cluster(config, reach.events) : reach.events;
   // The nodes that have a session have its user's claims anyway.
   if (has_sessions_in(config, gateway::SessionConfig::Store::cluster))
     reach.users.push_back(config.gateway.session.cluster);
@@ -90,17 +93,18 @@ Reach reach_of(const Config& config) {
   reach.has_border = home != reach.events;
   reach.has_regional_rows =
       config.control_plane.enabled && config.control_plane.storage.cluster != reach.events;
-  reach.shares_certificates =
-      keys.shares_certificates.value_or(is_0_4) && config.control_plane.storage.cluster != reach.events;
+  reach.shares_certificates = keys.shares_certificates.value_or(holds("shared_certificates")) &&
+                              config.control_plane.storage.cluster != reach.events;
   // Sessions in Redis reach all nodes, unless the operator has named a cluster that reaches further.
   const bool are_accounts_shared =
       has_sessions_in(config, gateway::SessionConfig::Store::redis) && config.events_cluster.empty();
-  reach.shares_accounts = keys.shares_accounts.value_or(is_0_4 && !are_accounts_shared);
-  reach.forwards_keys = reach.has_regional_rows && keys.shares_keys.value_or(is_0_4);
+  reach.shares_accounts = keys.shares_accounts.value_or(holds("shared_mcp_accounts") && !are_accounts_shared);
+  reach.forwards_keys =
+      reach.has_regional_rows && keys.shares_keys.value_or(holds("forwarded_personal_keys"));
   // Earlier releases have the notes beside shared sessions, unless the operator has named the cluster.
-  reach.shares_notes = !config.events_cluster.empty() ||
-                       has_sessions_in(config, gateway::SessionConfig::Store::local) ||
-                       (is_0_4 && has_sessions_in(config, gateway::SessionConfig::Store::cluster));
+  reach.shares_notes =
+      !config.events_cluster.empty() || has_sessions_in(config, gateway::SessionConfig::Store::local) ||
+      (holds("logouts_across_regions") && has_sessions_in(config, gateway::SessionConfig::Store::cluster));
   return reach;
 }
 

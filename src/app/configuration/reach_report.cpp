@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "app/configuration/reach.h"
+#include "config/level_rules.h"
 #include "gateway/mode_config.h"
 #include "gateway/provisioning.h"
 #include "gateway/session/signal_scopes.h"
@@ -100,7 +101,8 @@ class ReachReporter {
     if (reach_.has_border && rows_ == everybody_) add("backups", users_ + ", so each region needs its own");
     if (reach_.has_border) users_ = everybody_ + ", as hashes";
     add("disables and subjects", users_);
-    if (!reach_.has_border && !reach_.events.empty() && reach_at(config_, Compatibility::v0_4).has_border) {
+    if (!reach_.has_border && !reach_.events.empty() &&
+        reach_at(config_, config::level_with("regional_users")).has_border) {
       warn("users.cluster.name",
            "Every user's name, address and groups are stored in all of " + everybody_ + ".",
            "Name the region's cluster, and then run `kith users purge`.");
@@ -215,40 +217,29 @@ std::string ReachReport::to_text() const {
 std::vector<BehaviorChange> changes_between(const Reach& before, const Reach& after, const Config& config) {
   const FeaturesInUse in_use(config.gateway);
   std::vector<BehaviorChange> changes;
-  const auto note = [&changes](bool applies, const char* path, const char* message, const char* remedy) {
-    if (applies) changes.push_back({Compatibility::v0_4, true, path, message, remedy});
+  const auto note = [&changes](bool applies, config::RuleName rule, const char* path) {
+    if (applies) changes.push_back(config::change_by(rule, path));
   };
-  note(before.events != after.events, "events.cluster.name",
-       "Revocations and disables reach all tiers of the routing cluster.",
-       "To keep them in their tier, name the cluster of the sessions.");
+  note(before.events != after.events, "revocations_across_tiers", "events.cluster.name");
   note(before.events == after.events && before.shares_notes != after.shares_notes &&
            gateway::receives_signals(config.gateway),
-       "events.cluster.name",
-       "Front-channel logouts and demands for a new authentication reach all regions of the rows' cluster.",
-       "Restart all nodes together. They then have the `sid`s of later logins only.");
-  note(in_use.users && before.users != after.users, "users.cluster.name",
-       "User records stay in their region, and `kith users` lists only those. Each region needs its own "
-       "backups.",
-       "To share them with all regions, name the events cluster.");
-  note(in_use.users && before.users_cache != after.users_cache, "users.redis.enabled",
-       "The nodes share their users through Redis.",
-       "Allow HGET, HSET, HDEL, HINCRBY and TIME in Redis's ACL, or set this key to false.");
-  note(in_use.certificates && before.shares_certificates != after.shares_certificates,
-       "events.share.certificates", "All regions share their ACME certificates.",
-       "To keep them apart, set this key to false.");
-  note(in_use.accounts && before.shares_accounts != after.shares_accounts, "events.share.mcpAccounts",
-       "Users' accounts at MCP servers move to the events cluster.",
-       "To keep them apart, set this key to false.");
-  note(in_use.keys && before.forwards_keys != after.forwards_keys, "events.share.personalKeys",
-       "A call with another region's personal key is forwarded there.",
-       "To refuse it, set this key to false.");
+       "logouts_across_regions", "events.cluster.name");
+  note(in_use.users && before.users != after.users, "regional_users", "users.cluster.name");
+  note(in_use.users && before.users_cache != after.users_cache, "users_through_redis", "users.redis.enabled");
+  note(in_use.certificates && before.shares_certificates != after.shares_certificates, "shared_certificates",
+       "events.share.certificates");
+  note(in_use.accounts && before.shares_accounts != after.shares_accounts, "shared_mcp_accounts",
+       "events.share.mcpAccounts");
+  note(in_use.keys && before.forwards_keys != after.forwards_keys, "forwarded_personal_keys",
+       "events.share.personalKeys");
   return changes;
 }
 
 std::vector<BehaviorChange> reach_changes(const Config& config) {
   if (config.clusters.empty() && config.caches.empty()) return {};
-  return changes_between(reach_at(config, Compatibility::v0_3), reach_at(config, Compatibility::v0_4),
-                         config);
+  // One level brings all rules of reach.
+  return changes_between(reach_at(config, config::level_without("regional_users")),
+                         reach_at(config, config::level_with("regional_users")), config);
 }
 
 }  // namespace kith::app

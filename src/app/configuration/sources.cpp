@@ -13,6 +13,7 @@
 #include "app/secrets/mounted_secrets.h"
 #include "base/text.h"
 #include "cloud/aws_credentials.h"
+#include "config/level_rules.h"
 #include "http/keys.h"
 
 namespace kith::app {
@@ -102,7 +103,7 @@ Result<void> open_remote(RemoteSecrets& remote, const std::string& url, const st
   (void)take_overlay_and_level(document.root, around, nullptr, of_text);
   around.compatibility = of_text.gateway.compatibility;
   const bool finds_aws_identity = lower(url).starts_with("aws") && url.find("accessKeyID=") == std::string::npos;
-  if (finds_aws_identity && around.compatibility < Compatibility::v0_4) {
+  if (finds_aws_identity && !config::holds("cloud_identity_as_sdks", around.compatibility)) {
     if (std::string change = cloud::aws_identity_change(around); !change.empty())
       problems.push_back(
           {.severity = config::Severity::warning, .file = "secret provider", .message = std::move(change)});

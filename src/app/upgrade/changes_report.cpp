@@ -29,6 +29,12 @@ bool is_in_force_at(const BehaviorChange& change, Compatibility level) {
   return !change.level || release_of_level(level) >= release_of_level(*change.level);
 }
 
+// A rule that level 0.4 had, and that has become a correction, begins its notice so.
+bool was_in_force_before(const BehaviorChange& change, Release release, Compatibility level) {
+  return release == Release::v0_4 && release_of_level(level) >= release && !change.level &&
+         change.message.starts_with("below level 0.4, ");
+}
+
 // A rule that was given back, as its release's users at a lower level meet it.
 BehaviorChange as_return(BehaviorChange change) {
   const Compatibility level = level_of_release(change.release);
@@ -51,6 +57,7 @@ std::string scope_text(const BehaviorChange& change) {
 BehaviorChanges changes_since(Release release, Compatibility level, std::span<const BehaviorChange> all) {
   BehaviorChanges chosen;
   for (const BehaviorChange& change : all) {
+    if (was_in_force_before(change, release, level)) continue;
     const bool is_in_force = is_in_force_at(change, level);
     if (is_in_force && change.release > release) chosen.push_back(change);
     if (!is_in_force && change.is_return && change.release == release) chosen.push_back(as_return(change));

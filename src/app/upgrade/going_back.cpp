@@ -5,14 +5,15 @@
 #include "app/configuration/compatibility.h"
 #include "app/upgrade/row_changes.h"
 #include "cluster/keys.h"
+#include "config/level_rules.h"
 
 namespace kith::app {
 namespace {
 
 // These give back access that an operator has taken away, so they must not go unseen at any level.
-std::vector<std::string> grave_losses(Compatibility release, const NewerState& state) {
+std::vector<std::string> grave_losses(Release release, const NewerState& state) {
   std::vector<std::string> clauses;
-  if (release >= Compatibility::v0_3) return clauses;
+  if (release >= Release::v0_3) return clauses;
   if (state.disabled_users > 0)
     clauses.push_back("lets disabled users log in again; there " +
                       (state.disabled_users == 1 ? "is 1" : "are " + std::to_string(state.disabled_users)));
@@ -36,17 +37,25 @@ bool runs_clusters_without_flag(const Config& config) {
          !config.features.contains("experimental.clusters");
 }
 
-std::vector<std::string> lesser_losses(Compatibility release, const NewerState& state) {
+std::vector<std::string> lesser_losses(Release release, const NewerState& state) {
   std::vector<std::string> clauses;
-  if (const Compatibility level = state.config.gateway.compatibility; level != release)
-    clauses.push_back("behaves as level " + level_name(release) + " does, and not as level " +
+  const Compatibility level = state.config.gateway.compatibility, its_own = level_of_release(release);
+  if (release >= kFirstReleaseWithLevels) {
+    if (release_of_level(level) > release)
+      clauses.push_back("does not know level " + level_name(level) +
+                        ", and runs no configuration that sets it: lower the level to " +
+                        level_name(its_own) + " first");
+    return clauses;
+  }
+  if (level != its_own)
+    clauses.push_back("behaves as level " + level_name(its_own) + " does, and not as level " +
                       level_name(level));
   if (runs_clusters_without_flag(state.config))
     clauses.emplace_back("runs alone, unless the file has the feature experimental.clusters");
   if (state.has_factors) clauses.emplace_back("asks nobody for a second factor");
   if (state.offers_servers) clauses.emplace_back("gives agents any servers that their users have withheld");
   if (state.has_own_users) clauses.emplace_back("lets no invited user log in");
-  if (release < Compatibility::v0_3) {
+  if (release < Release::v0_3) {
     if (!state.config.overlay_digest.empty())
       clauses.emplace_back("runs this node's file, and not the cluster's version of the configuration");
     clauses.emplace_back("does not check users again, so somebody who is removed from a directory stays in");
@@ -60,10 +69,9 @@ std::vector<std::string> lesser_losses(Compatibility release, const NewerState& 
 
 }  // namespace
 
-RestartVerdict WayBack::judge(Compatibility release, const NewerState& state, RestartWish wish,
-                              MonoTime now) {
+RestartVerdict WayBack::judge(Release release, const NewerState& state, RestartWish wish, MonoTime now) {
   RestartVerdict verdict;
-  if (release >= kNewestLevel) return verdict;
+  if (release >= kThisRelease) return verdict;
   std::vector<std::string> clauses = grave_losses(release, state);
   const bool is_grave = !clauses.empty();
   for (std::string& clause : lesser_losses(release, state)) clauses.push_back(std::move(clause));
@@ -72,9 +80,9 @@ RestartVerdict WayBack::judge(Compatibility release, const NewerState& state, Re
     verdict.warnings.push_back("release " + release_name(release) + " " + clause);
     lines.append("\nwarning: ").append(verdict.warnings.back());
   }
-  if (wish.is_forced) return verdict;
+  if (wish.is_forced || (clauses.empty() && release >= kFirstReleaseWithLevels)) return verdict;
   const std::string head = "not restarted: the installed program is of an earlier release" + lines;
-  if (state.config.gateway.compatibility >= Compatibility::v0_4) {
+  if (config::holds("going_back_needs_force", state.config.gateway.compatibility)) {
     verdict.needs_force = true;
     // The installed program has no such flag, and the file of the running one may be gone.
     verdict.refusal = head +

@@ -6,6 +6,7 @@
 #include "app/configuration/changes.h"
 #include "app/configuration/compatibility.h"
 #include "app/upgrade/changes_report.h"
+#include "app/upgrade/level_advice.h"
 #include "app/upgrade/stored_level.h"
 #include "base/text.h"
 
@@ -191,10 +192,11 @@ void LevelPart::add_warnings(metrics::Warnings& out) const {
 json::object LevelPart::describe() const {
   const Config& config = needs_.running;
   json::object shown = level_as_json(config.gateway.compatibility, config.level_source, decision_);
-  const std::optional<Compatibility> release = decision_.former_release();
+  const std::optional<Release> release = decision_.former_release();
   shown["comes_from"] = release ? json::value(release_name(*release)) : json::value();
   shown["corrections"] = changes_as_json(
-      changes_since(release.value_or(kNewestLevel), config.gateway.compatibility, config.corrections));
+      changes_since(release.value_or(kThisRelease), config.gateway.compatibility, config.corrections));
+  add_risks(shown, config.gateway.compatibility, config.risks);
   return shown;
 }
 

@@ -12,9 +12,9 @@ constexpr size_t kMaxStatementBytes = 4096;
 // A notification is lost with its link.
 constexpr Duration kAskForLevelEvery = 250ms, kRepeatLevelEvery = 5s;
 
-std::optional<Compatibility> earlier_release_of(const membership::NodeRecord& record) {
-  const std::optional<Compatibility> release = release_of(record.software);
-  return release && *release < kNewestLevel ? release : std::nullopt;
+std::optional<Release> release_without_levels(const membership::NodeRecord& record) {
+  const std::optional<Release> release = release_of(record.software);
+  return release && *release < kFirstReleaseWithLevels ? release : std::nullopt;
 }
 
 }  // namespace
@@ -30,6 +30,7 @@ void MemberLevels::hear(const NodeId& from, ByteView words) {
   const json::object& fields = parsed->get_object();
   const std::optional<Decision> decision = Decision::of(fields);
   if (!decision) return;
+  // A later release's level counts as the newest that this one knows.
   heard_[from] = {level_named(find_string(fields, "level")).value_or(kNewestLevel), *decision};
   if (find_bool(fields, "asks").value_or(false)) tell(from);
 }
@@ -52,7 +53,7 @@ void MemberLevels::announce(const LevelStatement& own) {
   std::erase_if(told_, is_gone);
   for (const membership::Member& member : cluster_.membership().members()) {
     const NodeId& id = member.record.id;
-    if (member.self || earlier_release_of(member.record) || std::ranges::count(linked, id) == 0) continue;
+    if (member.self || release_without_levels(member.record) || std::ranges::count(linked, id) == 0) continue;
     const auto last = told_.find(id);
     const Duration pause = heard_.contains(id) ? kRepeatLevelEvery : kAskForLevelEvery;
     if (last == told_.end() || cluster_.loop().now() - last->second >= pause) tell(id);
@@ -64,14 +65,14 @@ std::vector<MemberLevels::Member> MemberLevels::members() const {
   for (const membership::Member& member : cluster_.membership().members()) {
     if (member.self) continue;
     Member one{member.record.name, std::nullopt};
-    if (const std::optional<Compatibility> release = earlier_release_of(member.record)) {
-      one.statement = LevelStatement{*release, shown_by(*release)};
+    if (const std::optional<Release> release = release_without_levels(member.record)) {
+      one.statement = LevelStatement{level_of_release(*release), shown_by(*release)};
     } else if (const auto heard = heard_.find(member.record.id); heard != heard_.end()) {
       one.statement = heard->second;
     }
     one.is_serving =
         member.record.state != membership::State::joining &&
-        (earlier_release_of(member.record) || (one.statement && one.statement->decision.is_settled));
+        (release_without_levels(member.record) || (one.statement && one.statement->decision.is_settled));
     found.push_back(std::move(one));
   }
   return found;

@@ -10,7 +10,7 @@
 namespace kith::app {
 
 struct LevelStatement {
-  Compatibility level = Compatibility::v0_3;  // in force
+  Compatibility level = kDefaultLevel;  // in force
   Decision decision;
   bool operator==(const LevelStatement&) const = default;
 };
@@ -28,7 +28,7 @@ class MemberLevels {
 
   // Often. Tells the members that lack the statement, and asks those that have not been heard.
   void announce(const LevelStatement& own);
-  // Without this node. A member of an earlier release speaks by its version.
+  // Without this node. A member of a release without levels speaks by its version.
   std::vector<Member> members() const;
   const cluster::Cluster& cluster() const { return cluster_; }
 

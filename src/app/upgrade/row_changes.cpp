@@ -9,6 +9,7 @@
 #include "app/configuration/changes.h"
 #include "app/configuration/keys.h"
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "identity/connectors/continuity/failover_row.h"
 #include "state/rows.h"
 #include "users/scim/scim_rows.h"
@@ -17,14 +18,14 @@ namespace kith::app {
 namespace {
 
 constexpr std::array kNewerRowsOfNoMode{
-    admin::RowChange{admin::kTokenKind, nullptr, Compatibility::v0_3, "refuses admin tokens"},
-    admin::RowChange{admin::kTeamKind, nullptr, Compatibility::v0_3, "ignores teams, and what they restrict"},
-    admin::RowChange{users::scim::kUsers, nullptr, Compatibility::v0_3,
-                     "ignores the users and groups of SCIM"},
-    admin::RowChange{identity::kFailoverKind, nullptr, Compatibility::v0_3, "ignores forced failovers"}};
+    admin::NewerRows{admin::kTokenKind, nullptr, Release::v0_3, "refuses admin tokens"},
+    admin::NewerRows{admin::kTeamKind, nullptr, Release::v0_3, "ignores teams, and what they restrict"},
+    admin::NewerRows{users::scim::kUsers, nullptr, Release::v0_3, "ignores the users and groups of SCIM"},
+    admin::NewerRows{identity::kFailoverKind, nullptr, Release::v0_3, "ignores forced failovers"}};
 
-std::vector<admin::RowChange> rules_of_modes(std::span<const admin::RowChange> admin::Extension::*list) {
-  std::vector<admin::RowChange> all;
+template <typename Rule>
+std::vector<Rule> rules_of_modes(std::span<const Rule> admin::Extension::*list) {
+  std::vector<Rule> all;
   for (const admin::Extension* mode : admin_extensions())
     all.insert(all.end(), (mode->*list).begin(), (mode->*list).end());
   return all;
@@ -52,17 +53,16 @@ BehaviorChanges changes_of_rows(std::span<const StoredRow> stored) {
     }
     if (names.empty()) continue;
     std::ranges::sort(names);
-    changes.push_back({change.release, change.follows_level, "stored " + kinds.at(change.kind),
-                       std::string(change.message) + ": " + in_words(names), std::string(change.remedy)});
+    changes.push_back(config::change_by(*change.rule, "stored " + kinds.at(change.kind), in_words(names)));
   }
   return changes;
 }
 
-std::vector<std::string> rows_ignored_by(Compatibility release, const rows::Table& table) {
-  std::vector<admin::RowChange> all = rules_of_modes(&admin::Extension::newer_rows);
+std::vector<std::string> rows_ignored_by(Release release, const rows::Table& table) {
+  std::vector<admin::NewerRows> all = rules_of_modes(&admin::Extension::newer_rows);
   all.insert(all.end(), kNewerRowsOfNoMode.begin(), kNewerRowsOfNoMode.end());
   std::vector<std::string> clauses;
-  for (const admin::RowChange& newer : all) {
+  for (const admin::NewerRows& newer : all) {
     const auto is_concerned = [&newer](const rows::RowPtr& row) {
       return row->state == rows::State::live &&
              (!newer.concerns || newer.concerns(row->id, state::fields_of(*row)));

@@ -2,9 +2,11 @@
 
 #include "admin/api/pieces.h"
 #include "admin/await_identity.h"
+#include "app/upgrade/lowered_level.h"
 #include "app/versions/base_line.h"
 #include "app/versions/shared_part.h"
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "config/yaml_text.h"
 #include "identity/jose/strict_json.h"
 #include "runtime/awaited.h"
@@ -90,7 +92,7 @@ Replying show_version(VersionParts parts, ControlRequest request) {
   ControlReply reply;
   reply.body = version.view();
   if (entry.row) reply.body["hash"] = entry.hash;
-  if (parts.versions.parts().running.gateway.compatibility >= Compatibility::v0_4)
+  if (config::holds("stale_files_refused", parts.versions.parts().running.gateway.compatibility))
     reply.body["checks_base"] = true;
   reply.body["text"] = config::to_yaml(json::value(content.settings));
   if (!content.commented_text.empty()) reply.body["commented_text"] = content.commented_text;
@@ -171,10 +173,12 @@ Replying make_current(VersionParts parts, ConfigVersion version, const VersionCo
 
   Agreement::Proposal proposal;
   proposal.is_dry_run = is_same || find_bool(body, "dry_run").value_or(false);
-  const bool is_0_4 = parts.versions.parts().running.gateway.compatibility >= Compatibility::v0_4;
-  if (is_0_4 && !proposal.is_dry_run && !doubts.empty()) co_return doubts.front();
+  const Compatibility level = parts.versions.parts().running.gateway.compatibility;
+  const std::string lowered = warning_of_lowered_level(parts.versions.parts().running, content.settings);
+  if (config::holds("stale_files_refused", level) && !proposal.is_dry_run && !doubts.empty())
+    co_return doubts.front();
   proposal.parent = parent;
-  proposal.goes_by_seeds = is_0_4;
+  proposal.goes_by_seeds = config::holds("new_versions_outrank_old_disks", level);
   version.number = base + 1;
   version.actor = printable(caller.name);
   version.comment = find_string(body, "comment");
@@ -186,6 +190,7 @@ Replying make_current(VersionParts parts, ConfigVersion version, const VersionCo
   KITH_CO_TRY(reply.body, co_await std::move(proposing));
   for (const Error& doubt : doubts)
     if (!is_same) reply.body["warnings"].as_array().emplace_back(doubt.message());
+  if (!lowered.empty()) reply.body["warnings"].as_array().emplace_back(lowered);
   reply.body["applied"] = is_applied;
   reply.body["version"] = is_applied ? base + 1 : base;
   reply.body["differences"] = changes;

@@ -9,6 +9,7 @@
 #include "app/upgrade/going_back.h"
 #include "app/upgrade/row_changes.h"
 #include "app/versions/shared_part.h"
+#include "config/level_rules.h"
 #include "support.h"
 
 namespace kith::app {
@@ -17,7 +18,8 @@ namespace {
 using versions::VersionContent;
 using LevelAndSource = std::pair<Compatibility, Config::LevelSource>;
 
-LevelAndSource level_with(std::string_view file, const std::string& variable, std::string_view version = "") {
+LevelAndSource level_set_by(std::string_view file, const std::string& variable,
+                            std::string_view version = "") {
   World world;
   world.variables = {{kLevelVariable, variable}, {"LEVEL", "0.2"}};
   Surroundings around = world.surroundings();
@@ -32,12 +34,13 @@ LevelAndSource level_with(std::string_view file, const std::string& variable, st
 TEST(CompatibilityLevel, is_the_versions_or_the_files_or_the_variables) {
   using enum Compatibility;
   using From = Config::LevelSource;
-  EXPECT_EQ(level_with("version: 1", ""), LevelAndSource(v0_3, From::decided));
-  EXPECT_EQ(level_with("compatibility:", " 0.2\n"), LevelAndSource(v0_2, From::variable));
-  EXPECT_EQ(level_with("compatibility: 0.4", "0.2"), LevelAndSource(v0_4, From::file));
-  EXPECT_EQ(level_with("compatibility: '{{ env.LEVEL }}'", ""), LevelAndSource(v0_2, From::file));
-  EXPECT_EQ(level_with("compatibility: 0.4", "", "version: 2"), LevelAndSource(v0_4, From::file));
-  EXPECT_EQ(level_with("compatibility: 0.4", "", "compatibility: 0.3"), LevelAndSource(v0_3, From::version));
+  EXPECT_EQ(level_set_by("version: 1", ""), LevelAndSource(v0_3, From::decided));
+  EXPECT_EQ(level_set_by("compatibility:", " 0.2\n"), LevelAndSource(v0_2, From::variable));
+  EXPECT_EQ(level_set_by("compatibility: 0.4", "0.2"), LevelAndSource(v0_4, From::file));
+  EXPECT_EQ(level_set_by("compatibility: '{{ env.LEVEL }}'", ""), LevelAndSource(v0_2, From::file));
+  EXPECT_EQ(level_set_by("compatibility: 0.4", "", "version: 2"), LevelAndSource(v0_4, From::file));
+  EXPECT_EQ(level_set_by("compatibility: 0.4", "", "compatibility: 0.3"),
+            LevelAndSource(v0_3, From::version));
 }
 
 TEST(CompatibilityLevel, is_the_installations_where_nothing_else_sets_one) {
@@ -121,25 +124,46 @@ TEST_F(OriginVectors, are_read_and_written_as_they_were_recorded) {
 }
 
 TEST(ReleaseOf, reads_each_form_of_a_version) {
-  EXPECT_EQ(release_of("kith/0.1.0"), Compatibility::v0_2);
-  EXPECT_EQ(release_of("kith 0.3.0 (commit 8335f0d5)\n"), Compatibility::v0_3);
-  EXPECT_EQ(release_of("0.12.0"), Compatibility::v0_4);
-  EXPECT_EQ(release_of("1.0.0"), Compatibility::v0_4);
+  EXPECT_EQ(release_of("kith/0.1.0"), Release::v0_2);
+  EXPECT_EQ(release_of("kith 0.3.0 (commit 8335f0d5)\n"), Release::v0_3);
+  EXPECT_EQ(release_of("kith/0.4.0"), Release::v0_4);
+  EXPECT_EQ(release_of("0.5.0"), Release::v0_5);
+  EXPECT_EQ(release_of("0.12.0"), kThisRelease);
+  EXPECT_EQ(release_of("1.0.0"), kThisRelease);
   EXPECT_FALSE(release_of("configuration is valid"));
 }
 
+BehaviorChange change_at(const char* path, Release release, RuleScope scope, const char* notice = "") {
+  return change_by(LevelRule{"invented", release, scope, notice, ""}, path);
+}
+
+std::string paths_of_changes(const BehaviorChanges& changes) {
+  std::string joined;
+  for (const BehaviorChange& change : changes) joined += change.path;
+  return joined;
+}
+
 TEST(ChangesSince, leave_out_what_the_release_has_and_what_the_level_holds_back) {
-  using enum Compatibility;
-  const BehaviorChanges all{{v0_3, true, "a", "", ""}, {v0_3, false, "b", "", ""}, {v0_4, true, "c", "", ""}};
-  const auto paths = [](const BehaviorChanges& changes) {
-    std::string joined;
-    for (const BehaviorChange& change : changes) joined += change.path;
-    return joined;
-  };
-  EXPECT_EQ(paths(changes_since(v0_2, v0_2, all)), "b");
-  EXPECT_EQ(paths(changes_since(v0_2, v0_4, all)), "abc");
-  EXPECT_EQ(paths(changes_since(v0_3, v0_3, all)), "");
-  EXPECT_EQ(paths(changes_above(v0_2, all)), "ac");
+  const BehaviorChanges all{change_at("a", Release::v0_3, RuleScope::from_its_level),
+                            change_at("b", Release::v0_3, RuleScope::every_level),
+                            change_at("c", Release::v0_4, RuleScope::from_its_level)};
+  EXPECT_EQ(paths_of_changes(changes_since(Release::v0_2, Compatibility::v0_2, all)), "b");
+  EXPECT_EQ(paths_of_changes(changes_since(Release::v0_2, Compatibility::v0_4, all)), "abc");
+  EXPECT_EQ(paths_of_changes(changes_since(Release::v0_3, Compatibility::v0_3, all)), "");
+  EXPECT_EQ(paths_of_changes(changes_above(Compatibility::v0_2, all)), "ac");
+}
+
+TEST(ChangesSince, tell_users_of_0_4_0_at_a_lower_level_what_returns_and_what_is_corrected) {
+  const BehaviorChanges all{change_at("a", Release::v0_4, RuleScope::given_back),
+                            change_at("b", Release::v0_5, RuleScope::every_level, "below level 0.4, too"),
+                            change_at("c", Release::v0_5, RuleScope::every_level)};
+  const BehaviorChanges met = changes_since(Release::v0_4, Compatibility::v0_3, all);
+  ASSERT_EQ(paths_of_changes(met), "abc");
+  EXPECT_NE(met.front().message.find("the behavior of 0.3.0 returns"), std::string::npos);
+  EXPECT_EQ(paths_of_changes(changes_since(Release::v0_4, Compatibility::v0_4, all)), "c");
+  EXPECT_EQ(paths_of_changes(changes_since(Release::v0_3, Compatibility::v0_3, all)), "bc");
+  EXPECT_EQ(paths_of_changes(changes_since(Release::v0_3, Compatibility::v0_4, all)), "abc");
+  EXPECT_EQ(paths_of_changes(changes_since(Release::v0_5, Compatibility::v0_3, all)), "");
 }
 
 TEST(ChangesOfRows, name_only_the_rows_concerned) {
@@ -159,12 +183,12 @@ TEST(WayBackToARelease, is_refused_once_where_a_grave_warning_might_not_be_shown
   const NewerState state{.config = config, .disabled_users = 2};
   const RestartWish by_command{.may_hide_warnings = true};
   WayBack way;
-  EXPECT_TRUE(way.judge(Compatibility::v0_3, state, by_command, {}).warnings.empty());
-  EXPECT_EQ(way.judge(Compatibility::v0_2, state, {}, {}).refusal, "");
-  EXPECT_NE(way.judge(Compatibility::v0_2, state, by_command, {}).refusal.find("disabled users"),
+  EXPECT_TRUE(way.judge(Release::v0_3, state, by_command, {}).warnings.empty());
+  EXPECT_EQ(way.judge(Release::v0_2, state, {}, {}).refusal, "");
+  EXPECT_NE(way.judge(Release::v0_2, state, by_command, {}).refusal.find("disabled users"),
             std::string::npos);
-  EXPECT_EQ(way.judge(Compatibility::v0_2, state, by_command, {}).refusal, "");
-  EXPECT_NE(way.judge(Compatibility::v0_2, state, by_command, MonoTime() + 11min).refusal, "");
+  EXPECT_EQ(way.judge(Release::v0_2, state, by_command, {}).refusal, "");
+  EXPECT_NE(way.judge(Release::v0_2, state, by_command, MonoTime() + 11min).refusal, "");
 }
 
 TEST(WayBackToARelease, only_warns_of_what_the_operator_has_taken_out_of_the_file) {
@@ -173,8 +197,8 @@ TEST(WayBackToARelease, only_warns_of_what_the_operator_has_taken_out_of_the_fil
   const NewerState state{.config = config, .has_factors = true};
   const RestartWish by_command{.may_hide_warnings = true};
   WayBack way;
-  EXPECT_EQ(way.judge(Compatibility::v0_2, state, by_command, {}).refusal, "");
-  EXPECT_EQ(way.judge(Compatibility::v0_3, state, by_command, {}).warnings,
+  EXPECT_EQ(way.judge(Release::v0_2, state, by_command, {}).refusal, "");
+  EXPECT_EQ(way.judge(Release::v0_3, state, by_command, {}).warnings,
             std::vector<std::string>{"release 0.3.0 asks nobody for a second factor"});
 }
 
@@ -183,11 +207,23 @@ TEST(WayBackToARelease, needs_force_at_level_0_4) {
   config.gateway.compatibility = Compatibility::v0_4;
   WayBack way;
   for (int attempt = 0; attempt < 2; ++attempt)
-    EXPECT_TRUE(way.judge(Compatibility::v0_3, {config}, {}, {}).needs_force);
-  const RestartVerdict forced = way.judge(Compatibility::v0_3, {config}, {.is_forced = true}, {});
+    EXPECT_TRUE(way.judge(Release::v0_3, {config}, {}, {}).needs_force);
+  const RestartVerdict forced = way.judge(Release::v0_3, {config}, {.is_forced = true}, {});
   EXPECT_EQ(forced.refusal, "");
   EXPECT_EQ(forced.warnings.size(), 1U);
-  EXPECT_EQ(way.judge(Compatibility::v0_4, {config}, {}, {}).refusal, "");
+  EXPECT_EQ(way.judge(Release::v0_4, {config}, {}, {}).refusal, "");
+}
+
+TEST(WayBackToARelease, is_refused_if_the_release_does_not_know_the_level) {
+  Config config;
+  const NewerState state{.config = config, .has_factors = true};
+  WayBack way;
+  EXPECT_TRUE(way.judge(Release::v0_4, state, {}, {}).warnings.empty());
+  config.gateway.compatibility = Compatibility::v0_5;
+  const RestartVerdict refused = way.judge(Release::v0_4, state, {}, {});
+  EXPECT_NE(refused.refusal.find("release 0.4.0 does not know level 0.5"), std::string::npos);
+  EXPECT_EQ(refused.warnings.size(), 1U);
+  EXPECT_EQ(way.judge(Release::v0_5, state, {}, {}).refusal, "");
 }
 
 }  // namespace

@@ -137,7 +137,7 @@ std::vector<Row> top_rows() {
       {"version", "version: 0.1", [](const Config& c) { return c.version == "0.1"; }, "version: [1]",
        "version: expected a text or number, found a list"},
       {"compatibility", "compatibility: 0.4",
-       [](const Config& c) { return c.gateway.compatibility == Compatibility::v0_4; }, "compatibility: 0.5",
+       [](const Config& c) { return c.gateway.compatibility == Compatibility::v0_4; }, "compatibility: 0.9",
        "compatibility: expected"},
       {"configuration", "configuration: {}", [](const Config& c) { return c.source == Config::Source::file; },
        "configuration: a", "configuration: expected a map"},
