@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import time
 
+from harness.levels import newest_level
 from harness.process import Failure, run_tool, wait_until
 from harness.roots import Root
 from harness.testing import ProcessTest, program
@@ -120,6 +121,9 @@ class BareSystems(ProcessTest):
         wait_until(is_up, 60, node.tail)
         return node
 
+    def level(self, root):
+        return json.loads(root.sh("kith validate -o json"))["compatibility"]["level"]
+
     def test_the_deb_installs_upgrades_and_goes_on_debian_12(self):
         root = Root(self.run_, 12)
         shutil.copy(made("*.deb"), root.path / "tmp/first.deb")
@@ -130,6 +134,9 @@ class BareSystems(ProcessTest):
         self.assertTrue((root.path / "etc/systemd/system/multi-user.target.wants/kith.service").is_symlink())
 
         self.assertNotIn("compatibility", root.sh("cat /etc/kith/kith.yaml"))
+        self.assertEqual(self.level(root), newest_level())
+        # As if an earlier package had been the first. The upgrade must not write its own level.
+        root.sh("echo 0.4 > /etc/kith/compatibility-level")
 
         node = self.serve(root)
         root.sh("kith admin auth-keys create name=before-the-upgrade; echo 'workers: 1' >> /etc/kith/kith.yaml")
@@ -138,6 +145,8 @@ class BareSystems(ProcessTest):
         root.sh("dpkg -i /tmp/next.deb")
         self.assertEqual(root.sh(files), before)
         self.assertIn("restarted, and up\nkith ", root.sh("kith restart"))
+        self.assertEqual(self.level(root), "0.4")
+        self.assertIn("0.4 (set at the installation", root.sh("kith status || true"))
         self.assertNotIn("deleted", os.readlink(f"/proc/{node.pid}/exe"))
         self.assertIn("before-the-upgrade", root.sh("kith admin auth-keys list"))
         self.assertEqual(node.stop(), 0)
@@ -145,6 +154,7 @@ class BareSystems(ProcessTest):
         root.sh("dpkg --remove kith; dpkg -i /tmp/next.deb")
         node = self.serve(root)
         self.assertIn("before-the-upgrade", root.sh("kith admin auth-keys list"))
+        self.assertEqual(self.level(root), "0.4")
         node.stop()
         self.assertEqual(root.sh("dpkg --purge kith 2>&1 | grep -i warning || true"), "")
         self.assertEqual(root.sh("find / -xdev -iname '*kith*'"), "")

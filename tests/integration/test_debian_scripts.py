@@ -1,0 +1,108 @@
+"""The maintainer scripts of the .deb in a temporary root. tests/packages runs them in a real system."""
+
+import json
+import re
+import shlex
+import shutil
+
+from harness.levels import newest_level
+from harness.process import run_tool
+from harness.testing import ProcessTest, program
+from package.deb import DEBIAN, default_configuration
+
+SYSTEM_PATH = re.compile(r"(?<![\w/])/(?!bin/sh\b|dev/null\b)(?=[a-z]+/)")
+# The scripts find no other command, so none can reach this machine's users or services.
+REAL_COMMANDS = ("find", "mktemp", "rm", "rmdir", "sed")
+IDLE_COMMANDS = ("getent", "deb-systemd-helper")
+INSTALL_WITHOUT_OWNERS = f"""\
+for word; do
+  shift
+  case "$word" in -o | -g | root | kith) ;; *) set -- "$@" "$word" ;; esac
+done
+exec {shutil.which("install")} "$@"
+"""
+
+
+class Level(ProcessTest):
+    def setUp(self):
+        super().setUp()
+        self.root, self.commands = self.run_.dir / "root", self.run_.dir / "commands"
+        self.conffile = self.root / "etc/kith/kith.yaml"
+        self.level_file = self.conffile.with_name("compatibility-level")
+        self.conffile.parent.mkdir(parents=True)
+        self.commands.mkdir()
+        for name in REAL_COMMANDS:
+            (self.commands / name).symlink_to(shutil.which(name))
+        for name in IDLE_COMMANDS:
+            self.add_command(name, "")
+        self.add_command("install", INSTALL_WITHOUT_OWNERS)
+
+    def add_command(self, name, script):
+        self.run_.path(f"commands/{name}", f"#!/bin/sh -e\n{script}\n", 0o755)
+
+    def in_root(self, text):
+        self.assertRegex(str(self.root), r"^[\w./-]+$")  # the scripts quote no path
+        return SYSTEM_PATH.sub(f"{self.root}/", text)
+
+    def run_script(self, name, *arguments):
+        script = self.run_.path(name, self.in_root((DEBIAN / name).read_text()))
+        run_tool(["/bin/sh", script, *arguments], env={"PATH": str(self.commands), "TMPDIR": str(self.run_.dir)})
+
+    def install(self, former_version="", level=None, keeps_conffile=False):
+        """As dpkg does it. `level` stands for a package whose newest level is another."""
+        edit = f"""sed -i 's/^compatibility: .*/compatibility: "{level}"/' "$2/kith.yaml" """ if level else ""
+        self.add_command("kith", f'[ "$1" = init ]\n{shlex.quote(str(program().resolve()))} "$@"\n{edit}')
+        if not keeps_conffile:
+            text = default_configuration(program(), self.run_.dir)
+            self.conffile.write_text(text.replace("/var/lib/kith", f"{self.root}/var/lib/kith"))
+        self.run_script("postinst", "configure", former_version)
+
+    def level(self, **variables):
+        """As a command that is run by hand sees it. The service has no variable for it either."""
+        report = json.loads(run_tool([program(), "validate", "-o", "json", "-c", self.conffile], env=variables))
+        return report["compatibility"]["level"], report["compatibility"]["source"]
+
+    def test_a_first_installation_gets_the_newest_outside_the_conffile(self):
+        (self.root / "var/lib/kith/lost+found").mkdir(parents=True)
+        self.install()
+        self.assertEqual(self.level(), (newest_level(), "installation"))
+        self.assertNotIn("compatibility", self.conffile.read_text())
+        self.assertEqual(self.level_file.stat().st_mode & 0o777, 0o644)
+
+    def test_an_upgrade_keeps_it_whether_the_conffile_is_edited_or_replaced(self):
+        self.install(level="0.4")
+        self.install("0.4.1")
+        self.assertEqual(self.level(), ("0.4", "installation"))
+        self.conffile.write_text(self.conffile.read_text() + "workers: 1\n")
+        self.install("0.4.2", keeps_conffile=True)
+        self.assertEqual(self.level(), ("0.4", "installation"))
+
+    def test_an_installation_of_a_package_that_set_none_keeps_its_own(self):
+        self.install()
+        self.level_file.unlink()
+        self.install("0.4.0")
+        self.assertEqual(self.level(), ("0.3", "decided"))
+        self.assertEqual(self.level(KITH_COMPATIBILITY="0.2"), ("0.2", "variable"))
+        self.conffile.write_text(self.conffile.read_text() + 'compatibility: "0.4"\n')
+        self.install("0.4.0", keeps_conffile=True)
+        self.assertEqual(self.level(), ("0.4", "file"))
+
+    def test_data_or_secrets_from_before_the_package_keep_their_own(self):
+        data = self.root / "var/lib/kith/node.key"
+        data.parent.mkdir(parents=True)
+        data.touch()
+        self.install()
+        self.assertFalse(self.level_file.exists())
+        data.unlink()
+        self.install()  # secrets.yaml is there now
+        self.assertFalse(self.level_file.exists())
+
+    def test_a_removal_keeps_it_and_a_purge_deletes_it(self):
+        self.install(level="0.4")
+        self.run_script("postrm", "remove")
+        self.install("0.4.1")
+        self.assertEqual(self.level(), ("0.4", "installation"))
+        self.run_script("postrm", "purge")
+        self.assertEqual([path for path in self.root.rglob("*") if path.is_file()], [self.conffile])
+        self.install()
+        self.assertEqual(self.level(), (newest_level(), "installation"))
