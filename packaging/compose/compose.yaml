@@ -3,6 +3,7 @@
 #   mkdir -m 700 secrets
 #   for name in master-key mesh-key journal-key; do openssl rand -hex 32 > secrets/$name; done
 #   chmod 644 secrets/*        # the container's user reads them; the folder keeps others out
+#   echo KITH_COMPATIBILITY=0.5 > .env        # only for a new installation
 #   docker compose build kith-1 && docker compose up
 name: kith
 
@@ -16,6 +17,7 @@ x-node: &node
   stop_grace_period: 45s # longer than http.drain.delay and http.drain.timeout together
   environment:
     KITH_SECRET_PROVIDER: credentials:///run/secrets
+    KITH_COMPATIBILITY: ${KITH_COMPATIBILITY:-} # from .env, so that a newer copy of this folder keeps the level
   secrets: [master-key, mesh-key, journal-key]
   configs: [{ source: kith, target: /etc/kith/kith.yaml }]
 

@@ -11,6 +11,7 @@ from harness import dns
 from harness.browser import Browser
 from harness.cluster import new_psk
 from harness.kubernetes import ApiServer
+from harness.levels import newest_level
 from harness.peers import conda_package
 from harness.process import Failure, Run, run_tool, wait_until
 from harness.testing import ProcessTest, program
@@ -170,7 +171,7 @@ class Chart(ProcessTest):
         pods = []
         for values, size in (({}, "3"), ({"replicaCount": 5}, "5")):
             self.install("new", values)
-            self.assertEqual(self.level("new-kith"), ["0.4"])
+            self.assertEqual(self.level("new-kith"), [newest_level()])
             self.assertIn("expectedNodes: '{{ env.EXPECTED_PODS }}'", self.config("new-kith"))
             self.assertEqual(self.get("v1", "configmaps", "new-kith-size")["data"], {"pods": size})
             pods.append(self.get("apps/v1", "statefulsets", "new-kith")["spec"]["template"])
@@ -180,6 +181,15 @@ class Chart(ProcessTest):
         for values in ({"secrets": {"existingSecret": "mine"}}, {}, {}):
             self.install("old", values)
             self.assertEqual(self.level("old-kith"), [])
+
+    def test_an_installation_of_release_0_4_0_keeps_its_level_and_its_pods(self):
+        archive = self.run_.dir / "chart.tgz"
+        run_tool(["git", "-C", PACKAGING.parent, "archive", "-o", archive, "9d47d724:packaging/helm"])
+        self.api.helm("install", "-n", "edge", "kept", archive, "--set", "image.tag=one")
+        pod = self.get("apps/v1", "statefulsets", "kept-kith")["spec"]["template"]["spec"]
+        self.install("kept", {"image": {"tag": "one"}})
+        self.assertEqual(self.level("kept-kith"), ["0.4"])
+        self.assertEqual(self.get("apps/v1", "statefulsets", "kept-kith")["spec"]["template"]["spec"], pod)
 
     def test_its_other_values_install_too(self):
         values = {
@@ -307,7 +317,9 @@ class Chart(ProcessTest):
 class Compose(ProcessTest):
     def setUp(self):
         super().setUp()
-        self.folder = shutil.copytree(PACKAGING / "compose", self.run_.dir / "compose", ignore=lambda *_: ["secrets"])
+        self.folder = shutil.copytree(
+            PACKAGING / "compose", self.run_.dir / "compose", ignore=lambda *_: ["secrets", ".env"]
+        )
         (self.folder / "secrets").mkdir()
         for name in ("master-key", "mesh-key", "journal-key"):
             (self.folder / "secrets" / name).write_text(new_psk() + "\n")
@@ -316,6 +328,11 @@ class Compose(ProcessTest):
         env = {"KITH_SECRET_PROVIDER": f"credentials://{self.folder}/secrets"}
         said = run_tool([program(), "validate", "-c", self.folder / "kith.yaml"], env=env)
         self.assertEqual(said, "configuration is valid\n")
+        # A newer copy of the folder replaces the tracked files, so only `.env` may set a level.
+        for variable, level in (("", "0.3"), (newest_level(), newest_level())):
+            validate = [program(), "validate", "-o", "json", "-c", self.folder / "kith.yaml"]
+            report = json.loads(run_tool(validate, env=env | {"KITH_COMPATIBILITY": variable}))
+            self.assertEqual((report["compatibility"]["level"], report["problems"]), (level, []))
         config = self.folder / "haproxy.cfg"
         config.write_text(config.read_text().replace("parse-resolv-conf", "nameserver none 127.0.0.1:9"))
         run_tool(["haproxy", "-c", "-f", config])
@@ -329,6 +346,10 @@ class Compose(ProcessTest):
         for name, node in nodes.items():
             self.assertTrue(node["read_only"])
             self.assertIn(f"/dns/{name}/tcp/9450", (self.folder / "kith.yaml").read_text())
+            self.assertEqual(node["environment"]["KITH_COMPATIBILITY"], "")
+        (self.folder / ".env").write_text("KITH_COMPATIBILITY=0.4\n")
+        services = json.loads(run_tool([*compose, "config", "--format", "json"]))["services"]
+        self.assertEqual({services[name]["environment"]["KITH_COMPATIBILITY"] for name in nodes}, {"0.4"})
 
 
 @heavy("Helm comes from conda-forge")
@@ -345,6 +366,17 @@ class Values(ProcessTest):
         self.assertIn(
             "StatefulSet", self.render({"leftover": 1, "env": [{"name": "KITH_COMPATIBILITY", "value": "0.2"}]})
         )
+
+    def test_the_newest_level_renders_what_level_0_4_does(self):
+        def rendered(level):
+            keys = {"master-key": "a", "mesh-key": "b"}
+            text = self.render({"env": [{"name": "KITH_COMPATIBILITY", "value": level}], "secrets": {"extra": keys}})
+            return re.sub(r"journal-key: .*", "", text).replace(f'value: "{level}"', "")
+
+        self.assertEqual(rendered(newest_level()), rendered("0.4"))
+        for words in ("EXPECTED_PODS", "kith/config", "helm.sh/hook"):
+            self.assertIn(words, rendered("0.4"))
+            self.assertNotIn(words, rendered("0.3"))
 
     def test_an_http_route_leads_to_the_service_without_a_timeout(self):
         self.assertRaisesRegex(Failure, "needs a Gateway", self.render, {"httpRoute": {"enabled": True}})

@@ -20,7 +20,7 @@ config: {}
 # Merged over the chart's entry of `clusters`, such as failover or admission.
 cluster: {}
 # true: each pod carries the configuration that it was made with, so a bad one reaches no running pod.
-# false: all pods read one ConfigMap. The default is true at level 0.4, for a configuration below 200 kB.
+# false: all pods read one ConfigMap. The default is true from level 0.4, for a configuration below 200 kB.
 configInPod: null
 
 secrets:
@@ -31,7 +31,7 @@ secrets:
   # More keys for the generated Secret. With the hook, a key that you remove here stays in the Secret.
   extra: {}
   # true: a hook makes the generated Secret, so that no rollback brings a replaced key back. `--no-hooks` then omits
-  # the Secret. The default is true at level 0.4.
+  # the Secret. The default is true from level 0.4.
   hook: null
   # The URL of another secret provider, such as Vault, in place of a Secret.
   provider: ""

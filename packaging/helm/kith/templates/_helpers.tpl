@@ -41,7 +41,7 @@ the release as the volumes do. `helm template` takes every upgrade for an instal
 {{- if $former -}}
 {{ dig "metadata" "annotations" "kith/compatibility" "" $former }}
 {{- else if and .Release.IsInstall (not (or $secrets.existingSecret $secrets.provider (hasKey $secrets.extra "mesh-key"))) -}}
-0.4
+0.5
 {{- end -}}
 {{- end -}}
 
@@ -52,11 +52,16 @@ the release as the volumes do. `helm template` takes every upgrade for an instal
 {{ .Values.config.compatibility | default $level }}
 {{- end -}}
 
+{{/* Not empty from level 0.4 on. The chart compares the level nowhere else. */}}
+{{- define "kith.hasNewDefaults" -}}
+{{- if has (include "kith.level" .) (list "0.4" "0.5") }}true{{ end -}}
+{{- end -}}
+
 {{/* Not empty where the configuration is an annotation of the pods, of which Kubernetes takes 256 KiB in all. */}}
 {{- define "kith.hasConfigInPod" -}}
 {{- if kindIs "bool" .Values.configInPod -}}
 {{- if .Values.configInPod }}true{{ end -}}
-{{- else if and (eq (include "kith.level" .) "0.4") (lt (len (include "kith.config" .)) 200000) -}}
+{{- else if and (include "kith.hasNewDefaults" .) (lt (len (include "kith.config" .)) 200000) -}}
 true
 {{- end -}}
 {{- end -}}
@@ -133,12 +138,12 @@ clusters:
 {{- end -}}
 
 {{/*
-At level 0.4 an empty pod is not ready until it has met the cluster, or as many pods as found one. That number comes
+From level 0.4 an empty pod is not ready until it has met the cluster, or as many pods as found one. That number comes
 from a ConfigMap of its own, so that scaling restarts no pod. An image of 0.3.0 would refuse the key.
 */}}
 {{- define "kith.config" -}}
 {{- $config := include "kith.defaultConfig" . | fromYaml -}}
-{{- if eq (include "kith.level" .) "0.4" -}}
+{{- if include "kith.hasNewDefaults" . -}}
 {{- $_ := merge (first $config.clusters) (dict "expectedNodes" "{{ env.EXPECTED_PODS }}") -}}
 {{- $_ := set $config "storage" (dict "backups" (dict "every" (ternary "24h" "0s" .Values.persistence.enabled))) -}}
 {{- end -}}

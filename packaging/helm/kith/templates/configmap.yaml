@@ -6,7 +6,7 @@ data:
   kith.yaml: |
     {{- include "kith.config" . | nindent 4 }}
 {{- end }}
-{{- if eq (include "kith.level" .) "0.4" }}
+{{- if include "kith.hasNewDefaults" . }}
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -24,7 +24,7 @@ refuse fails here, and a Secret that is gone is not replaced by new keys.
 {{- $annotations := dict "helm.sh/resource-policy" "keep" }}
 {{- with include "kith.installedLevel" . }}{{ $_ := set $annotations "kith/compatibility" . }}{{ end }}
 {{- $labels := include "kith.labels" . | fromYaml }}
-{{- $isHook := eq (include "kith.level" .) "0.4" }}
+{{- $isHook := not (empty (include "kith.hasNewDefaults" .)) }}
 {{- if kindIs "bool" .Values.secrets.hook }}{{ $isHook = .Values.secrets.hook }}{{ end }}
 {{- $isHook = and $isHook (not (empty $generated)) }}
 {{- $data = merge $data $generated }}

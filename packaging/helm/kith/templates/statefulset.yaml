@@ -74,7 +74,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
             - name: KITH_SECRET_PROVIDER
               value: {{ .Values.secrets.provider | default "credentials:///etc/kith-secrets" | quote }}
-            {{- if eq (include "kith.level" .) "0.4" }}
+            {{- if include "kith.hasNewDefaults" . }}
             - name: EXPECTED_PODS
               valueFrom: { configMapKeyRef: { name: {{ include "kith.name" . }}-size, key: pods } }
             {{- end }}
