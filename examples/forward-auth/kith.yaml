@@ -1,5 +1,6 @@
 # Kith as the forward auth service of the proxies in this folder. See docs/guides/forward-auth.md.
 version: "1"
+compatibility: "0.5"
 
 http:
   address: 127.0.0.1:9080

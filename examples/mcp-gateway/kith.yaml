@@ -6,7 +6,7 @@
 # secrets.yaml (mode 0600) has mesh.psk, from `kith keygen psk`, and corp.secret, gateway.secret and
 # people.token. The guide is docs/guides/mcp-gateway.md
 version: "1"
-compatibility: "0.4"
+compatibility: "0.5"
 
 features: { experimental.clusters: true }
 

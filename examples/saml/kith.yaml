@@ -7,7 +7,7 @@
 # secrets.yaml (mode 0600) has the two files' contents as saml.key and saml.crt. For several nodes add the cluster
 # of ../three-nodes. The guides are docs/guides/saml-provider.md and docs/guides/saml-connector.md
 version: "1"
-compatibility: "0.4"
+compatibility: "0.5"
 
 http:
   address: 0.0.0.0:9080 # plain HTTP behind a load balancer that terminates TLS

@@ -17,6 +17,7 @@ class Documentation(unittest.TestCase):
     def validate(self, path):
         text = path.read_text()
         env = {"PATH": "/usr/bin:/bin", "KITH_SECRET_PROVIDER": "env://", "NODE_IP": "10.0.0.1", "SITE": "1"}
+        env["OPENAI_API_KEY"] = "sk-of-this-test"
         for variable in re.findall(r"{{ *env\.(DEMO_\w+) *}}", text):
             env[variable] = "/tmp/none.key" if variable.endswith("KEY") else str(20000 + len(env))
         for secret in re.findall(r"<([\w.-]+)>", text):

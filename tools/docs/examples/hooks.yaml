@@ -1,2 +1,2 @@
-compatibility: "0.4"
+compatibility: "0.5"
 hooks: {maxMemoryMiB: 32}

@@ -1,4 +1,4 @@
-compatibility: "0.4"
+compatibility: "0.5"
 connectors:
   - name: corp
     type: oidc

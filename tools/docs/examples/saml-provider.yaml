@@ -1,4 +1,4 @@
-compatibility: "0.4"
+compatibility: "0.5"
 connectors:
   - {name: staff, type: local, enabled: true, users: [{username: ann, passwordHash: <demo.ann>}]}
 samlProvider:
