@@ -6,7 +6,6 @@ An appgateway without an upstream gets http://none.invalid, so whatever its hook
 import json
 import subprocess
 
-from harness.levels import newest_level
 from harness.process import run_tool
 from harness.testing import ProcessTest, program
 
@@ -89,11 +88,6 @@ class MigrateTest(ProcessTest):
         self.assertEqual(shown["oidcProvider"]["discovery"]["endpoints"]["token"], "http://127.0.0.1:8443/token")
         self.assertEqual([app["type"] for app in shown["apps"]], ["proxy", "proxy", "oidc"])
         self.assertEqual(self.migrate(first).stdout, first)
-
-    def test_only_a_file_that_kith_has_never_run_gets_the_newest_level(self):
-        self.assertIn(f'compatibility: "{newest_level()}"\n', self.migrate(OLD).stdout)
-        self.assertEqual(self.migrate(OLD + 'compatibility: "0.3"').stdout.count('compatibility: "0.3"'), 1)
-        self.assertNotIn("compatibility", self.migrate("http: {address: '127.0.0.1:8443'}").stdout)
 
     def test_what_it_does_not_know_goes_along_or_is_noted(self):
         old = "appgateways: [{name: a, rewrites: [1], loginSE: {file: a.go}}]\nauthproviders: [{type: ldap}]"

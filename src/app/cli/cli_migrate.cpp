@@ -1,32 +1,10 @@
 #include "app/cli/cli_migrate.h"
 
-#include <algorithm>
-
-#include "app/configuration/compatibility.h"
 #include "app/configuration/file_limits.h"
 #include "app/migration/old_forms.h"
-#include "base/text.h"
 #include "config/yaml_text.h"
 
 namespace kith::app {
-namespace {
-
-// No release has run a file with one of these keys, so its result begins a new installation.
-bool has_old_forms(const config::Node& root) {
-  return std::ranges::any_of(root.entries, [](const config::Entry& entry) {
-    return iequals(entry.key, "listenAddress") || iequals(entry.key, "appgateways") ||
-           iequals(entry.key, "authproviders") || iequals(entry.key, "attrproviders");
-  });
-}
-
-json::object with_newest_level(const json::object& settings) {
-  json::object out;
-  out[kLevelKey] = level_name(kNewestLevel);
-  for (const auto& member : settings) out[member.key()] = member.value();
-  return out;
-}
-
-}  // namespace
 
 int migrate_config(Shell& shell, const SourceOptions& source) {
   const auto fail = [&shell](const std::string& message) {
@@ -45,8 +23,6 @@ int migrate_config(Shell& shell, const SourceOptions& source) {
   if (config::has_errors(problems)) return kFailed;
   if (document.root.kind != config::Node::Kind::map) return fail(*file + " is no map of keys");
   Migration migration = migrate_old_forms(document.root);
-  if (has_old_forms(document.root) && shell.around.env(kLevelVariable).value_or("").empty())
-    migration.config = with_newest_level(migration.config);  // the file's own level wins
   shell.out << config::to_yaml(json::value(std::move(migration.config)));
   for (const std::string& note : migration.notes) shell.err << "note: " << note << '\n';
   return kDone;
