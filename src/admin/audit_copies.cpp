@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "gateway/routes.h"
 
@@ -57,7 +58,8 @@ AuditCopies::Handover AuditCopies::handover() const {
 // An installation of an earlier release has not planned for a long stop.
 runtime::Task<void> AuditCopies::leave(MonoTime deadline) {
   if (plane_.is_restarting()) co_return;
-  if (plane_.routes()->config.compatibility >= Compatibility::v0_4) deadline = plane_.handover_deadline();
+  if (config::holds("audit_log_handover", plane_.routes()->config.compatibility))
+    deadline = plane_.handover_deadline();
   for (bool has_waited = false;; has_waited = true) {
     plane_.replicator()->refresh();
     tend();

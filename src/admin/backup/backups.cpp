@@ -9,6 +9,7 @@
 #include "admin/losses.h"
 #include "base/text.h"
 #include "cluster/roster.h"
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "gateway/routes.h"
 
@@ -104,7 +105,7 @@ runtime::Task<void> Backups::watch_folder() {
 // Below level 0.4 the operator's own job gets its turn first, so that an upgrade sets off no alert.
 bool Backups::lacks_backups() const {
   if (plane_.config().storage.backups.is_chosen || plane_.store().is_empty()) return false;
-  if (!last_made_ && level_ >= Compatibility::v0_4) return true;
+  if (!last_made_ && config::holds("backup_warning_at_once", level_)) return true;
   return plane_.ports().loop.now() - last_made_.value_or(started_) > kOwnBackupsEvery;
 }
 

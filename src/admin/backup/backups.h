@@ -145,7 +145,7 @@ class Backups final : public part::Part {
   const cluster::Cluster* region_ = nullptr;
   const cluster::Cluster* all_regions_ = nullptr;
   WallTime last_named_{};
-  Compatibility level_ = Compatibility::v0_3;
+  Compatibility level_ = kDefaultLevel;
   const MonoTime started_ = plane_.ports().loop.now();
   std::optional<MonoTime> last_made_;
   std::string folder_problem_;

@@ -6,6 +6,7 @@
 #include "admin/configuration_kind.h"
 #include "base/text.h"
 #include "cluster/roster.h"
+#include "config/level_rules.h"
 
 namespace kith::admin {
 namespace {
@@ -62,8 +63,8 @@ void plan_imported_versions(RowPlan& plan, const ControlPlane& plane) {
   const std::vector<rows::RowPtr> held = plane.store().list(kConfigurationVersions);
   const rows::RowPtr brought = highest_version_in(plan.versions);
   // Below level 0.4 on both sides, an export still fills a new cluster as in release 0.3.0.
-  const bool is_as_released =
-      brought && held.empty() && !plan.names_cluster && plane.backups().level() < Compatibility::v0_4;
+  const bool is_as_released = brought && held.empty() && !plan.names_cluster &&
+                              !config::holds("export_cluster_id", plane.backups().level());
   const bool are_taken = is_as_released || make_up_for_loss(plan.versions, plane.store());
   plan_versions(plan, plane, are_taken);
   if (!brought || is_among(*brought, held)) return;

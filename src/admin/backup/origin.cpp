@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "cluster/roster.h"
+#include "config/level_rules.h"
 
 namespace kith::admin {
 namespace {
@@ -80,7 +81,8 @@ BackupOrigin::BackupOrigin(const Backups& backups, const json::object& manifest,
   }
   // Below level 0.4 a region can take the place of a lost one without a flag, as in release 0.3.0. Nothing
   // tells a lost region from one of which no node responds.
-  const bool is_allowed = options.takes_any_region || backups.level() < Compatibility::v0_4;
+  const bool is_allowed =
+      options.takes_any_region || !config::holds("foreign_backups_refused", backups.level());
   if (!has_own) judge_foreign(strangers, is_allowed);
   std::set<std::string> unwanted;
   for (const std::string& name : strangers)

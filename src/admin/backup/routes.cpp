@@ -7,6 +7,7 @@
 #include "admin/backup/backups.h"
 #include "admin/backup/file.h"
 #include "base/text.h"
+#include "config/level_rules.h"
 
 namespace kith::admin {
 namespace {
@@ -174,7 +175,7 @@ runtime::Task<ControlReply> restore_backup(Backups& backups, std::optional<rows:
                                            ControlRequest request) {
   RestoreOptions options;
   options.only = only;
-  options.overwrites = only.has_value() || backups.level() < Compatibility::v0_4;
+  options.overwrites = only.has_value() || !config::holds("restore_keeps_edits", backups.level());
   if (auto error = read_flag(request, "overwrite", options.overwrites)) co_return error->reply();
   if (auto error = read_flag(request, "dry_run", options.is_dry_run)) co_return error->reply();
   if (auto error = read_flag(request, "skip_sealed", options.skips_sealed)) co_return error->reply();

@@ -14,6 +14,7 @@
 #include "admin/configuration_kind.h"
 #include "admin/erased_rows.h"
 #include "base/text.h"
+#include "config/level_rules.h"
 
 namespace kith::admin {
 namespace {
@@ -139,7 +140,8 @@ runtime::Task<ControlReply> carry_out(ControlPlane& plane, std::function<Plan()>
 runtime::Task<ControlReply> export_rows(ControlPlane& plane, KindFilter only) {
   auto stream = std::make_shared<RowStream>();
   // Release 0.3.0 imports no line with a field that it does not know.
-  const std::string cluster_id = plane.backups().level() >= Compatibility::v0_4 ? plane.identity().id() : "";
+  const std::string cluster_id =
+      config::holds("export_cluster_id", plane.backups().level()) ? plane.identity().id() : "";
   stream->render = [kinds = &plane.kinds(), cluster_id](const rows::Row& row) {
     return export_line(*kinds, row, cluster_id);
   };

@@ -8,6 +8,7 @@
 #include "app/cli/cli_table.h"
 #include "app/configuration/compatibility.h"
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "http/message.h"
 
 namespace kith::app {
@@ -261,7 +262,7 @@ int NodeCommands::restart() {
     shell_.err << "warning: the node serves nobody; kith status has the reason\n";
     const json::object shown = ask("GET", "/v1/status").value_or(json::object());
     const auto level = level_named(find_string(object_at(shown, "compatibility"), "level"));
-    return level >= Compatibility::v0_4 ? kFailed : kDone;
+    return level && config::holds("restart_exit_status", *level) ? kFailed : kDone;
   }
   shell_.err << "kith: the node does not serve yet after " << options_.timeout_seconds << " s\n";
   return kFailed;

@@ -18,6 +18,7 @@
 #include "app/status/audit_outputs.h"
 #include "app/version.h"
 #include "cluster/links/node_key.h"
+#include "config/level_rules.h"
 #include "platform/limits.h"
 #include "runtime/sync.h"
 #include "versions/stream_gate.h"
@@ -29,7 +30,8 @@ Result<void> check_renames_since_last_run(const std::string& note, const rows::T
                                           const Config& config, const Log& log) {
   Result<void> kept = users::check_renames(user_rows, read_last_connectors(note), config.gateway.connectors);
   // A version was checked when it was made.
-  if (kept || (config.overlay_digest.empty() && config.gateway.compatibility >= Compatibility::v0_4))
+  if (kept || (config.overlay_digest.empty() &&
+               config::holds("connector_renames_refused", config.gateway.compatibility)))
     return kept;
   log.warn(kept.error().message());
   return {};
@@ -76,7 +78,9 @@ Result<void> Node::build_clusters() {
         .node_label = plane_ ? plane_->node_id() : std::string(),
     };
     options.incarnation = incarnation;
-    options.guards_members_writes = [this] { return config_.gateway.compatibility >= Compatibility::v0_4; };
+    options.guards_members_writes = [this] {
+      return config::holds("refused_writes_are_damage", config_.gateway.compatibility);
+    };
     options.founders = identity_->founders_of(entry);
     Log log = log_.named(several ? "cluster " + entry.name : "cluster");
     KITH_TRY(auto opened, cluster::Cluster::open(journals_.with_node_key(entry), std::move(options), ports,

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cluster/links/node_key.h"
 #include "cluster/services/replicated_sessions.h"
+#include "config/level_rules.h"
 #include "journal/file.h"
 #include "platform/system.h"
 #include "roots/disk_key.h"
@@ -198,7 +199,7 @@ void NodeJournals::report_damage(const metrics::Incidents& incidents) {
   const auto is_syncing = [](const auto& each) { return each->phase() == cluster::Phase::syncing; };
   if (std::ranges::any_of(clusters_.all, is_syncing)) {
     timer_ = runtime_.control().call_after(250ms, [this, &incidents] { report_damage(incidents); });
-  } else if (config_.gateway.compatibility >= Compatibility::v0_4) {
+  } else if (config::holds("journal_damage_incident", config_.gateway.compatibility)) {
     const std::string place = " It is on the node " + node_name(config_) + ".";
     for (const std::string& damage : describe_damage()) incidents.report(kJournalDamaged, damage + place);
     damage_reported_to_ = &incidents;

@@ -45,7 +45,7 @@ class NodeLife final : public gateway::HealthSource {
   void follow(const versions::Versions& versions) { versions_ = &versions; }  // before run()
   // Blocks until the node has ended. Returns what the next program gets; nullopt: none is to take our place.
   std::optional<platform::Handover> run(Hooks hooks);
-  bool goes_back_to_0_2() const { return aim_ == Aim::restart && next_release_ == Compatibility::v0_2; }
+  bool goes_back_to_0_2() const { return aim_ == Aim::restart && next_release_ == Release::v0_2; }
 
   runtime::Scope& scope() { return scope_; }  // what goes on beside serving, and ends before the node drains
   // In that scope. Both say in the log what became of it.
@@ -80,7 +80,7 @@ class NodeLife final : public gateway::HealthSource {
   std::atomic<MonoTime> drain_deadline_{kNever};
   std::atomic<Aim> aim_{Aim::serve};  // changed by end() alone
   platform::Handover left_;           // for a restart
-  Compatibility next_release_ = kNewestLevel;
+  Release next_release_ = kThisRelease;
   runtime::Scope ending_, scope_;
 };
 

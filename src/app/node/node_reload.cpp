@@ -3,6 +3,7 @@
 #include "app/configuration/changes.h"
 #include "app/node/last_connectors.h"
 #include "app/versions/shared_part.h"
+#include "config/level_rules.h"
 #include "gateway/mode_config.h"
 #include "gateway/routes.h"
 #include "runtime/sync.h"
@@ -104,7 +105,7 @@ runtime::Task<Result<void>> NodeReloads::serve_anew(const Config& next, bool is_
       !kept) {
     // A node that has missed a version takes two changes at once, which were each checked.
     const bool is_checked = !is_rehearsal && next.overlay_digest != running.overlay_digest;
-    if (!is_checked && next.gateway.compatibility >= Compatibility::v0_4) co_return kept;
+    if (!is_checked && config::holds("connector_renames_refused", next.gateway.compatibility)) co_return kept;
     log.warn(kept.error().message());
   }
   KITH_CO_TRY(TlsProfiles::Renewal profiles, tls.renew(next.gateway));

@@ -1,6 +1,7 @@
 // Wires the root secrets to the clusters, the rows and the backups.
 #include "admin/backup/backups.h"
 #include "app/node/node_parts.h"
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "gateway/routes.h"
 #include "roots/root_routes.h"
@@ -63,8 +64,8 @@ class RootsPart final : public part::Part {
     out.push_back(std::make_unique<RootsBackup>(roots_, plane_->node_id()));
   }
   void reload(const gateway::Routes& routes) override {
-    level_ = routes.config.compatibility;
-    roots_.follow_psk(level_ == Compatibility::v0_2);
+    follows_psk_ = !config::holds("signing_keys_outlive_psk", routes.config.compatibility);
+    roots_.follow_psk(follows_psk_);
   }
   void start() override { roots_.start(); }
   bool is_degraded() const override { return roots_.is_degraded(); }
@@ -78,7 +79,7 @@ class RootsPart final : public part::Part {
         "Run kith roots replace, with --now if the former key has leaked."};
     roots_.add_warnings(out);
     // In release 0.2.0 a new key ended the former signing keys, and a runbook for a leak may rely on that.
-    if (level_ == Compatibility::v0_2 && roots_.has_outlived_a_key(true)) {
+    if (follows_psk_ && roots_.has_outlived_a_key(true)) {
       out.push_back({kOutlived,
                      "a pre-shared key or the master key has changed, and the former signing keys are "
                      "still valid: run kith roots replace"});
@@ -92,7 +93,7 @@ class RootsPart final : public part::Part {
   roots::Roots& roots_;
   admin::ControlPlane* const plane_;                    // null: the node keeps no rows
   const std::unique_ptr<roots::SealWatch> seal_watch_;  // likewise
-  Compatibility level_ = Compatibility::v0_3;
+  bool follows_psk_ = false;
 };
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "app/node/node_parts.h"
 #include "app/node/node_regions.h"
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "gateway/agent_servers.h"
 #include "identity/connectors/continuity/config.h"
 #include "state/crowding.h"
@@ -139,7 +140,7 @@ state::SessionStore& Node::build_users(state::SessionStore& sessions) {
     options.marker = config_.state_path + ".has-disabled-users";
     // Release 0.3.0 lets an operator empty the folder, and the marker would keep the users shut.
     runtime::Files& files = runtime_.control_ports().files;
-    if (config_.gateway.compatibility < Compatibility::v0_4 && folder_.is_held() &&
+    if (!config::holds("deleted_state_is_damage", config_.gateway.compatibility) && folder_.is_held() &&
         !files.exists(options.path) && !files.exists(options.path + ".witness") &&
         std::remove(options.marker.c_str()) == 0)
       incidents_.report(kUsersDeleted, "the users' database of " + name_ + " was gone at " +

@@ -6,6 +6,7 @@
 #include "admin/backup/schedule.h"
 #include "base/text.h"
 #include "cluster/keys.h"
+#include "config/level_rules.h"
 #include "http/message.h"
 
 namespace kith::app {
@@ -57,7 +58,7 @@ size_t IdentityPart::founders_of(const cluster::ClusterConfig& entry) const {
 }
 
 size_t IdentityPart::expected_in(const cluster::ClusterConfig& entry) const {
-  const bool heeds_quorum = needs_.running.gateway.compatibility >= Compatibility::v0_4;
+  const bool heeds_quorum = config::holds("founding_quorum", needs_.running.gateway.compatibility);
   return entry.expected_nodes.value_or(heeds_quorum ? entry.failover.quorum : 1);
 }
 
@@ -115,7 +116,8 @@ void IdentityPart::tend() {
   if (has_member_of_earlier_release() || needs_.known_incidents.is_acknowledged(admin::kBackupsWithoutId))
     identity_->claim_backups_without_id();
   if (std::exchange(noted_, *identity_) != *identity_) note_change();
-  is_degraded_ = identity_->is_provisional() && needs_.running.gateway.compatibility >= Compatibility::v0_4;
+  is_degraded_ =
+      identity_->is_provisional() && config::holds("founding_quorum", needs_.running.gateway.compatibility);
   if (!may_serve && !is_refused) is_ready_ = false;  // also when a refusal has ended
   // The clusters decide whether a refusal keeps the node from serving.
   if (is_refused || (caught_up_at_ && identity_->is_known() && may_serve && has_tried_to_save()))

@@ -61,7 +61,7 @@ void SharedRecord::exchange_with_members() {
     for (const NodeId& id : cluster->replication().present()) {
       const membership::NodeRecord* member = cluster->membership().member(id);
       if (member == nullptr) continue;
-      if (release_of(member->software).value_or(Compatibility::v0_4) < Compatibility::v0_4) {
+      if (release_of(member->software).value_or(Release::v0_4) < Release::v0_4) {
         has_member_of_earlier_release_ = true;
         continue;
       }

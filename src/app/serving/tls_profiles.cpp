@@ -1,5 +1,7 @@
 #include "app/serving/tls_profiles.h"
 
+#include "config/level_rules.h"
+
 namespace kith::app {
 namespace {
 
@@ -97,7 +99,7 @@ Result<TlsProfiles::Renewal> TlsProfiles::renew(const gateway::GatewayConfig& fr
   Renewal renewal;
   for (const http::TlsProfileConfig& configured : fresh.tls) {
     http::TlsProfileConfig entry = with_certificate(configured);
-    entry.profile.rechecks_clients = fresh.compatibility >= Compatibility::v0_4 &&
+    entry.profile.rechecks_clients = config::holds("rechecked_client_certificates", fresh.compatibility) &&
                                      entry.profile.client_auth != crypto::TlsProfile::ClientAuth::none;
     auto known = profiles_.find(entry.name);
     if (known != profiles_.end()) renewal.clients[entry.name] = known->second.client;

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "cluster/cluster.h"
+#include "config/level_rules.h"
 #include "gateway/agent_servers.h"
 #include "gateway/routes.h"
 #include "gateway/session/session_body.h"
@@ -77,7 +78,7 @@ class StoreWatch final : public part::Part {
 
   // In release 0.3.0 the limits are hard.
   void reload(const gateway::Routes& routes) override {
-    const bool has_reserve = routes.config.compatibility >= Compatibility::v0_4;
+    const bool has_reserve = config::holds("session_reserve", routes.config.compatibility);
     for (const Watched& each : tables_) each.table->shares()->set_reserve(has_reserve);
     proofs_ = routes.seen_proofs;
     agent_servers_.reset();

@@ -5,6 +5,7 @@
 #include "app/status/heartbeat.h"
 #include "app/status/memory_watch.h"
 #include "app/version.h"
+#include "config/level_rules.h"
 #include "part/part.h"
 
 namespace kith::app {
@@ -50,7 +51,7 @@ class Vitals final : public part::Part {
     const uint64_t most = uint64_t{config_.gateway.http.server.max_memory_mib} << 20;
     memory_watch_.reset();
     if (most == 0) bodies_.set_capacity(http::BodyBudget::kUnlimited);
-    const bool refuses_large_bodies = config_.gateway.compatibility >= Compatibility::v0_4;
+    const bool refuses_large_bodies = config::holds("memory_limit_refusals", config_.gateway.compatibility);
     if (most > 0)
       memory_watch_.emplace(loop_, most, is_short_, bodies_, refuses_large_bodies, log_.named("memory"));
   }

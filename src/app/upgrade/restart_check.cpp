@@ -6,6 +6,7 @@
 #include "app/records/identity_part.h"
 #include "app/upgrade/origin.h"
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "gateway/mode_config.h"
 #include "gateway/routes.h"
 #include "platform/handover.h"
@@ -49,15 +50,15 @@ Result<void> check_version_with_0_3(const ProgramCheck& check) {
 
 // Asks the program that a restart would run, which may be of another release, and returns that release.
 // Fails, with the program's own words, if it would not start or could not run the version. Blocks.
-Result<Compatibility> check_installed_program(const ProgramCheck& check) {
+Result<Release> check_installed_program(const ProgramCheck& check) {
   if (check.arguments.empty())
     return Error(Code::invalid, "a configuration that came from standard input cannot be read again");
   const std::string program = platform::own_program();
   KITH_TRY_VOID(platform::run_program(program, check.arguments, kProgramPatience, check.variable));
   const std::string said = platform::run_program(program, {"version"}, kProgramPatience).value_or("");
-  const Compatibility release = release_of(said).value_or(kNewestLevel);
-  if (release == Compatibility::v0_3 && check.checks_version) KITH_TRY_VOID(check_version_with_0_3(check));
-  if (release >= Compatibility::v0_4 && check.checks_version) {
+  const Release release = release_of(said).value_or(kThisRelease);
+  if (release == Release::v0_3 && check.checks_version) KITH_TRY_VOID(check_version_with_0_3(check));
+  if (release >= Release::v0_4 && check.checks_version) {
     std::vector<std::string> arguments = check.arguments;
     arguments.emplace_back("--with-version");
     KITH_TRY_VOID(platform::run_program(program, arguments, kProgramPatience, check.variable));
@@ -97,7 +98,8 @@ runtime::Task<Result<void>> check_renames_in_file(const RestartCheck& node) {
   const std::function<Loaded()> read = [load = node.reloader.source().load] { return load(nullptr, {}); };
   const auto loaded = co_await runtime::run_in_pool<Loaded>(node.loop, node.reloader.pool(), read);
   if (!loaded) co_return Error(Code::limit, "too much work at hand");
-  if (!loaded->ok() || loaded->config.gateway.compatibility < Compatibility::v0_4) co_return Result<void>();
+  if (!loaded->ok() || !config::holds("connector_renames_refused", loaded->config.gateway.compatibility))
+    co_return Result<void>();
   co_return users::check_renames(node.users.table(), users::types_of(node.running.gateway.connectors),
                                  loaded->config.gateway.connectors);
 }
@@ -108,17 +110,17 @@ runtime::Task<Result<RestartVerdict>> RestartCheck::judge(RestartWish wish) {
   const bool checks_version = !running.overlay_digest.empty() && !wish.is_forced && wish.runs_version;
   const bool is_in_pieces =
       versions != nullptr && versions->running_row() && versions::has_pieces(*versions->running_row());
-  std::function<Result<Compatibility>()> check = [arguments = reloader.source().check,
-                                                  provider = reloader.source().remote, checks_version,
-                                                  is_in_pieces] {
+  std::function<Result<Release>()> check = [arguments = reloader.source().check,
+                                            provider = reloader.source().remote, checks_version,
+                                            is_in_pieces] {
     const std::string login = provider ? provider->login_to_inherit() : "";
     return check_installed_program({arguments,
                                     login.empty() ? "" : std::string(kInheritedLogin) + "=" + login,
                                     checks_version, is_in_pieces});
   };
-  auto checked = co_await runtime::run_in_pool<Result<Compatibility>>(loop, reloader.pool(), check);
+  auto checked = co_await runtime::run_in_pool<Result<Release>>(loop, reloader.pool(), check);
   if (!checked) co_return Error(Code::limit, "too much work at hand");
-  KITH_CO_TRY(const Compatibility release, std::move(*checked));
+  KITH_CO_TRY(const Release release, std::move(*checked));
   KITH_CO_TRY_VOID(co_await check_renames_in_file(*this));
   const json::array known_roots = roots.describe();
   const NewerState state{.config = running,
