@@ -3,6 +3,7 @@
 #include <grp.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <unistd.h>
 
 #include <cstdlib>
 #include <fstream>
@@ -10,6 +11,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/folder.h"
 #include "platform/fd.h"
 
 namespace kith::platform {
@@ -55,7 +57,20 @@ void keep_only_variables(std::initializer_list<const char*> names) {
   for (const auto& [name, value] : kept) ::setenv(name.c_str(), value.c_str(), 1);
 }
 
+std::string name_of_process(const std::string& folder) {
+  std::string name;
+  std::ifstream file(folder + "/comm");
+  std::getline(file, name);
+  return name;
+}
+
 }  // namespace
+
+// A shell script that wraps the program may have its name too, but has only one thread.
+bool is_started_by_own_program() {
+  const std::string parent = "/proc/" + std::to_string(::getppid());
+  return entries_in(parent + "/task").size() > 1 && name_of_process(parent) == name_of_process("/proc/self");
+}
 
 bool become_like_server(const std::string& socket) {
   const std::optional<ServerProcess> server = find_server(socket);

@@ -10,4 +10,7 @@ namespace kith::platform {
 // Returns whether anything has changed. Call it while the process has one thread.
 bool become_like_server(const std::string& socket);
 
+// Whether a running process of this program's name has started this one, as a node does before a restart.
+bool is_started_by_own_program();
+
 }  // namespace kith::platform

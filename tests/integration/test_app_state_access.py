@@ -40,3 +40,22 @@ class Owners(BackupTest):
             self.assert_refused(f"may not read {path}")
             os.chown(path, 0, 0)
         self.assertNotRegex(self.warnings(self.node.start()), "damaged|lost|cannot be read")
+
+    def test_a_copy_that_may_not_be_read_stops_nothing_and_a_file_in_use_stops_the_handover(self):
+        as_any_user = [shutil.which("setpriv"), "--bounding-set=-dac_override,-dac_read_search"]
+        self.node.process.argv = [*as_any_user, *self.node.process.argv]
+        journal = max(self.folder.glob("local/journal-*"))
+        copies = [
+            shutil.copy(self.folder / "roots", self.folder / "roots.bak"),
+            shutil.copy(journal, f"{journal}-copy"),
+            shutil.copytree(journal.parent, self.folder / "local.bak"),
+        ]
+        for copy in copies:
+            os.chown(copy, SERVICE_USER, SERVICE_USER)
+        self.node.start()
+        self.assertEqual(self.node.command("restart").returncode, 0, self.node.process.tail())
+        os.chown(self.folder / "users-key", SERVICE_USER, SERVICE_USER)
+        refused = self.node.command("restart")
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("may not read", refused.stderr)
+        self.assertTrue(self.node.api.is_healthy())

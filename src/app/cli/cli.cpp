@@ -28,6 +28,7 @@
 #include "app/upgrade/lowered_level.h"
 #include "app/version.h"
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "config/yaml_text.h"
 #include "crypto/ed25519.h"
 #include "crypto/password.h"
@@ -110,7 +111,8 @@ class Commands {
     if (loaded.ok()) warn_of_service_view(options, loaded);
     if (loaded.ok()) warn_of_state_folder(options.source.config, loaded);
     if (loaded.ok()) warn_of_revocation_lists(options.source.config, loaded);
-    if (loaded.ok()) check_version(options, loaded);
+    const std::optional<Config> of_version = loaded.ok() ? check_version(options, loaded) : std::nullopt;
+    if (loaded.ok()) add_start_refusal(options, of_version ? *of_version : loaded.config, false, loaded);
     const Compatibility level = loaded.config.gateway.compatibility;
     const BehaviorChanges above = changes_above(level, loaded.changes);
     if (options.format == "json") {
@@ -156,7 +158,10 @@ class Commands {
   int upgrade_check(const Options& options) {
     UpgradeOptions chosen = options.upgrade;
     chosen.as_json = chosen.as_json || options.format == "json";
-    const Loaded loaded = load_in_force(options, chosen.socket);
+    Loaded loaded = load_in_force(options, chosen.socket);
+    if (loaded.ok() && (chosen.socket.empty() || chosen.socket == loaded.config.control.socket))
+      become_like_service(options, loaded);
+    if (loaded.ok()) add_start_refusal(options, loaded.config, true, loaded);
     return check_upgrade(shell_, chosen, loaded, decided_->found);
   }
 
@@ -253,7 +258,8 @@ class Commands {
     if (!become_like_service(options, loaded)) return;
     for (config::Problem& problem : load(options).problems) {
       if (problem.severity != config::Severity::error) continue;
-      if (loaded.config.gateway.compatibility < Compatibility::v0_4) problem.severity = config::Severity::warning;
+      if (!config::holds("validate_as_service", loaded.config.gateway.compatibility))
+        problem.severity = config::Severity::warning;
       problem.message.insert(0, "the running node would not start again with its user and variables: ");
       loaded.problems.push_back(std::move(problem));
     }
@@ -273,18 +279,33 @@ class Commands {
     return loaded;
   }
 
-  // The next start runs the cluster's version in the place of the file's shared keys.
-  void check_version(const Options& options, Loaded& loaded) {
-    if (loaded.config.source != Config::Source::cluster) return;
+  // The next start runs the cluster's version in the place of the file's shared keys. Returns the
+  // configuration with that version, if there is one that can run.
+  std::optional<Config> check_version(const Options& options, Loaded& loaded) {
+    if (loaded.config.source != Config::Source::cluster) return std::nullopt;
     const std::optional<config::Overlay> version = find_version_of_next_start(loaded.config);
-    if (!version) return;
+    if (!version) return std::nullopt;
     Loaded amended = load(options, nullptr, *version);
+    if (amended.ok()) return std::move(amended.config);
     for (config::Problem& problem : amended.problems) {
       if (problem.severity != config::Severity::error) continue;
       if (!options.demands_version) problem.severity = config::Severity::warning;
       problem.message.insert(0, "the cluster's current version would not start: ");
       loaded.problems.push_back(std::move(problem));
     }
+    return std::nullopt;
+  }
+
+  // A file stays valid whatever this machine holds, so `validate` fails only for a node that is to hand over.
+  void add_start_refusal(const Options& options, const Config& next, bool is_error, Loaded& loaded) const {
+    const std::optional<StartRefusal> refusal =
+        shell_.rehearse_start ? shell_.rehearse_start(next) : std::nullopt;
+    if (!refusal) return;
+    loaded.problems.push_back(
+        {.severity =
+             is_error || refusal->precedes_handover ? config::Severity::error : config::Severity::warning,
+         .file = options.source.config.empty() ? "configuration" : options.source.config,
+         .message = "the node would not start: " + refusal->reason});
   }
 
   // A property of the machine, not of the file, so it is no part of loading.
@@ -916,7 +937,8 @@ int run_cli(int argc, char** argv, const RunNode& run_node) {
               ask_node,
               listen_to_node,
               StateFolder::check,
-              platform::become_like_server};
+              platform::become_like_server,
+              rehearse_start};
   return run_cli(std::vector<std::string>(argv + 1, argv + argc), shell, run_node);
 }
 

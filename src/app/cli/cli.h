@@ -10,6 +10,7 @@
 
 #include "app/cli/control_client.h"
 #include "app/configuration/sources.h"
+#include "app/node/start_check.h"
 
 namespace kith::app {
 
@@ -37,6 +38,8 @@ struct Shell {
   std::function<Result<void>(const std::string& state_path)> check_state_folder{};
   // As platform::become_like_server. Empty: a command goes by its own user and variables.
   std::function<bool(const std::string& socket)> become_like_server{};
+  // As app::rehearse_start. Empty: nobody looks.
+  std::function<std::optional<StartRefusal>(const Config& config)> rehearse_start{};
 };
 
 int run_cli(const std::vector<std::string>& arguments, Shell& shell, const RunNode& run_node);

@@ -8,10 +8,12 @@
 
 #include "app/node/node_parts.h"
 #include "app/node/node_users.h"
+#include "app/node/start_check.h"
 #include "app/node/state_access.h"
 #include "app/upgrade/earlier_run.h"
 #include "app/upgrade/restart_check.h"
 #include "cluster/node_name.h"
+#include "config/level_rules.h"
 #include "platform/limits.h"
 
 namespace kith::app {
@@ -27,11 +29,11 @@ bool are_signals_to_end_held() {
   return sigismember(&held, SIGTERM) == 1 && sigismember(&held, SIGINT) == 1;
 }
 
-// A node that restarts has written there already, and a refusal would only stop it.
-Result<void> check_state_access(const Config& config, bool is_restart, const Log& log) {
-  KITH_TRY_VOID(check_state_is_readable(config.state_path));
+Result<void> check_before_building(const Config& config, bool is_restart, const Log& log) {
+  KITH_TRY_VOID(check_start(config));
+  // A node that restarts has written there already, and a refusal would only stop it.
   Result<void> own = check_state_is_own(config.state_path);
-  if (own || (config.gateway.compatibility >= Compatibility::v0_4 && !is_restart)) return own;
+  if (own || (config::holds("root_start_refused", config.gateway.compatibility) && !is_restart)) return own;
   log.warn("root writes into another user's state", {{"detail", own.error().message()}});
   return {};
 }
@@ -47,7 +49,7 @@ std::string node_name(const Config& config) {
   std::string name = has_name ? host : "kith";
   const auto first = std::ranges::find(config.clusters, false, &cluster::ClusterConfig::disabled);
   if (!config.clusters_enabled || first == config.clusters.end()) return name;
-  if (config.gateway.compatibility == Compatibility::v0_2) return name;
+  if (!config::holds("host_port_node_name", config.gateway.compatibility)) return name;
   const uint16_t port = first->membership.port;
   if (port == 0 || port == kUsualMembershipPort || port == admin::ClusterBlock().bind_port) return name;
   return cluster::name_with_port(name, port);
@@ -118,7 +120,7 @@ int run_node(Config config, std::shared_ptr<platform::LineLog> sink, ConfigSourc
   bool has_folder = false, goes_back = false;
   {
     const bool is_restart = were_signals_held && !before.sockets.empty();
-    if (const Result<void> allowed = check_state_access(config, is_restart, log); !allowed) {
+    if (const Result<void> allowed = check_before_building(config, is_restart, log); !allowed) {
       log.error("cannot start", {{"error", allowed.error().message()}});
       return 1;
     }

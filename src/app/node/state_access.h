@@ -5,16 +5,23 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
+#include "app/configuration/config.h"
 #include "base/result.h"
 
 namespace kith::app {
 
-// Both take Config::state_path, and change nothing. Their errors say what to do.
+// These block and change nothing. Their errors say what to do. state_path is that of the Config.
 
-// Fails if some of the state exists and this user may not read it.
-Result<void> check_state_is_readable(const std::string& state_path);
+// Fails if this user may not read a file of the state that a node with this configuration opens.
+Result<void> check_state_is_readable(const Config& config);
 // Fails if this user is root, and the state is another user's.
 Result<void> check_state_is_own(const std::string& state_path);
+// Whether there is a state folder, and this user has made it or has run a node in it.
+bool owns_state(const std::string& state_path);
+
+// The paths that a start reads of a journal: its latest snapshot, and the files from that one on.
+std::vector<std::string> live_journal_files(const std::string& directory);
 
 }  // namespace kith::app

@@ -8,6 +8,7 @@
 #include "app/configuration/config.h"
 #include "base/folder.h"
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "http/message.h"
 #include "platform/system.h"
 #include "roots/disk_key.h"
@@ -15,7 +16,7 @@
 namespace kith::app {
 namespace {
 
-constexpr size_t kMaxStoresNote = 1 << 20, kCarriedAtOnce = 256 << 10;
+constexpr size_t kCarriedAtOnce = 256 << 10;
 constexpr Duration kTendMoves = 250ms;
 constexpr metrics::WarningKind kJournalDeleted{
     "journal_deleted", metrics::Severity::warning,
@@ -164,7 +165,8 @@ void StoreMoves::plan(const StoreLayout& former) {
       const bool had_marks = move.from == former.marks && has_marker_;
       if (!had_marks || is_there) continue;
       // Release 0.3.0 lets an operator delete these files.
-      if (config_.gateway.compatibility < Compatibility::v0_4 && !journal_written(target)) {
+      if (!config::holds("deleted_state_is_damage", config_.gateway.compatibility) &&
+          !journal_written(target)) {
         deleted_ = source;
         log_.warn("the journal is gone: unless a member has it, run kith sessions revoke --everybody",
                   {{"directory", source}});

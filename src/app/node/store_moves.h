@@ -23,6 +23,7 @@ namespace kith::app {
 inline constexpr std::string_view kLocalStore = "local";
 std::string store_of_cluster(std::string_view cluster_name);
 
+inline constexpr size_t kMaxStoresNote = 1 << 20;
 inline constexpr std::string_view kStoresNote = "stores";  // the file in the state folder that has this
 struct StoreLayout {
   std::string grants;  // the store that has them; "": Redis
