@@ -94,13 +94,19 @@ BreakerChange count_call(Health& health, const CountedCall& call, const Resilien
   const bool was_held = call.gate == Gate::held || call.gate == Gate::probe;
   // A call that began before the breaker held its caller back, or that ends after it, decides nothing.
   if (was_held != holds_back(health, call.caller, resilience)) return BreakerChange::none;
+  // A quick error may be one caller's doing, so only a success or a probe takes the mark away.
+  if (call.has_failed == true && call.is_slow) {
+    health.fails_slowly = true;
+  } else if (call.has_failed == false || (call.has_failed == true && call.gate == Gate::probe)) {
+    health.fails_slowly = false;
+  }
   if (!was_held) {
     if (!call.has_failed) return BreakerChange::none;
     return *call.has_failed ? count_failure(health, call.caller, resilience, now_ms) : count_recovery(health);
   }
   if (call.has_failed == false && ++health.breaker.successes >= resilience.success_threshold)
     return count_recovery(health);
-  // A last resort that fails is no news, and any caller can send as many as it likes.
+  // A last resort that fails prolongs nothing, and any caller can send as many as it likes.
   if (call.gate != Gate::probe) return BreakerChange::none;
   if (call.has_failed == true) return count_failed_probe(health, call.caller, resilience, now_ms);
   ++health.breaker.turn;

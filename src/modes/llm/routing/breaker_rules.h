@@ -14,7 +14,7 @@ struct Caller;
 
 // What one breaker says to one caller.
 enum class Gate : uint8_t {
-  held,     // it is open, so the call is the request's last resort
+  held,     // it is open, so the call is refused or is the request's last resort
   healthy,  // it knows of no failure
   doubted,  // it counts failures, or is open for another caller
   probe,
@@ -36,6 +36,7 @@ struct CountedCall {
   CallerTag caller = 0;
   Gate gate = Gate::healthy;
   std::optional<bool> has_failed;  // none: the call says nothing about this breaker
+  bool is_slow = false;            // its failure was a timeout, or came late
 };
 BreakerChange count_call(Health& health, const CountedCall& call, const Resilience& resilience,
                          int64_t now_ms);

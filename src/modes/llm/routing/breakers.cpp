@@ -59,6 +59,9 @@ runtime::Task<Breakers::Admission> Breakers::admit(const Provider& provider, std
   const CallerTag tag = tag_of(caller);
   admission.provider = gate_of(of_provider, tag, provider.resilience, now_ms);
   admission.model = gate_of(of_model, tag, provider.resilience, now_ms);
+  const auto is_open = [](Gate gate) { return gate == Gate::held || gate == Gate::probe; };
+  admission.fails_slowly = (is_open(admission.provider) && of_provider.fails_slowly) ||
+                           (is_open(admission.model) && of_model.fails_slowly);
   if (!admission.is_probe()) co_return admission;
   bool is_probe = false;
   if (!admission.is_held() && !(admission.is_resting && heeds_rest)) {
@@ -104,8 +107,8 @@ runtime::Task<void> Breakers::report(const Provider& provider, std::string_view 
   if (call.verdict != Verdict::none) has_provider_failed = call.verdict == Verdict::provider_failed;
   if (has_provider_failed == false) has_model_failed = call.verdict == Verdict::model_failed;
   const CallerTag tag = tag_of(caller);
-  count(provider, of_provider, {tag, admission.provider, has_provider_failed});
-  count(provider, of_model, {tag, admission.model, has_model_failed});
+  count(provider, of_provider, {tag, admission.provider, has_provider_failed, call.is_slow});
+  count(provider, of_model, {tag, admission.model, has_model_failed, call.is_slow});
   // A call that began before the rest says nothing about its end.
   if (admission.is_resting && call.status / 100 == 2)
     of_provider.rests_until_ms = of_model.rests_until_ms = 0;

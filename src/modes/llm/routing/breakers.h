@@ -8,7 +8,8 @@
 //
 // Many servers respond to a bad request with 500, so failures are counted for each caller, or one caller
 // could open the breaker for all. An open breaker makes a provider the last resort, since a refusal would
-// turn a fault of half a second into an outage.
+// turn a fault of half a second into an outage. After slow failures it refuses, since each attempt could keep
+// its caller waiting for minutes.
 #pragma once
 
 #include "base/log.h"
@@ -24,6 +25,7 @@ class Breakers {
   struct Admission {
     Gate provider = Gate::healthy, model = Gate::healthy;
     bool is_resting = false;
+    bool fails_slowly = false;  // by a breaker that is open for this caller
 
     bool is_held() const { return provider == Gate::held || model == Gate::held; }
     bool is_probe() const { return provider == Gate::probe || model == Gate::probe; }
@@ -39,7 +41,8 @@ class Breakers {
     Verdict verdict = Verdict::none;
     Duration rest{};
     bool rests_all_models = false;
-    int status = 0;  // of the response, or 0
+    int status = 0;        // of the response, or 0
+    bool is_slow = false;  // as in CountedCall
   };
 
   Breakers(const state::Store& store, runtime::Loop& loop, Log log)

@@ -87,6 +87,7 @@ void Health::close_breaker() {
   breaker = {};
   failed_callers.clear();
   failed_prober = 0;
+  fails_slowly = false;
 }
 
 BreakerRecord worst_breaker(const HealthRecord& record) {
@@ -121,8 +122,12 @@ Bytes encode(const HealthRecord& record) {
   const auto names_callers = [](const Health& health) {
     return !health.failed_callers.empty() || health.failed_prober != 0;
   };
-  if (std::ranges::any_of(record, names_callers))
+  const bool has_slow_one = std::ranges::any_of(record, &Health::fails_slowly);
+  if (has_slow_one || std::ranges::any_of(record, names_callers))
     for (const Health& health : record) write_callers(writer, health);
+  // After all callers, where release 0.4.0 stops reading.
+  if (has_slow_one)
+    for (const Health& health : record) writer.u8(health.fails_slowly ? 1 : 0);
   return bytes;
 }
 
@@ -172,6 +177,8 @@ std::optional<HealthRecord> decode_health(ByteView bytes) {
   }
   if (!reader.done())
     for (Health& health : record) read_callers(reader, health);
+  if (!reader.done())
+    for (Health& health : record) health.fails_slowly = reader.u8() != 0;
   if (!reader.ok()) return std::nullopt;
   return record;
 }

@@ -38,6 +38,7 @@ struct Health {
   int64_t expires_ms = 0;                      // 0: with the entry of the cache
   std::vector<FailedCaller> failed_callers{};  // since the last success; none once it is open for all
   CallerTag failed_prober = 0;                 // of the last probe that failed while it was open for all
+  bool fails_slowly = false;  // a failure since the last success or probe has kept its caller waiting
 
   bool is_open() const { return breaker.open_until_ms != 0; }  // or half open
   bool is_open_for_all() const { return is_open() && failed_callers.empty(); }

@@ -40,6 +40,23 @@ TEST_F(BreakerRules, NoNumberOfOneCallersFailuresHoldsAnotherBack) {
   EXPECT_EQ(health, Health());
 }
 
+TEST_F(BreakerRules, ASlowFailureIsRememberedUntilAProbeFailsQuicklyOrACallSucceeds) {
+  const auto time_out = [this] {
+    count_call(health, {kOther, gate(kOther), true, true}, resilience, now_ms);
+  };
+  open_for_all();
+  EXPECT_FALSE(health.fails_slowly);
+  time_out();
+  call(kCareless, true);
+  EXPECT_TRUE(health.fails_slowly);
+  let_timeout_pass();
+  call(kThird, true);
+  EXPECT_FALSE(health.fails_slowly);
+  time_out();
+  call(kOther, false);
+  EXPECT_FALSE(health.fails_slowly);
+}
+
 TEST_F(BreakerRules, CallersWhoFailOnceEachOpenItForAll) {
   for (CallerTag caller = 1; caller <= 5; ++caller) call(caller, true);
   EXPECT_EQ(gate(kThird), Gate::doubted);

@@ -59,6 +59,10 @@ TEST_F(LlmCallerVectors, FollowTheRecordThatAnOlderNodeReads) {
   record[1].failed_callers = {{0x0102030405060708, 5}, {7, 1}};
   is("health", encode(record));
   EXPECT_EQ(decode_health(bytes("health")), record);
+  const std::string former = hex(encode(record));
+  record[1].fails_slowly = true;
+  EXPECT_EQ(hex(encode(record)), former + "0001");
+  EXPECT_EQ(decode_health(encode(record)), record);
 }
 
 TEST_F(LlmVectors, OfALoneBreakerAsThatOfAllModels) {
