@@ -89,6 +89,11 @@ constexpr FieldTable kSettingNames = FieldTable().add(
 constexpr FieldTable kLastWordsOfSettings = FieldTable().add(
     FieldKind::structure, "metadata config options settings parameters params filter domains headers");
 
+constexpr FieldTable kFurtherPrompts = FieldTable().add(
+    FieldKind::prose,
+    "documents suffix query text texts inputs content contents message chat_history preamble system_prompt "
+    "system_instruction systeminstruction");
+
 bool has_any_of(std::string_view text, std::initializer_list<std::string_view> parts) {
   return std::ranges::any_of(
       parts, [text](std::string_view part) { return text.find(part) != std::string_view::npos; });
@@ -153,6 +158,8 @@ bool FieldName::is_known_setting() const { return kSettingNames.find(folded_) !=
 bool FieldName::is_setting() const {
   return is_known_setting() || kLastWordsOfSettings.find(last_word_) != FieldKind::unknown;
 }
+
+bool FieldName::is_further_prompt() const { return kFurtherPrompts.find(folded_) != FieldKind::unknown; }
 
 bool is_text(FieldKind field, Json value) {
   const std::string_view escaped = value.escaped();

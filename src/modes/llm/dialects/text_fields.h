@@ -35,6 +35,8 @@ class FieldName {
   // Whether it is a setting at the top of a request. A response may repeat the known ones.
   bool is_known_setting() const;
   bool is_setting() const;  // also by its last word
+  // Whether some server gives it to its model, if it stands at the top of a request beside the conversation.
+  bool is_further_prompt() const;
 
  private:
   std::string storage_;

@@ -40,7 +40,8 @@ Siblings siblings_in(Json object) {
 class TextCollector {
  public:
   // side: who wrote the body.
-  explicit TextCollector(Side side, TextChoice is_chosen = nullptr) : side_(side), is_chosen_(is_chosen) {}
+  TextCollector(Side side, UnknownFields unknown, TextChoice is_chosen = nullptr)
+      : side_(side), reads_unknown_(unknown == UnknownFields::read), is_chosen_(is_chosen) {}
 
   void add_request(Json body) {
     for (const Json member : body) {
@@ -51,7 +52,7 @@ class TextCollector {
         add_variables(member);
       } else if (name == "messages" || name == "input" || name == "prediction" || name == "prompt") {
         push({member, "user", FieldKind::primary});
-      } else {
+      } else if (reads_unknown_ || name.is_further_prompt()) {
         add_unless_setting(member, name, "user");
       }
     }
@@ -104,6 +105,7 @@ class TextCollector {
     std::string_view role;
     FieldKind field;
     bool is_secondary = false;  // it has such a name, or is within what has
+    bool is_prompt = false;     // it is known to reach a model, whatever the names within are
   };
 
   // Responses names a template, and gives its variables.
@@ -121,7 +123,7 @@ class TextCollector {
     if (member.is_object() &&
         (name == "text" || name == "reasoning" || name == "thinking" || name == "audio"))
       return;
-    push({member, role, name.field(), true});
+    push({member, role, name.field(), true, side_ == Side::client && name.is_further_prompt()});
   }
 
   static bool may_hold_text(Json value) { return value.is_string() || !value.empty(); }
@@ -133,6 +135,8 @@ class TextCollector {
     if (next.is_secondary && next.value.is_string() &&
         (next.value.escaped().empty() || !is_text(next.field, next.value)))
       return;
+    const bool is_unknown = next.field == FieldKind::unknown || next.field == FieldKind::token;
+    if (!reads_unknown_ && is_unknown && !next.is_prompt && next.value.is_string()) return;
     if (++(next.is_secondary ? secondary_visits_ : visits_) <= kMaxVisitedValues) pending_.push_back(next);
   }
 
@@ -142,13 +146,13 @@ class TextCollector {
       if (is_chosen_ != nullptr && !is_chosen_(value.escaped())) return;
       texts_.push_back({at.role, value.text(), value.offset(), value.raw().size(), at.is_secondary});
     } else if (value.is_array() || at.field == FieldKind::arguments || at.field == FieldKind::record) {
-      for (const Json item : value) push({item, at.role, at.field, at.is_secondary});
+      for (const Json item : value) push({item, at.role, at.field, at.is_secondary, at.is_prompt});
     } else {
-      visit_object(value, role_of(value, at.role), at.is_secondary);
+      visit_object(value, role_of(value, at.role), at.is_secondary, at.is_prompt);
     }
   }
 
-  void visit_object(Json object, std::string_view role, bool is_secondary) {
+  void visit_object(Json object, std::string_view role, bool is_secondary, bool is_prompt) {
     is_unclear_ = is_unclear_ || (!is_secondary && is_of_unclear_kind(object));
     const std::string_view signed_key =
         side_ == Side::client && role == "assistant" ? signed_key_of(object) : "";
@@ -159,7 +163,13 @@ class TextCollector {
           key == "type" || key == "role" || key == "id" || key == "tool_use_id")
         continue;
       if (!may_hold_text(member) || (!signed_key.empty() && member.key() == signed_key)) continue;
-      push({member, role, field_in(object, member, FieldName(member), siblings), is_secondary});
+      const FieldName name(member);
+      const FieldKind field = field_in(object, member, name, siblings);
+      // Some clients keep their own metadata in each message.
+      if (!reads_unknown_ && !is_prompt && side_ == Side::client && field == FieldKind::unknown &&
+          name.is_setting())
+        continue;
+      push({member, role, field, is_secondary, is_prompt || (member.is_string() && name == "action")});
     }
   }
 
@@ -205,6 +215,7 @@ class TextCollector {
   }
 
   const Side side_;
+  const bool reads_unknown_;
   const TextChoice is_chosen_;
   bool is_unclear_ = false;
   size_t visits_ = 0, secondary_visits_ = 0;
@@ -249,25 +260,26 @@ std::string decorated_instructions(Json existing, std::string_view prompt) {
 
 }  // namespace
 
-Result<std::vector<Text>> request_texts(std::string_view body, Json indexed, TextChoice is_chosen) {
+Result<std::vector<Text>> request_texts(std::string_view body, Json indexed, TextChoice is_chosen,
+                                        UnknownFields unknown) {
   JsonIndex index;
   if (!indexed && index.parse(body)) indexed = index.root();
   if (!indexed.is_object()) return unreadable_body(index, Side::client);
-  TextCollector collector(Side::client, is_chosen);
+  TextCollector collector(Side::client, unknown, is_chosen);
   collector.add_request(indexed);
   return collector.take();
 }
 
-Result<std::vector<Text>> response_texts(Dialect /*dialect*/, std::string_view body) {
+Result<std::vector<Text>> response_texts(Dialect /*dialect*/, std::string_view body, UnknownFields unknown) {
   JsonIndex index;
   if (!index.parse(body) || !index.root().is_object()) return unreadable_body(index, Side::upstream);
-  TextCollector collector(Side::upstream);
+  TextCollector collector(Side::upstream, unknown);
   collector.add_response(index.root());
   return collector.take();
 }
 
-Result<std::vector<Text>> event_texts(Json event) {
-  TextCollector collector(Side::upstream);
+Result<std::vector<Text>> event_texts(Json event, UnknownFields unknown) {
+  TextCollector collector(Side::upstream, unknown);
   collector.add_event(event);
   return collector.take();
 }

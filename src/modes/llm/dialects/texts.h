@@ -22,6 +22,9 @@ struct Text {
   bool is_secondary = false;
 };
 
+// A field that is not known may be a new kind of text, or a label such as a user's address or a cache's salt.
+enum class UnknownFields : uint8_t { read, skipped };
+
 // Every string that is neither structure nor a setting (text_fields.h), in the order of the body.
 // Reasoning that a provider signed is left out, since it cannot be changed. Fails with denied when a
 // provider might take a text for another role's, or a block for another type, than the gateway does, and
@@ -29,11 +32,13 @@ struct Text {
 // With `is_chosen`, only the texts that it chooses by their escaped form are decoded and returned.
 using TextChoice = bool (*)(std::string_view escaped);
 Result<std::vector<Text>> request_texts(std::string_view body, Json indexed = {},
-                                        TextChoice is_chosen = nullptr);
+                                        TextChoice is_chosen = nullptr,
+                                        UnknownFields unknown = UnknownFields::read);
 // Likewise, with signed reasoning, and without what the response repeats of its request.
-Result<std::vector<Text>> response_texts(Dialect dialect, std::string_view body);
+Result<std::vector<Text>> response_texts(Dialect dialect, std::string_view body,
+                                         UnknownFields unknown = UnknownFields::read);
 // Likewise of one event of a stream, which is an object with all its levels. Some are pieces of a text.
-Result<std::vector<Text>> event_texts(Json event);
+Result<std::vector<Text>> event_texts(Json event, UnknownFields unknown = UnknownFields::read);
 // The body that the texts came from, with those that were changed.
 std::string with_texts(std::string_view body, const std::vector<Text>& texts);
 

@@ -51,8 +51,8 @@ std::string without_copies(const std::string& data, bool clears_carriers) {
 
 }  // namespace
 
-HeldStream::HeldStream(Dialect dialect, size_t window_bytes)
-    : dialect_(dialect), window_bytes_(window_bytes), parser_(kMaxHeldBytes) {}
+HeldStream::HeldStream(Dialect dialect, size_t window_bytes, dialects::UnknownFields unknown)
+    : dialect_(dialect), unknown_(unknown), window_bytes_(window_bytes), parser_(kMaxHeldBytes) {}
 
 Result<HeldStream::Due> HeldStream::take(std::string_view events, bool is_last) {
   parser_.feed(events);
@@ -89,7 +89,7 @@ Result<HeldStream::Due> HeldStream::take(std::string_view events, bool is_last) 
 // The dialect says which texts are pieces. The others are whole.
 Result<void> HeldStream::read_event(Json data) {
   Event& event = events_.back();
-  KITH_TRY(event.texts, dialects::event_texts(data));
+  KITH_TRY(event.texts, dialects::event_texts(data, unknown_));
   std::erase_if(event.texts, [](const Text& text) { return text.text.empty(); });
   event.unchecked = event.texts.size();
   is_piece_.assign(event.texts.size(), false);

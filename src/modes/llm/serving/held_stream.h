@@ -25,7 +25,8 @@ class HeldStream {
     bool has_changed = false;  // for the filters to set
   };
 
-  HeldStream(dialects::Dialect dialect, size_t window_bytes);
+  HeldStream(dialects::Dialect dialect, size_t window_bytes,
+             dialects::UnknownFields unknown = dialects::UnknownFields::read);
 
   // Whole events. Fails with limit when too much has to wait.
   Result<Due> take(std::string_view events, bool is_last);
@@ -76,6 +77,7 @@ class HeldStream {
   void write(Event& event, std::string& out);
 
   const dialects::Dialect dialect_;
+  const dialects::UnknownFields unknown_;
   const size_t window_bytes_;
   http::EventStreamParser parser_;
   std::deque<Event> events_;
