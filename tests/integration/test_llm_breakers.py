@@ -208,7 +208,7 @@ class Breakers(GatewayTest):
 class Defaults(GatewayTest):
     names = "a"
 
-    def test_only_a_tuned_breaker_below_level_0_4_refuses(self):
+    def test_after_quick_errors_only_a_tuned_breaker_below_level_0_4_refuses(self):
         self.east.default = lambda seen: Answer(status=500)
         for level, breaker, status in (
             ("0.3", {}, 500),
@@ -220,3 +220,12 @@ class Defaults(GatewayTest):
             self.admin.call("POST", "/reload")
             name = self.provider(self.east)
             self.assertEqual([self.chat(f"{name}/m").status for _ in range(6)], [500] * 5 + [status])
+
+    def test_after_timeouts_a_breaker_refuses_at_every_level_unless_fail_fast_is_false(self):
+        self.east.default = lambda seen: Answer(is_held=True)
+        for level, breaker, status in (("0.3", {}, 503), ("0.4", {}, 503), ("0.3", {"fail_fast": False}, 504)):
+            config = self.config() | {"compatibility": level, "resilience": {"circuit_breaker": breaker}}
+            self.config_file.write_text(json.dumps(config))
+            self.admin.call("POST", "/reload")
+            name = self.provider(self.east, timeout="200ms")
+            self.assertEqual([self.chat(f"{name}/m").status for _ in range(6)], [504] * 5 + [status])

@@ -67,7 +67,7 @@ def chunk(finish_reason=None, **delta):
     return {"id": KEPT, "choices": [{"index": 0, "delta": delta, "finish_reason": finish_reason}]}
 
 
-class GuardedFields(ModelGatewayTest):
+class FieldsTest(ModelGatewayTest):
     def guard(self, guardrail_type="regex_block", direction="output", **config):
         if guardrail_type == "regex_block":
             config = {"patterns": [SAID, KEPT], "action": "sanitize", "replacement": "gone"} | config
@@ -83,6 +83,12 @@ class GuardedFields(ModelGatewayTest):
     def streamed(self, dialect, stream):
         self.provider.queue(Answer(events=stream))
         return self.stream(dialect, simple_request(dialect, RESPONSES[dialect][0]))
+
+
+class GuardedFields(FieldsTest):
+    @classmethod
+    def settings(cls):
+        return {"compatibility": "0.4"}
 
     def test_each_text_of_a_response_is_rewritten_and_nothing_else(self):
         self.guard()
@@ -202,3 +208,38 @@ class GuardedFields(ModelGatewayTest):
         expected = ["A B", "A B", "[REDACTED]", *(f"LINE {number}" for number in range(254)), "[REDACTED]"]
         self.assertEqual([citation["cited_text"] for citation in block["citations"]], expected)
         self.assertEqual(len(self.provider.requests), 1 + 1 + 256)
+
+
+class LabelsBelowLevel04(FieldsTest):
+    label = SAID  # as the provider or the client gets it
+
+    def test_the_labels_of_a_request_and_its_documents(self):
+        self.guard(direction="input")
+
+        def fields(label, text):
+            turn = {"role": "user", "content": text, "sender": label, "metadata": {"title": label}}
+            top = {"user_email": label, "cache_salt": label, "nvext": {"guided_regex": label}}
+            return top | {"messages": [turn], "documents": [{"body": text}]}
+
+        self.send("chat", simple_request("chat", CHAT) | fields(SAID, SAID))
+        wanted = fields(self.label, "gone")
+        self.assertEqual({key: self.provider.requests[0].body[key] for key in wanted}, wanted)
+
+    def test_the_labels_of_a_response_and_its_citations(self):
+        self.guard()
+        block = {"type": "text", "text": SAID, "citations": [{"cited_text": SAID}]}
+        reply = self.answered("messages", {"id": "m", "served_by": SAID, "content": [block]}).json()
+        self.assertEqual((reply["served_by"], reply["content"]), (self.label, [cleaned(block)]))
+
+    def test_the_labels_of_a_stream(self):
+        self.guard(stream_window=16)
+        first = self.streamed("chat", [chunk(content=SAID) | {"served_by": SAID}, chunk("stop"), "[DONE]"])[0]
+        self.assertEqual((first["served_by"], first["choices"][0]["delta"]["content"]), (self.label, "gone"))
+
+
+class LabelsWithTheKey(LabelsBelowLevel04):
+    label = "gone"
+
+    @classmethod
+    def settings(cls):
+        return {"llm": {"guardUnknownFields": True}}

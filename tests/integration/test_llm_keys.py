@@ -62,6 +62,7 @@ CLOUDS = {name: keys | {"drain_timeout": "20s", "own_keys": "off"} for name, key
 SERVICE = {"url": "https://service.example.test/in", "headers": {"NAME": "s3cret"}, "timeout": "2s", "tls": "models"}
 LLM = {
     "guardrailServices": {"NAME": SERVICE},
+    "guardUnknownFields": True,
     "budgetWebhook": SERVICE,
     "callWebhook": SERVICE,
     "content": {"spans": True, "webhook": False, "maxBytes": 2048},

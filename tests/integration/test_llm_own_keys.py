@@ -27,9 +27,8 @@ class OwnKeys(GatewayTest):
         audit = {"logBodies": True, "logProviderRequests": True}
         combos["proxy-second"] = ["plain/m", "plain/proxied"]
         models = {"traits": [{"models": "proxied", "takes": ["api_key"]}]}
-        return config | {
-            "llm": {"models": models, "combos": combos, "aliases": {"two": ["east/m", "west/m"]}, "audit": audit}
-        }
+        llm = {"models": models, "combos": combos, "aliases": {"two": ["east/m", "west/m"]}, "audit": audit}
+        return config | {"compatibility": "0.4", "llm": llm}
 
     def test_it_is_sent_counted_and_never_stored(self):
         key = self.key(user_path="/own")
@@ -133,3 +132,48 @@ class OwnKeys(GatewayTest):
             b"[REDACTED]", self.assert_refused(self.chat_and_settle("west/m", api_key="mistyped-key"), 401).body
         )
         self.assertTrue(all(one["healthy"] for one in self.admin.get("/providers/status")["providers"]))
+
+
+class ProxyBelowLevel04(GatewayTest):
+    """No rule says that the server reads the field."""
+
+    names = "a"
+
+    def setUp(self):
+        super().setUp()
+        self.keys = []
+
+        def respond(seen):
+            self.keys.append("sk-mine" in str(seen))
+            self.assertNotIn(MASTER_KEY, str(seen))
+            return 200, model_replies.chat(Answer(), "m", 1)
+
+        proxy = JsonServer(self.run_.ports.next(), respond)
+        self.addCleanup(proxy.close)
+        self.settings = {"type": "openai", "api_key": "dummy", "base_url": proxy.url, "dialects": ["chat"]}
+        self.put("providers", "proxy", self.settings)
+
+    def test_it_gets_the_key_of_the_body_on_each_route_and_as_a_fallback(self):
+        self.put("providers", "broken", self.east.config("openai", drop_fields=["api_key"]))
+        self.put("combos", "proxy-second", {"models": ["broken/m", "proxy/m"]})
+        self.east.queue(Answer(status=500))
+        for reply in (
+            self.chat("proxy/m", api_key="sk-mine"),
+            self.chat("proxy-second", api_key="sk-mine"),
+            self.send("POST", "//p/proxy/chat/completions", chat_body("m", api_key="sk-mine")),
+            self.send("POST", "//v1/moderations", {"model": "proxy/m", "api_key": "sk-mine"}),
+        ):
+            self.assertEqual((reply.status, reply.headers.get("X-Kith-Dropped")), (200, None), reply.body)
+        self.assertEqual(self.keys.count(True), 4)
+        self.assertNotIn("sk-mine", str(self.east.requests))
+
+    def test_it_gets_no_key_of_the_gateway_and_none_that_drop_fields_names(self):
+        self.put("providers", "sparing", self.settings | {"drop_fields": ["api_key"]})
+        for reply in self.chat("proxy/m", api_key=MASTER_KEY), self.chat("sparing/m", api_key="sk-mine"):
+            self.assertEqual((reply.status, reply.headers["X-Kith-Dropped"]), (200, "api_key"))
+        self.assertNotIn(True, self.keys)
+
+    def test_its_cached_answer_is_only_for_the_same_key(self):
+        self.workflow({"cache": True}, provider_name="proxy")
+        replies = [self.chat("proxy/m", api_key=key) for key in ("sk-mine", "sk-other", "sk-mine")]
+        self.assertEqual([reply.headers["X-Cache"] for reply in replies], ["MISS", "MISS", "HIT (exact)"])

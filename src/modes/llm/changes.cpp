@@ -1,44 +1,19 @@
 #include "modes/llm/changes.h"
 
+#include <algorithm>
+
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "modes/llm/aurora/table.h"
 #include "modes/llm/dialects/provider_guardrails.h"
+#include "modes/llm/routing/provider.h"
 
 namespace kith::modes::llm {
+namespace {
 
-void LlmConfig::take_defaults(Compatibility level) {
-  compatibility = level;
-  if (level >= Compatibility::v0_4) upload_size_limit = uint64_t{256} << 20;  // Anthropic's largest batch
-  if (level > Compatibility::v0_2) return;
-  heartbeat = 0s;
-  keeps_system_messages = true;
-  azure_api_version = "2024-10-21";
-  ledger.believes_all_costs = true;
-}
+using config::change_by;
 
-void note_changes_since_0_2(config::Reader& reader, const LlmConfig& llm) {
-  const auto note = [&reader](std::string path, std::string message, std::string remedy) {
-    reader.note_change({Compatibility::v0_3, true, std::move(path), std::move(message), std::move(remedy)});
-  };
-  if (!reader.has("llm.heartbeat")) {
-    note("llm.heartbeat",
-         "a provider's refusal of a stream after 15 seconds comes as an event, with the status 200",
-         "set llm.heartbeat: 0s if clients retry by the status");
-  }
-  for (const auto& [name, provider] : llm.providers) {
-    if (provider.type == "azure" && provider.api_version.empty()) {
-      note("providers." + name + ".api_version", "the default is 2025-04-01-preview, in place of 2024-10-21",
-           "set api_version");
-    }
-    if (provider.type != "openai" || provider.base_url.empty()) continue;
-    note("providers." + name, "a cost that this provider states counts only for a model without a price",
-         "put the provider's prices with the admin API");
-  }
-  note("llm", "in a translation for an unknown chat model, a later system message becomes the user's text",
-       "give a model that takes such messages the quirk system_in_conversation");
-  note("llm", "a value in a new auth key is imported as the key", "leave value out of POST /auth-keys");
-  note("llm", "a budget that is deleted and created again counts from nothing",
-       "change a budget by PUT alone");
+void note_aurora_variables(config::Reader& reader) {
   const auto is_set = [&reader](std::string_view name) {
     return !name.empty() && !reader.around().env(std::string(name)).value_or("").empty();
   };
@@ -46,43 +21,94 @@ void note_changes_since_0_2(config::Reader& reader, const LlmConfig& llm) {
   for (const AuroraSetting& setting : aurora_settings()) {
     if (setting.fate == AuroraSetting::Fate::noted || setting.fate == AuroraSetting::Fate::dropped) continue;
     if (!is_set(setting.variable)) continue;
-    reader.note_change({Compatibility::v0_3, !setting.shuts_a_door, std::string(setting.target),
-                        "the variable " + std::string(setting.variable) + " is obeyed",
-                        "unset it if it is meant for another program"});
+    const std::string path(setting.target);
+    reader.note_change(setting.shuts_a_door ? change_by("aurora_off_switches", path, setting.variable)
+                                            : change_by("aurora_variables", path, setting.variable));
   }
 }
 
-void note_changes_since_0_3(config::Reader& reader, const LlmConfig& llm) {
-  if (!llm.enabled) return;
-  if (!llm.providers.empty() && !llm.resilience.fails_fast.has_value())
-    reader.note_change({Compatibility::v0_4, reader.has("resilience.circuit_breaker"),
-                        "resilience.circuit_breaker.fail_fast",
-                        "an open circuit breaker makes a model the last resort, and refuses no request",
-                        "set it to true after the upgrade to get 503 instead"});
-  if (!reader.has("llm.bodySizeLimit") && !reader.has("llm.uploadSizeLimit"))
-    reader.note_change({Compatibility::v0_4, true, "llm.uploadSizeLimit",
-                        "a file or batch may have 256 MiB, and a large one waits unencrypted on the disk",
-                        "set llm.bodySizeLimit to 32M to keep uploads at that size, and in memory"});
-  reader.note_change({Compatibility::v0_4, true, "llm", "an upgrade to a WebSocket gets 426, in place of 405",
-                      "let clients that test for 405 accept 426 too"});
-  reader.note_change({Compatibility::v0_4, true, "llm",
-                      "an empty web_search_options in a translated request asks for a search",
-                      "add web_search_options to the drop_fields of providers that cannot search"});
+void note_changes_since_0_2(config::Reader& reader, const LlmConfig& llm) {
+  if (!reader.has("llm.heartbeat")) reader.note_change(change_by("stream_heartbeats", "llm.heartbeat"));
   for (const auto& [name, provider] : llm.providers) {
-    const std::string path = "providers." + name;
+    if (provider.type == "azure" && provider.api_version.empty())
+      reader.note_change(change_by("azure_api_version", "providers." + name + ".api_version"));
     if (provider.type == "openai" && !provider.base_url.empty())
-      reader.note_change({Compatibility::v0_4, false, path, "a caller's api_key is taken out of the body",
-                          "if this server reads that field, give its models a rule with takes: [api_key]"});
-    if (provider.type != "bedrock") continue;
-    reader.note_change({Compatibility::v0_4, true, path,
-                        "GPT-5 and later are called by the Responses API if their id has no geography",
-                        "allow bedrock-mantle to the node, or give the model the quirk chat_only"});
-    for (const auto& header : provider.headers)
-      if (iequals(header.first, dialects::kGuardrailIdHeader))
-        reader.note_change({Compatibility::v0_4, false, path,
-                            "the guardrail in its headers also applies to the models of Converse",
-                            "use a second provider for models that are to run without it"});
+      reader.note_change(change_by("prices_before_stated_costs", "providers." + name));
   }
+  reader.note_change(change_by("later_system_messages", "llm"));
+  reader.note_change(change_by("imported_key_values", "llm"));
+  reader.note_change(change_by("recreated_budgets_count_anew", "llm"));
+  if (reader.has("admin.connector")) reader.note_change(change_by("keys_name_their_maker", "llm"));
+  note_aurora_variables(reader);
+}
+
+void note_breakers(config::Reader& reader, const LlmConfig& llm) {
+  if (llm.resilience.fails_fast.has_value()) return;
+  bool has_tuned_one = false, has_plain_one = false;
+  for (const auto& [name, provider] : llm.providers) {
+    const ResilienceConfig& own = provider.resilience;
+    const std::optional<uint32_t> threshold =
+        own.failure_threshold ? own.failure_threshold : llm.resilience.failure_threshold;
+    if (own.fails_fast.has_value() || threshold == 0U) continue;
+    (own.tunes_breaker() || llm.resilience.tunes_breaker() ? has_tuned_one : has_plain_one) = true;
+  }
+  const std::string path = "resilience.circuit_breaker.fail_fast";
+  if (has_tuned_one) reader.note_change(change_by("tuned_breaker_last_resort", path));
+  if (has_plain_one) reader.note_change(change_by("default_breaker_last_resort", path));
+  if (has_tuned_one || has_plain_one) reader.note_change(change_by("refusal_after_timeouts", path));
+}
+
+void note_provider(config::Reader& reader, const std::string& path, const ProviderConfig& provider) {
+  if (provider.type == "openai" && !provider.base_url.empty())
+    reader.note_change(change_by("gateway_key_stays_out_of_body", path));
+  if (may_expect_body_key(provider)) reader.note_change(change_by("body_key_removed", path));
+  if (provider.type != "bedrock") return;
+  reader.note_change(change_by("bare_gpt_by_responses", path));
+  for (const auto& header : provider.headers)
+    if (iequals(header.first, dialects::kGuardrailIdHeader))
+      reader.note_change(change_by("bedrock_guardrail_on_converse", path));
+}
+
+// What concerns keys, budgets and workflows. Those are rows, so the file shows only whether they can matter.
+void note_limits(config::Reader& reader, const LlmConfig& llm) {
+  const bool is_strict = llm.ledger.enforcement == ledger::Config::Enforcement::strict;
+  if (is_strict && !llm.ledger.reservations)
+    reader.note_change(change_by("sliced_reservations", "llm.limits.reservations"));
+  if (is_strict && !llm.ledger.shares && (reader.has("cluster") || reader.has("clusters")))
+    reader.note_change(change_by("limit_shares", "llm.limits.shares"));
+  if (llm.ledger.unpriced == ledger::Config::Unpriced::allow)
+    reader.note_change(change_by("stated_costs_without_price", "llm.limits.unpricedModels"));
+  const auto runs_advisors = [](const auto& provider) { return provider.second.type == "anthropic"; };
+  if (llm.serves_messages && std::ranges::any_of(llm.providers, runs_advisors))
+    reader.note_change(change_by("checked_advisors", "llm"));
+  if (!llm.combos.empty() || !llm.fallback_rules.empty() || !llm.overflow_rules.empty() ||
+      !llm.content_filter_rules.empty() || llm.fallback_mode == FallbackMode::automatic)
+    reader.note_change(change_by("workflows_of_fallbacks", "llm.fallback"));
+}
+
+}  // namespace
+
+void LlmConfig::take_defaults(Compatibility level) {
+  compatibility = level;
+  if (config::holds("large_uploads", level))
+    upload_size_limit = uint64_t{256} << 20;  // Anthropic's largest batch
+  guardrails_read_unknown_fields = config::holds("guarded_unknown_fields", level);
+  if (!config::holds("stream_heartbeats", level)) heartbeat = 0s;
+  if (!config::holds("later_system_messages", level)) keeps_system_messages = true;
+  if (!config::holds("azure_api_version", level)) azure_api_version = "2024-10-21";
+  if (!config::holds("prices_before_stated_costs", level)) ledger.believes_all_costs = true;
+}
+
+void note_changes(config::Reader& reader, const LlmConfig& llm, bool may_have_keys) {
+  note_changes_since_0_2(reader, llm);
+  if (!llm.enabled) return;
+  note_breakers(reader, llm);
+  if (!reader.has("llm.bodySizeLimit") && !reader.has("llm.uploadSizeLimit"))
+    reader.note_change(change_by("large_uploads", "llm.uploadSizeLimit"));
+  reader.note_change(change_by("websocket_status_426", "llm"));
+  reader.note_change(change_by("empty_search_options", "llm"));
+  for (const auto& [name, provider] : llm.providers) note_provider(reader, "providers." + name, provider);
+  if (may_have_keys) note_limits(reader, llm);
 }
 
 }  // namespace kith::modes::llm

@@ -5,8 +5,7 @@
 
 namespace kith::modes::llm {
 
-// Those that release 0.3.0 brought.
-void note_changes_since_0_2(config::Reader& reader, const LlmConfig& llm);
-void note_changes_since_0_3(config::Reader& reader, const LlmConfig& llm);
+// may_have_keys: the node may keep rows, such as keys, budgets and workflows.
+void note_changes(config::Reader& reader, const LlmConfig& llm, bool may_have_keys);
 
 }  // namespace kith::modes::llm

@@ -26,6 +26,8 @@ struct ResilienceConfig {
   std::optional<uint32_t> failure_threshold, success_threshold;
   std::optional<Duration> open_for;
   std::optional<bool> fails_fast;
+
+  bool tunes_breaker() const { return failure_threshold || success_threshold || open_for; }
 };
 
 // Whether a provider is called with a key that the caller brings.
@@ -137,6 +139,7 @@ struct LlmConfig final : gateway::ModeConfig {
   ResilienceConfig resilience;
   ledger::Config ledger;
   std::map<std::string, OutsideService> guardrail_services;
+  bool guardrails_read_unknown_fields = false;
   std::optional<OutsideService> budget_webhook, call_webhook;
   bool has_content_in_spans = false, has_content_in_webhook = true;
   uint32_t max_content_bytes = 64 << 10;
@@ -145,7 +148,7 @@ struct LlmConfig final : gateway::ModeConfig {
   std::string_view azure_api_version = "2025-04-01-preview";
   bool keeps_system_messages =
       false;  // within a conversation, for chat models that are not known to refuse them
-  Compatibility compatibility = Compatibility::v0_3;
+  Compatibility compatibility = kDefaultLevel;
 
   bool has_personal_keys() const override { return enabled && self_service.enabled; }
   std::string_view type() const override { return kType; }

@@ -99,10 +99,11 @@ Keys<ResilienceConfig> resilience_keys() {
            optional_key(
                "timeout", &R::open_for, config::duration(1ms, 24h),
                "How long it stays open before a probe, and how long a refused key rests. By default 30s."),
-           optional_key("fail_fast", &R::fails_fast, config::flag(),
-                        "Refuses a request with 503 when its only way is past an open breaker. By default "
-                        "false, but true "
-                        "below level 0.4 if another key of the breaker is set.")})};
+           optional_key(
+               "fail_fast", &R::fails_fast, config::flag(),
+               "Refuses a request with 503 when its only way is past an open breaker. By default "
+               "it does so only after timeouts or other slow failures, but below level 0.4 always if "
+               "another key of the breaker is set.")})};
 }
 
 Keys<ProviderConfig> provider_keys() {
@@ -331,6 +332,10 @@ Keys<LlmConfig> gateway_keys() {
           "rows."),
       key("guardrailServices", &L::guardrail_services, config::map_of(outside_service(), "a map of services"),
           "The services that guardrails of the types http and presidio can ask, by name."),
+      key("guardUnknownFields", &L::guardrails_read_unknown_fields, config::flag(),
+          "Lets guardrails also read and rewrite fields that Kith does not know, which may be texts or "
+          "labels. "
+          "By default true from the compatibility level 0.4."),
       optional_key("budgetWebhook", &L::budget_webhook, outside_service(),
                    "Gets an alert when a budget reaches one of its thresholds."),
       optional_key("callWebhook", &L::call_webhook, outside_service(),
@@ -580,23 +585,10 @@ void LlmConfig::check(const gateway::Checks& checks, const std::string& path,
       reader.warn_at(path + ".passthrough.types", printable(name) + " is no type of provider");
   check_model_names(reader, *this);
   check_alias_guardrails(checks, *this);
-  note_changes_since_0_2(reader, *this);
-  note_changes_since_0_3(reader, *this);
   const bool may_have_keys =
       reader.has("server") || reader.has("cluster") || reader.has("storage") || reader.has("admin.connector");
-  if (enabled && may_have_keys && !ledger.reservations &&
-      ledger.enforcement == ledger::Config::Enforcement::strict)
-    reader.note_change({Compatibility::v0_4, true, path + ".limits.reservations",
-                        "a call under a strict budget reserves all that it can cost, so near the end of a "
-                        "budget it can wait, get a lower max_tokens, or be ended",
-                        "set llm.limits.reservations to estimated to reserve a usual amount"});
+  note_changes(reader, *this, may_have_keys);
   const bool is_strict = ledger.enforcement == ledger::Config::Enforcement::strict;
-  if (enabled && may_have_keys && is_strict && !ledger.shares &&
-      (reader.has("cluster") || reader.has("clusters")))
-    reader.note_change({Compatibility::v0_4, true, path + ".limits.shares",
-                        "each region, or each node of a pair, holds a share of every strict limit, which the "
-                        "others cannot spend while it is absent",
-                        "set llm.limits.shares to false to leave all of a limit to the majority"});
   if (!is_strict && ledger.shares == true)
     reader.warn_at(path + ".limits.shares", "has no effect on lenient limits");
   check_self_service(checks, path + ".selfService", self_service, !hosts.empty());

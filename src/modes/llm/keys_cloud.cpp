@@ -2,6 +2,7 @@
 
 #include "cloud/credential_file.h"
 #include "cloud/google_token.h"
+#include "config/level_rules.h"
 #include "config/values.h"
 #include "http/keys.h"
 #include "modes/llm/routing/cloud_identity.h"
@@ -60,8 +61,7 @@ void check_cloud(config::Reader& reader, const std::string& path, const Provider
   if (const auto mistake = find_cloud_mistake(provider))
     return reader.error_at(path + "." + mistake->key, mistake->message);
   if (const std::string change = identity_change(reader.around(), provider); !change.empty()) {
-    reader.note_change({Compatibility::v0_4, true, path, change,
-                        "remove the credentials that are not meant for this provider"});
+    reader.note_change(config::change_by("cloud_identity_as_sdks", path, change));
     if (!cloud::follows_sdks(reader.around()))
       reader.warn_at(path, "from the compatibility level 0.4, as in the cloud's SDKs, " + change);
   }

@@ -4,6 +4,7 @@
 
 #include "admin/access/makers.h"
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "modes/llm/admin/teams.h"
 #include "modes/llm/rows/auth_key.h"
@@ -63,8 +64,8 @@ rows::RowPtr version_of(const rows::Row* former, const std::string& id, rows::St
 void note_maker(const admin::Caller& caller, const gateway::Routes* routes, json::object& fields) {
   fields.erase("created_by");
   // A node of release 0.2.0 cannot change a key that has this field, so that release's callers leave it out.
-  const bool names_person =
-      caller.person && routes != nullptr && routes->config.compatibility >= Compatibility::v0_3;
+  const bool names_person = caller.person && routes != nullptr &&
+                            config::holds("keys_name_their_maker", routes->config.compatibility);
   if (names_person || !caller.team.empty() || !caller.token_id.empty())
     fields["created_by"] = admin::maker_name(caller);
 }
@@ -132,7 +133,7 @@ FieldCheck adapt_auth_key(Draft& draft, const gateway::GatewayConfig& gateway) {
   // Generated clients send every field of their type.
   const json::value* value = find(draft.fields, "value");
   const bool is_empty = value != nullptr && (value->is_null() || *value == "");
-  if (is_empty || gateway.compatibility == Compatibility::v0_2) draft.fields.erase("value");
+  if (is_empty || !config::holds("imported_key_values", gateway.compatibility)) draft.fields.erase("value");
   return std::nullopt;
 }
 

@@ -4,6 +4,7 @@
 
 #include "admin/extension.h"
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "modes/llm/admin/auth_keys.h"
 #include "modes/llm/admin/limits_health.h"
 #include "modes/llm/admin/personal_routes.h"
@@ -14,6 +15,7 @@
 #include "modes/llm/factory.h"
 #include "modes/llm/login/commands.h"
 #include "modes/llm/personal/regions.h"
+#include "modes/llm/routing/provider.h"
 #include "modes/llm/routing/provider_type.h"
 #include "modes/llm/rows/kinds.h"
 #include "modes/llm/rows/user_path.h"
@@ -34,6 +36,31 @@ bool key_has_inner_wildcard(std::string_view /*id*/, const json::object& key) {
 
 bool provider_has_default_api_version(std::string_view /*id*/, const json::object& provider) {
   return find_string(provider, "type") == "azure" && find_string(provider, "api_version").empty();
+}
+
+// Its key stays sealed.
+ProviderConfig settings_of(const json::object& provider) {
+  return provider_of_row(provider, crypto::Secret());
+}
+
+bool provider_may_expect_body_key(std::string_view /*id*/, const json::object& provider) {
+  return may_expect_body_key(settings_of(provider));
+}
+
+bool provider_lacks_fail_fast(std::string_view /*id*/, const json::object& provider) {
+  return !settings_of(provider).resilience.fails_fast.has_value();
+}
+
+bool provider_has_tuned_breaker(std::string_view id, const json::object& provider) {
+  return provider_lacks_fail_fast(id, provider) && settings_of(provider).resilience.tunes_breaker();
+}
+
+bool provider_has_default_breaker(std::string_view id, const json::object& provider) {
+  return provider_lacks_fail_fast(id, provider) && !settings_of(provider).resilience.tunes_breaker();
+}
+
+bool workflow_is_for_some_models(std::string_view /*id*/, const json::object& workflow) {
+  return !find_string(object_at(workflow, "scope"), "scope_provider_name").empty();
 }
 
 bool guardrail_reads_texts(std::string_view /*id*/, const json::object& guardrail) {
@@ -67,48 +94,40 @@ bool row_is_personal_key(std::string_view id, const json::object& fields) {
 // The gateway's rows that releases treat differently, for `kith upgrade check` and for going back.
 std::span<const admin::RowChange> rows_changed_by_releases() {
   using admin::RowChange;
+  using config::RuleName;
   static constexpr std::array kChanges{
-      RowChange{kAuthKeyKind, key_has_inner_wildcard, Compatibility::v0_3,
-                "a * within an entry of a key's lists matches any text",
-                "check the allowed and denied models of these keys"},
-      RowChange{kProviderKind, provider_has_default_api_version, Compatibility::v0_3,
-                "the default api_version of Azure is 2025-04-01-preview, in place of 2024-10-21",
-                "set api_version for these providers", true},
-      RowChange{kBudgetKind, nullptr, Compatibility::v0_3,
-                "budgets also count images, audio, hosted tools, service tiers and batches",
-                "raise the amounts of budgets whose callers use these"},
-      RowChange{kBudgetKind, nullptr, Compatibility::v0_4,
-                "a call whose client leaves is charged what the provider bills",
-                "raise the amounts of budgets whose callers often cancel"},
-      RowChange{kGuardrailKind, guardrail_reads_texts, Compatibility::v0_4,
-                "guardrails also read citations, the results of hosted tools and unknown fields",
-                "check that these guardrails do not refuse such texts by mistake"},
-      RowChange{kProviderKind, nullptr, Compatibility::v0_4,
-                "an open circuit breaker makes a model the last resort, and refuses no request",
-                "set resilience.circuit_breaker.fail_fast after the upgrade to get 503 instead"}};
+      RowChange{kAuthKeyKind, key_has_inner_wildcard, &RuleName("inner_wildcards_in_keys").rule()},
+      RowChange{kProviderKind, provider_has_default_api_version, &RuleName("azure_api_version").rule()},
+      RowChange{kBudgetKind, nullptr, &RuleName("budgets_count_all_units").rule()},
+      RowChange{kBudgetKind, nullptr, &RuleName("abandoned_calls_charged").rule()},
+      RowChange{kGuardrailKind, guardrail_reads_texts, &RuleName("guarded_citations").rule()},
+      RowChange{kGuardrailKind, guardrail_reads_texts, &RuleName("guarded_unknown_fields").rule()},
+      RowChange{kWorkflowKind, workflow_is_for_some_models, &RuleName("workflows_of_fallbacks").rule()},
+      RowChange{kProviderKind, provider_may_expect_body_key, &RuleName("body_key_removed").rule()},
+      RowChange{kProviderKind, provider_has_tuned_breaker, &RuleName("tuned_breaker_last_resort").rule()},
+      RowChange{kProviderKind, provider_has_default_breaker, &RuleName("default_breaker_last_resort").rule()},
+      RowChange{kProviderKind, provider_lacks_fail_fast, &RuleName("refusal_after_timeouts").rule()}};
   return kChanges;
 }
 
-std::span<const admin::RowChange> rows_added_by_releases() {
-  using admin::RowChange;
+std::span<const admin::NewerRows> rows_added_by_releases() {
+  using admin::NewerRows;
   static constexpr std::array kAdded{
-      RowChange{kPersonalKeyKind, row_is_personal_key, Compatibility::v0_3, "refuses personal keys"},
-      RowChange{kPriceListKind, nullptr, Compatibility::v0_3, "ignores the updated price list"},
-      RowChange{kObjectKind, nullptr, Compatibility::v0_3,
-                "shows every caller's files and batches below /p/"},
-      RowChange{kSettingsKind, settings_have_time_zone, Compatibility::v0_4,
+      NewerRows{kPersonalKeyKind, row_is_personal_key, Release::v0_3, "refuses personal keys"},
+      NewerRows{kPriceListKind, nullptr, Release::v0_3, "ignores the updated price list"},
+      NewerRows{kObjectKind, nullptr, Release::v0_3, "shows every caller's files and batches below /p/"},
+      NewerRows{kSettingsKind, settings_have_time_zone, Release::v0_4,
                 "ignores the budgets' time zone, and counts anew"},
-      RowChange{kAliasKind, has_routing_fields_of_0_4, Compatibility::v0_4,
+      NewerRows{kAliasKind, has_routing_fields_of_0_4, Release::v0_4,
                 "ignores the settings, guardrails and other models of aliases"},
-      RowChange{kProviderKind, has_routing_fields_of_0_4, Compatibility::v0_4,
+      NewerRows{kProviderKind, has_routing_fields_of_0_4, Release::v0_4,
                 "ignores the role, the profile and own_keys of providers"},
-      RowChange{kBudgetKind, budget_has_name, Compatibility::v0_4,
-                "does not enforce the budgets that have a name"},
-      RowChange{kBudgetKind, budget_has_fallback_model, Compatibility::v0_4,
+      NewerRows{kBudgetKind, budget_has_name, Release::v0_4, "does not enforce the budgets that have a name"},
+      NewerRows{kBudgetKind, budget_has_fallback_model, Release::v0_4,
                 "refuses the calls that a fallback model serves"},
-      RowChange{kPersonalKeyKind, row_is_persons_amount, Compatibility::v0_4,
+      NewerRows{kPersonalKeyKind, row_is_persons_amount, Release::v0_4,
                 "ignores the amounts of single people"},
-      RowChange{kGuardrailKind, guardrail_is_of_0_4, Compatibility::v0_4,
+      NewerRows{kGuardrailKind, guardrail_is_of_0_4, Release::v0_4,
                 "refuses the calls that a guardrail of Presidio or Bedrock covers"}};
   return kAdded;
 }

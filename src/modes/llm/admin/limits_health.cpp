@@ -1,6 +1,7 @@
 #include "modes/llm/admin/limits_health.h"
 
 #include "base/in_words.h"
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "modes/llm/factory.h"
 
@@ -23,8 +24,8 @@ void LimitsHealth::reload(const gateway::Routes& routes) {
       std::static_pointer_cast<const GatewayFactory>(admin::factory_of(routes, LlmConfig::kType));
   const ledger::Config config = served ? served->node().config->ledger : ledger::Config();
   is_strict_ = config.enforcement == ledger::Config::Enforcement::strict;
-  metering_.quotas().want_shares(is_strict_ &&
-                                 config.shares.value_or(routes.config.compatibility >= Compatibility::v0_4));
+  metering_.quotas().want_shares(
+      is_strict_ && config.shares.value_or(config::holds("limit_shares", routes.config.compatibility)));
 }
 
 runtime::Task<void> LimitsHealth::stop() {

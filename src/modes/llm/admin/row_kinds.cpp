@@ -5,6 +5,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "gateway/routes.h"
 #include "modes/llm/admin/aurora_bodies.h"
@@ -199,7 +200,8 @@ FieldCheck prepare_budget(Draft& draft) {
   const json::object former = draft.former ? state::fields_of(*draft.former) : json::object();
   if (const json::value* reset = find(former, "last_reset_at")) draft.fields["last_reset_at"] = *reset;
   // As a reset, which nodes of every release take for a new count.
-  const bool keeps_count = draft.routes && draft.routes->config.compatibility == Compatibility::v0_2;
+  const bool keeps_count =
+      draft.routes && !config::holds("recreated_budgets_count_anew", draft.routes->config.compatibility);
   if (draft.recreated && !keeps_count) draft.fields["last_reset_at"] = format_rfc3339(*draft.recreated);
   warn_of_budget(draft);
   return std::nullopt;

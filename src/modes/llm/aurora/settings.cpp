@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "config/variables.h"
 #include "http/message.h"
 #include "modes/llm/aurora/table.h"
@@ -114,7 +115,7 @@ class Translation {
                  !variable("AURORA_CONFIG_PATH").empty();
     has_its_blocks_ = std::ranges::any_of(
         kAuroraBlocks, [&root](std::string_view block) { return root.find(block) != nullptr; });
-    ignores_variables_ = around.compatibility == Compatibility::v0_2 && !has_its_blocks_;
+    ignores_variables_ = !config::holds("aurora_variables", around.compatibility) && !has_its_blocks_;
   }
 
   void run() {

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "base/utf8.h"
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "gateway/routes.h"
 #include "modes/llm/alerts/budget_alerts.h"
@@ -142,9 +143,10 @@ Ledger::Parts::Parts(const Config& config_in, const gateway::Services& node, Com
       alerts(node.stores.service<BudgetAlerts>()),
       metrics(*node.metrics),
       biller(node.stores.rows(), config.unpriced == Config::Unpriced::estimate),
-      has_exemptions_by_model_(level >= Compatibility::v0_4),
-      reservations_(config.reservations.value_or(
-          level >= Compatibility::v0_4 ? Config::Reservations::sliced : Config::Reservations::estimated)),
+      has_exemptions_by_model_(config::holds("workflows_of_fallbacks", level)),
+      reservations_(config.reservations.value_or(config::holds("sliced_reservations", level)
+                                                     ? Config::Reservations::sliced
+                                                     : Config::Reservations::estimated)),
       rows_(node.stores.rows()) {
   if (rows_ != nullptr) budgets_.emplace(*rows_);
   if (rows_ != nullptr) refunds_.emplace(*rows_);

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "crypto/hash.h"
 #include "http/chars.h"
 #include "http/hop_headers.h"
@@ -91,15 +92,12 @@ void add_credential(http::Headers& headers, const ProviderType& type, Dialect di
   }
 }
 
-bool tunes_breaker(const ResilienceConfig& settings) {
-  return settings.failure_threshold || settings.success_threshold || settings.open_for;
-}
-
 // Whoever tuned the breaker of release 0.3.0 may rely on its prompt refusal.
 Resilience resilience_of(const LlmConfig& gateway, const ProviderConfig& provider) {
   Resilience defaults;
-  defaults.fails_fast = gateway.compatibility < Compatibility::v0_4 &&
-                        (tunes_breaker(gateway.resilience) || tunes_breaker(provider.resilience));
+  if (!config::holds("tuned_breaker_last_resort", gateway.compatibility) &&
+      (gateway.resilience.tunes_breaker() || provider.resilience.tunes_breaker()))
+    defaults.fails_fast = true;
   return defaults.with(gateway.resilience).with(provider.resilience);
 }
 
@@ -114,7 +112,7 @@ Resilience Resilience::with(const ResilienceConfig& overrides) const {
           overrides.failure_threshold.value_or(failure_threshold),
           overrides.success_threshold.value_or(success_threshold),
           overrides.open_for.value_or(open_for),
-          overrides.fails_fast.value_or(fails_fast)};
+          overrides.fails_fast.has_value() ? overrides.fails_fast : fails_fast};
 }
 
 Duration Resilience::backoff(uint32_t retry, double random) const {
@@ -213,6 +211,17 @@ std::string find_problem(const ProviderConfig& config) {
              : "";
 }
 
+// The makers' own servers never read that field, and own_keys gives it another meaning.
+bool may_expect_body_key(const ProviderConfig& config) {
+  const ProviderType* type = find_provider_type(config.type);
+  if (type == nullptr || type->cloud != dialects::Cloud::none || config.own_keys != OwnKeys::off ||
+      std::ranges::count(config.drop_fields, "api_key") > 0)
+    return false;
+  const auto host_of = [](std::string_view url) { return http::parse_url(url).value_or(http::Url()).host; };
+  const std::string host = host_of(config.base_url.empty() ? type->base_url : config.base_url);
+  return !host.ends_with(".azure.com") && (!type->needs_key || host != host_of(type->base_url));
+}
+
 ProviderConfig provider_of_row(const json::object& fields, crypto::Secret api_key) {
   ProviderConfig config;
   config.type = find_string(fields, "type");
@@ -298,13 +307,18 @@ bool Provider::speaks(Dialect dialect) const {
 traits::Traits Provider::traits_of(std::string_view model) const {
   traits::Traits found = model_traits.find(model);
   // Converse has GPT only by the ids of inference profiles, which begin with a geography.
-  const bool is_bare_gpt = cloud() == dialects::Cloud::bedrock && compatibility >= Compatibility::v0_4 &&
-                           model.starts_with("openai.") && found.takes("reasoning") &&
-                           !found.has(traits::kChatOnly);
+  const bool is_bare_gpt =
+      cloud() == dialects::Cloud::bedrock && config::holds("bare_gpt_by_responses", compatibility) &&
+      model.starts_with("openai.") && found.takes("reasoning") && !found.has(traits::kChatOnly);
   if (prefers_responses || is_bare_gpt) found.quirks |= traits::kResponsesOnly;
   if (keeps_system_messages && speaks(Dialect::chat) && !speaks(Dialect::messages))
     found.quirks |= traits::kSystemInConversation;
   return found;
+}
+
+bool Provider::keeps_body_key(const traits::Traits& model) const {
+  return !config::holds("body_key_removed", compatibility) && may_expect_body_key(config) &&
+         std::ranges::count(model.refused, "api_key") == 0;
 }
 
 http::Url Provider::url_for(std::string_view path, std::string_view model) const {

@@ -26,7 +26,7 @@ struct Resilience {
   double backoff_factor = 2, jitter_factor = 0.1;
   uint32_t failure_threshold = 5, success_threshold = 2;
   Duration open_for = 30s;
-  bool fails_fast = false;
+  std::optional<bool> fails_fast;  // none: only where the failures were slow
 
   Resilience with(const ResilienceConfig& overrides) const;
   // Before the retry of this number, from 0. random: from 0 to 1.
@@ -80,6 +80,8 @@ class ProviderState {
 std::string find_header_problem(std::string_view name, std::string_view value);
 // Why a provider cannot be called, or "".
 std::string find_problem(const ProviderConfig& config);
+// Whether it may be a proxy that takes each caller's key from the body, as LiteLLM can.
+bool may_expect_body_key(const ProviderConfig& config);
 ProviderConfig provider_of_row(const json::object& fields, crypto::Secret api_key);
 
 // Immutable but for its state.
@@ -121,6 +123,8 @@ struct Provider {
   dialects::Dialect main_dialect() const { return config.dialects.front(); }
   // It lasts as long as this provider.
   traits::Traits traits_of(std::string_view model) const;
+  // Whether a body's api_key is like any unknown field here, although no rule says that the model takes it.
+  bool keeps_body_key(const traits::Traits& model) const;
 
   // path: below base_url, encoded, with its query. model: selects the deployment at Azure; may be empty.
   http::Url url_for(std::string_view path, std::string_view model) const;

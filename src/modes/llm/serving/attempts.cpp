@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/level_rules.h"
 #include "modes/llm/ledger/exposure.h"
 
 namespace kith::modes::llm {
@@ -26,7 +27,8 @@ bool can_close_streams(const Provider& provider) { return provider.config.drain_
 std::optional<dialects::ApiError> check_advisors(const Visit& visit, const Provider& provider,
                                                  std::string_view body) {
   const Planner planner = visit.planner();
-  if (visit.services.config.compatibility < Compatibility::v0_4 || !planner.restricts_models(provider))
+  if (!config::holds("checked_advisors", visit.services.config.compatibility) ||
+      !planner.restricts_models(provider))
     return std::nullopt;
   const ledger::Exposure exposure = ledger::exposure_of(body, "", "", 0);
   if (exposure.is_unbounded && !exposure.most.iterations.empty())
@@ -44,7 +46,8 @@ std::optional<dialects::ApiError> check_advisors(const Visit& visit, const Provi
 }
 
 void follow_exemption(Visit& visit, const Plan& plan, const Candidate& candidate) {
-  if (plan.workflow->budget || visit.services.config.compatibility < Compatibility::v0_4) return;
+  if (plan.workflow->budget || !config::holds("workflows_of_fallbacks", visit.services.config.compatibility))
+    return;
   visit.call.checks_budgets =
       visit.catalog->workflow_for(candidate.pool, candidate.provider->name, candidate.model, visit.user_path)
           .budget;

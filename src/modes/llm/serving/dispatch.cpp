@@ -4,6 +4,7 @@
 #include <numeric>
 
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "http/memory_body.h"
 #include "http/read_body.h"
 #include "modes/llm/conversation/reasoning.h"
@@ -33,6 +34,8 @@ using dialects::Dialect;
 constexpr Duration kStaleConnectionWindow = 250ms;
 // Somebody may pay long before the time that the provider names.
 constexpr Duration kLongestCredentialRest = 1h;
+// A proxy in front of a provider that hangs reports its own timeout as an ordinary error.
+constexpr Duration kSlowFailure = 10s;
 constexpr uint64_t kLimitOfUnknownModel = 8192;
 constexpr size_t kOpeningReadBytes = 4 << 10;
 
@@ -121,7 +124,7 @@ void add_betas_for_cloud(const http::Headers* client, const Provider& provider, 
 
 // Release 0.3.0 took a chat client's empty options for none, wherever it translated the request.
 bool passes_over_search(const Visit& visit, const Order& order, const Provider& provider, Dialect dialect) {
-  if (visit.services.config.compatibility >= Compatibility::v0_4 ||
+  if (config::holds("empty_search_options", visit.services.config.compatibility) ||
       (dialect == Dialect::chat && provider.cloud() != dialects::Cloud::bedrock))
     return false;
   const std::string_view options =
@@ -142,7 +145,7 @@ class Dispatcher {
   using Indexes = recycle::Vector<size_t>;  // of candidates
 
   runtime::Task<bool> try_in_rounds(Indexes due, Indexes* last_resorts);
-  void hold_back(size_t index, Indexes& last_resorts);
+  void hold_back(size_t index, bool fails_slowly, Indexes& last_resorts);
   runtime::Task<Attempt> try_candidate(const Candidate& candidate, Breakers::Admission admission,
                                        uint32_t round);
   runtime::Task<Attempt> call(const Candidate& candidate, Dialect dialect);
@@ -185,6 +188,7 @@ class Dispatcher {
   const Order& order_;
   Reply& reply_;
   http::Progress progress_;
+  MonoTime begun_{};                // the last call
   traits::Traits traits_;           // of the candidate that is being tried
   std::unique_ptr<Reply> earlier_;  // before the last call; null for the first
   bool has_sent_reasoning_ = false, omits_reasoning_ = false;
@@ -229,7 +233,7 @@ runtime::Task<bool> Dispatcher::try_in_rounds(Indexes due, Indexes* last_resorts
         continue;
       }
       if (heeds_breaker && admission.is_held()) {
-        hold_back(index, *last_resorts);
+        hold_back(index, admission.fails_slowly, *last_resorts);
         continue;
       }
       const Attempt attempt = co_await try_candidate(candidate, admission, round);
@@ -253,9 +257,10 @@ runtime::Task<bool> Dispatcher::try_in_rounds(Indexes due, Indexes* last_resorts
   co_return true;
 }
 
-void Dispatcher::hold_back(size_t index, Indexes& last_resorts) {
+void Dispatcher::hold_back(size_t index, bool fails_slowly, Indexes& last_resorts) {
   const Candidate& candidate = order_.plan.candidates[index];
-  if (!order_.fails_fast && !candidate.provider->resilience.fails_fast) return last_resorts.push_back(index);
+  if (!order_.fails_fast && !candidate.provider->resilience.fails_fast.value_or(fails_slowly))
+    return last_resorts.push_back(index);
   if (reply_.candidate != nullptr) return;
   reply_.candidate = &candidate;
   reply_.error = dialects::ApiError{
@@ -287,8 +292,9 @@ runtime::Task<Attempt> Dispatcher::try_candidate(const Candidate& candidate, Bre
     attempt.next = Attempt::Next::other_candidate;
   // The client would take it for the fault of its own key, and not try again.
   if (attempt.report.rests_all_models && earlier_) reply_ = std::move(*std::exchange(earlier_, nullptr));
-  // The retries of one request count as one failure.
   Breakers::Report report = attempt.report;
+  report.is_slow = report.is_slow || services_.loop.now() - begun_ >= kSlowFailure;
+  // The retries of one request count as one failure.
   if (round > 0 && report.verdict != Breakers::Verdict::success && !admission.is_probe())
     report.verdict = Breakers::Verdict::none;
   // A key that is wrong or over its limit is that caller's matter.
@@ -448,15 +454,17 @@ runtime::Task<Attempt> Dispatcher::call(const Candidate& candidate, Dialect dial
   const Provider& provider = *candidate.provider;
   if (order_.is_clients && services_.config.ledger.audit_provider_requests)
     visit_.provider_request = prepared.body.substr(0, kMaxLoggedRequestBytes);
-  if (order_.is_clients && !visit_.own_key.value().empty())
-    visit_.own_key.restore_in(prepared.body, traits_.takes("api_key") && !candidate.is_fallback);
-  const MonoTime begun = services_.loop.now();
+  if (order_.is_clients && visit_.own_key.is_of_body()) {
+    const bool is_kept = !prepared.bridge.translates() && provider.keeps_body_key(traits_);
+    visit_.own_key.restore_in(prepared.body, is_kept || (traits_.takes("api_key") && !candidate.is_fallback));
+  }
+  begun_ = services_.loop.now();
   InFlight in_flight(*provider.state);
   begin_attempt(visit_, ticket(), provider, traits_, prepared.stream, prepared.bridge.estimated_input_tokens);
   Result<std::unique_ptr<http::ClientResponse>> response = co_await send(candidate, prepared);
   reply_.bridge = std::move(prepared.bridge);
   if (!response) co_return fail(response.error());
-  const Duration latency = services_.loop.now() - begun;
+  const Duration latency = services_.loop.now() - begun_;
   visit_.context.upstream_time = latency;
   const bool watches_filter = order_.has_filter_fallback && !names_provider_guardrail(prepared, provider);
   std::string().swap(prepared.body);  // a stream's first content may take minutes
@@ -605,8 +613,9 @@ runtime::Task<Attempt> Dispatcher::take_stream() {
   if (cancelled.stop_requested()) co_return Attempt();
   note_provider_error(services_, *reply_.candidate->provider, visit_.context.request_id,
                       "the stream ended before any content");
-  co_return Attempt{.next = Attempt::Next::other_candidate,
-                    .report = {.verdict = Breakers::Verdict::model_failed}};
+  co_return Attempt{
+      .next = Attempt::Next::other_candidate,
+      .report = {.verdict = Breakers::Verdict::model_failed, .is_slow = reply_.has_stream_timed_out()}};
 }
 
 Attempt Dispatcher::judge(int status, const http::Headers& headers, std::string_view error) {
@@ -696,7 +705,8 @@ Attempt Dispatcher::fail(const Error& failure) {
   const Breakers::Verdict verdict =
       may_be_billed ? Breakers::Verdict::model_failed : Breakers::Verdict::provider_failed;
   return {.next = may_be_billed ? Attempt::Next::other_candidate : Attempt::Next::retry,
-          .report = {.verdict = is_our_shortage ? Breakers::Verdict::none : verdict}};
+          .report = {.verdict = is_our_shortage ? Breakers::Verdict::none : verdict,
+                     .is_slow = failure.code() == Code::timeout}};
 }
 
 // A web page in place of an answer is what a wrong base_url usually brings.

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "base/text_search.h"
+#include "config/level_rules.h"
 #include "gateway/health.h"
 #include "gateway/login_notes.h"
 #include "gateway/policy/access.h"
@@ -119,7 +120,8 @@ runtime::Task<void> refuse_method(Visit& visit, std::string_view allowed) {
   // On 426 Codex turns to HTTP at once, and on any other status only after five retries.
   const bool is_upgrade = !visit.context.request().upgrade.empty();
   if (is_upgrade) message += " The gateway serves no WebSocket: ask for a stream over HTTP.";
-  const int status = is_upgrade && visit.services.config.compatibility >= Compatibility::v0_4 ? 426 : 405;
+  const int status =
+      is_upgrade && config::holds("websocket_status_426", visit.services.config.compatibility) ? 426 : 405;
   return send_error(visit.context, visit.dialect, {status, std::move(message), "", ""},
                     one_header("Allow", allowed));
 }

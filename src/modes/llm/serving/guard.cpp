@@ -22,6 +22,11 @@ using Texts = std::vector<dialects::Text>;
 constexpr size_t kParallelRewrites = 8, kMaxRewrites = 256;
 constexpr std::string_view kWithheld = "[REDACTED]";
 
+dialects::UnknownFields unknown_fields(const Visit& visit) {
+  return visit.services.config.guardrails_read_unknown_fields ? dialects::UnknownFields::read
+                                                              : dialects::UnknownFields::skipped;
+}
+
 // Such as a value of an enumeration in an unknown field. A model could only damage it. A request also has
 // settings, such as "en-US" or "retrieval.query".
 bool looks_like_a_setting(std::string_view text, bool is_output) {
@@ -347,7 +352,7 @@ std::optional<ApiError> Guard::refusal_after(const GuardrailStep& step, const Er
 }
 
 runtime::Task<std::optional<ApiError>> Guard::check_events(std::string& events, bool is_last) {
-  if (!held_) held_ = std::make_unique<HeldStream>(visit_.dialect, stream_window());
+  if (!held_) held_ = std::make_unique<HeldStream>(visit_.dialect, stream_window(), unknown_fields(visit_));
   Result<HeldStream::Due> due = held_->take(events, is_last);
   events.clear();
   for (const GuardrailStep& step : steps_) {
@@ -381,8 +386,10 @@ runtime::Task<Result<Passage>> Guard::apply(const Guardrail& guardrail, Pass& pa
   }
   if (!pass.texts) {
     const Json indexed = pass.has_rewritten ? Json() : pass.indexed;
-    KITH_CO_TRY(pass.texts, pass.is_output ? dialects::response_texts(visit_.dialect, pass.body)
-                                           : dialects::request_texts(pass.body, indexed, choice_for(steps_)));
+    const dialects::UnknownFields unknown = unknown_fields(visit_);
+    KITH_CO_TRY(pass.texts, pass.is_output
+                                ? dialects::response_texts(visit_.dialect, pass.body, unknown)
+                                : dialects::request_texts(pass.body, indexed, choice_for(steps_), unknown));
   }
   if (guardrail.type == Guardrail::Type::llm_based_altering) {
     Rewriting rewriting(visit_, guardrail);

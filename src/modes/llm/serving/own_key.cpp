@@ -10,6 +10,8 @@ namespace {
 
 constexpr size_t kMaxOwnKeyBytes = 8 << 10;  // a JWT of a subscription has about 2 KiB
 
+}  // namespace
+
 // A client may repeat its token for the gateway wherever its SDK wants a key.
 bool is_for_gateway(std::string_view value, const gateway::RequestContext& context, Callers& callers) {
   const http::Headers& headers = context.request().headers;
@@ -24,8 +26,6 @@ bool is_for_gateway(std::string_view value, const gateway::RequestContext& conte
   }
   return callers.is_key_of_gateway(value, context.now);
 }
-
-}  // namespace
 
 dialects::ApiError own_key_required(const Provider& provider) {
   return {403,

@@ -1,5 +1,6 @@
 // A caller's own key for a provider, or the token of a subscription. It lasts as long as the request, and
 // goes to one server alone: that of the model which was asked for, if its provider has `own_keys`.
+// A proxy that reads the body's api_key gets that field back.
 #pragma once
 
 #include "modes/llm/routing/plan.h"
@@ -22,6 +23,7 @@ class OwnKey {
   void restore_in(std::string& body, bool is_expected);
 
   bool is_in_use() const { return !origin_.empty(); }
+  bool is_of_body() const { return is_of_body_; }
   bool is_dropped() const { return is_given_ && !is_in_use() && !is_restored_; }
   std::string_view value() const { return key_.reveal_text(); }
 
@@ -34,6 +36,9 @@ class OwnKey {
 };
 
 inline constexpr std::string_view kOwnKeyTag = "own-key";
+
+// Whether a value is a credential for the gateway itself, which no provider gets.
+bool is_for_gateway(std::string_view value, const gateway::RequestContext& context, Callers& callers);
 
 dialects::ApiError own_key_required(const Provider& provider);
 

@@ -35,8 +35,9 @@ void CacheSlot::open(const dialects::Request& request, const Plan& plan, std::st
   writer.string(output_version);
   if (!visit_.betas.empty()) writer.string(visit_.betas);
   // Such a server judges the key, which has been taken out of the body.
-  if (!visit_.own_key.value().empty() && std::ranges::any_of(plan.candidates, [](const Candidate& one) {
-        return one.provider->traits_of(one.model).takes("api_key");
+  if (visit_.own_key.is_of_body() && std::ranges::any_of(plan.candidates, [](const Candidate& one) {
+        const traits::Traits model = one.provider->traits_of(one.model);
+        return model.takes("api_key") || one.provider->keeps_body_key(model);
       }))
     writer.string(visit_.own_key.value());
   if (first.alias != nullptr && (!first.alias->tuning.empty() || plan.max_tokens != 0))

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "gateway/routes.h"
 #include "platform/system.h"
@@ -27,7 +28,7 @@ constexpr metrics::WarningKind kUsageCutShort{
 
 // Copies take disk space that an installation of an earlier release has not planned for.
 size_t wanted_copies(const admin::ControlPlane& plane) {
-  const bool is_default = plane.routes()->config.compatibility >= Compatibility::v0_4;
+  const bool is_default = config::holds("usage_copies", plane.routes()->config.compatibility);
   return plane.config().storage.usage_copies.value_or(is_default ? kDefaultUsageCopies : 0);
 }
 

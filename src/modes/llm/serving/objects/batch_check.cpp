@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "base/json_text.h"
 #include "base/text.h"
+#include "modes/llm/dialects/patch.h"
 #include "modes/llm/ledger/exposure.h"
 #include "modes/llm/ledger/tool_limits.h"
 #include "modes/llm/serving/attempts.h"
@@ -94,6 +96,11 @@ ObjectCall::Refusal BatchCheck::scan(const BatchRoute& route, std::string_view b
 ObjectCall::Refusal BatchCheck::fit(const BatchRoute& route, std::string& body) {
   if (route.dialect == dialects::Dialect::messages)
     if (auto refusal = check_advisors(visit_, *call_.provider, body)) return refusal;
+  target_.drop_fields = call_.provider->config.drop_fields;
+  const std::string_view key = dialects::member_value(body, request_.members, "api_key");
+  const bool keeps_key = !key.empty() && call_.provider->keeps_body_key(target_.traits) &&
+                         !is_for_gateway(text_of(key), visit_.context, visit_.services.callers);
+  if (!keeps_key) target_.drop_fields.emplace_back("api_key");
   dialects::ProviderRequest prepared;
   if (auto error = dialects::prepare_request(request_, body, target_, prepared)) return error;
   body = std::move(prepared.body);
@@ -110,8 +117,6 @@ runtime::Task<ObjectCall::Refusal> BatchCheck::prepare(const BatchLines& batch, 
   target_.dialect = route.dialect;
   target_.model = terms_.model;
   target_.traits = call_.provider->traits_of(terms_.model);
-  target_.drop_fields = call_.provider->config.drop_fields;
-  target_.drop_fields.emplace_back("api_key");
   target_.max_tokens = plan_.max_tokens;
   target_.is_guarded = guard.has_input();
   visit_.dialect = route.dialect;  // for the guardrails; errors have the same form as before
