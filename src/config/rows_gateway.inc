@@ -14,10 +14,6 @@
  "a prompt, an answer, an MCP message or a federation's metadata that cannot fit below the limit is refused. "
  "That limit is http.limits.memoryMiB, and it also holds for a stored conversation",
  "leave room for four times the largest prompt or answer, and for twice the metadata"},
-{"rechecked_client_certificates", Release::v0_4, RuleScope::from_its_level,
- "a change of the client CAs ends the open connections whose certificates they refuse, for Redis and LDAP",
- "keep the old CA in clientCAFiles until its clients have new certificates",
- "a Redis or LDAP client keeps its open connection after its CA is withdrawn"},
 {"admin_sessions_need_expiry_hooks", Release::v0_4, RuleScope::from_its_level,
  "while an expiry hook fails, the admin API and the dashboard take no session",
  "use the master key, an admin token or the control socket until it is mended",
@@ -41,3 +37,7 @@
  "upgrade",
  "if a CAA record names the account, name the new one there. If the authority takes a binding only once, "
  "give externalAccount a new key for the new account"},
+{"rechecked_client_certificates", Release::v0_5, RuleScope::every_level,
+ "below level 0.4 too, a change of the client CAs ends the open connections whose certificates they refuse, "
+ "for Redis and LDAP",
+ "keep the old CA in clientCAFiles until its clients have new certificates"},

@@ -150,9 +150,8 @@ class RevocationLists(ProcessTest):
     def test_new_cas_end_only_the_connections_that_they_refuse(self):
         self.assertEqual(self.after_a_ca_is_removed("0.4"), ([False, False], [True, True]))
 
-    def test_new_cas_end_no_connection_of_redis_or_ldap_at_level_0_3(self):
-        self.assertEqual(self.after_a_ca_is_removed("0.3"), ([True, True], [True, True]))
-        self.assertEqual(self.kith("validate").stderr.count("change of the client CAs ends"), 2)
+    def test_new_cas_end_those_connections_at_level_0_3_too(self):
+        self.assertEqual(self.after_a_ca_is_removed("0.3"), ([False, False], [True, True]))
 
     def test_a_list_that_is_not_yet_valid_is_named_in_the_log(self):
         self.authority("-gencrl -crl_lastupdate 20900101000000Z -crl_nextupdate 20900102000000Z -out list.crl")

@@ -1,6 +1,5 @@
 #include "app/serving/tls_profiles.h"
 
-#include "config/level_rules.h"
 
 namespace kith::app {
 namespace {
@@ -99,8 +98,7 @@ Result<TlsProfiles::Renewal> TlsProfiles::renew(const gateway::GatewayConfig& fr
   Renewal renewal;
   for (const http::TlsProfileConfig& configured : fresh.tls) {
     http::TlsProfileConfig entry = with_certificate(configured);
-    entry.profile.rechecks_clients = config::holds("rechecked_client_certificates", fresh.compatibility) &&
-                                     entry.profile.client_auth != crypto::TlsProfile::ClientAuth::none;
+    entry.profile.rechecks_clients = entry.profile.client_auth != crypto::TlsProfile::ClientAuth::none;
     auto known = profiles_.find(entry.name);
     if (known != profiles_.end()) renewal.clients[entry.name] = known->second.client;
     if (known != profiles_.end() && known->second.of == entry.profile) continue;
