@@ -73,7 +73,8 @@ Result<ByteSet> take_item(std::string_view& rest) {
   const char letter = rest.front();
   rest.remove_prefix(1);
   if (letter == 'b' || letter == 'f' || is_digit(letter))
-    return bad_pattern(std::string("%") + letter + " is not available, since patterns are matched by RE2");
+    return bad_pattern(
+        std::string{'%', letter}.append(" is not available, since patterns are matched by RE2"));
   return class_named(letter);
 }
 
