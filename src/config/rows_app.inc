@@ -9,7 +9,7 @@
 {"clusters_without_flag", Release::v0_4, RuleScope::from_its_level,
  "the clusters run without the feature experimental.clusters",
  "set that feature to false to keep them off",
- "the clusters are ignored, so no revocation or disable reaches another node"},
+ "this node joins none of its clusters, so no revocation or disable reaches another node"},
 {"new_versions_outrank_old_disks", Release::v0_4, RuleScope::from_its_level,
  "without expectedNodes, a disk from before a total loss no longer overrules what you have applied since, if "
  "two or more nodes checked it while no seed was silent",

@@ -40,8 +40,8 @@ BehaviorChange as_return(BehaviorChange change) {
   const Compatibility level = level_of_release(change.release);
   change.message = "below level " + level_name(level) +
                    " the behavior of 0.3.0 returns, and this no longer holds: " + change.message;
-  change.remedy = "to keep the behavior of " + release_name(change.release) + ", set " + level_line(level) +
-                  (change.path.empty() ? "" : ", or choose it by its key after the upgrade");
+  change.remedy = "to keep the behavior of " + release_name(change.release) + ", raise the level to " +
+                  level_name(level) + ". Or, once all nodes are upgraded, " + change.remedy;
   change.release = Release::v0_5;
   change.level.reset();
   return change;
