@@ -1,14 +1,15 @@
-"""Rewrites the generated pages of docs/reference: the keys, the commands and the warnings."""
+"""Rewrites the generated pages of the manual: the keys, the commands, the warnings and the levels."""
 
 import argparse
 import pathlib
 
-from . import commands, keys, warning_codes
+from . import commands, keys, levels, warning_codes
 from .pages import GENERATED, is_generated
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 REFERENCE = ROOT / "docs" / "reference"
+LEVELS = ROOT / "docs" / "upgrading" / "levels.md"
 TEMPLATES = HERE / "templates"  # the hand-written text around what is generated
 
 
@@ -40,6 +41,8 @@ def main() -> None:
     parser.add_argument("folder", nargs="?", type=pathlib.Path, default=REFERENCE, help="default: docs/reference")
     arguments = parser.parse_args()
     rewrite(arguments.program, arguments.folder)
+    if arguments.folder == REFERENCE:
+        LEVELS.write_text(levels.text(arguments.program))
 
 
 if __name__ == "__main__":

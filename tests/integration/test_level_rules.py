@@ -1,0 +1,43 @@
+"""Code asks for the rules of the compatibility levels by name, and the manual's table is the program's."""
+
+import collections
+import json
+import re
+import subprocess
+import unittest
+
+from docs import levels
+from docs.generate import LEVELS, ROOT
+from harness.testing import program
+
+SOURCE = ROOT / "src"
+TABLES = ("config/level_table.h", "config/rows_")
+MAY_NAME_LEVELS = (*TABLES, "base/compatibility.h", "app/configuration/compatibility.cpp")
+
+
+def sources(without):
+    paths = (path for path in SOURCE.rglob("*") if path.suffix in (".h", ".cpp", ".inc"))
+    named = {str(path.relative_to(SOURCE)): path for path in paths}
+    return {name: path.read_text() for name, path in named.items() if not name.startswith(without)}
+
+
+def rule_names():
+    printed = subprocess.check_output([program(), "upgrade", "rules"], text=True, timeout=60)
+    return [rule["rule"] for rule in json.loads(printed)["rules"]]
+
+
+class Rules(unittest.TestCase):
+    def test_no_code_names_a_level_outside_the_table(self):
+        level = re.compile(r"Compatibility::v\d|using enum (?:kith::)?Compatibility")
+        self.assertEqual([name for name, text in sources(MAY_NAME_LEVELS).items() if level.search(text)], [])
+
+    def test_a_rule_has_one_row(self):
+        self.assertEqual([name for name, rows in collections.Counter(rule_names()).items() if rows > 1], [])
+
+    def test_each_rule_is_asked_for_unless_it_is_the_charts(self):
+        code = re.sub(r"^\s*//.*", "", "\n".join(sources(TABLES).values()), flags=re.M)
+        unused = [name for name in rule_names() if f'"{name}"' not in code and not name.startswith("chart_")]
+        self.assertEqual(unused, [])
+
+    def test_the_manual_has_the_programs_table(self):
+        self.assertEqual(LEVELS.read_text(), levels.text(program()), f"run python3 -m tools.docs.generate {program()}")
