@@ -155,8 +155,10 @@ runtime::Task<bool> PersonalRegions::tell_resets(NodeId member, const std::set<s
 }
 
 Result<Bytes> PersonalRegions::take_resets(ByteView message) {
-  KITH_TRY(rows::Request request, rows::decode_request(message));
-  rows::Push* push = std::get_if<rows::Push>(&request);
+  // After a move by KITH_TRY, g++ 12 takes the entries for uninitialized.
+  Result<rows::Request> request = rows::decode_request(message);
+  if (!request) return std::move(request).error();
+  rows::Push* push = std::get_if<rows::Push>(&*request);
   if (push == nullptr) return Error(Code::protocol, "resets come as a push", Side::peer);
   std::vector<rows::RowPtr> merged;
   for (rows::Entry& entry : push->entries) {
