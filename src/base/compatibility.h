@@ -25,6 +25,20 @@ inline constexpr Release kThisRelease = Release::v0_5;
 constexpr Release release_of_level(Compatibility level) { return static_cast<Release>(level); }
 constexpr Compatibility level_of_release(Release release) { return static_cast<Compatibility>(release); }
 
+// Where a change of behavior holds (config/level_table.h).
+enum class RuleScope : uint8_t {
+  from_its_level,  // the level of its release, and higher ones
+  every_level,     // a correction
+  extended,        // at every level. The release before had it from its own level on
+  // Release 0.4.0 had a behavior at every level, and now it is the default only from level 0.4 on. The row
+  // tells that release's users at a lower level what they lose.
+  given_back,
+};
+
+constexpr bool follows_level(RuleScope scope) {
+  return scope == RuleScope::from_its_level || scope == RuleScope::given_back;
+}
+
 // A change of behavior that concerns this installation, for `kith upgrade check`, `kith validate` and the
 // status. config::change_by makes one from a rule.
 struct BehaviorChange {
@@ -33,7 +47,7 @@ struct BehaviorChange {
   std::optional<Compatibility> level;  // from which it holds; nullopt: at every level
   std::string path;                    // of the key that it concerns, or ""
   std::string message, remedy, risk;   // as in config::LevelRule
-  bool is_return = false;              // likewise
+  RuleScope scope = RuleScope::from_its_level;
 };
 
 }  // namespace kith

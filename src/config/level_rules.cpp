@@ -9,8 +9,8 @@ BehaviorChange change_by(const LevelRule& rule, std::string path, std::string_vi
                         .message = std::string(rule.notice),
                         .remedy = std::string(rule.remedy),
                         .risk = std::string(rule.risk),
-                        .is_return = rule.scope == RuleScope::given_back};
-  if (rule.scope != RuleScope::every_level) change.level = level_of_release(rule.release);
+                        .scope = rule.scope};
+  if (follows_level(rule.scope)) change.level = level_of_release(rule.release);
   if (!detail.empty()) change.message.append(": ").append(detail);
   return change;
 }

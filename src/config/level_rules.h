@@ -25,7 +25,7 @@ class RuleName {
 };
 
 constexpr bool holds(const LevelRule& rule, Compatibility level) {
-  return rule.scope == RuleScope::every_level || release_of_level(level) >= rule.release;
+  return !follows_level(rule.scope) || release_of_level(level) >= rule.release;
 }
 constexpr bool holds(RuleName name, Compatibility level) { return holds(name.rule(), level); }
 

@@ -201,9 +201,9 @@ json::object rule_as_json(const config::LevelRule& rule) {
   json::object shown;
   shown["rule"] = rule.name;
   shown["release"] = release_name(rule.release);
-  const bool has_level = rule.scope != config::RuleScope::every_level;
+  const bool has_level = follows_level(rule.scope);
   shown["level"] = has_level ? json::value(level_name(level_of_release(rule.release))) : json::value();
-  shown["given_back"] = rule.scope == config::RuleScope::given_back;
+  shown["given_back"] = rule.scope == RuleScope::given_back;
   shown["message"] = rule.notice;
   shown["remedy"] = rule.remedy;
   shown["risk"] = rule.risk;

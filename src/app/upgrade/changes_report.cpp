@@ -29,10 +29,9 @@ bool is_in_force_at(const BehaviorChange& change, Compatibility level) {
   return !change.level || release_of_level(level) >= release_of_level(*change.level);
 }
 
-// A rule that level 0.4 had, and that has become a correction, begins its notice so.
 bool was_in_force_before(const BehaviorChange& change, Release release, Compatibility level) {
-  return release == Release::v0_4 && release_of_level(level) >= release && !change.level &&
-         change.message.starts_with("below level 0.4, ");
+  const auto former = static_cast<Release>(static_cast<int>(change.release) - 1);
+  return change.scope == RuleScope::extended && release >= former && release_of_level(level) >= former;
 }
 
 // A rule that was given back, as its release's users at a lower level meet it.
@@ -49,7 +48,7 @@ BehaviorChange as_return(BehaviorChange change) {
 
 std::string scope_text(const BehaviorChange& change) {
   if (change.level) return " (from level " + level_name(*change.level) + " on)";
-  return change.is_return ? "" : " (at every level)";
+  return change.scope == RuleScope::given_back ? "" : " (at every level)";
 }
 
 }  // namespace
@@ -60,7 +59,8 @@ BehaviorChanges changes_since(Release release, Compatibility level, std::span<co
     if (was_in_force_before(change, release, level)) continue;
     const bool is_in_force = is_in_force_at(change, level);
     if (is_in_force && change.release > release) chosen.push_back(change);
-    if (!is_in_force && change.is_return && change.release == release) chosen.push_back(as_return(change));
+    if (!is_in_force && change.scope == RuleScope::given_back && change.release == release)
+      chosen.push_back(as_return(change));
   }
   return chosen;
 }

@@ -133,8 +133,8 @@ TEST(ReleaseOf, reads_each_form_of_a_version) {
   EXPECT_FALSE(release_of("configuration is valid"));
 }
 
-BehaviorChange change_at(const char* path, Release release, RuleScope scope, const char* notice = "") {
-  return change_by(LevelRule{"invented", release, scope, notice, ""}, path);
+BehaviorChange change_at(const char* path, Release release, RuleScope scope) {
+  return change_by(LevelRule{"invented", release, scope, "", ""}, path);
 }
 
 std::string paths_of_changes(const BehaviorChanges& changes) {
@@ -155,7 +155,7 @@ TEST(ChangesSince, leave_out_what_the_release_has_and_what_the_level_holds_back)
 
 TEST(ChangesSince, tell_users_of_0_4_0_at_a_lower_level_what_returns_and_what_is_corrected) {
   const BehaviorChanges all{change_at("a", Release::v0_4, RuleScope::given_back),
-                            change_at("b", Release::v0_5, RuleScope::every_level, "below level 0.4, too"),
+                            change_at("b", Release::v0_5, RuleScope::extended),
                             change_at("c", Release::v0_5, RuleScope::every_level)};
   const BehaviorChanges met = changes_since(Release::v0_4, Compatibility::v0_3, all);
   ASSERT_EQ(paths_of_changes(met), "abc");
