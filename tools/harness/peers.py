@@ -84,8 +84,9 @@ def npm_install(folder: pathlib.Path) -> None:
 
 if __name__ == "__main__":
     try:
-        for argument in sys.argv[1:]:
-            for each in npm_folders(pathlib.Path(argument)):
+        is_alone = sys.argv[1:2] == ["--alone"]  # without the folders below
+        for top in map(pathlib.Path, sys.argv[2 if is_alone else 1 :]):
+            for each in [top] if is_alone else npm_folders(top):
                 npm_install(each)
     except Failure as problem:
         sys.exit(str(problem))
