@@ -52,12 +52,6 @@ class Choice(ProcessTest):
         self.sanitize("keep")
         self.assertEqual(self.sanitize("choose")[:-1], [])
 
-    def test_a_second_share_stands_in_for_the_rooms_of_a_wide_change(self):
-        self.commit(*(f"src/{room}/file.cpp" for room in ("http", "net", "gateway", "users")))
-        first, second = self.sanitize("choose")
-        self.assertRegex(f"{first} {second}", r"^\d+/12 \d+/12$")
-        self.assertNotEqual(first, second)
-
     def test_each_share_has_its_turn(self):
         count = int(self.sanitize("choose")[-1].partition("/")[2])
         shares = set()

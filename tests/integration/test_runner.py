@@ -256,6 +256,8 @@ class Runner(ProcessTest):
         self.assertCountEqual(shares[0] + shares[1], ["one", "two", *map(str, range(20))])
         self.assertEqual("one" in shares[0], "two" in shares[0])
         self.assertEqual(len(self.verdicts(tests, "-m", "sanitized", "--sanitize=small,1/2")), 22, "by its room")
+        limited = self.verdicts(tests, "-m", "sanitized", "--sanitize=small,1/2", "--sanitize-limit=3")
+        self.assertEqual((len(limited), limited.keys() >= set(shares[0])), (len(shares[0]) + 3, True))
 
 
 class LongClasses(unittest.TestCase):

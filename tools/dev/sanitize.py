@@ -5,8 +5,7 @@
 
 A room has changed if it has not passed with these contents on this machine. Where nothing has passed yet, it has
 changed if the commits that the upstream branch lacks touch it, or else the last commit. The share goes round with the
-number of commits, so that two runs of one commit choose alike. After a wide change, a second share stands in for the
-rooms, whose tests would take longer than CI may. KITH_WITH_SANITIZERS replaces the whole choice.
+number of commits, so that two runs of one commit choose alike. KITH_WITH_SANITIZERS replaces the whole choice.
 """
 
 import hashlib
@@ -20,7 +19,6 @@ import sys
 from harness.peers import cache_folder
 
 SHARES = 12
-MOST_ROOMS = 3
 ROOM = re.compile(r"src/(?:modes/)?([^/]+)/")
 
 
@@ -53,17 +51,13 @@ def turn() -> int:
     return int(git("rev-list", "--count", "HEAD") or 0)
 
 
-def choice(rooms: list[str], number: int) -> str:
-    shares = [f"{(number + offset) % SHARES + 1}/{SHARES}" for offset in (0, SHARES // 2)]
-    return ",".join(shares if len(rooms) > MOST_ROOMS else [*rooms, shares[0]])
-
-
 def main(command: str, tree: pathlib.Path) -> None:
     if command == "keep":
         for file in passes(tree).values():
             file.touch()
         return
-    print(os.environ.get("KITH_WITH_SANITIZERS") or choice(changed_rooms(tree), turn()))
+    share = turn() % SHARES + 1
+    print(os.environ.get("KITH_WITH_SANITIZERS") or ",".join([*changed_rooms(tree), f"{share}/{SHARES}"]))
 
 
 if __name__ == "__main__":
