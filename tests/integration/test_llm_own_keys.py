@@ -173,6 +173,17 @@ class ProxyBelowLevel04(GatewayTest):
             self.assertEqual((reply.status, reply.headers["X-Kith-Dropped"]), (200, "api_key"))
         self.assertNotIn(True, self.keys)
 
+    def test_it_gets_no_credential_of_kith_in_any_form(self):
+        self.put("providers", "plain", self.west.config("openai"))
+        made_up = [prefix + "dummy" for prefix in ("at_kith_", "mk_kith_", "kat1_", "krt1_", "kap-")]
+        key = self.key()
+        for credential in MASTER_KEY, key, *made_up:
+            for form in "%s", "Bearer %s", " bearer  %s\n", "\t%s ":
+                self.assert_served(self.chat("plain/m", key=key, api_key=form % credential), "plain")
+                self.assertNotIn("api_key", self.west.requests[-1].body, form % credential)
+        self.chat("plain/m", key=key, api_key="Bearer sk-mine")
+        self.assertEqual(self.west.requests[-1].body["api_key"], "Bearer sk-mine")
+
     def test_its_cached_answer_is_only_for_the_same_key(self):
         self.workflow({"cache": True}, provider_name="proxy")
         replies = [self.chat("proxy/m", api_key=key) for key in ("sk-mine", "sk-other", "sk-mine")]

@@ -1,8 +1,10 @@
 #include "modes/llm/serving/own_key.h"
 
 #include <algorithm>
+#include <array>
 
 #include "base/json_text.h"
+#include "base/text.h"
 #include "modes/llm/dialects/patch.h"
 
 namespace kith::modes::llm {
@@ -10,10 +12,27 @@ namespace {
 
 constexpr size_t kMaxOwnKeyBytes = 8 << 10;  // a JWT of a subscription has about 2 KiB
 
-}  // namespace
+// Of auth keys, admin tokens, MCP keys, and the access and refresh tokens of OIDC.
+constexpr std::array<std::string_view, 5> kPrefixesOfKith = {"sk_kith_", "at_kith_", "mk_kith_", "kat1_",
+                                                             "krt1_"};
+// So short that it occurs within other keys by chance.
+constexpr std::string_view kApplicationPasswordPrefix = "kap-";
+
+std::string_view without_scheme_and_spaces(std::string_view value) {
+  constexpr std::string_view kScheme = "Bearer";
+  const auto is_space = [](char c) { return static_cast<uint8_t>(c) <= ' '; };
+  while (!value.empty() && is_space(value.back())) value.remove_suffix(1);
+  for (;;) {
+    while (!value.empty() && is_space(value.front())) value.remove_prefix(1);
+    if (value.size() <= kScheme.size() || !is_space(value[kScheme.size()]) ||
+        !iequals(value.substr(0, kScheme.size()), kScheme))
+      return value;
+    value.remove_prefix(kScheme.size());
+  }
+}
 
 // A client may repeat its token for the gateway wherever its SDK wants a key.
-bool is_for_gateway(std::string_view value, const gateway::RequestContext& context, Callers& callers) {
+bool is_login_or_key(std::string_view value, const gateway::RequestContext& context, Callers& callers) {
   const http::Headers& headers = context.request().headers;
   const bool has_gateway_header = std::ranges::any_of(headers, is_gateway_key_header);
   const bool has_login =
@@ -25,6 +44,18 @@ bool is_for_gateway(std::string_view value, const gateway::RequestContext& conte
       return true;
   }
   return callers.is_key_of_gateway(value, context.now);
+}
+
+}  // namespace
+
+bool is_for_gateway(std::string_view value, const gateway::RequestContext& context, Callers& callers) {
+  const auto is_within = [value](std::string_view prefix) {
+    return value.find(prefix) != std::string_view::npos;
+  };
+  const std::string_view bare = without_scheme_and_spaces(value);
+  return std::ranges::any_of(kPrefixesOfKith, is_within) || bare.starts_with(kApplicationPasswordPrefix) ||
+         is_login_or_key(value, context, callers) ||
+         (bare != value && is_login_or_key(bare, context, callers));
 }
 
 dialects::ApiError own_key_required(const Provider& provider) {
