@@ -216,6 +216,16 @@ class Owners(ObjectsTest):
 class Rules(ObjectsTest):
     names = "a"
 
+    def test_a_line_keeps_one_api_key_and_only_a_string_that_is_not_for_kith(self):
+        keys = "sk-mine", None, [MASTER_KEY], {"key": MASTER_KEY}, "", f"Bearer {MASTER_KEY}"
+        content = lines(*(short() | {"first": MASTER_KEY, "api_key": key} for key in keys))
+        file_id = self.id_of(self.upload(content.replace(b'"first"', b'"api_key"')))
+        sent = self.get(f"{FILES}/{file_id}/content").body
+        self.assertEqual((sent.count(b'"api_key"'), MASTER_KEY.encode() in sent), (1, False))
+        self.assertEqual(
+            [json.loads(line)["body"].get("api_key") for line in sent.splitlines()], ["sk-mine"] + [None] * 5
+        )
+
     def test_the_requests_get_the_model_of_the_alias_and_are_fitted_to_it(self):
         self.put("aliases", "new", {"target_model": "east/gpt-5"})
         batch_id = self.batch(lines(short("new")).replace(b"\n", b"\r\n"))

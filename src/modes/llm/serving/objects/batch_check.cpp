@@ -97,13 +97,15 @@ ObjectCall::Refusal BatchCheck::fit(const BatchRoute& route, std::string& body) 
   if (route.dialect == dialects::Dialect::messages)
     if (auto refusal = check_advisors(visit_, *call_.provider, body)) return refusal;
   target_.drop_fields = call_.provider->config.drop_fields;
-  const std::string_view key = dialects::member_value(body, request_.members, "api_key");
+  const std::string key = text_of(dialects::member_value(body, request_.members, "api_key"));
   const bool keeps_key = !key.empty() && call_.provider->keeps_body_key(target_.traits) &&
-                         !is_for_gateway(text_of(key), visit_.context, visit_.services.callers);
-  if (!keeps_key) target_.drop_fields.emplace_back("api_key");
+                         !is_for_gateway(key, visit_.context, visit_.services.callers);
+  // The member may occur twice, or hold more than a string. Only what was checked goes back in.
+  target_.drop_fields.emplace_back("api_key");
   dialects::ProviderRequest prepared;
   if (auto error = dialects::prepare_request(request_, body, target_, prepared)) return error;
   body = std::move(prepared.body);
+  if (keeps_key) body = with_member(trim_json(body), "api_key", quote(key));
   if (route.operation == dialects::Operation::generate) add_extra_body(plan_.candidates.front().alias, body);
   // The file is fixed before any budget is asked, so its hosted tools always get the limit that is assumed.
   if (const uint64_t calls = ledger::exposure_of(body, "", "", 0).most_tool_calls; calls > 0)
