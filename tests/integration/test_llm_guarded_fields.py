@@ -231,6 +231,21 @@ class LabelsBelowLevel04(FieldsTest):
         reply = self.answered("messages", {"id": "m", "served_by": SAID, "content": [block]}).json()
         self.assertEqual((reply["served_by"], reply["content"]), (self.label, [cleaned(block)]))
 
+    def test_the_variables_of_a_chat_template_and_the_texts_of_calls_are_no_labels(self):
+        self.guard(direction="input")
+        self.send("chat", simple_request("chat", CHAT, chat_template_kwargs={"persona": PROSE}))
+        self.assertEqual(self.provider.requests[-1].body["chat_template_kwargs"], {"persona": cleaned(PROSE)})
+        self.send("responses", simple_request("responses", OPENAI) | {"input": ITEMS[2:4]})
+        self.assertEqual(self.provider.requests[-1].body["input"], cleaned(ITEMS[2:4]))
+
+    def test_the_texts_of_calls_in_a_response_are_no_labels(self):
+        self.guard(stream_window=16)
+        response = {"id": "r", "status": "completed", "output": ITEMS[2:4]}
+        self.assertEqual(self.answered("responses", response).json(), cleaned(response))
+        stream = [{"type": "response.output_item.done", "output_index": 0, "item": item} for item in ITEMS[2:4]]
+        stream.append({"type": "response.completed", "response": response})
+        self.assertEqual(self.streamed("responses", stream), cleaned(stream))
+
     def test_the_labels_of_a_stream(self):
         self.guard(stream_window=16)
         first = self.streamed("chat", [chunk(content=SAID) | {"served_by": SAID}, chunk("stop"), "[DONE]"])[0]

@@ -92,7 +92,7 @@ constexpr FieldTable kLastWordsOfSettings = FieldTable().add(
 constexpr FieldTable kFurtherPrompts = FieldTable().add(
     FieldKind::prose,
     "documents suffix query text texts inputs content contents message chat_history preamble system_prompt "
-    "system_instruction systeminstruction");
+    "system_instruction systeminstruction chat_template_kwargs");
 
 bool has_any_of(std::string_view text, std::initializer_list<std::string_view> parts) {
   return std::ranges::any_of(

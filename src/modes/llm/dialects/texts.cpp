@@ -169,8 +169,17 @@ class TextCollector {
       if (!reads_unknown_ && !is_prompt && side_ == Side::client && field == FieldKind::unknown &&
           name.is_setting())
         continue;
-      push({member, role, field, is_secondary, is_prompt || (member.is_string() && name == "action")});
+      push({member, role, field, is_secondary, is_prompt || is_prompt_in(object, member, name, siblings)});
     }
+  }
+
+  // What a tool's call holds beside its arguments, and a model reads in the next turn.
+  static bool is_prompt_in(Json object, Json member, const FieldName& name,
+                           std::optional<Siblings>& siblings) {
+    if (name == "action") return member.is_string();
+    if (name != "error" && name != "revised_prompt") return false;
+    if (!siblings) siblings = siblings_in(object);
+    return name == "error" ? siblings->type == "mcp_call" : siblings->type == "image_generation_call";
   }
 
   // The provider refuses the conversation when such a text has changed.
