@@ -74,7 +74,8 @@ void OwnKey::take_from_headers(const gateway::RequestContext& context, Callers& 
     const std::string_view value = is_named ? header.value : credential_in(header);
     if (value.empty() || !(is_named || has_gateway_header || value.starts_with(kSubscriptionPrefix)))
       continue;
-    if (header.is("x-amz-security-token") || is_for_gateway(value, context, callers)) continue;
+    // The provider may be another Kith, so a prefix alone does not count here.
+    if (header.is("x-amz-security-token") || is_login_or_key(value, context, callers)) continue;
     key_ = crypto::Secret(value);
     is_given_ = true;
     if (is_named) return;

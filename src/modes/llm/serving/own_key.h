@@ -38,7 +38,7 @@ class OwnKey {
 inline constexpr std::string_view kOwnKeyTag = "own-key";
 
 // Whether a value is a credential for any part of Kith, also after "Bearer" or between spaces. No provider
-// gets one.
+// gets one from a body.
 bool is_for_gateway(std::string_view value, const gateway::RequestContext& context, Callers& callers);
 
 dialects::ApiError own_key_required(const Provider& provider);
