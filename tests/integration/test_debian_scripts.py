@@ -12,7 +12,7 @@ from package.deb import DEBIAN, default_configuration
 
 SYSTEM_PATH = re.compile(r"(?<![\w/])/(?!bin/sh\b|dev/null\b)(?=[a-z]+/)")
 # The scripts find no other command, so none can reach this machine's users or services.
-REAL_COMMANDS = ("find", "mktemp", "rm", "rmdir", "sed")
+REAL_COMMANDS = ("find", "grep", "mktemp", "rm", "rmdir", "sed")
 IDLE_COMMANDS = ("getent", "deb-systemd-helper")
 INSTALL_WITHOUT_OWNERS = f"""\
 for word; do
@@ -95,6 +95,11 @@ class Level(ProcessTest):
         self.assertFalse(self.level_file.exists())
         data.unlink()
         self.install()  # secrets.yaml is there now
+        self.assertFalse(self.level_file.exists())
+
+    def test_a_configuration_with_its_data_elsewhere_keeps_its_own(self):
+        self.conffile.write_text(f"storage: {{sqlite: {{path: {self.root}/srv/kith.db}}}}\n")
+        self.install(keeps_conffile=True)
         self.assertFalse(self.level_file.exists())
 
     def test_a_removal_keeps_it_and_a_purge_deletes_it(self):
