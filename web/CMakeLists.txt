@@ -11,6 +11,8 @@ file(CONFIGURE OUTPUT no_dashboard_files.cpp CONTENT "#include \"dashboard_files
 std::span<const kith::admin::DashboardFile> kith::admin::dashboard_files() { return {}; }
 ")
 add_library(kith_no_dashboard STATIC EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/no_dashboard_files.cpp)
+# GNU ld would pass over this library where it stands before the admin room.
+target_link_options(kith_no_dashboard INTERFACE LINKER:-u,_ZN4kith5admin15dashboard_filesEv)
 target_include_directories(kith_no_dashboard PRIVATE ${CMAKE_SOURCE_DIR}/src/admin)
 
 # kith_dashboard(LIST mode...): adds the dashboard, with the pages of these modes, to the library of kith_mode_list(LIST)
