@@ -160,7 +160,7 @@ class Commands {
     chosen.as_json = chosen.as_json || options.format == "json";
     Loaded loaded = load_in_force(options, chosen.socket);
     if (loaded.ok() && (chosen.socket.empty() || chosen.socket == loaded.config.control.socket))
-      become_like_service(options, loaded);
+      warn_of_service_view(options, loaded);
     if (loaded.ok()) add_start_refusal(options, loaded.config, true, loaded);
     return check_upgrade(shell_, chosen, loaded, decided_->found);
   }

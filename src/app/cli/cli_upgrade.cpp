@@ -106,11 +106,11 @@ std::vector<Decision> shown_by_members(const json::object& members) {
 void take_level_of_node(Shell& shell, const std::string& socket, Installation& found) {
   const Result<ControlAnswer> status = shell.ask_node(socket, "GET", "/v1/status", kUpgradeCheckPatience);
   const json::object* shown = status ? find_object(status->body, "compatibility") : nullptr;
-  if (shown == nullptr || found.level_source != Config::LevelSource::decided) return;
+  if (shown == nullptr || found.level_source >= Config::LevelSource::variable) return;
   const std::string_view source = find_string(*shown, "source");
   if (source == level_source_name(Config::LevelSource::variable)) {
     found.level_source = Config::LevelSource::variable;
-  } else if (source != level_source_name(Config::LevelSource::decided)) {
+  } else if (source != level_source_name(found.level_source)) {
     return;  // the file that is checked no longer has that key
   }
   found.level = level_named(find_string(*shown, "level")).value_or(found.level);

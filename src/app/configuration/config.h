@@ -40,6 +40,7 @@ struct Config {
   // cluster: all but this node's own keys follow the current version (versions/versions.h).
   enum class Source : uint8_t { file, cluster };
   // What has set gateway.compatibility. decided: nothing has (app/upgrade/origin.h).
+  // A later source wins over an earlier one.
   enum class LevelSource : uint8_t { decided, installation, variable, file, version };
 
   Source source = Source::file;
