@@ -23,8 +23,7 @@ inline constexpr LevelRule kLevelRules[] = {
     // The gateway, HTTP, the proxy and forward auth.
     {"logout_reaches_application", Release::v0_3, RuleScope::from_its_level,
      "at logoutPath, a logout reaches the application first, and deletes the host's other cookies. A "
-     "script's "
-     "logout gets the status 200",
+     "script's logout gets the status 200",
      "use singleLogout.logoutURL in its place if those cookies have to stay"},
     {"browser_language", Release::v0_4, RuleScope::from_its_level,
      "login pages follow the browser's language", "set pages.language to en to keep them English"},
@@ -34,8 +33,7 @@ inline constexpr LevelRule kLevelRules[] = {
      "have a page that reloads itself open that URL directly"},
     {"memory_limit_refusals", Release::v0_4, RuleScope::from_its_level,
      "a prompt, an answer, an MCP message or a federation's metadata that cannot fit below the limit is "
-     "refused. "
-     "That limit is http.limits.memoryMiB, and it also holds for a stored conversation",
+     "refused. That limit is http.limits.memoryMiB, and it also holds for a stored conversation",
      "leave room for four times the largest prompt or answer, and for twice the metadata"},
     {"admin_sessions_need_expiry_hooks", Release::v0_4, RuleScope::from_its_level,
      "while an expiry hook fails, the admin API and the dashboard take no session",
@@ -43,8 +41,7 @@ inline constexpr LevelRule kLevelRules[] = {
      "while an expiry hook fails, a session that it would end can still use the admin API"},
     {"proxy_refuses_forward_auth", Release::v0_4, RuleScope::from_its_level,
      "a proxy app passes no question of forward auth on at /.kith/auth or /.kith/ext-authz, nor from a "
-     "trusted "
-     "proxy at /oauth2/auth or below /api/authz",
+     "trusted proxy at /oauth2/auth or below /api/authz",
      "let the proxy in front ask the other Kith, oauth2-proxy or Authelia directly"},
     {"private_responses", Release::v0_4, RuleScope::from_its_level,
      "the proxy marks responses to users as private, so a CDN does not store them",
@@ -58,8 +55,7 @@ inline constexpr LevelRule kLevelRules[] = {
      "the bearer token of a user whose name was changed or reused outlasts the provider's signal"},
     {"roots_replace_acme_account", Release::v0_4, RuleScope::every_level,
      "with ACME, `kith roots replace --now` replaces the certificate and the account, also if it ran before "
-     "the "
-     "upgrade",
+     "the upgrade",
      "if a CAA record names the account, name the new one there. If the authority takes a binding only once, "
      "give externalAccount a new key for the new account"},
     {"rechecked_client_certificates", Release::v0_5, RuleScope::extended,
@@ -115,8 +111,7 @@ inline constexpr LevelRule kLevelRules[] = {
      "a rule that bars a GitHub group lets in a member whose organization GitHub hides"},
     {"cloud_identity_as_sdks", Release::v0_4, RuleScope::from_its_level,
      "a provider's identity at a cloud is chosen as the makers' SDKs do, and a source that cannot be used is "
-     "an "
-     "error",
+     "an error",
      "remove the credentials that are not meant for this provider, or give it a profile"},
 
     // The OpenID provider, the SAML provider, the LDAP provider, the MCP gateway and the account page.
@@ -147,8 +142,7 @@ inline constexpr LevelRule kLevelRules[] = {
      "name the tools in authorization.inbound.policies, in place of a *"},
     {"revoked_token_shares", Release::v0_4, RuleScope::from_its_level,
      "a client or user whose revoked access tokens have filled the session store gets no more tokens until "
-     "they "
-     "expire",
+     "they expire",
      "have the client use a token until it expires, or shorten the tokens' lifetime"},
     {"code_rations", Release::v0_4, RuleScope::from_its_level,
      "after the store of authorization codes was full, each user gets 60 codes a minute",
@@ -156,8 +150,7 @@ inline constexpr LevelRule kLevelRules[] = {
      "one user's script can keep the store of authorization codes full, and so keep others from logging in"},
     {"select_account_without_session", Release::v0_4, RuleScope::from_its_level,
      "a client's prompt=select_account asks the identity provider for a new login, also for a user who has "
-     "no "
-     "session at Kith",
+     "no session at Kith",
      "have the client send no prompt if its users need not choose an account"},
     {"displaced_logins_end", Release::v0_4, RuleScope::from_its_level,
      "another person's login in a browser ends the former person's tokens, as a logout does",
@@ -169,32 +162,27 @@ inline constexpr LevelRule kLevelRules[] = {
      "forbids"},
     {"disabled_users_leave_ldap_groups", Release::v0_4, RuleScope::from_its_level,
      "at the LDAP provider, a disabled user is in no group, so a service account that is limited to groups "
-     "does "
-     "not see them",
+     "does not see them",
      "if an application deletes the accounts that it misses, give it a service account without groups",
      "a disabled user stays in their LDAP groups, so an application that admits without a bind, as by an SSH "
      "key, lets them in"},
     {"mcp_session_reserve", Release::v0_4, RuleScope::from_its_level,
      "one user may take all MCP sessions of a node, and not only half, and a tenth more is then for those "
-     "who "
-     "have few",
+     "who have few",
      "allow for that tenth in mcpProvider.transports.stream.session.capacity"},
     {"mcp_metadata_document", Release::v0_4, RuleScope::from_its_level,
      "for an MCP account Kith prefers not to register, so an authorization server that takes metadata "
-     "documents "
-     "has to fetch Kith's",
+     "documents has to fetch Kith's",
      "set preferMetadataDocument: false if it cannot reach Kith"},
     {"drain_ends_account_wait", Release::v0_4, RuleScope::from_its_level,
      "at the MCP gateway, a call that waits for its user's account gets the link again when its node drains",
      "have the client repeat the call"},
     {"mcp_tasks_bound_to_caller", Release::v0_4, RuleScope::from_its_level,
      "at an MCP server with one credential for all, a caller uses only the tasks that Kith knows to be "
-     "theirs, "
-     "and a task's id is no longer the server's own",
+     "theirs, and a task's id is no longer the server's own",
      "let the caller that began a task fetch it, by the id that it got",
      "if an MCP server with one credential for all has tasks, a caller who knows the id of another's task "
-     "can "
-     "fetch or cancel it"},
+     "can fetch or cancel it"},
     {"mcp_key_makers", Release::v0_4, RuleScope::from_its_level,
      "a new MCP key has the field created_by, which names the person who made it",
      "remove the field from an export that release 0.3.0 is to import"},
@@ -209,8 +197,7 @@ inline constexpr LevelRule kLevelRules[] = {
      "put the provider's prices with the admin API"},
     {"stream_heartbeats", Release::v0_3, RuleScope::from_its_level,
      "a silent stream of the LLM gateway gets heartbeats, so a provider's refusal of a stream after 15 "
-     "seconds"
-     " comes as an event, with the status 200",
+     "seconds comes as an event, with the status 200",
      "set llm.heartbeat: 0s if clients retry by the status"},
     {"azure_api_version", Release::v0_3, RuleScope::from_its_level,
      "for Azure's api_version, the default is 2025-04-01-preview, in place of 2024-10-21",
@@ -251,8 +238,7 @@ inline constexpr LevelRule kLevelRules[] = {
      "add web_search_options to the drop_fields of providers that cannot search"},
     {"tuned_breaker_last_resort", Release::v0_4, RuleScope::from_its_level,
      "after quick errors, an open circuit breaker makes a model the last resort, and refuses no request, "
-     "even "
-     "if you have set its keys",
+     "even if you have set its keys",
      "set resilience.circuit_breaker.fail_fast to true after the upgrade to get 503 instead"},
     {"websocket_status_426", Release::v0_4, RuleScope::from_its_level,
      "at the LLM gateway, an upgrade to a WebSocket gets 426, in place of 405",
@@ -262,8 +248,7 @@ inline constexpr LevelRule kLevelRules[] = {
      "allow bedrock-mantle to the node, or give the model the quirk chat_only"},
     {"sliced_reservations", Release::v0_4, RuleScope::from_its_level,
      "a call under a strict budget reserves all that it can cost, so near the end of a budget it can wait, "
-     "get"
-     " a lower max_tokens, or be ended",
+     "get a lower max_tokens, or be ended",
      "set llm.limits.reservations to estimated to reserve a usual amount"},
     {"checked_advisors", Release::v0_4, RuleScope::from_its_level,
      "the model of an advisor, as with Claude Code's --advisor, has to be one that the caller may use",
@@ -271,21 +256,18 @@ inline constexpr LevelRule kLevelRules[] = {
      "a key that may use only some models can name any other model of Anthropic as its advisor"},
     {"workflows_of_fallbacks", Release::v0_4, RuleScope::from_its_level,
      "a call also has the guardrails of its fallbacks' workflows, and budget: false for one provider does "
-     "not "
-     "exempt a fallback to another",
+     "not exempt a fallback to another",
      "give both providers the same workflow, or turn the feature fallback off",
      "where providers have different workflows, a fallback runs without the guardrails and budgets of its "
      "own"},
     {"limit_shares", Release::v0_4, RuleScope::from_its_level,
      "each region, or each node of a pair, holds a share of every strict limit, which the others cannot "
-     "spend "
-     "while it is absent",
+     "spend while it is absent",
      "set llm.limits.shares to false to leave all of a limit to the majority"},
     {"body_key_removed", Release::v0_4, RuleScope::given_back,
      "a caller's api_key is taken out of the body, also for a model provider at an address of your own",
      "add api_key to the provider's drop_fields to take it out at any level. If this server reads that "
-     "field, "
-     "give its models a rule with takes: [api_key]"},
+     "field, give its models a rule with takes: [api_key]"},
     {"guarded_unknown_fields", Release::v0_4, RuleScope::given_back,
      "guardrails also read and rewrite fields that Kith does not know",
      "set llm.guardUnknownFields to true to have them read at any level, or to false if clients keep labels "
@@ -332,8 +314,7 @@ inline constexpr LevelRule kLevelRules[] = {
      "add overwrite=true to the request to take them back"},
     {"foreign_backups_refused", Release::v0_4, RuleScope::from_its_level,
      "a node of several clusters restores no backup of nodes that its region has never had. With common rows "
-     "it "
-     "leaves out the root secrets and grants of a region of which no node answers",
+     "it leaves out the root secrets and grants of a region of which no node answers",
      "add --any-region to kith restore",
      "a restore may bring in another region's users, grants and root secrets"},
     {"backup_warning_at_once", Release::v0_4, RuleScope::from_its_level,
@@ -363,8 +344,7 @@ inline constexpr LevelRule kLevelRules[] = {
      "a deleted state folder or journal counts as damage if it held revocations or disabled users",
      "to empty it on purpose, also delete the files PATH.has-*",
      "a node whose state folder was deleted admits revoked tokens and disabled users again, unless a member "
-     "has "
-     "them"},
+     "has them"},
     {"refused_writes_are_damage", Release::v0_4, RuleScope::from_its_level,
      "a member's revocation, deactivation or change of a user that a full disk has refused counts as damage",
      "make room before the node stops, or start it beside a member",
@@ -376,8 +356,7 @@ inline constexpr LevelRule kLevelRules[] = {
     // The configuration as a whole, its versions, regions, going back, and the chart.
     {"host_port_node_name", Release::v0_3, RuleScope::from_its_level,
      "a node without a name is called HOST-PORT on an unusual port, and the admin API gives the node's name "
-     "as "
-     "its node_id, in place of local",
+     "as its node_id, in place of local",
      "set node.name, or set cluster.node_id to a name that you choose"},
     {"chart_refuses_unknown_values", Release::v0_3, RuleScope::from_its_level,
      "the Helm chart refuses values that it does not know. It reads the level from KITH_COMPATIBILITY in env",
@@ -388,14 +367,12 @@ inline constexpr LevelRule kLevelRules[] = {
      "this node joins none of its clusters, so no revocation or disable reaches another node"},
     {"new_versions_outrank_old_disks", Release::v0_4, RuleScope::from_its_level,
      "without expectedNodes, a disk from before a total loss no longer overrules what you have applied "
-     "since, if "
-     "two or more nodes checked it while no seed was silent",
+     "since, if two or more nodes checked it while no seed was silent",
      "set expectedNodes to 1 to let the older disk win",
      "after a total loss, a disk that comes back overrules the configuration that you have applied since"},
     {"stale_files_refused", Release::v0_4, RuleScope::from_its_level,
      "kith config apply refuses a file from kith config get whose version is no longer current. A new node "
-     "whose "
-     "seeds are silent takes no change",
+     "whose seeds are silent takes no change",
      "get the current version before each edit, or add --base N, and set expectedNodes"},
     {"regional_users", Release::v0_4, RuleScope::from_its_level,
      "user records stay in their region, and `kith users` lists only those. Each region needs its own "
