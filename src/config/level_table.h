@@ -263,7 +263,8 @@ inline constexpr LevelRule kLevelRules[] = {
     {"limit_shares", Release::v0_4, RuleScope::from_its_level,
      "each region, or each node of a pair, holds a share of every strict limit, which the others cannot "
      "spend while it is absent",
-     "set llm.limits.shares to false to leave all of a limit to the majority"},
+     "set llm.limits.shares to false to leave all of a limit to the majority",
+     "with two regions or a pair of nodes, the loss of one gives 503 to every key that has a strict limit"},
     {"body_key_removed", Release::v0_4, RuleScope::given_back,
      "a caller's api_key is taken out of the body, also for a model provider at an address of your own",
      "add api_key to the provider's drop_fields to take it out at any level. If this server reads that "
