@@ -59,7 +59,7 @@ class Rehearsal(ProcessTest):
         self.assert_refused("the journal")
         self.journal["keys"]["old"] = [former]
         kept = self.node_key["file"]
-        for file in (self.run_.path("other.pem", "no key"), self.run_.dir / "missing" / "node.pem"):
+        for file in (self.run_.path("other.pem", "no key", 0o600), self.run_.dir / "missing" / "node.pem"):
             self.node_key["file"] = str(file)
             self.assert_refused("nodeKey.file")
         self.node_key["file"] = kept

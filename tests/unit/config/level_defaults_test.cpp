@@ -47,7 +47,7 @@ TEST(LevelDefaults, are_only_noted_at_a_lower_level) {
 
 TEST(LevelDefaults, are_the_only_rules_of_level_0_5) {
   for (const LevelRule& rule : kLevelRules)
-    EXPECT_TRUE(rule.release < Release::v0_5 || rule.scope == RuleScope::every_level) << rule.name;
+    EXPECT_TRUE(rule.release < Release::v0_5 || !follows_level(rule.scope)) << rule.name;
   for (const LevelDefault& row : level_defaults()) {
     Problems problems;
     EXPECT_NE(parse_yaml(row.value, "", problems).root.kind, Node::Kind::null) << row.name;
