@@ -268,7 +268,8 @@ inline constexpr LevelRule kLevelRules[] = {
     {"body_key_removed", Release::v0_4, RuleScope::given_back,
      "a caller's api_key is taken out of the body, also for a model provider at an address of your own",
      "add api_key to the provider's drop_fields to take it out at any level. If this server reads that "
-     "field, give its models a rule with takes: [api_key]"},
+     "field, give its models a rule with takes: [api_key]",
+     "a model provider at an address of your own gets the api_key in a caller's body, also as a fallback"},
     {"guarded_unknown_fields", Release::v0_4, RuleScope::given_back,
      "guardrails also read and rewrite fields that Kith does not know",
      "set llm.guardUnknownFields to true to have them read at any level, or to false if clients keep labels "

@@ -12,7 +12,8 @@ namespace {
 constexpr size_t kMaxRiskText = 400;
 
 std::string line_advice(Compatibility level) {
-  return "To raise the level, put this line into the configuration:\n  " + level_line(level) + "\n";
+  return "To raise the level, put this line into the configuration, and run kith reload:\n  " +
+         level_line(level) + "\n";
 }
 
 }  // namespace
