@@ -81,12 +81,12 @@ tier_first() {
 
 # The process tests wait for much of their time, which the build with sanitizers and the scenarios use.
 tier_slow() {
-  local sanitize limit=()
+  local sanitize at_most=()
   need_slow_peers
   changes files "$results/tree.txt"
   sanitize="$(PYTHONPATH=tools python3 tools/dev/sanitize.py choose "$results/tree.txt")"
   # Each test of a large room would take longer with sanitizers than CI may.
-  [[ -n "${KITH_WITH_SANITIZERS:-}" ]] || limit=(--sanitize-limit=250)
+  [[ -n "${KITH_WITH_SANITIZERS:-}" ]] || at_most=(--sanitize-limit=250)
   say "with sanitizers, of the process tests: ${sanitize//,/, }"
   run_part programs || return 0
   run_beside slow sanitizers || true
@@ -266,14 +266,14 @@ part_processes() {
 # A test that runs with sanitizers in this tier need not run without them too.
 part_slow() {
   unset "${!released_commits[@]}"
-  run_processes quick "slow and not sanitized" --sanitize="${sanitize:-}" "${limit[@]}" "${chosen_slow[@]}"
+  run_processes quick "slow and not sanitized" --sanitize="${sanitize:-}" "${at_most[@]}" "${chosen_slow[@]}"
 }
 
 part_sanitizers() { build_preset debug all "${process_programs[@]}"; }
 
 part_share() {
   unset "${!released_commits[@]}"
-  run_processes debug "sanitized and not heavy" --sanitize="$sanitize" "${limit[@]}"
+  run_processes debug "sanitized and not heavy" --sanitize="$sanitize" "${at_most[@]}"
 }
 
 part_checked() { run_ctest unit debug -LE scenario; }

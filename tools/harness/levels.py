@@ -8,6 +8,6 @@ from .testing import program
 
 
 @functools.cache
-def newest_level():
+def newest_level() -> str:
     schema = json.loads(run_tool([program(), "config", "schema"]))
-    return schema["properties"]["compatibility"]["anyOf"][0]["enum"][-1]
+    return str(schema["properties"]["compatibility"]["anyOf"][0]["enum"][-1])
