@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "config/level_table.h"
+#include "config/level_rule.h"
 #include "config/yaml_tree.h"
 
 namespace kith::config {

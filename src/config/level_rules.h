@@ -12,16 +12,15 @@
 
 namespace kith::config {
 
-// A row of the table, by its name. A name that the table lacks does not compile.
+// A row of the table, by its name.
 class RuleName {
  public:
-  consteval RuleName(const char* name) {  // NOLINT(google-explicit-constructor)
-    while (kLevelRules[index_].name != name) ++index_;
-  }
-  constexpr const LevelRule& rule() const { return kLevelRules[index_]; }
+  consteval RuleName(const char* name)  // NOLINT(google-explicit-constructor)
+      : rule_(&rule_in(kLevelRules, name)) {}
+  constexpr const LevelRule& rule() const { return *rule_; }
 
  private:
-  size_t index_ = 0;
+  const LevelRule* rule_;
 };
 
 constexpr bool holds(const LevelRule& rule, Compatibility level) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "config/level_rule.h"
 #include "config/values.h"
 #include "gateway/config.h"
 #include "gateway/mode_config.h"
@@ -27,6 +28,7 @@ struct ModeType {
   // Its kinds of rows, admin routes and status (admin/extension.h). May be null.
   const admin::Extension* admin = nullptr;
   std::string_view first_config{};  // YAML with comments, which `kith init` adds to its file
+  std::span<const config::LevelRule> level_rules{};  // its own rows of config/level_table.h
 };
 
 config::Keys<SessionConfig> session_keys();

@@ -11,8 +11,8 @@ from docs.generate import LEVELS, ROOT
 from harness.testing import program
 
 SOURCE = ROOT / "src"
-TABLE = "config/level_table.h"
-MAY_NAME_LEVELS = (TABLE, "base/compatibility.h", "app/configuration/compatibility.cpp")
+TABLES = ("config/level_table.h", "modes/llm/level_table.h")
+MAY_NAME_LEVELS = (*TABLES, "base/compatibility.h", "app/configuration/compatibility.cpp")
 
 
 def sources(without):
@@ -35,7 +35,7 @@ class Rules(unittest.TestCase):
         self.assertEqual([name for name, rows in collections.Counter(rule_names()).items() if rows > 1], [])
 
     def test_each_rule_is_asked_for_unless_it_is_the_charts(self):
-        code = re.sub(r"^\s*//.*", "", "\n".join(sources(TABLE).values()), flags=re.M)
+        code = re.sub(r"^\s*//.*", "", "\n".join(sources(TABLES).values()), flags=re.M)
         unused = [name for name in rule_names() if f'"{name}"' not in code and not name.startswith("chart_")]
         self.assertEqual(unused, [])
 

@@ -4,6 +4,7 @@
 
 #include "app/cli/cli_table.h"
 #include "app/configuration/compatibility.h"
+#include "app/configuration/keys.h"
 #include "app/configuration/printable.h"
 #include "app/upgrade/changes_report.h"
 #include "app/upgrade/row_changes.h"
@@ -215,6 +216,8 @@ json::object rule_as_json(const config::LevelRule& rule) {
 int print_rules(Shell& shell) {
   json::array rules;
   for (const config::LevelRule& rule : config::kLevelRules) rules.push_back(rule_as_json(rule));
+  for (const gateway::ModeType& mode : mode_types())
+    for (const config::LevelRule& rule : mode.level_rules) rules.push_back(rule_as_json(rule));
   for (const config::LevelDefault& row : config::level_defaults()) {
     json::object shown = rule_as_json(row.rule());
     shown["path"] = row.path;

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "config/level_rules.h"
 #include "modes/llm/aurora/table.h"
 #include "modes/llm/dialects/provider_guardrails.h"
+#include "modes/llm/level_table.h"
 #include "modes/llm/routing/provider.h"
 
 namespace kith::modes::llm {
@@ -22,23 +22,25 @@ void note_aurora_variables(config::Reader& reader) {
     if (setting.fate == AuroraSetting::Fate::noted || setting.fate == AuroraSetting::Fate::dropped) continue;
     if (!is_set(setting.variable)) continue;
     const std::string path(setting.target);
-    reader.note_change(setting.shuts_a_door ? change_by("aurora_off_switches", path, setting.variable)
-                                            : change_by("aurora_variables", path, setting.variable));
+    reader.note_change(setting.shuts_a_door
+                           ? change_by(llm_rule("aurora_off_switches"), path, setting.variable)
+                           : change_by(llm_rule("aurora_variables"), path, setting.variable));
   }
 }
 
 void note_changes_since_0_2(config::Reader& reader, const LlmConfig& llm) {
-  if (!reader.has("llm.heartbeat")) reader.note_change(change_by("stream_heartbeats", "llm.heartbeat"));
+  if (!reader.has("llm.heartbeat"))
+    reader.note_change(change_by(llm_rule("stream_heartbeats"), "llm.heartbeat"));
   for (const auto& [name, provider] : llm.providers) {
     if (provider.type == "azure" && provider.api_version.empty())
-      reader.note_change(change_by("azure_api_version", "providers." + name + ".api_version"));
+      reader.note_change(change_by(llm_rule("azure_api_version"), "providers." + name + ".api_version"));
     if (provider.type == "openai" && !provider.base_url.empty())
-      reader.note_change(change_by("prices_before_stated_costs", "providers." + name));
+      reader.note_change(change_by(llm_rule("prices_before_stated_costs"), "providers." + name));
   }
-  reader.note_change(change_by("later_system_messages", "llm"));
-  reader.note_change(change_by("imported_key_values", "llm"));
-  reader.note_change(change_by("recreated_budgets_count_anew", "llm"));
-  if (reader.has("admin.connector")) reader.note_change(change_by("keys_name_their_maker", "llm"));
+  reader.note_change(change_by(llm_rule("later_system_messages"), "llm"));
+  reader.note_change(change_by(llm_rule("imported_key_values"), "llm"));
+  reader.note_change(change_by(llm_rule("recreated_budgets_count_anew"), "llm"));
+  if (reader.has("admin.connector")) reader.note_change(change_by(llm_rule("keys_name_their_maker"), "llm"));
   note_aurora_variables(reader);
 }
 
@@ -53,50 +55,50 @@ void note_breakers(config::Reader& reader, const LlmConfig& llm) {
     (own.tunes_breaker() || llm.resilience.tunes_breaker() ? has_tuned_one : has_plain_one) = true;
   }
   const std::string path = "resilience.circuit_breaker.fail_fast";
-  if (has_tuned_one) reader.note_change(change_by("tuned_breaker_last_resort", path));
-  if (has_plain_one) reader.note_change(change_by("default_breaker_last_resort", path));
-  if (has_tuned_one || has_plain_one) reader.note_change(change_by("refusal_after_timeouts", path));
+  if (has_tuned_one) reader.note_change(change_by(llm_rule("tuned_breaker_last_resort"), path));
+  if (has_plain_one) reader.note_change(change_by(llm_rule("default_breaker_last_resort"), path));
+  if (has_tuned_one || has_plain_one) reader.note_change(change_by(llm_rule("refusal_after_timeouts"), path));
 }
 
 void note_provider(config::Reader& reader, const std::string& path, const ProviderConfig& provider) {
   if (provider.type == "openai" && !provider.base_url.empty())
-    reader.note_change(change_by("gateway_key_stays_out_of_body", path));
-  if (may_expect_body_key(provider)) reader.note_change(change_by("body_key_removed", path));
+    reader.note_change(change_by(llm_rule("gateway_key_stays_out_of_body"), path));
+  if (may_expect_body_key(provider)) reader.note_change(change_by(llm_rule("body_key_removed"), path));
   if (provider.type != "bedrock") return;
-  reader.note_change(change_by("bare_gpt_by_responses", path));
+  reader.note_change(change_by(llm_rule("bare_gpt_by_responses"), path));
   for (const auto& header : provider.headers)
     if (iequals(header.first, dialects::kGuardrailIdHeader))
-      reader.note_change(change_by("bedrock_guardrail_on_converse", path));
+      reader.note_change(change_by(llm_rule("bedrock_guardrail_on_converse"), path));
 }
 
 // What concerns keys, budgets and workflows. Those are rows, so the file shows only whether they can matter.
 void note_limits(config::Reader& reader, const LlmConfig& llm) {
   const bool is_strict = llm.ledger.enforcement == ledger::Config::Enforcement::strict;
   if (is_strict && !llm.ledger.reservations)
-    reader.note_change(change_by("sliced_reservations", "llm.limits.reservations"));
+    reader.note_change(change_by(llm_rule("sliced_reservations"), "llm.limits.reservations"));
   if (is_strict && !llm.ledger.shares && (reader.has("cluster") || reader.has("clusters")))
-    reader.note_change(change_by("limit_shares", "llm.limits.shares"));
+    reader.note_change(change_by(llm_rule("limit_shares"), "llm.limits.shares"));
   if (llm.ledger.unpriced == ledger::Config::Unpriced::allow)
-    reader.note_change(change_by("stated_costs_without_price", "llm.limits.unpricedModels"));
+    reader.note_change(change_by(llm_rule("stated_costs_without_price"), "llm.limits.unpricedModels"));
   const auto runs_advisors = [](const auto& provider) { return provider.second.type == "anthropic"; };
   if (llm.serves_messages && std::ranges::any_of(llm.providers, runs_advisors))
-    reader.note_change(change_by("checked_advisors", "llm"));
+    reader.note_change(change_by(llm_rule("checked_advisors"), "llm"));
   if (!llm.combos.empty() || !llm.fallback_rules.empty() || !llm.overflow_rules.empty() ||
       !llm.content_filter_rules.empty() || llm.fallback_mode == FallbackMode::automatic)
-    reader.note_change(change_by("workflows_of_fallbacks", "llm.fallback"));
+    reader.note_change(change_by(llm_rule("workflows_of_fallbacks"), "llm.fallback"));
 }
 
 }  // namespace
 
 void LlmConfig::take_defaults(Compatibility level) {
   compatibility = level;
-  if (config::holds("large_uploads", level))
+  if (config::holds(llm_rule("large_uploads"), level))
     upload_size_limit = uint64_t{256} << 20;  // Anthropic's largest batch
-  guardrails_read_unknown_fields = config::holds("guarded_unknown_fields", level);
-  if (!config::holds("stream_heartbeats", level)) heartbeat = 0s;
-  if (!config::holds("later_system_messages", level)) keeps_system_messages = true;
-  if (!config::holds("azure_api_version", level)) azure_api_version = "2024-10-21";
-  if (!config::holds("prices_before_stated_costs", level)) ledger.believes_all_costs = true;
+  guardrails_read_unknown_fields = config::holds(llm_rule("guarded_unknown_fields"), level);
+  if (!config::holds(llm_rule("stream_heartbeats"), level)) heartbeat = 0s;
+  if (!config::holds(llm_rule("later_system_messages"), level)) keeps_system_messages = true;
+  if (!config::holds(llm_rule("azure_api_version"), level)) azure_api_version = "2024-10-21";
+  if (!config::holds(llm_rule("prices_before_stated_costs"), level)) ledger.believes_all_costs = true;
 }
 
 void note_changes(config::Reader& reader, const LlmConfig& llm, bool may_have_keys) {
@@ -104,9 +106,9 @@ void note_changes(config::Reader& reader, const LlmConfig& llm, bool may_have_ke
   if (!llm.enabled) return;
   note_breakers(reader, llm);
   if (!reader.has("llm.bodySizeLimit") && !reader.has("llm.uploadSizeLimit"))
-    reader.note_change(change_by("large_uploads", "llm.uploadSizeLimit"));
-  reader.note_change(change_by("websocket_status_426", "llm"));
-  reader.note_change(change_by("empty_search_options", "llm"));
+    reader.note_change(change_by(llm_rule("large_uploads"), "llm.uploadSizeLimit"));
+  reader.note_change(change_by(llm_rule("websocket_status_426"), "llm"));
+  reader.note_change(change_by(llm_rule("empty_search_options"), "llm"));
   for (const auto& [name, provider] : llm.providers) note_provider(reader, "providers." + name, provider);
   if (may_have_keys) note_limits(reader, llm);
 }

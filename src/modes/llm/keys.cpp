@@ -13,6 +13,7 @@
 #include "modes/llm/changes.h"
 #include "modes/llm/config.h"
 #include "modes/llm/keys_cloud.h"
+#include "modes/llm/level_table.h"
 #include "modes/llm/routing/alias.h"
 #include "modes/llm/traits/keys.h"
 #include "modes/llm/variables.h"
@@ -505,6 +506,7 @@ gateway::ModeType mode_type() {
     if (one.property.name == "policies" || one.property.name == "rateLimits") block.push_back(std::move(one));
   }
   gateway::ModeType type;
+  type.level_rules = kLlmRules;
   type.blocks = {
       gateway::block_key<LlmConfig>("The LLM gateway. It also runs without this block when there are "
                                     "providers, or a master key and no app on its routes.",

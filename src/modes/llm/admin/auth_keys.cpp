@@ -4,9 +4,9 @@
 
 #include "admin/access/makers.h"
 #include "base/text.h"
-#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "modes/llm/admin/teams.h"
+#include "modes/llm/level_table.h"
 #include "modes/llm/rows/auth_key.h"
 #include "runtime/random.h"
 
@@ -65,7 +65,7 @@ void note_maker(const admin::Caller& caller, const gateway::Routes* routes, json
   fields.erase("created_by");
   // A node of release 0.2.0 cannot change a key that has this field, so that release's callers leave it out.
   const bool names_person = caller.person && routes != nullptr &&
-                            config::holds("keys_name_their_maker", routes->config.compatibility);
+                            config::holds(llm_rule("keys_name_their_maker"), routes->config.compatibility);
   if (names_person || !caller.team.empty() || !caller.token_id.empty())
     fields["created_by"] = admin::maker_name(caller);
 }
@@ -133,7 +133,8 @@ FieldCheck adapt_auth_key(Draft& draft, const gateway::GatewayConfig& gateway) {
   // Generated clients send every field of their type.
   const json::value* value = find(draft.fields, "value");
   const bool is_empty = value != nullptr && (value->is_null() || *value == "");
-  if (is_empty || !config::holds("imported_key_values", gateway.compatibility)) draft.fields.erase("value");
+  if (is_empty || !config::holds(llm_rule("imported_key_values"), gateway.compatibility))
+    draft.fields.erase("value");
   return std::nullopt;
 }
 

@@ -4,7 +4,6 @@
 
 #include "admin/extension.h"
 #include "base/text.h"
-#include "config/level_rules.h"
 #include "modes/llm/admin/auth_keys.h"
 #include "modes/llm/admin/limits_health.h"
 #include "modes/llm/admin/personal_routes.h"
@@ -13,6 +12,7 @@
 #include "modes/llm/admin/routing_rows.h"
 #include "modes/llm/alerts/budget_alerts.h"
 #include "modes/llm/factory.h"
+#include "modes/llm/level_table.h"
 #include "modes/llm/login/commands.h"
 #include "modes/llm/personal/regions.h"
 #include "modes/llm/routing/provider.h"
@@ -94,19 +94,18 @@ bool row_is_personal_key(std::string_view id, const json::object& fields) {
 // The gateway's rows that releases treat differently, for `kith upgrade check` and for going back.
 std::span<const admin::RowChange> rows_changed_by_releases() {
   using admin::RowChange;
-  using config::RuleName;
   static constexpr std::array kChanges{
-      RowChange{kAuthKeyKind, key_has_inner_wildcard, &RuleName("inner_wildcards_in_keys").rule()},
-      RowChange{kProviderKind, provider_has_default_api_version, &RuleName("azure_api_version").rule()},
-      RowChange{kBudgetKind, nullptr, &RuleName("budgets_count_all_units").rule()},
-      RowChange{kBudgetKind, nullptr, &RuleName("abandoned_calls_charged").rule()},
-      RowChange{kGuardrailKind, guardrail_reads_texts, &RuleName("guarded_citations").rule()},
-      RowChange{kGuardrailKind, guardrail_reads_texts, &RuleName("guarded_unknown_fields").rule()},
-      RowChange{kWorkflowKind, workflow_is_for_some_models, &RuleName("workflows_of_fallbacks").rule()},
-      RowChange{kProviderKind, provider_may_expect_body_key, &RuleName("body_key_removed").rule()},
-      RowChange{kProviderKind, provider_has_tuned_breaker, &RuleName("tuned_breaker_last_resort").rule()},
-      RowChange{kProviderKind, provider_has_default_breaker, &RuleName("default_breaker_last_resort").rule()},
-      RowChange{kProviderKind, provider_lacks_fail_fast, &RuleName("refusal_after_timeouts").rule()}};
+      RowChange{kAuthKeyKind, key_has_inner_wildcard, &llm_rule("inner_wildcards_in_keys")},
+      RowChange{kProviderKind, provider_has_default_api_version, &llm_rule("azure_api_version")},
+      RowChange{kBudgetKind, nullptr, &llm_rule("budgets_count_all_units")},
+      RowChange{kBudgetKind, nullptr, &llm_rule("abandoned_calls_charged")},
+      RowChange{kGuardrailKind, guardrail_reads_texts, &llm_rule("guarded_citations")},
+      RowChange{kGuardrailKind, guardrail_reads_texts, &llm_rule("guarded_unknown_fields")},
+      RowChange{kWorkflowKind, workflow_is_for_some_models, &llm_rule("workflows_of_fallbacks")},
+      RowChange{kProviderKind, provider_may_expect_body_key, &llm_rule("body_key_removed")},
+      RowChange{kProviderKind, provider_has_tuned_breaker, &llm_rule("tuned_breaker_last_resort")},
+      RowChange{kProviderKind, provider_has_default_breaker, &llm_rule("default_breaker_last_resort")},
+      RowChange{kProviderKind, provider_lacks_fail_fast, &llm_rule("refusal_after_timeouts")}};
   return kChanges;
 }
 

@@ -1,9 +1,9 @@
 #include "modes/llm/admin/limits_health.h"
 
 #include "base/in_words.h"
-#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "modes/llm/factory.h"
+#include "modes/llm/level_table.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -24,8 +24,8 @@ void LimitsHealth::reload(const gateway::Routes& routes) {
       std::static_pointer_cast<const GatewayFactory>(admin::factory_of(routes, LlmConfig::kType));
   const ledger::Config config = served ? served->node().config->ledger : ledger::Config();
   is_strict_ = config.enforcement == ledger::Config::Enforcement::strict;
-  metering_.quotas().want_shares(
-      is_strict_ && config.shares.value_or(config::holds("limit_shares", routes.config.compatibility)));
+  metering_.quotas().want_shares(is_strict_ && config.shares.value_or(config::holds(
+                                                   llm_rule("limit_shares"), routes.config.compatibility)));
 }
 
 runtime::Task<void> LimitsHealth::stop() {

@@ -5,7 +5,6 @@
 #include <boost/json/serialize.hpp>
 
 #include "base/text.h"
-#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "gateway/routes.h"
 #include "modes/llm/admin/aurora_bodies.h"
@@ -17,6 +16,7 @@
 #include "modes/llm/admin/row_views.h"
 #include "modes/llm/admin/row_warnings.h"
 #include "modes/llm/admin/teams.h"
+#include "modes/llm/level_table.h"
 #include "modes/llm/routing/alias.h"
 #include "modes/llm/routing/cloud_settings.h"
 #include "modes/llm/routing/guardrail.h"
@@ -200,8 +200,8 @@ FieldCheck prepare_budget(Draft& draft) {
   const json::object former = draft.former ? state::fields_of(*draft.former) : json::object();
   if (const json::value* reset = find(former, "last_reset_at")) draft.fields["last_reset_at"] = *reset;
   // As a reset, which nodes of every release take for a new count.
-  const bool keeps_count =
-      draft.routes && !config::holds("recreated_budgets_count_anew", draft.routes->config.compatibility);
+  const bool keeps_count = draft.routes && !config::holds(llm_rule("recreated_budgets_count_anew"),
+                                                          draft.routes->config.compatibility);
   if (draft.recreated && !keeps_count) draft.fields["last_reset_at"] = format_rfc3339(*draft.recreated);
   warn_of_budget(draft);
   return std::nullopt;

@@ -5,10 +5,10 @@
 #include <set>
 
 #include "base/text.h"
-#include "config/level_rules.h"
 #include "config/variables.h"
 #include "http/message.h"
 #include "modes/llm/aurora/table.h"
+#include "modes/llm/level_table.h"
 #include "platform/environment.h"
 
 namespace kith::modes::llm {
@@ -115,7 +115,8 @@ class Translation {
                  !variable("AURORA_CONFIG_PATH").empty();
     has_its_blocks_ = std::ranges::any_of(
         kAuroraBlocks, [&root](std::string_view block) { return root.find(block) != nullptr; });
-    ignores_variables_ = !config::holds("aurora_variables", around.compatibility) && !has_its_blocks_;
+    ignores_variables_ =
+        !config::holds(llm_rule("aurora_variables"), around.compatibility) && !has_its_blocks_;
   }
 
   void run() {

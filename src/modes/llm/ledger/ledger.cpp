@@ -5,7 +5,6 @@
 #include <charconv>
 
 #include "base/utf8.h"
-#include "config/level_rules.h"
 #include "gateway/config.h"
 #include "gateway/routes.h"
 #include "modes/llm/alerts/budget_alerts.h"
@@ -15,6 +14,7 @@
 #include "modes/llm/ledger/parts.h"
 #include "modes/llm/ledger/refusals.h"
 #include "modes/llm/ledger/reservation.h"
+#include "modes/llm/level_table.h"
 #include "modes/llm/usage/metering.h"
 #include "modes/llm/usage/record.h"
 
@@ -143,8 +143,8 @@ Ledger::Parts::Parts(const Config& config_in, const gateway::Services& node, Com
       alerts(node.stores.service<BudgetAlerts>()),
       metrics(*node.metrics),
       biller(node.stores.rows(), config.unpriced == Config::Unpriced::estimate),
-      has_exemptions_by_model_(config::holds("workflows_of_fallbacks", level)),
-      reservations_(config.reservations.value_or(config::holds("sliced_reservations", level)
+      has_exemptions_by_model_(config::holds(llm_rule("workflows_of_fallbacks"), level)),
+      reservations_(config.reservations.value_or(config::holds(llm_rule("sliced_reservations"), level)
                                                      ? Config::Reservations::sliced
                                                      : Config::Reservations::estimated)),
       rows_(node.stores.rows()) {

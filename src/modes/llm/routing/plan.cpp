@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "base/text.h"
-#include "config/level_rules.h"
+#include "modes/llm/level_table.h"
 #include "modes/llm/routing/breaker_rules.h"
 #include "modes/llm/traits/pattern.h"
 
@@ -224,7 +224,7 @@ std::optional<ApiError> Planner::make(const Wish& wish, Plan& plan) const {
   Refusal refusal = add_all(wish, plan);
   if (!refusal && !catalog_.aliases.items->empty()) follow_aliases(wish, plan);
   if (refusal || catalog_.workflows.items->empty() ||
-      !config::holds("workflows_of_fallbacks", config_.compatibility))
+      !config::holds(llm_rule("workflows_of_fallbacks"), config_.compatibility))
     return refusal;
   for (const Candidate& one : all_candidates(*this, config_, wish, plan))
     add_guardrails_of(catalog_.workflow_for(one.pool, one.provider->name, one.model, user_path_), plan);

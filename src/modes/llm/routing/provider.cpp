@@ -4,12 +4,12 @@
 #include <cmath>
 
 #include "base/text.h"
-#include "config/level_rules.h"
 #include "crypto/hash.h"
 #include "http/chars.h"
 #include "http/hop_headers.h"
 #include "modes/llm/dialects/request.h"
 #include "modes/llm/dialects/stand_in.h"
+#include "modes/llm/level_table.h"
 #include "modes/llm/routing/cloud_settings.h"
 
 namespace kith::modes::llm {
@@ -95,7 +95,7 @@ void add_credential(http::Headers& headers, const ProviderType& type, Dialect di
 // Whoever tuned the breaker of release 0.3.0 may rely on its prompt refusal.
 Resilience resilience_of(const LlmConfig& gateway, const ProviderConfig& provider) {
   Resilience defaults;
-  if (!config::holds("tuned_breaker_last_resort", gateway.compatibility) &&
+  if (!config::holds(llm_rule("tuned_breaker_last_resort"), gateway.compatibility) &&
       (gateway.resilience.tunes_breaker() || provider.resilience.tunes_breaker()))
     defaults.fails_fast = true;
   return defaults.with(gateway.resilience).with(provider.resilience);
@@ -307,9 +307,10 @@ bool Provider::speaks(Dialect dialect) const {
 traits::Traits Provider::traits_of(std::string_view model) const {
   traits::Traits found = model_traits.find(model);
   // Converse has GPT only by the ids of inference profiles, which begin with a geography.
-  const bool is_bare_gpt =
-      cloud() == dialects::Cloud::bedrock && config::holds("bare_gpt_by_responses", compatibility) &&
-      model.starts_with("openai.") && found.takes("reasoning") && !found.has(traits::kChatOnly);
+  const bool is_bare_gpt = cloud() == dialects::Cloud::bedrock &&
+                           config::holds(llm_rule("bare_gpt_by_responses"), compatibility) &&
+                           model.starts_with("openai.") && found.takes("reasoning") &&
+                           !found.has(traits::kChatOnly);
   if (prefers_responses || is_bare_gpt) found.quirks |= traits::kResponsesOnly;
   if (keeps_system_messages && speaks(Dialect::chat) && !speaks(Dialect::messages))
     found.quirks |= traits::kSystemInConversation;
@@ -317,7 +318,7 @@ traits::Traits Provider::traits_of(std::string_view model) const {
 }
 
 bool Provider::keeps_body_key(const traits::Traits& model) const {
-  return !config::holds("body_key_removed", compatibility) && may_expect_body_key(config) &&
+  return !config::holds(llm_rule("body_key_removed"), compatibility) && may_expect_body_key(config) &&
          std::ranges::count(model.refused, "api_key") == 0;
 }
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "config/level_rules.h"
 #include "modes/llm/ledger/exposure.h"
+#include "modes/llm/level_table.h"
 
 namespace kith::modes::llm {
 namespace {
@@ -27,7 +27,7 @@ bool can_close_streams(const Provider& provider) { return provider.config.drain_
 std::optional<dialects::ApiError> check_advisors(const Visit& visit, const Provider& provider,
                                                  std::string_view body) {
   const Planner planner = visit.planner();
-  if (!config::holds("checked_advisors", visit.services.config.compatibility) ||
+  if (!config::holds(llm_rule("checked_advisors"), visit.services.config.compatibility) ||
       !planner.restricts_models(provider))
     return std::nullopt;
   const ledger::Exposure exposure = ledger::exposure_of(body, "", "", 0);
@@ -46,7 +46,8 @@ std::optional<dialects::ApiError> check_advisors(const Visit& visit, const Provi
 }
 
 void follow_exemption(Visit& visit, const Plan& plan, const Candidate& candidate) {
-  if (plan.workflow->budget || !config::holds("workflows_of_fallbacks", visit.services.config.compatibility))
+  if (plan.workflow->budget ||
+      !config::holds(llm_rule("workflows_of_fallbacks"), visit.services.config.compatibility))
     return;
   visit.call.checks_budgets =
       visit.catalog->workflow_for(candidate.pool, candidate.provider->name, candidate.model, visit.user_path)

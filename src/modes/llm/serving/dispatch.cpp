@@ -4,7 +4,6 @@
 #include <numeric>
 
 #include "base/text.h"
-#include "config/level_rules.h"
 #include "http/memory_body.h"
 #include "http/read_body.h"
 #include "modes/llm/conversation/reasoning.h"
@@ -13,6 +12,7 @@
 #include "modes/llm/dialects/patch.h"
 #include "modes/llm/dialects/stand_in.h"
 #include "modes/llm/ledger/tool_limits.h"
+#include "modes/llm/level_table.h"
 #include "modes/llm/serving/attempts.h"
 #include "modes/llm/serving/bedrock_response.h"
 #include "modes/llm/serving/failure.h"
@@ -124,7 +124,7 @@ void add_betas_for_cloud(const http::Headers* client, const Provider& provider, 
 
 // Release 0.3.0 took a chat client's empty options for none, wherever it translated the request.
 bool passes_over_search(const Visit& visit, const Order& order, const Provider& provider, Dialect dialect) {
-  if (config::holds("empty_search_options", visit.services.config.compatibility) ||
+  if (config::holds(llm_rule("empty_search_options"), visit.services.config.compatibility) ||
       (dialect == Dialect::chat && provider.cloud() != dialects::Cloud::bedrock))
     return false;
   const std::string_view options =

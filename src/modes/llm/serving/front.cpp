@@ -5,12 +5,12 @@
 
 #include "base/text.h"
 #include "base/text_search.h"
-#include "config/level_rules.h"
 #include "gateway/health.h"
 #include "gateway/login_notes.h"
 #include "gateway/policy/access.h"
 #include "gateway/router.h"
 #include "gateway/tokens/possession.h"
+#include "modes/llm/level_table.h"
 #include "modes/llm/personal/key_rows.h"
 #include "modes/llm/rows/auth_key.h"
 #include "modes/llm/serving/budget_watch.h"
@@ -121,7 +121,9 @@ runtime::Task<void> refuse_method(Visit& visit, std::string_view allowed) {
   const bool is_upgrade = !visit.context.request().upgrade.empty();
   if (is_upgrade) message += " The gateway serves no WebSocket: ask for a stream over HTTP.";
   const int status =
-      is_upgrade && config::holds("websocket_status_426", visit.services.config.compatibility) ? 426 : 405;
+      is_upgrade && config::holds(llm_rule("websocket_status_426"), visit.services.config.compatibility)
+          ? 426
+          : 405;
   return send_error(visit.context, visit.dialect, {status, std::move(message), "", ""},
                     one_header("Allow", allowed));
 }

@@ -9,9 +9,9 @@
 
 #include <forward_list>
 #include "base/text.h"
-#include "config/level_rules.h"
 #include "modes/llm/conversation/reasoning.h"
 #include "modes/llm/ledger/error_text.h"
+#include "modes/llm/level_table.h"
 #include "modes/llm/rows/refunds.h"
 #include "modes/llm/serving/admit_plan.h"
 #include "modes/llm/serving/call_report.h"
@@ -120,7 +120,7 @@ bool has_guardrails_of(const Visit& visit, const Plan& plan, const Plan& other) 
   const auto has = [&steps](std::string_view name) {
     return std::ranges::count(steps, name, &GuardrailStep::name) > 0;
   };
-  if (!config::holds("workflows_of_fallbacks", visit.services.config.compatibility))
+  if (!config::holds(llm_rule("workflows_of_fallbacks"), visit.services.config.compatibility))
     return std::ranges::all_of(other.workflow->alias_guardrails, has);
   return std::ranges::all_of(visit.catalog->guardrails_for(*other.workflow, visit.user_path), has,
                              &GuardrailStep::name);

@@ -1,0 +1,121 @@
+// The LLM gateway's rows of config/level_table.h. A program without this mode has none of them.
+//
+//   if (config::holds(llm_rule("stream_heartbeats"), level)) ...
+#pragma once
+
+#include "config/level_rules.h"
+
+namespace kith::modes::llm {
+
+inline constexpr kith::config::LevelRule kLlmRules[] = {
+    {"prices_before_stated_costs", Release::v0_3, RuleScope::from_its_level,
+     "a cost that a model provider states counts only for a model without a price, unless the provider is "
+     "OpenRouter, xAI or Perplexity",
+     "put the provider's prices with the admin API"},
+    {"stream_heartbeats", Release::v0_3, RuleScope::from_its_level,
+     "a silent stream of the LLM gateway gets heartbeats, so a provider's refusal of a stream after 15 "
+     "seconds comes as an event, with the status 200",
+     "set llm.heartbeat: 0s if clients retry by the status"},
+    {"azure_api_version", Release::v0_3, RuleScope::from_its_level,
+     "for Azure's api_version, the default is 2025-04-01-preview, in place of 2024-10-21",
+     "set api_version for these providers"},
+    {"later_system_messages", Release::v0_3, RuleScope::from_its_level,
+     "in a translation for an unknown chat model, a later system message becomes the user's text",
+     "give a model that takes such messages the quirk system_in_conversation"},
+    {"imported_key_values", Release::v0_3, RuleScope::from_its_level,
+     "a value in a new auth key is imported as the key",
+     "leave value out of POST /auth-keys, or send it empty"},
+    {"keys_name_their_maker", Release::v0_3, RuleScope::from_its_level,
+     "an auth key that a logged-in administrator makes has the field created_by, and a node of release 0.2.0 "
+     "cannot change such a key",
+     "upgrade all nodes first, or make keys with the master key"},
+    {"recreated_budgets_count_anew", Release::v0_3, RuleScope::from_its_level,
+     "a budget that is deleted and created again counts from nothing", "change a budget by PUT alone"},
+    {"aurora_variables", Release::v0_3, RuleScope::from_its_level,
+     "beside AURORA_MASTER_KEY, each of Aurora's other variables is obeyed",
+     "unset it if it is meant for another program"},
+    {"aurora_off_switches", Release::v0_3, RuleScope::every_level,
+     "beside AURORA_MASTER_KEY, a variable of Aurora that turns a feature off is obeyed",
+     "unset it if it is meant for another program"},
+    {"inner_wildcards_in_keys", Release::v0_3, RuleScope::every_level,
+     "a * within an entry of a key's lists matches any text",
+     "check the allowed and denied models of these keys"},
+    {"budgets_count_all_units", Release::v0_3, RuleScope::every_level,
+     "budgets also count images, audio, hosted tools, service tiers and batches",
+     "raise the amounts of budgets whose callers use these"},
+    {"large_uploads", Release::v0_4, RuleScope::from_its_level,
+     "a file or batch may have 256 MiB, and a large one waits unencrypted on the disk",
+     "set llm.bodySizeLimit to 32M to keep uploads at that size, and in memory"},
+    {"empty_search_options", Release::v0_4, RuleScope::from_its_level,
+     "an empty web_search_options in a translated request asks for a search",
+     "add web_search_options to the drop_fields of providers that cannot search"},
+    {"tuned_breaker_last_resort", Release::v0_4, RuleScope::from_its_level,
+     "after quick errors, an open circuit breaker makes a model the last resort, and refuses no request, "
+     "even if you have set its keys",
+     "set resilience.circuit_breaker.fail_fast to true after the upgrade to get 503 instead"},
+    {"websocket_status_426", Release::v0_4, RuleScope::from_its_level,
+     "at the LLM gateway, an upgrade to a WebSocket gets 426, in place of 405",
+     "let clients that test for 405 accept 426 too"},
+    {"bare_gpt_by_responses", Release::v0_4, RuleScope::from_its_level,
+     "on Bedrock, GPT-5 and later are called by the Responses API if their id has no geography",
+     "allow bedrock-mantle to the node, or give the model the quirk chat_only"},
+    {"sliced_reservations", Release::v0_4, RuleScope::from_its_level,
+     "a call under a strict budget reserves all that it can cost, so near the end of a budget it can wait, "
+     "get a lower max_tokens, or be ended",
+     "set llm.limits.reservations to estimated to reserve a usual amount"},
+    {"checked_advisors", Release::v0_4, RuleScope::from_its_level,
+     "the model of an advisor, as with Claude Code's --advisor, has to be one that the caller may use",
+     "allow that model by its own id",
+     "a key that may use only some models can name any other model of Anthropic as its advisor"},
+    {"workflows_of_fallbacks", Release::v0_4, RuleScope::from_its_level,
+     "a call also has the guardrails of its fallbacks' workflows, and budget: false for one provider does "
+     "not exempt a fallback to another",
+     "give both providers the same workflow, or turn the feature fallback off",
+     "where providers have different workflows, a fallback runs without the guardrails and budgets of its "
+     "own"},
+    {"limit_shares", Release::v0_4, RuleScope::from_its_level,
+     "each region, or each node of a pair, holds a share of every strict limit, which the others cannot "
+     "spend while it is absent",
+     "set llm.limits.shares to false to leave all of a limit to the majority",
+     "with two regions or a pair of nodes, the loss of one gives 503 to every key that has a strict limit"},
+    {"body_key_removed", Release::v0_4, RuleScope::given_back,
+     "a caller's api_key is taken out of the body, also for a model provider at an address of your own",
+     "add api_key to the provider's drop_fields to take it out at any level. If this server reads that "
+     "field, give its models a rule with takes: [api_key]",
+     "a model provider at an address of your own gets the api_key in a caller's body, also as a fallback"},
+    {"guarded_unknown_fields", Release::v0_4, RuleScope::given_back,
+     "guardrails also read and rewrite fields that Kith does not know",
+     "set llm.guardUnknownFields to true to have them read at any level, or to false if clients keep labels "
+     "there"},
+    {"default_breaker_last_resort", Release::v0_4, RuleScope::every_level,
+     "with its defaults and after quick errors, an open circuit breaker makes a model the last resort, and "
+     "refuses no request",
+     "set resilience.circuit_breaker.fail_fast to true after the upgrade to get 503 instead"},
+    {"gateway_key_stays_out_of_body", Release::v0_4, RuleScope::every_level,
+     "an api_key in the body of a call to a model does not reach the provider if it is a credential for Kith "
+     "itself",
+     "give callers another key for a proxy behind Kith"},
+    {"bedrock_guardrail_on_converse", Release::v0_4, RuleScope::every_level,
+     "for a provider of the type bedrock, the guardrail in its headers also applies to the models of "
+     "Converse",
+     "use a second provider for models that are to run without it"},
+    {"guarded_citations", Release::v0_4, RuleScope::every_level,
+     "guardrails also read citations, the results of hosted tools and a request's documents",
+     "check that these guardrails do not refuse such texts by mistake"},
+    {"abandoned_calls_charged", Release::v0_4, RuleScope::every_level,
+     "a call whose client leaves is charged what the provider bills",
+     "raise the amounts of budgets whose callers often cancel"},
+    {"stated_costs_without_price", Release::v0_4, RuleScope::every_level,
+     "the cost that any provider states for a model without a price counts against budgets, as dollars",
+     "if a provider states another unit, such as credits, put its models' prices with the admin API. A price "
+     "of 0 keeps a model free"},
+    {"refusal_after_timeouts", Release::v0_5, RuleScope::every_level,
+     "a circuit breaker that timeouts or other slow failures have opened refuses a request with 503 at once",
+     "set resilience.circuit_breaker.fail_fast to false to make the model the last resort instead"},
+};
+
+consteval const kith::config::LevelRule& llm_rule(std::string_view name) {
+  return kith::config::rule_in(kLlmRules, name);
+}
+
+}  // namespace kith::modes::llm
