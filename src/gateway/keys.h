@@ -27,7 +27,7 @@ struct ModeType {
                   config::Problems& problems) = nullptr;
   // Its kinds of rows, admin routes and status (admin/extension.h). May be null.
   const admin::Extension* admin = nullptr;
-  std::string_view first_config{};  // YAML with comments, which `kith init` adds to its file
+  std::string_view first_config{};                   // YAML with comments, which `kith init` adds to its file
   std::span<const config::LevelRule> level_rules{};  // its own rows of config/level_table.h
 };
 
