@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "config/level_table.h"
+
 #include <array>
 #include <boost/json/serialize.hpp>
 
