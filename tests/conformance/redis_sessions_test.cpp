@@ -193,7 +193,11 @@ TEST(RedisSessions, AreNotTakenForGoneWhileRedisIsAway) {
   auto found = node.look("one");
   ASSERT_FALSE(found);
   EXPECT_EQ(found.error().code(), Code::unavailable);
-  EXPECT_NE(found.error().message().find("refused"), std::string::npos);
+  // The store's first check may be connecting at the kill. Its error then stands until the next attempt.
+  EXPECT_TRUE(eventually([&] {
+    found = node.look("one");
+    return !found && found.error().message().find("refused") != std::string::npos;
+  }));
   EXPECT_FALSE(node.create("two"));
   EXPECT_FALSE(node.revoke("one")) << "who is told that it is done believes it";
   EXPECT_GE(node.stats().failures, 3u);
