@@ -40,9 +40,7 @@ std::string name_of(const json::object& authorization) {
 
 // It is served to anybody who asks for it.
 bool is_token(std::string_view token) {
-  const auto fits = [](char c) {
-    return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '-' || c == '_';
-  };
+  const auto fits = [](char c) { return is_letter_or_digit(c) || c == '-' || c == '_'; };
   return !token.empty() && token.size() <= kMaxTokenBytes && std::ranges::all_of(token, fits);
 }
 

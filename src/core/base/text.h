@@ -14,6 +14,16 @@ namespace kith {
 
 constexpr char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
 constexpr bool is_digit(char c) { return c >= '0' && c <= '9'; }
+constexpr bool is_letter(char c) { return lower(c) >= 'a' && lower(c) <= 'z'; }
+constexpr bool is_letter_or_digit(char c) { return is_letter(c) || is_digit(c); }
+// Whether the text is not empty, and has only letters, digits and these signs.
+constexpr bool is_word_with(std::string_view text, std::string_view signs) {
+  for (const char c : text)
+    if (!is_letter_or_digit(c) && signs.find(c) == std::string_view::npos) return false;
+  return !text.empty();
+}
+// What a shell takes as the name of a variable.
+constexpr bool is_shell_name(std::string_view text) { return is_word_with(text, "_") && !is_digit(text[0]); }
 std::string lower(std::string_view text);
 bool iequals(std::string_view a, std::string_view b);
 constexpr std::string_view trim(std::string_view text) {  // blanks and tabs, both ends

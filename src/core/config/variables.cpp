@@ -8,11 +8,6 @@
 namespace kith::config {
 namespace {
 
-bool is_shell_name(std::string_view name) {
-  auto is_part = [](char c) { return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '_'; };
-  return !name.empty() && !is_digit(name.front()) && std::all_of(name.begin(), name.end(), is_part);
-}
-
 // What a variable holds is not expanded again. unset: gets the names that had no value and no default.
 std::string with_variables(std::string_view text, const Surroundings& around,
                            std::vector<std::string>& unset) {

@@ -8,7 +8,7 @@
 namespace kith::rego {
 namespace {
 
-bool is_name_byte(char c) { return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '_'; }
+bool is_name_byte(char c) { return is_letter_or_digit(c) || c == '_'; }
 
 size_t number_length(std::string_view rest) {
   size_t end = 1;

@@ -369,9 +369,7 @@ config::Key<gateway::GatewayConfig> at_top(config::Key<LlmConfig> own) {
 
 // It is the first part of a model's name.
 void check_place_name(config::Reader& reader, const std::string& path, const std::string& name) {
-  const auto is_plain = [](char c) {
-    return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '_' || c == '.' || c == '-';
-  };
+  const auto is_plain = [](char c) { return is_letter_or_digit(c) || c == '_' || c == '.' || c == '-'; };
   if (name.empty() || name.size() > 128 || !std::ranges::all_of(name, is_plain))
     reader.error_at(path, "expected a name of 1 to 128 letters, digits, '_', '.' or '-'");
 }

@@ -89,7 +89,6 @@ std::string fold_case(std::string_view text, KeptSpaces kept) {
 }
 
 bool is_attribute_name(std::string_view text) {
-  const auto is_letter = [](char c) { return lower(c) >= 'a' && lower(c) <= 'z'; };
   if (text.empty() || text.size() > 128) return false;
   if (is_digit(text.front()))
     return std::ranges::all_of(text, [](char c) { return is_digit(c) || c == '.'; });

@@ -108,7 +108,7 @@ std::string random_id(runtime::Entropy& entropy) { return "_" + hex(runtime::ran
 
 bool is_xml_id(std::string_view text) {
   const auto is_name_character = [](char c) {
-    return (lower(c) >= 'a' && lower(c) <= 'z') || is_digit(c) || c == '_' || c == '-' || c == '.';
+    return is_letter_or_digit(c) || c == '_' || c == '-' || c == '.';
   };
   // Some products begin with a digit, which the schema forbids and which does no harm.
   return !text.empty() && text.size() <= kMaxIdBytes && std::ranges::all_of(text, is_name_character);

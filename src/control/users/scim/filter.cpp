@@ -8,9 +8,7 @@
 namespace kith::users::scim {
 namespace {
 
-bool is_name_character(char c) {
-  return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '-' || c == '_' || c == '$';
-}
+bool is_name_character(char c) { return is_letter_or_digit(c) || c == '-' || c == '_' || c == '$'; }
 
 // Removes `urn` and the colon after it from the front of `name`. Returns false if they are not there.
 bool take_urn(std::string_view& name, std::string_view urn) {

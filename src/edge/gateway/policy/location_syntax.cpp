@@ -16,8 +16,6 @@ constexpr int kMaxGroupDepth = 32;
 constexpr uint64_t kMaxCount = 255;          // in {m,n}
 constexpr size_t kMaxRewritten = 128 << 10;  // bytes, with nested counts written out
 
-bool is_letter_or_digit(char c) { return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z'); }
-
 // A part of the expression in RE2's syntax.
 struct Piece {
   std::string text;

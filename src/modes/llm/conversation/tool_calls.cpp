@@ -141,8 +141,6 @@ class PastCalls {
   SameId* latest_ = nullptr;  // most results answer the call before them
 };
 
-bool is_letter_or_digit(char c) { return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z'); }
-
 bool takes_id(const PastCall& call, CallRules rules, Dialect client, const Recipient& recipient) {
   const Dialect provider = recipient.dialect;
   const std::string id = call.id.text();

@@ -50,7 +50,7 @@ std::string model_segment(std::string_view model) {
   std::string out;
   for (const char c : model) {
     const auto byte = static_cast<uint8_t>(c);
-    if (is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '-' || c == '.' || c == '_') {
+    if (is_letter_or_digit(c) || c == '-' || c == '.' || c == '_') {
       out.push_back(c);
     } else {
       out.append("%").append(1, kDigits[byte >> 4]).push_back(kDigits[byte & 15]);

@@ -24,7 +24,6 @@ std::string message_in(std::string_view error) {
 }
 
 void hide_quoted(std::string_view text, bool is_cut, std::vector<bool>& hidden) {
-  const auto is_letter = [](char c) { return lower(c) >= 'a' && lower(c) <= 'z'; };
   size_t first = text.find_first_of("\"'`[{");
   while (first != std::string_view::npos && first > 0 && text[first] == '\'' && is_letter(text[first - 1]))
     first = text.find_first_of("\"'`[{", first + 1);

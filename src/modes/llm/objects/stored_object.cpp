@@ -15,9 +15,7 @@ namespace {
 
 constexpr size_t kMaxObjectIdBytes = 200;
 
-bool is_id_character(char c) {
-  return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '_' || c == '-';
-}
+bool is_id_character(char c) { return is_letter_or_digit(c) || c == '_' || c == '-'; }
 
 // Members are sorted, as in any row.
 json::object fields_of_terms(const BatchTerms& terms) {

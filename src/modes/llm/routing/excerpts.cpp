@@ -18,11 +18,11 @@ bool is_blank_excerpt(std::string_view text) {
 
 // Such a key belongs to a schema. Any other, such as an address or the number of an account, is data.
 bool is_schema_key(std::string_view key) {
-  const auto is_letter = [](char c) { return c == '_' || (lower(c) >= 'a' && lower(c) <= 'z'); };
+  const auto is_of_word = [](char c) { return c == '_' || is_letter(c); };
   constexpr ptrdiff_t kMostDigits = 4;
   return !key.empty() && std::ranges::count_if(key, is_digit) <= kMostDigits &&
-         key.size() <= kMaxLabelBytes && is_letter(key.front()) &&
-         std::ranges::all_of(key, [&](char c) { return is_letter(c) || is_digit(c) || c == '-'; });
+         key.size() <= kMaxLabelBytes && is_of_word(key.front()) &&
+         std::ranges::all_of(key, [&](char c) { return is_of_word(c) || is_digit(c) || c == '-'; });
 }
 
 // The beginning of a text, up to where a cut is least likely to part a name or a number.

@@ -9,9 +9,7 @@
 namespace kith::modes::mcp {
 namespace {
 
-bool fits_tool_name(char c) {
-  return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '-' || c == '_';
-}
+bool fits_tool_name(char c) { return is_letter_or_digit(c) || c == '-' || c == '_'; }
 bool fits_argument_name(char c) { return fits_tool_name(c) || c == '.'; }
 
 // One _ stands for each run of what does not fit, but at the ends.

@@ -13,15 +13,8 @@ namespace {
 constexpr size_t kMaxServerNameBytes = 64, kMaxDirectoryBytes = 4096;
 constexpr std::string_view kUsualSearchPath = "/usr/local/bin:/usr/bin:/bin";
 
-bool is_word_character(char c) { return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '_'; }
-
-bool is_variable_name(std::string_view name) {
-  return !name.empty() && !is_digit(name.front()) && std::ranges::all_of(name, is_word_character);
-}
-
 bool is_server_name(std::string_view name) {
-  return !name.empty() && name.size() <= kMaxServerNameBytes &&
-         std::ranges::all_of(name, [](char c) { return is_word_character(c) || c == '-'; });
+  return name.size() <= kMaxServerNameBytes && is_word_with(name, "_-");
 }
 
 bool is_header_for_values(std::string_view name) {
@@ -87,7 +80,7 @@ config::Codec<BridgeFile> bridge_file_codec() {
       .kind = config::Shape::Kind::text,
       .expected = "the token's SHA-256 in 64 hex digits, as kith bridge --new-token prints it"};
   hash.secret = true;  // it may be the token itself, by mistake
-  const auto variable = config::text_if("the name of a variable", is_variable_name);
+  const auto variable = config::text_if("the name of a variable", is_shell_name);
   return config::object<B>(
       {config::address_key<B>(&B::host, &B::port, "127.0.0.1:8811", "Where the bridge listens."),
        config::key("tokenHash", &B::token_hash,
@@ -118,11 +111,11 @@ void complete_server(config::Reader& reader, const std::string& name, const Brid
   const std::string path = "servers." + name;
   if (!is_server_name(name)) reader.error_at(path, "a name has at most 64 letters, digits, '-' and '_'");
   for (const auto& [variable, value] : server.env)
-    if (!is_variable_name(variable))
+    if (!is_shell_name(variable))
       reader.error_at(std::string(path).append(".env.").append(variable), "this is no name of a variable");
   for (const auto& [variable, header] : server.from_headers) {
     const std::string here = std::string(path).append(".fromHeaders.").append(variable);
-    if (!is_variable_name(variable))
+    if (!is_shell_name(variable))
       reader.error_at(here, "this is no name of a variable: the variable comes first, and then its header");
     if (server.env.contains(variable)) reader.error_at(here, "env sets this variable too");
   }

@@ -71,7 +71,7 @@ std::string new_user_code(const Services& services) {
 std::string clean_user_code(std::string_view typed) {
   std::string code;
   for (char c : typed.substr(0, 64))
-    if (lower(c) >= 'a' && lower(c) <= 'z') code += static_cast<char>(lower(c) - 'a' + 'A');
+    if (is_letter(c)) code += static_cast<char>(lower(c) - 'a' + 'A');
   return code;
 }
 

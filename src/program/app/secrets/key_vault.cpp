@@ -22,7 +22,7 @@ bool refuses_key_vault_version(const cloud::BlockingResponse& response) {
 }
 
 bool is_key_vault_name(std::string_view name) {
-  const auto fits = [](char c) { return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '-'; };
+  const auto fits = [](char c) { return is_letter_or_digit(c) || c == '-'; };
   return !name.empty() && std::ranges::all_of(name, fits);
 }
 

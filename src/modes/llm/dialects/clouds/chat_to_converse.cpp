@@ -15,9 +15,7 @@ namespace {
 constexpr size_t kMaxCachePoints = 4, kMaxToolUseIdBytes = 64;
 
 std::string tool_use_id(std::string_view escaped) {
-  const auto fits = [](char c) {
-    return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '_' || c == '-';
-  };
+  const auto fits = [](char c) { return is_letter_or_digit(c) || c == '_' || c == '-'; };
   std::string id = unescape(escaped);
   if (!id.empty() && id.size() <= kMaxToolUseIdBytes && std::ranges::all_of(id, fits)) return id;
   return "tooluse_" + hex(crypto::sha256(as_bytes(id))).substr(0, 22);

@@ -16,7 +16,7 @@ constexpr uint64_t kUsualOutputTokens = 32'000, kOutputTokensOfUnknownModel = 40
 std::string claude_call_id(std::string_view escaped) {
   std::string id;
   for (const char c : unescape(escaped)) {
-    if (is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '_' || c == '-') {
+    if (is_letter_or_digit(c) || c == '_' || c == '-') {
       id.push_back(c);
     } else {
       id.append("_").append(std::to_string(static_cast<uint8_t>(c)));

@@ -53,7 +53,7 @@ void ReplyBuilder::start(std::string_view provider_id, std::string_view model) {
     if (provider_id.starts_with(prefix)) provider_id.remove_prefix(prefix.size());
   }
   for (const char c : provider_id.substr(0, kMaxIdBytes))
-    reply_.id.push_back(is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '-' ? c : '_');
+    reply_.id.push_back(is_letter_or_digit(c) || c == '-' ? c : '_');
   if (reply_.id.empty())
     reply_.id = std::to_string(bridge_.created_s) + "-" + std::to_string(bridge_.estimated_input_tokens);
   reply_.model = escape(model.empty() ? bridge_.model : model);

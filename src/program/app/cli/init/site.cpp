@@ -19,7 +19,6 @@ bool is_this_machine(const std::string& host) {
 
 // It is also a part of a secret's name, which stands in the YAML without quotes.
 bool is_init_client_name(std::string_view name) {
-  const auto is_letter = [](char c) { return lower(c) >= 'a' && lower(c) <= 'z'; };
   return !name.empty() && name.size() <= kMaxClientNameBytes && is_letter(name.front()) &&
          std::ranges::all_of(name,
                              [&](char c) { return is_letter(c) || is_digit(c) || c == '-' || c == '_'; });

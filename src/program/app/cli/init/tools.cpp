@@ -26,12 +26,6 @@ constexpr InitFlag kApproveFlag{
 constexpr const char* kBridgeTokenName = "bridge.token";
 constexpr const char* kAllowOtherTools = R"({ tools: ["*"], allowAll: true })";
 
-bool has_only(std::string_view text, std::string_view signs) {
-  return !text.empty() && std::ranges::all_of(text, [signs](char c) {
-    return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || signs.find(c) != std::string_view::npos;
-  });
-}
-
 class ToolsPlanner {
  public:
   bool is_empty() const { return servers_.empty(); }
@@ -77,7 +71,7 @@ class ToolsPlanner {
     const auto [name, tool] = cut_at(call, '.');
     const auto [argument, bound] = cut_at(condition, '>');
     const bool is_number = !bound.empty() && bound.find_first_not_of("0123456789.-") == std::string::npos;
-    if (!has_only(tool, "_-./*") || (call != value && !(has_only(argument, "_-.") && is_number)))
+    if (!is_word_with(tool, "_-./*") || (call != value && !(is_word_with(argument, "_-.") && is_number)))
       return unexpected_value(value, "NAME.TOOL or, in quotes, 'NAME.TOOL:ARGUMENT>NUMBER'");
     const auto server = std::ranges::find(servers_, name, &Server::name);
     if (server == servers_.end()) return unexpected_value(name, "the name of one of the servers or APIs");
@@ -136,7 +130,7 @@ class ToolsPlanner {
   // The name begins those of its tools, and is a path at the bridge.
   Result<void> add_server(const std::string& name, const std::string& type, const std::string& line) {
     constexpr size_t kMaxNameBytes = 32;
-    if (!has_only(name, "_-") || name.size() > kMaxNameBytes)
+    if (!is_word_with(name, "_-") || name.size() > kMaxNameBytes)
       return unexpected_value(name, "a name of up to 32 letters, digits, - and _");
     if (name == "agents" || std::ranges::count(servers_, name, &Server::name) > 0)
       return unexpected_value(name, "a name that no other app has");
