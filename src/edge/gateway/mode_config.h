@@ -38,6 +38,7 @@ struct ModeServices;
 struct Place;
 struct ToolCall;
 struct UpstreamPool;
+class AccessSource;
 class AccountSection;
 class AgentServers;
 class KeyIssuer;
@@ -81,6 +82,7 @@ class ModeFactory {
   virtual AccountSection* account_section() { return nullptr; }
   virtual AgentServers* agent_servers() { return nullptr; }
   virtual ToolMeters* tool_meters() { return nullptr; }
+  virtual AccessSource* access_source() { return nullptr; }
   // For `kith users show`: adds lists of what the mode keeps for a user. connectors: the user's own, then
   // those that lead to it. On any loop; the arguments outlive the task.
   virtual runtime::Task<Result<void>> add_holdings(runtime::Loop& /*loop*/,

@@ -85,6 +85,24 @@ Verdict awaiting(const PolicyConfig& policy, const Hook& hook) {
   return {.reason = "a hook decides", .policy = &policy, .pending = &hook};
 }
 
+template <class Test>
+bool passes_rule(const Rule& rule, Test test) {
+  if (rule.conditions.empty()) return false;
+  return rule.join == Rule::Join::all ? std::ranges::all_of(rule.conditions, test)
+                                      : std::ranges::any_of(rule.conditions, test);
+}
+
+template <class Test>
+bool passes_rules(const PolicyConfig& policy, Test test) {
+  if (policy.allow_all) return true;
+  if (policy.rules.empty()) return policy.is_authorized != nullptr;
+  auto ok = [&](const Rule& rule) { return passes_rule(rule, test); };
+  return policy.aggregation == Rule::Join::all ? std::ranges::all_of(policy.rules, ok)
+                                               : std::ranges::any_of(policy.rules, ok);
+}
+
+}  // namespace
+
 Verdict judge_by(const PolicyConfig& policy, const Claims& claims) {
   Verdict verdict{.policy = &policy};
   bool known = std::any_of(policy.idps.begin(), policy.idps.end(),
@@ -113,14 +131,12 @@ Verdict judge_by(const PolicyConfig& policy, const Claims& claims) {
   return verdict;
 }
 
-}  // namespace
-
 bool rules_allow(const PolicyConfig& policy, const Claims& claims) {
-  if (policy.allow_all) return true;
-  if (policy.rules.empty()) return policy.is_authorized != nullptr;
-  auto ok = [&](const Rule& rule) { return holds(rule, claims); };
-  return policy.aggregation == Rule::Join::all ? std::all_of(policy.rules.begin(), policy.rules.end(), ok)
-                                               : std::any_of(policy.rules.begin(), policy.rules.end(), ok);
+  return passes_rules(policy, [&](const Condition& condition) { return holds(condition, claims); });
+}
+
+bool rules_allow_if(const PolicyConfig& policy, const std::function<bool(const Condition&)>& test) {
+  return passes_rules(policy, std::cref(test));
 }
 
 bool holds(const Condition& condition, const Claims& claims) {
@@ -148,10 +164,7 @@ bool holds(const Condition& condition, const Claims& claims) {
 }
 
 bool holds(const Rule& rule, const Claims& claims) {
-  if (rule.conditions.empty()) return false;
-  auto ok = [&](const Condition& condition) { return holds(condition, claims); };
-  return rule.join == Rule::Join::all ? std::all_of(rule.conditions.begin(), rule.conditions.end(), ok)
-                                      : std::any_of(rule.conditions.begin(), rule.conditions.end(), ok);
+  return passes_rule(rule, [&](const Condition& condition) { return holds(condition, claims); });
 }
 
 Result<void> PolicySet::Entry::set_pattern(std::string_view expression) {

@@ -2,6 +2,7 @@
 // of its session, by nothing else; whatever is not allowed in so many words is denied.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -44,6 +45,11 @@ bool holds(const Condition& condition, const Claims& claims);
 bool holds(const Rule& rule, const Claims& claims);
 // By allowAll and the rules alone. A policy that has only isAuthorizedSE leaves it to that hook: true.
 bool rules_allow(const PolicyConfig& policy, const Claims& claims);
+// Likewise, with `test` in the place of holds(). No rule negates a condition, so a test that holds of more
+// conditions never allows less.
+bool rules_allow_if(const PolicyConfig& policy, const std::function<bool(const Condition&)>& test);
+// The verdict of one policy, whatever its location is.
+Verdict judge_by(const PolicyConfig& policy, const Claims& claims);
 
 class PolicySet {
  public:
