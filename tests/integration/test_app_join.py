@@ -369,7 +369,6 @@ class Mistakes(Growing):
         self.file("first").write_text(self.file("first").read_text() + f"node: {{ name: {usual} }}\n")
         self.start("first")
         self.assertIn(f", so this node is {usual}-2\n", self.join("second", self.token()))
-        self.assertFalse((self.run_.dir / "second/.member-names").exists())
         self.start("second")
         self.assertEqual(json.loads(self.kith("second", "members", "-o", "json"))["node"], usual + "-2")
 

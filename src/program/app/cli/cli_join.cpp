@@ -41,14 +41,6 @@ bool is_state_in_use(const std::string& state_path) {
   return !lock && lock.error().code() == Code::conflict;
 }
 
-// Removes the entry that lists the members, which is no file of the configuration.
-std::set<std::string> take_member_names(Welcome& welcome) {
-  std::set<std::string> names;
-  if (const auto entry = welcome.files.extract(".member-names"))
-    for (const std::string_view name : split(entry.mapped().content.reveal_text(), '\n')) names.emplace(name);
-  return names;
-}
-
 // Each token has a number of its own, so newcomers that have not started yet get different names too.
 std::string numbered_node_name(std::string_view name, size_t number, const std::set<std::string>& taken) {
   constexpr size_t kMaxStemBytes = 56;
@@ -87,11 +79,10 @@ class Joining {
     KITH_TRY_VOID(check_folder());
     KITH_TRY(const JoinToken token, read_token());
     KITH_TRY_VOID(make_folder(options_.folder));
-    KITH_TRY(Redeemed redeemed, redeem_join_token(token));
-    const std::set<std::string> member_names = take_member_names(redeemed.welcome);
+    KITH_TRY(const Redeemed redeemed, redeem_join_token(token));
     KITH_TRY_VOID(stop_former_node());
     KITH_TRY_VOID(write_files(redeemed));
-    KITH_TRY_VOID(choose_free_name(member_names, redeemed.welcome.earlier_nodes + 1));
+    KITH_TRY_VOID(choose_free_name(redeemed.welcome.member_names, redeemed.welcome.earlier_nodes + 1));
     const Loaded loaded = load();
     KITH_TRY_VOID(set_state_aside(loaded.config));
     for (const config::Problem& problem : loaded.problems) shell_.err << config::to_line(problem) << '\n';

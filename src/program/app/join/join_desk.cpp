@@ -81,15 +81,12 @@ std::optional<Welcome> JoinDesk::redeem(const Bytes& identity) {
   if (token.empty()) return std::nullopt;
   Welcome welcome = std::move(token.mapped().welcome);
   const std::vector<membership::Member> members = cluster_.members();
-  std::string names;
   for (const membership::Member& member : members) {
-    names += member.record.name + '\n';
+    welcome.member_names.insert(member.record.name);
     const Result<IpAddress> address = IpAddress::parse(member.record.membership.host);
     if (!member.self && !(address && address->is_unspecified()))
       welcome.members.push_back(member.record.membership);
   }
-  // `kith join` reads this entry, and does not write it (docs/formats/join.md).
-  welcome.files[".member-names"] = {.content = crypto::Secret(std::string_view(names))};
   // A newcomer that takes the place of a missing node raises nothing.
   welcome.expected_nodes = std::max(cluster_.expected_nodes().value_or(0), members.size() + 1);
   welcome.earlier_nodes = std::max(last_number_, members.size());

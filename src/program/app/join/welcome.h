@@ -25,9 +25,10 @@ struct Welcome {
   std::set<std::string> folders;  // likewise; those that have to exist although they may be empty
 
   // The node adds these when the token is used.
-  std::vector<Multiaddr> members;  // the membership addresses of the others
-  size_t expected_nodes = 0;       // with the newcomer
-  size_t earlier_nodes = 0;        // the members, and the newcomers that may not have started yet
+  std::vector<Multiaddr> members;      // the membership addresses of the others
+  std::set<std::string> member_names;  // with that of the node itself
+  size_t expected_nodes = 0;           // with the newcomer
+  size_t earlier_nodes = 0;            // the members, and the newcomers that may not have started yet
 
   json::object to_json() const;
   static Result<Welcome> parse(std::string_view text);  // fails with protocol
