@@ -82,7 +82,8 @@ config::Codec<BridgeFile> bridge_file_codec() {
   hash.secret = true;  // it may be the token itself, by mistake
   const auto variable = config::text_if("the name of a variable", is_shell_name);
   return config::object<B>(
-      {config::address_key<B>(&B::host, &B::port, "127.0.0.1:8811", "Where the bridge listens."),
+      {config::address_key<B>(&B::host, &B::port, gateway::stdio_bridge_address(),
+                              "Where the bridge listens."),
        config::key("tokenHash", &B::token_hash,
                    config::leaf<Bytes>(hash, parse_token_hash,
                                        [](const Bytes& bytes) { return json::value(hex(bytes)); }),

@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "config/reader.h"
+#include "gateway/stdio_bridge.h"
 
 namespace kith::modes::mcp::stdio {
 
 // Carries the bridge's token where Authorization carries a user's.
 inline constexpr std::string_view kTokenHeader = "X-Bridge-Token";
-inline constexpr uint16_t kDefaultPort = 8811;
 
 struct ServerEntry {                 // servers.NAME
   std::vector<std::string> command;  // not empty
@@ -23,7 +23,7 @@ struct ServerEntry {                 // servers.NAME
 
 struct BridgeFile {
   std::string host = "127.0.0.1";
-  uint16_t port = kDefaultPort;
+  uint16_t port = gateway::kStdioBridgePort;
   // Servers run under the bridge's user, and can read whatever it can. So it never has the token itself.
   Bytes token_hash;
   size_t max_processes = 32;

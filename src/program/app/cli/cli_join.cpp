@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "config/tree_edit.h"
 #include "gateway/client_address.h"
+#include "gateway/stdio_bridge.h"
 #include "http/message.h"
 #include "platform/system.h"
 #include "platform/system_disk.h"
@@ -247,11 +248,11 @@ class Joining {
     if (origins.empty()) return;
     shell_.out << "\nApps use these servers on loopback, so they must run on this machine too:\n";
     for (const std::string& origin : origins) shell_.out << "  " << printable(origin) << '\n';
-    if (!origins.contains("http://127.0.0.1:8811")) return;
-    shell_.out
-        << "Port 8811 is the stdio bridge's. Copy bridge.yaml from a member to /etc/kith-bridge, install\n"
-           "the programs that it names, and run `systemctl enable --now kith-bridge` or `kith bridge "
-           "FILE`.\n";
+    if (!origins.contains(gateway::stdio_bridge_origin())) return;
+    shell_.out << "Port " << gateway::kStdioBridgePort
+               << " is the stdio bridge's. Copy bridge.yaml from a member to /etc/kith-bridge, install\n"
+                  "the programs that it names, and run `systemctl enable --now kith-bridge` or `kith bridge "
+                  "FILE`.\n";
   }
 
   void print_next_steps(const Config& config, const Redeemed& redeemed) const {

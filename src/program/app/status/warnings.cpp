@@ -9,6 +9,7 @@
 #include "app/configuration/keys.h"
 #include "app/status/login_warnings.h"
 #include "base/text.h"
+#include "gateway/stdio_bridge.h"
 #include "identity/connectors.h"
 
 namespace kith::app {
@@ -135,7 +136,7 @@ bool is_back(const json::object& absent, const json::array& members) {
 // The gateway knows the bridge only as a server, so its default address is the one sign of it.
 void ask_about_stdio_bridge(metrics::Warnings& warnings) {
   for (metrics::Warning& warning : warnings)
-    if (warning.message.ends_with(" http://127.0.0.1:8811 is unhealthy"))
+    if (warning.message.ends_with(" " + gateway::stdio_bridge_origin() + " is unhealthy"))
       warning.message +=
           ". Does kith bridge run on this machine? Its log says why it or a server did not start";
 }

@@ -8,6 +8,7 @@
 #include "app/cli/init/site.h"
 #include "base/text.h"
 #include "crypto/hash.h"
+#include "gateway/stdio_bridge.h"
 
 namespace kith::app {
 namespace {
@@ -41,7 +42,7 @@ class ToolsPlanner {
     if (const std::string_view words = trim(command); words.find('=') < words.find(' '))
       return unexpected_value(words.substr(0, words.find('=') + 1),
                               "a program first; bridge.yaml takes variables later, in env");
-    KITH_TRY_VOID(add_server(name, "mcpProxy", upstream_line("http://127.0.0.1:8811/" + name)));
+    KITH_TRY_VOID(add_server(name, "mcpProxy", upstream_line(gateway::stdio_bridge_origin() + "/" + name)));
     servers_.back().is_stdio = true;
     commands_.push_back(yaml_quoted(name) + ": " + yaml_quoted(command));
     return {};
