@@ -1,6 +1,7 @@
 #include "modes/mcp/bridge/fetch.h"
 
 #include "modes/mcp/upstream/transport.h"
+#include "runtime/stop_link.h"
 
 namespace kith::modes::mcp {
 namespace {
@@ -73,8 +74,7 @@ Task<void> keep_document_fresh(Services& services, const App& app) {
   const uint64_t turn = ++app.state->fetcher_count;
   const auto nobody = std::make_shared<const Principal>();
   Call call(services, nobody, nullptr);
-  const std::function<void()> halt = [source = call.stop]() mutable { source.request_stop(); };
-  const std::stop_callback<std::function<void()>> on_stop(services.scope.stop_token(), halt);
+  const runtime::StopLink on_stop(services.scope.stop_token(), call.stop);
   HashKey known;
   for (Duration retry = kFirstRetry; turn == app.state->fetcher_count.load();) {
     Result<ApiPtr> api = co_await fetch_api(call, app, known);

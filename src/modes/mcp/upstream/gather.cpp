@@ -1,6 +1,7 @@
 #include "modes/mcp/upstream/gather.h"
 
 #include "modes/mcp/upstream/client_capabilities.h"
+#include "runtime/stop_link.h"
 
 namespace kith::modes::mcp {
 namespace {
@@ -20,8 +21,7 @@ std::unique_ptr<Call> side_call(const Call& call) {
 
 Task<void> run_errand(std::shared_ptr<Gathering> gathering, std::unique_ptr<Call> call, const App& app) {
   Services& services = call->services;
-  const std::function<void()> halt = [source = call->stop]() mutable { source.request_stop(); };
-  const std::stop_callback<std::function<void()>> on_stop(services.scope.stop_token(), halt);
+  const runtime::StopLink on_stop(services.scope.stop_token(), call->stop);
   // A server's silence towards one user must not shorten the timeout for other users.
   if (!app.knows_users() && !app.state->is_resting(call->started)) app.state->note_asked(call->started);
   const bool is_good = co_await gathering->errand(*call, app);
@@ -60,6 +60,10 @@ std::unique_ptr<Call> call_beside(const Call& call) {
   side->refused_accounts = call.refused_accounts;
   for (const http::Header& header : call.trace_headers) side->trace_headers.add(header);
   return side;
+}
+
+void take_refused_accounts(Call& call, const Call& side) {
+  for (const auto& [index, credential] : side.refused_accounts) call.refused_accounts[index] = credential;
 }
 
 Task<std::vector<bool>> gather(Call& call, const std::vector<const App*>& apps, const Errand& errand,

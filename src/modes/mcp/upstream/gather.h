@@ -17,6 +17,8 @@ using Errand = std::function<Task<bool>(Call&, const App&)>;
 
 // For work of the same request that may outlive it. It has no session yet.
 std::unique_ptr<Call> call_beside(const Call& call);
+// Tells the call which accounts a server has refused meanwhile to such work.
+void take_refused_accounts(Call& call, const Call& side);
 
 enum class GatherWait : uint8_t { grace, all };
 

@@ -7,6 +7,7 @@
 #include "modes/mcp/upstream/link_requests.h"
 #include "modes/mcp/upstream/list_cache.h"
 #include "modes/mcp/upstream/shared_links.h"
+#include "runtime/stop_link.h"
 
 namespace kith::modes::mcp {
 namespace {
@@ -212,8 +213,7 @@ struct Linking {
 
 Task<void> run_linking(std::shared_ptr<Linking> linking, const App& app, WallTime account) {
   Call& call = *linking->call;
-  const std::function<void()> halt = [source = call.stop]() mutable { source.request_stop(); };
-  const std::stop_callback<std::function<void()>> on_stop(call.services.scope.stop_token(), halt);
+  const runtime::StopLink on_stop(call.services.scope.stop_token(), call.stop);
   const MonoTime deadline = call.started + kListTimeoutsPerStart * call.services.config.list_timeout;
   Result<LinkPtr> link = co_await make_link(call, app, account, deadline);
   linking->result.emplace(std::move(link));
@@ -253,8 +253,7 @@ Task<Result<LinkPtr>> await_new_link(Call& call, const App& app, WallTime accoun
     co_await linking->ended.wait_until(services.loop, next_look, std::move(stop));
   }
   if (!linking->result) co_return not_initialized(call);
-  for (const auto& [index, credential] : linking->call->refused_accounts)
-    call.refused_accounts[index] = credential;
+  take_refused_accounts(call, *linking->call);
   call.demanded_scopes = linking->call->demanded_scopes;
   co_return *linking->result;
 }

@@ -6,6 +6,7 @@
 #include "modes/mcp/upstream/gather.h"
 #include "modes/mcp/upstream/link.h"
 #include "modes/mcp/upstream/shared_links.h"
+#include "runtime/stop_link.h"
 
 namespace kith::modes::mcp {
 namespace {
@@ -65,10 +66,9 @@ SessionPtr looking_session(const Call& call, const ServerView& view) {
 }
 
 Task<Result<std::string>> look_beside(Call& call, Call& side, const Look& look) {
-  const std::function<void()> halt = [source = side.stop]() mutable { source.request_stop(); };
-  const std::stop_callback<std::function<void()>> on_stop(call.stop.get_token(), halt);
+  const runtime::StopLink on_stop(call.stop.get_token(), side.stop);
   Result<std::string> answer = co_await look(side);
-  call.refused_accounts.insert(side.refused_accounts.begin(), side.refused_accounts.end());
+  take_refused_accounts(call, side);
   co_return answer;
 }
 
