@@ -97,8 +97,7 @@ class BackupClient {
     const Result<void> sent = upload(options_.file == "-" ? std::cin : file, path);
     Result<int> status = sent ? restore_uploaded(path, keys) : Result<int>(sent.error());
     (void)call("DELETE", path);
-    if (status || !status.error().message().ends_with("catching up with its cluster") || !awaits_founders())
-      return status;
+    if (status || status.error().code() != Code::unavailable || !awaits_founders()) return status;
     return Error(
         Code::unavailable,
         status.error().message() +
@@ -119,7 +118,7 @@ class BackupClient {
     std::string words(find_string(answer->body, "error"));
     if (words.starts_with("this version of kith has nothing at"))
       words = "the node has no backups: it needs a master key, a cluster block or storage.sqlite.path";
-    return Error(Code::invalid, std::move(words));
+    return Error(answer->status == 503 ? Code::unavailable : Code::invalid, std::move(words));
   }
   Result<json::object> call(const std::string& method, const std::string& path, std::string body = "") const {
     return body_of(send_to_node(socket_, method, path, std::move(body), timeout()));
