@@ -2,6 +2,7 @@
 
   process    a place for one run: temporary folder, free ports, child processes that end with it
   cluster    kith nodes: their configuration files, start, kill -9, SIGTERM, /status
+  journey_files  nodes whose files `kith init` and `kith join` have written
   settle     waits until replication and the records of usage have caught up
   unshared   gives each test of a class a scene of its own
   balancer   HAProxy and NGINX in front of the nodes, round robin, no affinity

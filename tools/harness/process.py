@@ -58,12 +58,15 @@ class Ports:
     def __init__(self):
         self._own = set()
 
-    def next(self):
+    def next(self, count=1):
+        """The first of so many in a row."""
+        firsts = range(self.first, self.end - count + 1)
         with self._lock:
-            for port in random.sample(range(self.first, self.end), min(200, self.end - self.first)):
-                if port not in self._given and self._is_free(port):
-                    self._given.add(port)
-                    self._own.add(port)
+            for port in random.sample(firsts, min(200, len(firsts))):
+                row = range(port, port + count)
+                if self._given.isdisjoint(row) and all(map(self._is_free, row)):
+                    self._given.update(row)
+                    self._own.update(row)
                     return port
         raise Failure(f"no free port between {self.first} and {self.end}")
 
