@@ -91,9 +91,11 @@ class Keys(unittest.TestCase):
 
     def test_a_narrowed_row_keeps_its_value_its_default_and_its_meaning(self):
         for value, default, cell in (
-            ("a map", "", "a map"),
-            ("a text", "required", "a text<br>**required**"),
-            ("a duration such as 30s, 5m or 1h30m", "`1m`", "a duration<br>Default: `1m`"),
+            ("a map", "", "map"),
+            ("true or false", "", "boolean"),
+            ("a whole number from 1 to 9", "", "integer from 1 to 9"),
+            ("a text", "required", "text<br>**required**"),
+            ("a duration such as 30s, 5m or 1h30m", "`1m`", "duration<br>Default: `1m`"),
         ):
             self.assertEqual(keys.narrowed(f"| `a` | {value} | {default} | Why. |"), f"| `a` | {cell} | Why. |")
 

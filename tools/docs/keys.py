@@ -32,6 +32,8 @@ NOTES = {
     r"(?<=connector) \(letters, digits, '-' and '_', at most 64\)": "A connector's name has no dot.",
     r" \(for a file, use the key that ends in File or Path\)": "A PEM file needs the key ending in `File` or `Path`.",
 }
+# The usual names of the commonest types. The program's phrases are made for messages: "expected true or false".
+TYPES = {"^true or false$": "boolean", "^a whole number": "integer", "^(an?|the) ": ""}
 
 
 class Page(NamedTuple):
@@ -99,6 +101,8 @@ def narrowed(row: str) -> str:
         value = value.replace(kind + hint, kind)
     for note in NOTES:
         value = re.sub(note, "", value)
+    for phrase, name in TYPES.items():
+        value = re.sub(phrase, name, value)
     if default:
         value += f"<br>**{default}**" if default.startswith("required") else f"<br>Default: {default}"
     return f"{key} | {value} | {meaning}"
