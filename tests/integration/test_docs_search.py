@@ -4,11 +4,12 @@ import json
 import os
 import pathlib
 import shutil
-import subprocess
 import tempfile
 import unittest
 
 from docs.__main__ import MKDOCS, ROOT, build
+from docs.query import first_pages
+from docs.search import write_scripts
 from harness.tiers import slow
 
 SEARCHES = {
@@ -66,35 +67,32 @@ SEARCHES = {
     "audit log": "guides/control-plane",
     "which ports to open": "guides/discovery",
 }
-# The messages are the theme's: 0 sets the index up, and 2 is a query. The pipeline is the theme's for English.
-SCRIPT = """
-const fs = require("fs"), vm = require("vm"), [folder, ...queries] = process.argv.slice(1);
-let listener, respond;
-globalThis.self = globalThis;
-globalThis.addEventListener = (_, handler) => (listener = handler);
-globalThis.postMessage = (message) => respond(message.data);
-for (const name of ["search_index.js", "worker.js"]) vm.runInThisContext(fs.readFileSync(`${folder}/${name}`, "utf8"));
-vm.runInThisContext(kithSearchWorker);
-const send = (type, data) => new Promise((resolve) => ((respond = resolve), listener({ data: { type, data } })));
-(async () => {
-  await send(0, { ...kithSearchIndex, options: { pipeline: ["trimmer", "stopWordFilter"], suggestions: false } });
-  const found = {};
-  for (const query of queries)
-    found[query] = (await send(2, query)).items.slice(0, 3).map((hits) => hits[0].location.split(".html")[0]);
-  console.log(JSON.stringify(found));
-})();
-"""
-
-
-def first_pages(site, queries):
-    """The first three pages for each query."""
-    return json.loads(subprocess.check_output(["node", "-e", SCRIPT, site / "search", *queries], timeout=120))
 
 
 class Search(unittest.TestCase):
     def test_each_expected_page_exists(self):
         pages = {ROOT / "docs" / f"{page.replace('/index', '/README')}.md" for page in SEARCHES.values()}
         self.assertEqual([page for page in pages if not page.exists()], [])
+
+    @unittest.skipUnless(shutil.which("node"), "needs Node.js")
+    def test_words_match_in_any_form_and_the_whole_query_beats_one_word_of_a_title(self):
+        site = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        entries = [
+            {"location": "admin.html", "title": "Administration", "text": "The audit log has all policies."},
+            {"location": "prompts.html", "title": "Log prompts", "text": "Responses are cached."},
+        ]
+        (site / "search").mkdir()
+        (site / "search" / "search_index.json").write_text(json.dumps({"docs": entries}))
+        write_scripts(site, site)
+        expected = {
+            "audit logs": ["admin", "prompts"],
+            "how is caching done?": ["prompts"],
+            "policy": ["admin"],
+            "promp": ["prompts"],
+            "zebra: (*": [],
+            "": [],
+        }
+        self.assertEqual(first_pages(site, expected), expected)
 
     @slow("builds the whole site with mkdocs")
     @unittest.skipUnless(os.path.exists(MKDOCS) and shutil.which("node"), "needs mkdocs and Node.js")

@@ -91,12 +91,11 @@ class Links(Tree):
 
 
 class Search(Tree):
-    def test_a_page_gets_its_search_words_and_title_as_tags_and_formats_are_left_out(self):
+    def test_a_page_gets_its_search_words_as_tags_and_formats_are_left_out(self):
         self.write("docs/guides/a.md", "# Log in\n<!-- search: SSO, Azure AD -->\n")
         locations = ["guides/a.html", "guides/a.html#log-in", "formats/journal.html", "decisions/0001.html#why"]
-        index = {"config": {"separator": r"[\s,]+"}, "docs": [{"location": location} for location in locations]}
-        tags = ["sso", "azure", "ad", "log", "in", "sso", "sso", "sso"]
-        expected = [{"location": locations[0], "tags": tags}, {"location": locations[1]}]
+        index = {"docs": [{"location": location} for location in locations]}
+        expected = [{"location": locations[0], "tags": ["SSO", "Azure AD"], "boost": 1}, {"location": locations[1]}]
         self.assertEqual(search.prepared(index, self.root)["docs"], expected)
 
 

@@ -19,9 +19,7 @@ extra:
   generator: false
 extra_css: [manual.css]
 plugins:
-  - search:
-      # Punctuation separates words, so that `maxRequests` finds `apps[].maxRequests`.
-      separator: '[\s\-.,:;/=|"()\[\]{}]+|&lt;|&gt;'
+  - search
 markdown_extensions:
   - attr_list
   - sane_lists

@@ -13,22 +13,25 @@ from . import pages
 from .sources import OUTSIDE
 
 FOR_CONTRIBUTORS = ("decisions/", "formats/")
+LISTS = ("index.html", "upgrading/0.", f"{OUTSIDE}/CHANGELOG", f"{OUTSIDE}/ARCHITECTURE", f"{OUTSIDE}/CONTRIBUTING")
+WORKER = pathlib.Path(__file__).with_name("worker.js")
 
 
 def write_scripts(site: pathlib.Path, root: pathlib.Path) -> None:
     folder = site / "search"
     index = prepared(json.loads((folder / "search_index.json").read_text()), root)
     (folder / "search_index.js").write_text(f"var kithSearchIndex = {json.dumps(index)};\n")
-    (worker,) = site.glob("assets/javascripts/workers/search.*.min.js")
-    (folder / "worker.js").write_text(f"var kithSearchWorker = {json.dumps(worker.read_text())};\n")
+    (folder / "worker.js").write_text(f"var kithSearchWorker = {json.dumps(WORKER.read_text())};\n")
 
 
 def prepared(index: dict[str, Any], root: pathlib.Path) -> dict[str, Any]:
-    """The index of the pages for users. Each gets tags, which the theme weighs far above titles and text."""
+    """The index of the pages for users. Each gets the terms of its search line as tags, and a factor for its rank."""
     entries = [dict(entry) for entry in index["docs"] if _is_for_users(entry["location"])]
     for entry in entries:
-        if "#" not in entry["location"] and (tags := _tags(_source(root, entry["location"]), index["config"])):
-            entry["tags"] = tags
+        if "#" not in entry["location"]:
+            text = _source(root, entry["location"])
+            entry["tags"] = [term.strip() for term in pages.search_words(text).split(",") if term]
+            entry["boost"] = _boost(entry["location"], text)
     return index | {"docs": entries}
 
 
@@ -44,16 +47,8 @@ def _source(root: pathlib.Path, location: str) -> str:
     return path.read_text() if path.is_file() else ""
 
 
-def _tags(text: str, config: dict[str, Any]) -> list[str]:
-    """The words of the search line and of the title. The theme does not split a tag, so each is one word.
-
-    The line's first term is repeated, which ranks it higher. A generated page's title is left out, because it only
-    repeats that of the guide.
-    """
-
-    def split(terms: str) -> list[str]:
-        return [word for word in re.split(config["separator"], terms.lower()) if word]
-
-    terms = pages.search_words(text)
-    title = pages.title(text) if terms and not pages.is_generated(text) else ""
-    return [*dict.fromkeys(split(f"{terms} {title}")), *split(terms.partition(",")[0]) * 3]
+def _boost(location: str, text: str) -> float:
+    """A guide comes before the reference on its topic, and both before the long lists that name every topic."""
+    if pages.is_generated(text) or location.startswith(LISTS):
+        return 0.7
+    return 0.85 if location.startswith("reference/") else 1

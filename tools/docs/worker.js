@@ -1,0 +1,114 @@
+// The site's search, in place of the theme's worker, whose messages it speaks.
+//
+// The theme ranks single sections and does not stem, so one stray word of a title beats a page that has the whole
+// query. This ranks whole pages by BM25, and prefers those whose title or search line has the query's words together.
+/* global addEventListener, postMessage */
+{
+  const [SETUP, READY, QUERY, RESULT] = [0, 1, 2, 3];
+  const MAX_PAGES = 30;
+  const MAX_SECTIONS = 5;
+  const WORD = /[\p{L}\p{N}_]+/gu;
+  const FILLERS = new Set(
+    "a an and are as at be by can do does for how i in is it kith my of on or s the to what which why with".split(" "),
+  );
+
+  // Crude, but the same for a page and a query: "caches", "cached" and "caching" all become "cach".
+  const stem = (word) =>
+    word
+      .toLowerCase()
+      .replace(/(?<=..)ie[sd]$/, "y")
+      .replace(/(?<=..[^su])(?<!^http)s$/, "")
+      .replace(/(?<=...)(ing|ed)$/, "")
+      .replace(/(?<=...[at])ion$/, "")
+      .replace(/(?<=...)e$/, "")
+      .replace(/(?<=..)([gnpt])\1$/, "$1");
+  const stems = (text) => (text.match(WORD) ?? []).filter((word) => !FILLERS.has(word.toLowerCase())).map(stem);
+  const sum = (items, value) => items.reduce((total, item) => total + value(item), 0);
+  // These say what the reader wants to do with a topic, and little about the topic.
+  const GENERIC = new Set(stems("configure setup set up enable use using get add create change run"));
+
+  let pages = [];
+  const pageCounts = new Map(); // of each stem
+
+  function indexed(entry, sections) {
+    const words = stems(entry.text);
+    const names = [...(entry.tags ?? []), entry.title].map(stems);
+    const counts = new Map();
+    for (const word of [...words, ...names.flat()]) counts.set(word, (counts.get(word) ?? 0) + 1);
+    for (const word of counts.keys()) pageCounts.set(word, (pageCounts.get(word) ?? 0) + 1);
+    const headings = sections.map((section) => stems(section.title));
+    return { entry, sections, names, headings, counts, length: words.length, text: ` ${words.join(" ")} ` };
+  }
+
+  function setUp(entries) {
+    const sectionsOf = (page) => entries.filter((entry) => entry.location.startsWith(`${page.location}#`));
+    pages = entries.filter((entry) => !entry.location.includes("#")).map((page) => indexed(page, sectionsOf(page)));
+  }
+
+  // A word that no page has may be half typed, so it stands for the commonest word that begins with it.
+  function completed(word) {
+    if (pageCounts.has(word)) return word;
+    const longer = [...pageCounts.keys()].filter((known) => known.startsWith(word));
+    return longer.sort((a, b) => pageCounts.get(b) - pageCounts.get(a))[0] ?? word;
+  }
+
+  const weight = (word) => Math.log(2 + pages.length / pageCounts.get(word)) * (GENERIC.has(word) ? 0.4 : 1);
+  // The part of `words` for which `value` holds, from 0 to 1. Rare words count more.
+  const share = (words, value) => sum(words, (word) => weight(word) * value(word)) / sum(words, weight) || 0;
+  const overlap = (words, others) => share(words, (word) => others.includes(word));
+
+  function score(page, query) {
+    const found = share(query, (word) => page.counts.has(word));
+    if (!found) return 0;
+    const likeness = (name) => overlap(query, name) * overlap(name, query);
+    const named = (names) => overlap(query, names.flat()) + Math.max(0, ...names.map(likeness));
+    const frequency = (word) => {
+      const count = page.counts.get(word) ?? 0;
+      return count / (count + 1 + page.length / 400);
+    };
+    const hasPhrase = query.length > 1 && page.text.includes(` ${query.join(" ")} `);
+    const byName = named(page.names) + 0.3 * likeness(page.names[0]) + 0.35 * named(page.headings);
+    return (byName + 1.5 * share(query, frequency) + 0.3 * hasPhrase) * (0.5 + found) * page.entry.boost;
+  }
+
+  // The theme inserts titles and texts as HTML.
+  const marked = (text, query) =>
+    text.replace(new RegExp(`([&<>])|${WORD.source}`, "gu"), (word, sign) => {
+      if (sign) return `&#${sign.charCodeAt(0)};`;
+      return query.includes(stem(word)) ? `<mark data-md-highlight>${word}</mark>` : word;
+    });
+
+  // The page and its best sections. The theme folds away those that score below the first hit.
+  function hits(page, query) {
+    const fit = (section) => overlap(query, stems(section.title)) + overlap(query, stems(section.text));
+    const ranked = best(page.sections.slice(1), fit, MAX_SECTIONS);
+    return [{ ...page.entry, text: page.sections[0]?.text ?? "" }, ...ranked].map((entry, place) => ({
+      location: entry.location,
+      title: marked(entry.title, query),
+      text: marked(entry.text, query),
+      score: place < 2 ? 1 : 0,
+      terms: {},
+    }));
+  }
+
+  function best(items, value, count) {
+    const valued = items.map((item) => [value(item), item]).filter(([found]) => found > 0);
+    valued.sort(([a], [b]) => b - a);
+    return valued.slice(0, count).map(([, item]) => item);
+  }
+
+  function search(text) {
+    const query = stems(text).map(completed);
+    const known = query.filter((word) => pageCounts.has(word));
+    return best(pages, (page) => score(page, known), MAX_PAGES).map((page) => hits(page, known));
+  }
+
+  addEventListener("message", ({ data: message }) => {
+    if (message.type === SETUP) {
+      setUp(message.data.docs);
+      postMessage({ type: READY });
+    } else if (message.type === QUERY) {
+      postMessage({ type: RESULT, data: { items: search(message.data) } });
+    }
+  });
+}
