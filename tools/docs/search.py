@@ -12,7 +12,7 @@ from typing import Any
 from . import pages
 from .sources import OUTSIDE
 
-FOR_CONTRIBUTORS = ("decisions/", "formats/")
+FOR_CONTRIBUTORS = ("decisions/", "formats/", "terms.html")
 LISTS = ("index.html", "upgrading/0.", f"{OUTSIDE}/CHANGELOG", f"{OUTSIDE}/ARCHITECTURE", f"{OUTSIDE}/CONTRIBUTING")
 WORKER = pathlib.Path(__file__).with_name("worker.js")
 

@@ -9,7 +9,7 @@ from .pages import is_generated
 
 MAX_WORDS, MAX_WORDS_FOR_USERS = 175_000, 75_000
 USERS, GENERATED, CONTRIBUTORS, CHANGELOG = "by hand, for users", "generated", "for contributors", "changelog"
-FOR_CONTRIBUTORS = ("docs/decisions/", "docs/formats/", "docs/fuzzing.md", "docs/releasing.md")
+FOR_CONTRIBUTORS = ("docs/decisions/", "docs/formats/", "docs/fuzzing.md", "docs/releasing.md", "docs/terms.md")
 FOR_USERS = ("docs/", "examples/", "packaging/", "README.md", "SECURITY.md")
 
 
