@@ -2,12 +2,12 @@
 //
 // The theme ranks single sections and does not stem, so one stray word of a title beats a page that has the whole
 // query. This ranks whole pages by BM25, and prefers those whose title or search line has the query's words together.
-/* global addEventListener, postMessage */
 {
   const [SETUP, READY, QUERY, RESULT] = [0, 1, 2, 3];
   const MAX_PAGES = 30;
   const MAX_SECTIONS = 5;
   const WORD = /[\p{L}\p{N}_]+/gu;
+  const ABBREVIATED = /^(?:(config)uration|(cert)ificate|(admin)istrator|(app)lication|(env)ironment)/;
   const FILLERS = new Set(
     "a an and are as at be by can do does for how i in is it kith my of on or s the to what which why with".split(" "),
   );
@@ -16,6 +16,7 @@
   const stem = (word) =>
     word
       .toLowerCase()
+      .replace(ABBREVIATED, (...match) => match.slice(1).find(Boolean))
       .replace(/(?<=..)ie[sd]$/, "y")
       .replace(/(?<=..[^su])(?<!^http)s$/, "")
       .replace(/(?<=...)(ing|ed)$/, "")
@@ -25,7 +26,7 @@
   const stems = (text) => (text.match(WORD) ?? []).filter((word) => !FILLERS.has(word.toLowerCase())).map(stem);
   const sum = (items, value) => items.reduce((total, item) => total + value(item), 0);
   // These say what the reader wants to do with a topic, and little about the topic.
-  const GENERIC = new Set(stems("configure setup set up enable use using get add create change run"));
+  const GENERIC = new Set(stems("configure setup set up enable use using get add create change run all only"));
 
   let pages = [];
   const pageCounts = new Map(); // of each stem
