@@ -495,6 +495,35 @@ void check_provider(const gateway::Checks& checks, const std::string& name, cons
 
 namespace {
 
+// The client of `kith login` is the same everywhere. It admits those who have an account page.
+void add_usual_login_app(config::Node& root, config::Problems& /*problems*/) {
+  constexpr const char* kName = "kith-cli";
+  const auto is_it = [](config::Node& app) { return config::text_at(app, "name") == kName; };
+  if (root.find(gateway::kUrlKey) == nullptr || config::text_at(root, "llm.selfService.loginApp") != kName ||
+      std::ranges::any_of(config::items_at(root, "apps"), is_it))
+    return;
+  config::Node app{.kind = config::Node::Kind::map}, grants{.kind = config::Node::Kind::list};
+  app.place = config::node_at(root, "llm.selfService.loginApp")->place;
+  for (const auto& [path, value] :
+       std::initializer_list<std::pair<const char*, const char*>>{{"type", "oidc"},
+                                                                  {"name", kName},
+                                                                  {"clientID", kName},
+                                                                  {"public", "true"},
+                                                                  {"allow", "everyone"},
+                                                                  {"refreshToken.outlivesLogout", "true"}})
+    config::set_default(app, path, config::scalar_node(value));
+  for (const char* grant :
+       {"authorization_code", "refresh_token", "urn:ietf:params:oauth:grant-type:device_code"})
+    grants.items.push_back(config::scalar_node(grant));
+  config::set_default(app, "grantTypes", std::move(grants));
+  config::set_default(app, "redirectURLs",
+                      config::list_node(config::scalar_node("http://127.0.0.1/callback")));
+  if (const config::Node* idps = config::node_at(root, "account.authentication.idps"))
+    config::set_default(app, "idps", *idps);
+  config::set_default(root, "apps", {.kind = config::Node::Kind::list});
+  config::node_at(root, "apps")->items.push_back(std::move(app));
+}
+
 // `kith login` names the gateway as its resource unless that has the issuer's origin.
 void derive_llm_addresses(config::Node& root, const std::string& url) {
   config::Node* llm = config::node_at(root, "llm");
@@ -545,6 +574,7 @@ gateway::ModeType mode_type() {
     out.blocks["llm"].ambiguous_paths = true;
   };
   type.prepare = take_variables;
+  type.expand_short_forms = add_usual_login_app;
   type.derive_from_url = derive_llm_addresses;
   type.admin = &admin_extension();
   type.first_config = R"yaml(

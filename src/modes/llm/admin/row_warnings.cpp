@@ -43,8 +43,9 @@ bool may_cover_people(const LlmConfig& llm, std::string_view path) {
   if (may_lead_there(llm.token_user_path) || is_within_path(path, "/users") ||
       is_within_path(path, "/agents"))
     return true;
-  return llm.self_service.enabled &&
-         std::ranges::any_of(llm.self_service.terms, may_lead_there, &KeyTerms::user_path);
+  return llm.self_service.enabled && std::ranges::any_of(llm.self_service.terms, [&](const KeyTerms& terms) {
+           return may_lead_there(terms.user_path) || (terms.user_path.parts.empty() && !terms.teams.empty());
+         });
 }
 
 std::string type_of_provider(const admin::Draft& draft, const LlmConfig& llm, const std::string& name) {

@@ -25,6 +25,7 @@ struct KeyTerms {
   std::optional<std::vector<std::string>> models;
   Duration lifetime = 24h * 90;
   std::optional<Allowance> budget;
+  std::vector<std::string> teams;  // patterns of groups
 };
 
 struct SelfServiceConfig {

@@ -42,6 +42,10 @@ config::Codec<KeyTerms> key_terms_codec(const config::Codec<double>& dollars) {
            .required(),
        key("userPath", &KeyTerms::user_path, gateway::template_text(),
            "The path below which the person has CONNECTOR/SUBJECT, such as /team/alpha. By default /users."),
+       key("teams", &KeyTerms::teams, config::list(config::text("a group", 256), "a list of groups"),
+           "The first of these groups that a person has is their team, and ends userPath, by default as "
+           "/GROUP. "
+           "A * stands for any text, but skips admin, operator, viewer and everyone."),
        config::optional_key(
            "models", &KeyTerms::models,
            config::list(config::text("the name of a model", 512), "a list of models"),
@@ -92,7 +96,7 @@ config::Keys<SelfServiceConfig> self_service_keys(const config::Codec<double>& d
               "or else `url`, or else the page's host."),
           key("loginApp", &S::login_app, config::text("the name of an app", 256),
               "The public app of the type oidc that `kith login` logs in to. Its access tokens have the "
-              "terms of their user."),
+              "terms of their user. With `url`, kith-cli needs no entry in apps."),
           key("terms", &S::terms, config::list(key_terms_codec(dollars), "a list of terms"),
               "A person has the first terms that their claims meet, and without any no key. Without this "
               "list, every user has all models and no budget of their own.")};

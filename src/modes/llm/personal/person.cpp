@@ -4,6 +4,8 @@
 #include <boost/json/serialize.hpp>
 
 #include "admin/team_kind.h"
+#include "base/pattern.h"
+#include "base/text.h"
 #include "gateway/policy/policy.h"
 #include "gateway/policy/user_name.h"
 #include "modes/llm/personal/own_amount.h"
@@ -29,6 +31,31 @@ std::optional<std::string> parent_of_person(const gateway::Template& path, const
   for (const gateway::Template::Part& part : path.parts)
     if (!part.is_claim) slashes += std::ranges::count(part.text, '/');
   return std::ranges::count(*parent, '/') == slashes ? parent : std::nullopt;
+}
+
+// The dashboard's roles, and the group that Okta gives to all.
+bool is_hardly_a_team(std::string_view group) {
+  return group == "admin" || group == "operator" || group == "viewer" || iequals(group, "everyone");
+}
+
+// One segment of a path, or "". Of several matches it is the first in the alphabet, since providers send
+// groups in any order.
+std::string team_of_person(const KeyTerms& terms, const identity::Identity& who) {
+  const auto groups = who.claims.find("groups");
+  if (groups == who.claims.end()) return "";
+  for (const std::string& pattern : terms.teams) {
+    std::string team;
+    for (const std::string& group : groups->second.values) {
+      if (group != pattern && (is_hardly_a_team(group) || !matches_pattern(pattern, group))) continue;
+      std::string name = group.substr(group.starts_with('/') ? 1 : 0);  // Keycloak sends paths
+      std::ranges::replace_if(
+          name, [](char c) { return c == '/' || c == ':'; }, '-');
+      if ((team.empty() || name < team) && canonical_user_path(name).value_or("/") != "/")
+        team = std::move(name);
+    }
+    if (!team.empty()) return team;
+  }
+  return "";
 }
 
 // That of the innermost team that has one, or its budget would not count the person's calls.
@@ -87,7 +114,9 @@ Result<Person> person_of(const SelfServiceConfig& service, identity::Identity wh
   const gateway::Claims claims(identities);
   const KeyTerms* terms = find_key_terms(service, claims);
   if (terms == nullptr) return Error(Code::denied, "No rule gives you access to models.", Side::client);
-  const std::optional<std::string> parent = parent_of_person(terms->user_path, claims);
+  std::optional<std::string> parent = parent_of_person(terms->user_path, claims);
+  if (const std::string team = team_of_person(*terms, identities.front()); parent && !team.empty())
+    parent = (terms->user_path.parts.empty() ? "" : *parent) + "/" + team;
   Result<std::string> path = canonical_user_path(parent.value_or("") + own);
   if (!parent || !path) return Error(Code::denied, "Your claims give no user path.", Side::client);
   person.lifetime = terms->lifetime;
